@@ -103,6 +103,7 @@ export type {
   RpcServerOptions,
   ServerTlsOptions,
 } from "./lib/net/rpc/server_options.ts";
+export type { AccessOptions } from "./lib/net/access/access.ts";
 export { Sidecar } from "./lib/sidecar/sidecar.ts";
 export type { SidecarAddresses } from "./lib/sidecar/running_sidecar.ts";
 export type {

@@ -13,6 +13,7 @@ import {
   joinUrls,
   membersOf,
 } from "./first_members.ts";
+import { Access, type AccessOptions } from "../net/access/access.ts";
 import { dialOf } from "../net/rpc/dial.ts";
 import type {
   ClientTlsOptions,
@@ -94,6 +95,8 @@ export interface RouterSettings {
    * @default the runtime's authorities, and the certificate of `grpc.tls`
    */
   readonly dialTls?: ClientTlsOptions;
+  /** Who may call what. @default every caller may do everything */
+  readonly access?: AccessOptions;
   /** Time for records in flight to settle when the router closes, in ms. @default 10000 */
   readonly drainTimeoutMs?: number;
 }
@@ -112,6 +115,7 @@ export interface ResolvedRouterOptions {
   readonly consensus: ConsensusSettings;
   readonly flow: FlowOptions;
   readonly grpc: RpcServerOptions;
+  readonly access: Access;
   /** Options to reach services and other nodes. */
   readonly dial:
     & Pick<ConnectOptions, "tls">
@@ -136,6 +140,7 @@ export function resolveRouterOptions(
     consensus: resolveConsensusOptions(settings.consensus),
     flow: checkedFlow(settings.flow),
     grpc: checkedGrpc(settings.grpc),
+    access: new Access(settings.access),
     dial: {
       ...dialOf(settings.dialTls, settings.grpc?.tls),
       messageBytesMax: settings.grpc?.messageBytesMax ?? messageBytesMax,

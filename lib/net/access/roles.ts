@@ -1,0 +1,23 @@
+/** The roles of callers. Each token and each certificate name has one role. */
+
+/**
+ * What a caller may do. A `source` pushes records. A `service` registers and processes records. A
+ * `viewer` reads status, but no records. A `node` is a router or a sidecar. An `operator` may do
+ * everything that people and their programs do.
+ */
+export type Role = "source" | "service" | "viewer" | "operator" | "node";
+
+export const roles: readonly Role[] = [
+  "source",
+  "service",
+  "viewer",
+  "operator",
+  "node",
+];
+
+/** The roles that may read metrics and status. */
+export const readerRoles: readonly Role[] = ["viewer", "operator", "node"];
+
+export function isRole(text: unknown): text is Role {
+  return roles.includes(text as Role);
+}

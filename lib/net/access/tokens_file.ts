@@ -1,0 +1,80 @@
+/**
+ * The format of the tokens file. Each line gives a role to one token or one certificate name:
+ *
+ * ```text
+ * operator sha256:9f86d081…0a08 alice
+ * node     cert:router.internal
+ * ```
+ *
+ * The file has only hashes, so it is no secret. A token is 256 random bits and cannot be guessed,
+ * so a fast hash without salt is enough.
+ */
+import { createHash, randomBytes } from "node:crypto";
+import { notAccepted } from "../../base/errors.ts";
+import { isRole, type Role, roles } from "./roles.ts";
+
+/** A caller that the tokens file knows. */
+export interface Caller {
+  readonly role: Role;
+  /** The name for logs and errors. */
+  readonly name: string;
+}
+
+/** Callers by the result of `tokenKey` or `certificateKey`. */
+export type Callers = ReadonlyMap<string, Caller>;
+
+/**
+ * Parses a tokens file. InvalidArgument names `field` and the line. It never quotes the line, which
+ * may hold a token by mistake.
+ */
+export function parseTokensFile(field: string, text: string): Callers {
+  const callers = new Map<string, Caller>();
+  for (const [at, line] of text.split("\n").entries()) {
+    const content = line.replace(/(^|\s)#.*/s, "").trim();
+    if (content === "") continue;
+    const place = `line ${at + 1}`;
+    const [role, ...words] = content.split(/\s+/);
+    if (!isRole(role)) {
+      const rule = `must begin with a role: ${roles.join(", ")}`;
+      throw notAccepted(field, `${place} ${rule}`);
+    }
+    const entry = entryOf(words.join(" "));
+    if (entry === undefined) {
+      const rule = "must have sha256: with 64 hex digits, or cert: with a name";
+      throw notAccepted(field, `${place} ${rule}, after the role`);
+    }
+    if (callers.has(entry.key)) {
+      const rule = "repeats the token or certificate name of an earlier line";
+      throw notAccepted(field, `${place} ${rule}`);
+    }
+    callers.set(entry.key, { role, name: entry.name ?? place });
+  }
+  return callers;
+}
+
+function entryOf(
+  text: string,
+): { readonly key: string; readonly name: string | undefined } | undefined {
+  const [, hash, label] = /^(sha256:[\da-f]{64})(?: (.+))?$/i.exec(text) ?? [];
+  if (hash !== undefined) return { key: hash.toLowerCase(), name: label };
+  const [, name] = /^cert:(\S.*)$/.exec(text) ?? [];
+  return name === undefined ? undefined : { key: certificateKey(name), name };
+}
+
+export function tokenKey(token: string): string {
+  return `sha256:${createHash("sha256").update(token).digest("hex")}`;
+}
+
+export function certificateKey(name: string): string {
+  return `cert:${name}`;
+}
+
+/** Creates a token. Its prefix lets secret scanners find it. */
+export function newToken(): string {
+  return `conveyor_${randomBytes(32).toString("base64url")}`;
+}
+
+/** The line of the tokens file for `token`. */
+export function tokenLine(token: string, { role, name }: Caller): string {
+  return `${role} ${tokenKey(token)} ${name}\n`;
+}

@@ -1,0 +1,43 @@
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { ConveyorError } from "../../../../lib/base/errors.ts";
+import {
+  newToken,
+  parseTokensFile,
+  tokenKey,
+  tokenLine,
+} from "../../../../lib/net/access/tokens_file.ts";
+
+/** The output of `printf abc | sha256sum`. */
+const abc = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
+
+Deno.test("parseTokensFile() reads tokens and certificate names, and skips comments", () => {
+  const token = newToken();
+  const text =
+    `# callers\r\n\n  viewer\tsha256:${abc.toUpperCase()} # old\r\n` +
+    tokenLine(token, { role: "operator", name: "Ada L" }) +
+    "node cert:Router One";
+  assertEquals([...parseTokensFile("tokens", text)], [
+    [tokenKey("abc"), { role: "viewer", name: "line 3" }],
+    [tokenKey(token), { role: "operator", name: "Ada L" }],
+    ["cert:Router One", { role: "node", name: "Router One" }],
+  ]);
+});
+
+Deno.test("parseTokensFile() names a bad line and never quotes it", () => {
+  for (
+    const [line, rule] of [
+      ["s3cret", "must begin with a role"],
+      ["operator s3cret", "must have sha256:"],
+      [`operator sha256:${abc}0`, "must have sha256:"],
+      ["operator cert:", "must have sha256:"],
+      [`operator sha256:${abc}`, "repeats"],
+    ]
+  ) {
+    const { message } = assertThrows(
+      () => parseTokensFile("tokens", `viewer sha256:${abc}\n${line}`),
+      ConveyorError,
+      `"tokens": line 2 ${rule}`,
+    );
+    assert(!message.includes("s3cret"));
+  }
+});
