@@ -3,7 +3,7 @@ import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { schema } from "../../proto/schema.ts";
 import type { Call } from "./command.ts";
 import { readBytes, writeBytes } from "./files.ts";
-import { writeTimestamp } from "./form_times.ts";
+import { writeTimestamp } from "../../proto/time_text.ts";
 import { type Column, fieldAt, rowsOf } from "./output.ts";
 import { writeForm } from "./write_form.ts";
 

@@ -15,7 +15,7 @@ import type { DeadLetterClient } from "../dead_letter_client.ts";
 import type { Flags } from "../../lib/cli/flags.ts";
 import type { Call } from "./command.ts";
 import { noteUnasked, onEachRouter } from "./each_router.ts";
-import { readTimestamp } from "./form_times.ts";
+import { readTimestamp } from "../../proto/time_text.ts";
 import { type Column, rowsOf } from "./output.ts";
 import { type Form, writeForm } from "./write_form.ts";
 

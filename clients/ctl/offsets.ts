@@ -3,7 +3,7 @@ import { Code, ConveyorError, invalidArgument } from "../../lib/base/errors.ts";
 import type { RefusedRange } from "../checkpoint_client.ts";
 import type { Flags } from "../../lib/cli/flags.ts";
 import type { Call } from "./command.ts";
-import { writeTimestamp } from "./form_times.ts";
+import { writeTimestamp } from "../../proto/time_text.ts";
 import { type Column, rowsOf } from "./output.ts";
 
 const columns: readonly Column[] = [

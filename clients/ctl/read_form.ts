@@ -16,7 +16,11 @@ import {
   isRequired,
   valueNames,
 } from "./form_names.ts";
-import { durationRule, readDuration, readTimestamp } from "./form_times.ts";
+import {
+  durationRule,
+  readDuration,
+  readTimestamp,
+} from "../../proto/time_text.ts";
 
 /** The message, or the faults of the form. */
 export type ReadResult<T> =

@@ -5,7 +5,7 @@
 import { Enum, type Field, MapField, Type } from "protobufjs";
 import type { Duration, Timestamp } from "../../proto/messages/google.ts";
 import { fieldName, isRequired, valueName } from "./form_names.ts";
-import { writeDuration, writeTimestamp } from "./form_times.ts";
+import { writeDuration, writeTimestamp } from "../../proto/time_text.ts";
 
 /** A value in YAML or JSON. A bigint is an integer of any size. */
 export type Form =

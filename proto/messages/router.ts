@@ -95,6 +95,11 @@ export interface PipelineConfig {
   deadLetter?: DeadLetterPolicy | undefined;
   /** What to do with a record that matches no edge and no rule. */
   unrouted: UnroutedPolicy;
+  /**
+   * A durable buffer between the sources and the other stages; absent: records
+   * are in memory only.
+   */
+  buffer?: ConnectorConfig | undefined;
 }
 
 /** A step of a pipeline. */
@@ -132,6 +137,48 @@ export interface Stage {
    * default. When it is reached, earlier stages wait.
    */
   queueRecords: number;
+  /**
+   * A connector that the router hosts. It is a sink if an edge leads to it,
+   * else a source.
+   */
+  connector?: ConnectorConfig | undefined;
+  /** A transform that the router hosts. */
+  function?: FunctionConfig | undefined;
+  /** Name of a source. */
+  source?: string | undefined;
+  /** Name of a transform service. */
+  transform?: string | undefined;
+  /** Name of a lookup service. */
+  lookupService?: string | undefined;
+  /** Name of a sink service. */
+  sink?: string | undefined;
+}
+
+/**
+ * A connector that comes with the router. Files write it as { kafka: { topic:
+ * orders } }.
+ */
+export interface ConnectorConfig {
+  /** Name of the connector: "kafka". */
+  name: string;
+  /**
+   * Its options as a JSON object; empty: none. Texts can refer to secrets as
+   * ${env:NAME} and ${file:PATH}. The hosting router resolves them.
+   */
+  options: string;
+}
+
+/**
+ * A function that changes records. Files can write the code alone, or "file" in
+ * place of "code".
+ */
+export interface FunctionConfig {
+  /** A TypeScript or JavaScript module whose default export is the function. */
+  code: string;
+  /** Longest time for one record; absent: 5 s. */
+  timeout?: Duration | undefined;
+  /** Largest memory of the function in MiB; 0: 256. */
+  memoryMib: number;
 }
 
 /** Type of a stage. */
@@ -262,7 +309,10 @@ export interface NotCondition {
  * is true.
  */
 export interface Edge {
-  /** Id of the first stage. */
+  /**
+   * Id of the first stage. If to_stage is empty, this can be a chain of stages:
+   * "a -> b -> c".
+   */
   fromStage: string;
   /** Id of the next stage. */
   toStage: string;
@@ -381,6 +431,11 @@ export interface CreatePipelineResponse {
   pipelineId: string;
   /** Reason of a refusal, with every fault found; else empty. */
   error: string;
+  /**
+   * Problems of connectors that do not prevent the pipeline, such as a server
+   * that is down.
+   */
+  warnings: string[];
 }
 
 /** A pipeline to replace. */
@@ -399,6 +454,11 @@ export interface UpdatePipelineResponse {
   version: bigint;
   /** Reason of a refusal, with every fault found; else empty. */
   error: string;
+  /**
+   * Problems of connectors that do not prevent the pipeline, such as a server
+   * that is down.
+   */
+  warnings: string[];
 }
 
 /** A pipeline to delete. */
@@ -415,6 +475,8 @@ export interface DeletePipelineResponse {
   success: boolean;
   /** Reason of a refusal, else empty. */
   error: string;
+  /** Things that connectors created on their servers and could not remove. */
+  warnings: string[];
 }
 
 /** Requests a pipeline. */

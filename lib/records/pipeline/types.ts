@@ -84,6 +84,15 @@ export interface ServiceSelection {
     | "consistent_hash";
 }
 
+/** A function that the router hosts. */
+export interface FunctionSettings {
+  readonly kind: "function";
+  readonly code: string;
+  /** Longest time for one record. */
+  readonly timeoutMs: number;
+  readonly memoryMib: number;
+}
+
 /** Limits of a batch. The first limit that is reached ends the batch. */
 export interface BatchSettings {
   readonly recordsMax: number;

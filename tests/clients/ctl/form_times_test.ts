@@ -4,7 +4,7 @@ import {
   readTimestamp,
   writeDuration,
   writeTimestamp,
-} from "../../../clients/ctl/form_times.ts";
+} from "../../../proto/time_text.ts";
 
 for (
   const [text, seconds, nanos, written = text] of [

@@ -1,5 +1,5 @@
-/** Times in files: durations such as `5s` and `200ms`, and timestamps in RFC 3339. */
-import type { Duration, Timestamp } from "../../proto/messages/google.ts";
+/** Times as text: durations such as `5s` and `200ms`, and timestamps in RFC 3339. */
+import type { Duration, Timestamp } from "./messages/google.ts";
 
 const nanosOf: { readonly [unit: string]: bigint } = {
   ns: 1n,

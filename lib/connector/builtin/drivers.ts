@@ -1,0 +1,14 @@
+/** Loads the driver of a connector, and with it the connector's library. Only Workers do this. */
+import type { SinkDriver, SourceDriver } from "../hosted/contract.ts";
+
+type Loaders<Driver> = {
+  readonly [name: string]: () => Promise<{ readonly driver: Driver }>;
+};
+
+export const sourceDrivers: Loaders<SourceDriver<unknown>> = {
+  generate: () => import("./generate/source.ts"),
+};
+
+export const sinkDrivers: Loaders<SinkDriver<unknown>> = {
+  log: () => import("./log/sink.ts"),
+};

@@ -1,0 +1,26 @@
+/** Writes one line for each record to the log of the router. */
+import type { SinkDriver } from "../../hosted/contract.ts";
+import type { LogOptions } from "./spec.ts";
+
+const decoder = new TextDecoder();
+
+export const driver: SinkDriver<LogOptions> = {
+  open: ({ level, max_bytes: bytesMax }, { log }) => {
+    const shown = (bytes: Uint8Array): string =>
+      decoder.decode(bytes.subarray(0, bytesMax)) +
+      (bytes.length > bytesMax ? `… (${bytes.length} bytes)` : "");
+    return {
+      writeBatch: (records) => {
+        for (const { id, recordType, key, payload } of records) {
+          log[level]("Record", {
+            id: `${id!.sourceId}:${id!.partition}:${id!.sequenceNumber}`,
+            ...recordType !== "" && { type: recordType },
+            ...key.length > 0 && { key: shown(key) },
+            payload: shown(payload),
+          });
+        }
+        return Promise.resolve();
+      },
+    };
+  },
+};
