@@ -185,6 +185,38 @@ Deno.test("architecture pure files call only pure files, lib/base/ and proto/", 
   );
 });
 
+Deno.test("architecture clients, ctl and the kit reach Deno through one file, so they run under Node.js", () => {
+  const door = "lib/base/platform.ts";
+  const portable = new Set(
+    sources.map(({ path }) => path).filter((path) =>
+      /^(clients\/\w+|clients\/ctl\/main|lib\/connector\/connector)\.ts$/.test(
+        path,
+      )
+    ),
+  );
+  // Code that needs Deno is loaded with `import()`, which this walk does not follow. Node.js keeps
+  // its own HTTP/2.
+  for (const path of portable) {
+    const imports = sources.find((source) => source.path === path)?.imports;
+    for (const { target, typeOnly } of imports ?? []) {
+      if (!typeOnly && !target.startsWith("lib/net/http2/")) {
+        portable.add(target);
+      }
+    }
+  }
+  assert(portable.delete(door));
+  assertEquals(
+    faults(({ path, text }) =>
+      (portable.has(path) ? text.split("\n") : [])
+        .filter((line) =>
+          !/^\s*(\/\/|\/?\*)/.test(line) && /\bDeno\.\w/.test(line)
+        )
+        .map((line) => `must use ${door} or a node: module for: ${line.trim()}`)
+    ),
+    [],
+  );
+});
+
 Deno.test("architecture only entry points re-export", () => {
   assertEquals(
     faults(({ path, text }) =>

@@ -1,38 +1,35 @@
 /**
  * Reads and writes the files that an operator names. Errors are InvalidArgument with the reason.
  */
-import { Code, ConveyorError, messageOf } from "../../lib/base/errors.ts";
+import { Buffer } from "node:buffer";
+import { open, rename, unlink } from "node:fs/promises";
+import { Code, ConveyorError } from "../../lib/base/errors.ts";
+import { standardInput, systemReasonOf } from "../../lib/base/platform.ts";
 import { pipelineFileBytesMax } from "../limits.ts";
 import { requirePermissions } from "./require_permissions.ts";
 
 /** Reads a text file, or standard input for "-". */
 export async function readText(path: string): Promise<string> {
   requirePermissions({ read: path === "-" ? [] : [path] });
-  return await named("read", path, async () => {
-    if (path === "-") return await textOf(Deno.stdin);
-    using file = await Deno.open(path);
-    return await textOf(file);
-  });
+  const pieces = path === "-" ? standardInput() : readBytes(path);
+  return await named("read", path, () => textOf(pieces));
 }
 
 /** Invalid text must not be read as other text, and an endless file must not fill the memory. */
-async function textOf(
-  file: { read(into: Uint8Array): Promise<number | null> },
-): Promise<string> {
-  const bytes = new Uint8Array(pipelineFileBytesMax + 1);
+async function textOf(pieces: AsyncIterable<Uint8Array>): Promise<string> {
+  const read: Uint8Array[] = [];
   let size = 0;
-  while (size < bytes.length) {
-    const read = await file.read(bytes.subarray(size));
-    if (read === null) break;
-    size += read;
+  for await (const piece of pieces) {
+    size += piece.length;
+    if (size > pipelineFileBytesMax) {
+      throw new Error(`It is larger than ${pipelineFileBytesMax} bytes`);
+    }
+    read.push(piece);
   }
-  if (size > pipelineFileBytesMax) {
-    throw new Error(`It is larger than ${pipelineFileBytesMax} bytes`);
-  }
+  const bytes = Buffer.concat(read);
   const encoding = encodingOf(bytes);
   try {
-    return new TextDecoder(encoding, { fatal: true })
-      .decode(bytes.subarray(0, size));
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch (cause) {
     throw new Error(`It is not valid ${encoding.toUpperCase()} text`, {
       cause,
@@ -49,12 +46,16 @@ function encodingOf([first, second]: Uint8Array): string {
 
 export async function* readBytes(path: string): AsyncGenerator<Uint8Array> {
   requirePermissions({ read: [path] });
-  using file = await named("read", path, () => Deno.open(path));
+  await using file = await named("read", path, () => open(path));
   const piece = new Uint8Array(64 * 1024);
   for (;;) {
-    const read = await named("read", path, () => file.read(piece));
-    if (read === null) return;
-    yield piece.slice(0, read);
+    const { bytesRead } = await named(
+      "read",
+      path,
+      () => file.read(piece, 0, piece.length, null),
+    );
+    if (bytesRead === 0) return;
+    yield piece.slice(0, bytesRead);
   }
 }
 
@@ -65,12 +66,18 @@ export async function writeBytes(
 ): Promise<void> {
   const part = `${path}.part`;
   requirePermissions({ read: [part, path], write: [part, path] });
-  const file = await named("write", path, () => Deno.create(part));
+  const file = await named("write", path, () => open(part, "w"));
   try {
-    await ReadableStream.from(bytes).pipeTo(file.writable);
-    await named("write", path, () => Deno.rename(part, path));
+    try {
+      for await (const piece of bytes) {
+        await named("write", path, () => file.writeFile(piece));
+      }
+    } finally {
+      await file.close();
+    }
+    await named("write", path, () => rename(part, path));
   } catch (error) {
-    await Deno.remove(part);
+    await unlink(part);
     throw error;
   }
 }
@@ -83,11 +90,10 @@ async function named<T>(
   try {
     return await work();
   } catch (error) {
-    // Removes the name of the failed call from the end of Deno's message.
-    const reason = messageOf(error).replace(/ \(os error \d+\).*$/, "");
+    if (error instanceof ConveyorError) throw error;
     throw new ConveyorError(
       Code.InvalidArgument,
-      `Cannot ${what} "${path}": ${reason}`,
+      `Cannot ${what} "${path}": ${systemReasonOf(error)}`,
       { cause: error },
     );
   }

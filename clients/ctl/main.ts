@@ -23,11 +23,13 @@
  *
  * @module
  */
+import process from "node:process";
 import manifest from "../../deno.json" with { type: "json" };
 import { ConveyorError, messageOf } from "../../lib/base/errors.ts";
 import { subcommandHelp } from "../../lib/cli/help_text.ts";
 import { readCommandLine } from "../../lib/cli/subcommands.ts";
 import { exitCodeFor } from "../../lib/base/exit_codes.ts";
+import { print, type StandardStream } from "../../lib/base/platform.ts";
 import type { Call } from "./command.ts";
 import { commands } from "./commands.ts";
 import { globalFlags } from "./global_flags.ts";
@@ -39,20 +41,20 @@ import { Session } from "./session.ts";
 async function main(args: readonly string[]): Promise<number> {
   let code = 0;
   const fail = (error: unknown): void => {
-    tell(Deno.stderr, sentenceOf(error));
+    tell("stderr", sentenceOf(error));
     code = error instanceof ConveyorError ? exitCodeFor(error) : 1;
   };
   try {
     const line = readCommandLine(commands, globalFlags, args);
     switch (line.kind) {
       case "help":
-        write(
-          Deno.stdout,
+        print(
+          "stdout",
           subcommandHelp("ctl", commands, globalFlags, line.about),
         );
         break;
       case "version":
-        write(Deno.stdout, `${manifest.name} ${manifest.version}\n`);
+        print("stdout", `${manifest.name} ${manifest.version}\n`);
         break;
       case "run": {
         const { command, words, flags } = line;
@@ -62,9 +64,9 @@ async function main(args: readonly string[]): Promise<number> {
           flags,
           session: new Session(flags),
           read: readText,
-          say: (text) => tell(Deno.stdout, text),
-          note: (text) => tell(Deno.stderr, text),
-          show: (found) => write(Deno.stdout, render(output as Output, found)),
+          say: (text) => tell("stdout", text),
+          note: (text) => tell("stderr", text),
+          show: (found) => print("stdout", render(output as Output, found)),
           fail,
         };
         await command.run(call);
@@ -84,23 +86,9 @@ function sentenceOf(error: unknown): string {
   return messageOf(error).replace(/^Cannot call "\/[^"]+": (?=Cannot )/, "");
 }
 
-interface Writer {
-  writeSync(bytes: Uint8Array): number;
-}
-
 /** Prints a line, without control characters that a router may have sent. */
-function tell(to: Writer, text: string): void {
-  write(to, `${printable(text)}\n`);
+function tell(to: StandardStream, text: string): void {
+  print(to, `${printable(text)}\n`);
 }
 
-function write(to: Writer, text: string): void {
-  const bytes = new TextEncoder().encode(text);
-  try {
-    for (let at = 0; at < bytes.length;) at += to.writeSync(bytes.subarray(at));
-  } catch (error) {
-    // The reader of the output, such as `head`, has closed it. The command continues.
-    if (!(error instanceof Deno.errors.BrokenPipe)) throw error;
-  }
-}
-
-if (import.meta.main) Deno.exit(await main(Deno.args));
+if (import.meta.main) process.exit(await main(process.argv.slice(2)));

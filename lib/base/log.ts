@@ -10,6 +10,7 @@ import {
   setup,
 } from "@std/log";
 import { invalidArgument } from "./errors.ts";
+import { inspect, print } from "./platform.ts";
 
 export interface LogOptions {
   /** Lowest level that is written. @default "INFO" */
@@ -28,12 +29,11 @@ const levels: readonly LevelName[] = [
   "ERROR",
   "CRITICAL",
 ];
-const encoder = new TextEncoder();
 const name = "conveyor";
 
 class StderrHandler extends BaseHandler {
   override log(message: string): void {
-    Deno.stderr.writeSync(encoder.encode(`${message}\n`));
+    print("stderr", `${message}\n`);
   }
 }
 
@@ -107,7 +107,7 @@ function inLine(text: string): string {
 
 function shown(value: unknown): string {
   if (value instanceof Error) return value.stack ?? value.message;
-  return typeof value === "string" ? value : Deno.inspect(value);
+  return typeof value === "string" ? value : inspect(value);
 }
 
 configureLog();

@@ -2,6 +2,7 @@
  * Checks the permissions of a process before it starts. Otherwise a missing one would end it later
  * with a stack trace instead of a clear message.
  */
+import { type Permission, permissionState, readVariable } from "./platform.ts";
 
 /** The addresses and paths that a process uses. */
 export interface Needs {
@@ -14,31 +15,30 @@ export interface Needs {
 /** Checks permissions. */
 export interface Permits {
   /** True if a permission is granted. */
-  readonly query: (descriptor: Deno.PermissionDescriptor) => boolean;
+  readonly query: (descriptor: Permission) => boolean;
   /** True if these environment variables can be read, or are ignored by Deno. */
   readonly environment: (names: readonly string[]) => boolean;
 }
 
 /** True if Deno would ask at the terminal. Servers never ask. */
-export function wouldAsk(descriptor: Deno.PermissionDescriptor): boolean {
-  return Deno.permissions.querySync(descriptor).state === "prompt";
+export function wouldAsk(descriptor: Permission): boolean {
+  return permissionState(descriptor) === "prompt";
 }
 
 /** Reads an environment variable. Without permission it counts as not set. */
 export function permittedVariable(name: string): string | undefined {
   if (wouldAsk({ name: "env", variable: name })) return undefined;
   try {
-    return Deno.env.get(name);
+    return readVariable(name);
   } catch (error) {
-    if (error instanceof Deno.errors.NotCapable) return undefined;
+    if ((error as Error).name === "NotCapable") return undefined;
     throw error;
   }
 }
 
 /** The permissions of this process. */
 export const processPermits: Permits = {
-  query: (descriptor) =>
-    Deno.permissions.querySync(descriptor).state === "granted",
+  query: (descriptor) => permissionState(descriptor) === "granted",
   environment: (names) => {
     const variables = names.map((name) => name.replace("*", "X"));
     if (variables.some((variable) => wouldAsk({ name: "env", variable }))) {
@@ -46,7 +46,7 @@ export const processPermits: Permits = {
     }
     try {
       // Deno reports ignored variables as not set. Reading them is no error.
-      for (const variable of variables) Deno.env.get(variable);
+      for (const variable of variables) readVariable(variable);
       return true;
     } catch {
       return false;

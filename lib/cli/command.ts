@@ -29,6 +29,7 @@ import {
   permittedVariable as variable,
   processPermits,
 } from "../base/permissions.ts";
+import { onEndSignal, print, systemReasonOf } from "../base/platform.ts";
 import {
   type CommandLine,
   parseCommandLine,
@@ -76,11 +77,11 @@ export async function runCommand<Options>(
   try {
     const line = parseCommandLine(settings, args);
     if (line.kind === "help") {
-      write(helpText(usage, settings));
+      print("stdout", helpText(usage, settings));
       return 0;
     }
     if (line.kind === "version") {
-      write(`${manifest.name} ${manifest.version}\n`);
+      print("stdout", `${manifest.name} ${manifest.version}\n`);
       return 0;
     }
     config = await configured(settings, line);
@@ -91,7 +92,7 @@ export async function runCommand<Options>(
     warnOfMisspelt(settings);
     const missing = notPermitted(command, config);
     if (missing !== undefined) {
-      writeError(missing);
+      print("stderr", `${missing}\n`);
       return exitCodes.noPermission;
     }
     const read = readerOf(config);
@@ -134,7 +135,7 @@ async function serve(name: string, served: Served): Promise<number> {
     log.info(`The ${name} is draining; a second signal stops it at once`);
     void served.close();
   };
-  for (const signal of endSignals) Deno.addSignalListener(signal, onSignal);
+  const stopListening = onEndSignal(onSignal);
   try {
     const fields = await startedOf(served, () => signals > 0);
     if (fields === undefined) return 0;
@@ -143,9 +144,7 @@ async function serve(name: string, served: Served): Promise<number> {
     return 0;
   } finally {
     await served.close();
-    for (const signal of endSignals) {
-      Deno.removeSignalListener(signal, onSignal);
-    }
+    stopListening();
   }
 }
 
@@ -199,22 +198,17 @@ async function readText(path: string, place: string): Promise<string> {
   } catch (error) {
     throw invalidArgument(
       place,
-      `must name a readable file (${reasonOf(error)})`,
+      `must name a readable file (${systemReasonOf(error)})`,
       path,
     );
   }
-}
-
-/** Why a file cannot be read, without the name of the failed call at the end of Deno's message. */
-function reasonOf(error: unknown): string {
-  return messageOf(error).replace(/ \(os error \d+\).*$/, "");
 }
 
 function failed(error: unknown): number {
   const text = error instanceof ConveyorError
     ? error.message
     : `Cannot start: ${messageOf(error)}`;
-  writeError(text);
+  print("stderr", `${text}\n`);
   return exitCodeOf(error);
 }
 
@@ -227,16 +221,3 @@ export function exitCodeOf(error: unknown): number {
   }
   return error instanceof ConveyorError ? exitCodeFor(error) : 1;
 }
-
-function writeError(text: string): void {
-  Deno.stderr.writeSync(new TextEncoder().encode(`${text}\n`));
-}
-
-function write(text: string): void {
-  Deno.stdout.writeSync(new TextEncoder().encode(text));
-}
-
-/** Windows has no SIGTERM. */
-const endSignals: readonly Deno.Signal[] = Deno.build.os === "windows"
-  ? ["SIGINT"]
-  : ["SIGINT", "SIGTERM"];

@@ -16,6 +16,7 @@ import {
   requiredString,
   timeOption,
 } from "../base/options.ts";
+import { onEndSignal } from "../base/platform.ts";
 import type { Handlers } from "../net/rpc/handler.ts";
 import { Health } from "../net/rpc/health.ts";
 import {
@@ -185,25 +186,18 @@ function connectorOf(
   signals: boolean,
 ): Connector {
   const { promise: finished, resolve, reject } = Promise.withResolvers<void>();
-  const listened = signals ? endSignals : [];
   let closing = false;
   const close = (): Promise<void> => {
     if (!closing) {
       closing = true;
-      for (const name of listened) Deno.removeSignalListener(name, onSignal);
+      stopListening?.();
       stop().then(resolve, reject);
     }
     return finished;
   };
-  const onSignal = (): void => void close();
-  for (const name of listened) Deno.addSignalListener(name, onSignal);
+  const stopListening = signals ? onEndSignal(() => void close()) : undefined;
   return { address, finished, close, [Symbol.asyncDispose]: close };
 }
-
-/** Windows has no SIGTERM. */
-const endSignals: readonly Deno.Signal[] = Deno.build.os === "windows"
-  ? ["SIGINT"]
-  : ["SIGINT", "SIGTERM"];
 
 /** Calls `onError`, and ignores what that throws. */
 function reporter(

@@ -3,7 +3,9 @@
  * grpc-js.
  */
 import { Buffer } from "node:buffer";
+import { readFile } from "node:fs/promises";
 import { Code, ConveyorError, invalidArgument } from "../base/errors.ts";
+import { systemReasonOf } from "../base/platform.ts";
 import {
   callTimeoutMs,
   connectTimeoutMs,
@@ -252,16 +254,16 @@ async function pem(
   if (file === undefined) return undefined;
   requiredString(`${name}File`, file);
   try {
-    return await Deno.readTextFile(file);
+    return await readFile(file, "utf8");
   } catch (cause) {
     throw new ConveyorError(
       Code.InvalidArgument,
-      `Cannot read "${name}File" at "${file}": ${(cause as Error).message}`,
+      `Cannot read "${name}File" at "${file}": ${systemReasonOf(cause)}`,
       {
         cause,
         details: [{
           field: `${name}File`,
-          description: (cause as Error).message,
+          description: systemReasonOf(cause),
         }],
       },
     );

@@ -2,8 +2,12 @@
  * A gRPC server for handlers. When it closes, it refuses new calls at once, waits for the calls in
  * flight until a deadline, and then cancels them.
  */
+import { once } from "node:events";
+import { stat, unlink } from "node:fs/promises";
+import { connect } from "node:net";
 import { formOption, listenForm } from "../../base/address_forms.ts";
 import { bindError } from "../../base/bind_error.ts";
+import { systemCodeOf } from "../../base/platform.ts";
 import { drainTimeoutMs } from "../limits.ts";
 import { grpc } from "../runtime/grpc.ts";
 import { warnAboutRelease } from "../runtime/deno_release.ts";
@@ -119,11 +123,13 @@ export class RpcServer implements AsyncDisposable {
  */
 async function removeStaleSocket(path: string): Promise<void> {
   try {
-    if (!(await Deno.stat(path)).isSocket) return;
-    (await Deno.connect({ transport: "unix", path })).close();
+    if (!(await stat(path)).isSocket()) return;
+    const socket = connect({ path });
+    await once(socket, "connect");
+    await once(socket.destroy(), "close");
   } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return;
-    if (!(error instanceof Deno.errors.ConnectionRefused)) throw error;
-    await Deno.remove(path);
+    if (systemCodeOf(error) === "ENOENT") return;
+    if (systemCodeOf(error) !== "ECONNREFUSED") throw error;
+    await unlink(path);
   }
 }

@@ -3,6 +3,7 @@
  * untested: `deno task soak` shows if it can be used.
  */
 import { log } from "../../base/log.ts";
+import { denoVersion } from "../../base/platform.ts";
 
 /** Releases from `from` to before `before` must not be used, for this reason. */
 interface UnfitRange {
@@ -38,8 +39,10 @@ export function releaseWarning(version: string): string | undefined {
 let isLogged = false;
 
 /** Logs the warning about `version` if there is one. It is logged once per process. */
-export function warnAboutRelease(version: string = Deno.version.deno): void {
-  if (isLogged) return;
+export function warnAboutRelease(
+  version: string | undefined = denoVersion,
+): void {
+  if (isLogged || version === undefined) return;
   const warning = releaseWarning(version);
   if (warning === undefined) return;
   isLogged = true;

@@ -53,7 +53,7 @@ function bound(target: Dialling, answerEvent: string, ms: number): void {
       ms,
     );
     // The timer does not keep the process running.
-    Deno.unrefTimer(timer);
+    timer.unref();
     for (const event of [answerEvent, "close"]) {
       opening.once(event, () => clearTimeout(timer));
     }
