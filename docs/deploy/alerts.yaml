@@ -29,6 +29,20 @@ groups:
         annotations:
           summary: Over 5,000 records have waited at stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} for 10 minutes.
           action: Start more instances of its service, or raise the parallelism of the stage.
+      - alert: ConveyorRecordsLate
+        expr: histogram_quantile(0.99, sum by (pipeline, le) (rate(conveyor_pipeline_latency_seconds_bucket[5m]))) > 10
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Over 1 % of the records of pipeline {{ $labels.pipeline }} take more than 10 s from arrival to settlement.
+          action: Run "ctl status {{ $labels.pipeline }}", and speed up the last stage at which many records wait.
+      - alert: ConveyorServiceSlow
+        expr: histogram_quantile(0.99, sum by (pipeline, stage, le) (rate(conveyor_stage_latency_seconds_bucket[5m]))) > 5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Calls of stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} take more than 5 s.
+          action: Look at the load of its service, or lower batch.max_records of the stage.
       - alert: ConveyorPullsFailing
         expr: conveyor_pulls_failing > 0
         for: 5m

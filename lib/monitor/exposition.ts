@@ -23,8 +23,8 @@ export function numbers(
 ): ReadonlyMap<string, number> {
   const values = new Map<string, number>();
   for (const { name, samples } of merged(sources)) {
-    for (const { labels, value } of samples) {
-      values.set(name + labelsOf(labels), value);
+    for (const { suffix = "", labels, value } of samples) {
+      values.set(name + suffix + labelsOf(labels), value);
     }
   }
   return values;
@@ -46,8 +46,8 @@ function merged(sources: readonly MetricSource[]): Iterable<Metric> {
   return metrics.values();
 }
 
-function lineOf(name: string, { labels, value }: Sample): string {
-  return `${name}${labelsOf(labels)} ${numberOf(value)}`;
+function lineOf(name: string, { suffix = "", labels, value }: Sample): string {
+  return `${name}${suffix}${labelsOf(labels)} ${numberOf(value)}`;
 }
 
 function labelsOf(labels: Sample["labels"]): string {

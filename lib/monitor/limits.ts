@@ -5,3 +5,5 @@
 
 /** Time between checks of the event loop's delay. */
 export const loopLagProbeMs = 500;
+/** Time for which a delay of the event loop is reported. It is the default interval of Prometheus. */
+export const loopLagKeptMs = 60_000;

@@ -1,7 +1,8 @@
-/** Metrics of the process: CPU time, memory, and the delay of the event loop. */
+/** Metrics of the process: version, CPU time, memory, and the delay of the event loop. */
+import manifest from "../../deno.json" with { type: "json" };
 import type { Clock } from "../base/clock.ts";
 import type { Scheduler } from "../base/scheduler.ts";
-import { loopLagProbeMs } from "./limits.ts";
+import { loopLagKeptMs, loopLagProbeMs } from "./limits.ts";
 import { processUse } from "./process_share.ts";
 import { type Metric, single } from "./sample.ts";
 
@@ -10,7 +11,8 @@ export class ProcessMetrics {
   readonly #scheduler: Scheduler;
   readonly #clock: Clock;
   #cancel: () => void;
-  #lagMs = 0;
+  /** The delays of the latest probes. */
+  readonly #lagsMs: number[] = [];
 
   constructor(scheduler: Scheduler, clock: Clock) {
     this.#scheduler = scheduler;
@@ -18,7 +20,7 @@ export class ProcessMetrics {
     this.#cancel = this.#probe();
   }
 
-  /** The current metrics. The delay is the longest one since the last call. */
+  /** The current metrics. Reading changes nothing, so several scrapers see the same. */
   *metrics(): Generator<Metric, void, void> {
     const { rss, heapUsed, external } = Deno.memoryUsage();
     yield single(
@@ -48,10 +50,15 @@ export class ProcessMetrics {
     yield single(
       "conveyor_event_loop_lag_seconds",
       "gauge",
-      "Longest delay of the event loop since metrics were last read.",
-      this.#lagMs / 1_000,
+      "Longest delay of the event loop in the last minute.",
+      Math.max(0, ...this.#lagsMs) / 1_000,
     );
-    this.#lagMs = 0;
+    yield {
+      name: "conveyor_build_info",
+      kind: "gauge",
+      help: "Always 1. The label has the version of the program.",
+      samples: [{ labels: { version: manifest.version }, value: 1 }],
+    };
   }
 
   close(): void {
@@ -62,7 +69,8 @@ export class ProcessMetrics {
     const dueMs = this.#clock.monotonicMs() + loopLagProbeMs;
     return this.#scheduler.after(loopLagProbeMs, () => {
       const lateMs = this.#clock.monotonicMs() - dueMs;
-      this.#lagMs = Math.max(this.#lagMs, lateMs);
+      const probes = this.#lagsMs.push(lateMs);
+      if (probes > loopLagKeptMs / loopLagProbeMs) this.#lagsMs.shift();
       this.#cancel = this.#probe();
     });
   }

@@ -3,8 +3,8 @@
  * metrics that are not read cost almost nothing.
  */
 
-/** A counter never decreases. A gauge can go up and down. */
-export type MetricKind = "counter" | "gauge";
+/** A counter never decreases. A gauge can go up and down. A histogram counts values in buckets. */
+export type MetricKind = "counter" | "gauge" | "histogram";
 
 /** A metric with its samples. */
 export interface Metric {
@@ -18,6 +18,8 @@ export interface Metric {
 
 /** One value of a metric. */
 export interface Sample {
+  /** Follows the name of a histogram: `_bucket`, `_sum` or `_count`. */
+  readonly suffix?: string;
   readonly labels: { readonly [name: string]: string };
   readonly value: number;
 }

@@ -45,6 +45,8 @@ export const pullBatchBytes = 1024 * 1024;
 
 /** Stages of a pipeline, and edges. More are refused. */
 export const pipelineStagesMax = 1_000;
+/** Stages with a histogram in the metrics, which takes 19 series. Further stages have none. */
+export const stageHistogramsMax = 1_000;
 export const pipelineEdgesMax = 10_000;
 /** Routing rules of a stage, and targets of a rule. More are refused. */
 export const stageRulesMax = 1_000;

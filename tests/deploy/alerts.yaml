@@ -25,6 +25,18 @@ tests:
         values: 7x60
       - series: conveyor_stage_condition_failures_total{pipeline="p", stage="s"}
         values: 7x60
+      - series: conveyor_pipeline_latency_seconds_bucket{pipeline="p", stage="in", le="1"}
+        values: 0+999x60
+      - series: conveyor_pipeline_latency_seconds_bucket{pipeline="p", stage="in", le="25"}
+        values: 0+1000x60
+      - series: conveyor_pipeline_latency_seconds_bucket{pipeline="p", stage="in", le="+Inf"}
+        values: 0+1000x60
+      - series: conveyor_stage_latency_seconds_bucket{pipeline="p", stage="s", le="1"}
+        values: 0+999x60
+      - series: conveyor_stage_latency_seconds_bucket{pipeline="p", stage="s", le="25"}
+        values: 0+1000x60
+      - series: conveyor_stage_latency_seconds_bucket{pipeline="p", stage="s", le="+Inf"}
+        values: 0+1000x60
     promql_expr_test:
       - expr: count(ALERTS) or vector(0)
         eval_time: 30m
@@ -57,10 +69,27 @@ tests:
         values: 0+1x60
       - series: conveyor_stage_condition_failures_total{pipeline="p", stage="bad"}
         values: 0+1x60
+      - series: conveyor_pipeline_latency_seconds_bucket{pipeline="p", stage="in", le="1"}
+        values: 0+900x60
+      - series: conveyor_pipeline_latency_seconds_bucket{pipeline="p", stage="in", le="25"}
+        values: 0+1000x60
+      - series: conveyor_pipeline_latency_seconds_bucket{pipeline="p", stage="in", le="+Inf"}
+        values: 0+1000x60
+      - series: conveyor_stage_latency_seconds_bucket{pipeline="p", stage="slow", le="1"}
+        values: 0+900x60
+      - series: conveyor_stage_latency_seconds_bucket{pipeline="p", stage="slow", le="25"}
+        values: 0+1000x60
+      - series: conveyor_stage_latency_seconds_bucket{pipeline="p", stage="slow", le="+Inf"}
+        values: 0+1000x60
     promql_expr_test:
       - expr: count by (alertname, instance, stage) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples:
+          - { labels: '{alertname="ConveyorRecordsLate"}', value: 1 }
+          - {
+              labels: '{alertname="ConveyorServiceSlow", stage="slow"}',
+              value: 1,
+            }
           - {
               labels: '{alertname="ConveyorRouterDown", instance="down"}',
               value: 1,

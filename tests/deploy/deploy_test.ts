@@ -136,7 +136,7 @@ Deno.test("The example of compose.yaml runs, and the router has all metrics and 
     const written = /^conveyor_stage_records_total\{.*stage="wall"\} [1-9]/m;
     await until(async () => written.test(await get("/metrics")));
 
-    const metrics = new Set(all(/^# HELP (\S+)/gm, await get("/metrics")));
+    const metrics = new Set(all(/^(?:# HELP )?(\w+)/gm, await get("/metrics")));
     const named = [file("alerts.yaml"), file("dashboard.json")].flatMap((
       text,
     ) => all(/\b((?:conveyor|process)_\w+)/g, text));

@@ -1,4 +1,5 @@
 /** Counters of the flow since the process started. The metrics show them. */
+import { Histogram } from "../../monitor/histogram.ts";
 
 /** The counters of one router or sidecar. */
 export class FlowCounters {
@@ -20,6 +21,8 @@ export class FlowCounters {
   abandoned = 0;
   offsetCommits = 0;
   offsetCommitFailures = 0;
+  /** Time from the arrival of a record to its settlement. */
+  readonly latency: Histogram = new Histogram();
 }
 
 /** The counters of one stage. */
@@ -37,6 +40,15 @@ export class StageCounters {
   callMs = 0;
   /** Results for records that were not in the request. */
   unknownResults = 0;
+  /** For each record, the duration of its call. At a source stage, the time from arrival to settlement. */
+  readonly latency: Histogram = new Histogram();
+  /** Records sent along each edge, by the id of its target. Undefined until the first is sent. */
+  sent: Map<string, number> | undefined;
+
+  countSent(targetId: string, records: number): void {
+    this.sent ??= new Map();
+    this.sent.set(targetId, (this.sent.get(targetId) ?? 0) + records);
+  }
 }
 
 /** The counters of a pipeline's stages, by stage id. */

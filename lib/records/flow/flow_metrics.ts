@@ -1,13 +1,14 @@
 /** The metrics of the flow, under the names that a scraper sees. */
 import type { Flow } from "./flow.ts";
+import { stageHistogramsMax } from "../limits.ts";
 import type { FlowCounters } from "./counters.ts";
 import type { StageReport } from "./flow_report.ts";
-import { type Metric, single } from "../../monitor/sample.ts";
+import { type Metric, type Sample, single } from "../../monitor/sample.ts";
 
 const totals: readonly (readonly [
   name: string,
   help: string,
-  counter: keyof FlowCounters,
+  counter: Exclude<keyof FlowCounters, "latency">,
 ])[] = [
   ["accepted", "Records acked as accepted.", "accepted"],
   ["duplicate", "Records acked as duplicates.", "duplicates"],
@@ -100,6 +101,32 @@ export function* flowMetrics(flow: Flow): Generator<Metric, void, void> {
       })),
     };
   }
+  const measured = stages.filter(({ report }) =>
+    report.latency.counts.length > 0
+  ).slice(0, stageHistogramsMax);
+  const latencies = (ofSources: boolean) =>
+    measured.filter(({ report }) => report.isSource === ofSources)
+      .flatMap(({ labels, report }) => report.latency.samples(labels));
+  yield latency(
+    "record",
+    "Time from the arrival of a record to its settlement.",
+    flow.counters.latency.samples(),
+  );
+  yield latency(
+    "pipeline",
+    "Time from arrival to settlement, by the source stage that took the record.",
+    latencies(true),
+  );
+  yield latency(
+    "stage",
+    "Duration of the call in which a stage processed a record.",
+    latencies(false),
+  );
+}
+
+function latency(of: string, help: string, samples: readonly Sample[]): Metric {
+  const name = `conveyor_${of}_latency_seconds`;
+  return { name, kind: "histogram", help, samples };
 }
 
 function gauge(name: string, help: string, value: number): Metric {

@@ -1,4 +1,5 @@
 /** The status of a pipeline for operators, by stage. It covers all versions of the pipeline that have records. */
+import type { Histogram } from "../../monitor/histogram.ts";
 import type { Failure } from "./failure.ts";
 import type { PipelineRun } from "./pipelines/pipeline_run.ts";
 import type { StageRun } from "./stages/stage_run.ts";
@@ -11,6 +12,7 @@ export interface PipelineReport {
 }
 
 export interface StageReport {
+  readonly isSource: boolean;
   readonly processed: number;
   readonly buffered: number;
   readonly errors: number;
@@ -22,6 +24,9 @@ export interface StageReport {
   readonly conditionFailure: string | undefined;
   /** Average duration of the answered calls. */
   readonly avgLatencyMs: number;
+  /** As in StageCounters. */
+  readonly latency: Histogram;
+  readonly sent: ReadonlyMap<string, number> | undefined;
   /** Why the stage waits. Undefined if it does not wait. */
   readonly trouble: Failure | undefined;
 }
@@ -48,6 +53,7 @@ function sum(before: StageReport | undefined, stage: StageRun): StageReport {
   const { counters } = stage;
   const { processed, errors, deadLettered, filtered, dropped } = counters;
   return {
+    isSource: stage.settings.kind === "source",
     processed,
     buffered: (before?.buffered ?? 0) + stage.buffered,
     errors,
@@ -58,6 +64,8 @@ function sum(before: StageReport | undefined, stage: StageRun): StageReport {
       stage.conditionFailures,
     conditionFailure: before?.conditionFailure ?? stage.conditionFailure,
     avgLatencyMs: counters.calls === 0 ? 0 : counters.callMs / counters.calls,
+    latency: counters.latency,
+    sent: counters.sent,
     trouble: before?.trouble ?? stage.trouble,
   };
 }

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { ProcessMetrics } from "../../../lib/monitor/process_metrics.ts";
 
-Deno.test("ProcessMetrics reports memory, and the longest delay since the last call", () => {
+Deno.test("ProcessMetrics reports memory, and the longest delay of the last minute to every scraper", () => {
   let nowMs = 0;
   let probe: (() => void) | undefined;
   const metrics = new ProcessMetrics({
@@ -18,7 +18,11 @@ Deno.test("ProcessMetrics reports memory, and the longest delay since the last c
     nowMs += 500 + late;
     probe!();
   }
-  assertEquals(lag(), 0.7);
+  assertEquals([lag(), lag()], [0.7, 0.7]);
+  for (let probes = 0; probes < 120; probes++) {
+    nowMs += 500;
+    probe!();
+  }
   assertEquals(lag(), 0);
   const [cpu, rss] = [...metrics.metrics()];
   assert(cpu!.samples[0]!.value > 0);

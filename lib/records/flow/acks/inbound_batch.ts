@@ -8,6 +8,7 @@
  */
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
+import type { Histogram } from "../../../monitor/histogram.ts";
 import type { Budget, SourceAccount } from "./budget.ts";
 import { sourceLineage } from "../lineage.ts";
 import { RecordBuffer } from "../record_buffer.ts";
@@ -35,7 +36,17 @@ export interface BatchMemory {
   readonly releaseBatch: (view: RecordView) => void;
 }
 
-/** Its public fields are changed only by AckTracker. */
+/** When a batch came from its source, and where its latency is counted. */
+export interface Arrival {
+  readonly atMs: number;
+  /** The source stages that got records of the batch. */
+  readonly stages: readonly {
+    readonly sourceId: string;
+    readonly latency: Histogram;
+  }[];
+}
+
+/** Its public fields are changed only by AckTracker, except for `arrival`. */
 export class InboundBatch {
   readonly sender: BatchSender;
   readonly view: RecordView;
@@ -56,6 +67,8 @@ export class InboundBatch {
   order = 0;
   /** True while the tracker has queued acks of the batch. */
   isQueued = false;
+  /** Undefined if the batch brought no new records from a source. */
+  arrival: Arrival | undefined;
   readonly #memory: BatchMemory;
   readonly #lineage: number | Float64Array;
   /** The account of the bytes, if records were accepted. */

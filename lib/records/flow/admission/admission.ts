@@ -21,6 +21,7 @@ import type { Source, Sources } from "./sources.ts";
 
 /** The accepted records of one source in a batch. */
 export interface Admitted {
+  readonly sourceId: string;
   readonly source: Source;
   readonly entries: readonly SourceEntry[];
   /** The places of the new records. */
@@ -140,7 +141,7 @@ function admittedOf(
         }
       }
     }
-    admitted.push({ source: source!, entries, records });
+    admitted.push({ sourceId, source: source!, entries, records });
   }
   return admitted;
 }

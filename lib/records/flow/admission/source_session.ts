@@ -23,6 +23,7 @@ import { ResendOrder } from "./resend_order.ts";
 import type { Pipelines } from "../pipelines/pipelines.ts";
 import type { Source, Sources } from "./sources.ts";
 import { stopping } from "../failure.ts";
+import { arrivalOf, measureSettled } from "./settlement_latency.ts";
 import { StreamCredit } from "./stream_credit.ts";
 import {
   readBatch,
@@ -164,7 +165,9 @@ export class SourceSession implements BatchSender, Producer {
     }
     const credit = isPulled ? count : this.#credit.spend(count, this.#source);
     this.#isSilent = false;
-    this.#batches.add({ view, badTexts, bytes: end - start, credit });
+    const arrivedMs = context.ports.clock.monotonicMs();
+    const size = end - start;
+    this.#batches.add({ view, badTexts, bytes: size, credit, arrivedMs });
     this.#inFlight += count;
     this.update();
   }
@@ -175,7 +178,8 @@ export class SourceSession implements BatchSender, Producer {
     if (!answers) this.#isSilent = true;
   }
 
-  #take({ view, badTexts, bytes, credit, rivals }: WaitingBatch): void {
+  #take(waiting: WaitingBatch): void {
+    const { view, badTexts, bytes, credit, rivals, arrivedMs } = waiting;
     const { context, sources, pipelines, pipelineId } = this.#host;
     const { tracker, budget } = context;
     this.hasPushed = true;
@@ -206,6 +210,7 @@ export class SourceSession implements BatchSender, Producer {
       this.#largestBytes = Math.max(this.#largestBytes, bytes);
     }
     if (admitted.length > 0) {
+      batch.arrival = arrivalOf(arrivedMs, admitted);
       batch.countBytes(admitted[0]!.source.account, bytes);
       const buffer = batch.bufferOf(slots);
       for (const { entries, records } of admitted) {
@@ -300,13 +305,15 @@ export class SourceSession implements BatchSender, Producer {
   }
 
   /** Counts the outcomes. Returns true if records were refused that can be sent again. */
-  #count({ ids, fresh, freshCount, outcomes, reasons }: InboundBatch): boolean {
+  #count(batch: InboundBatch): boolean {
+    const { ids, fresh, freshCount, outcomes, reasons } = batch;
     const { counters, deadLetterLog } = this.#host.context;
     let areRefused = false;
+    let accepted = 0;
     for (let n = 0; n < freshCount; n++) {
       const place = fresh[n]!;
       const outcome = outcomes[place]!;
-      if (outcome === Outcome.Accepted) counters.accepted++;
+      if (outcome === Outcome.Accepted) accepted++;
       else if (outcome === Outcome.Duplicate) counters.duplicates++;
       else {
         counters.rejected++;
@@ -325,6 +332,8 @@ export class SourceSession implements BatchSender, Producer {
         areRefused = true;
       }
     }
+    counters.accepted += accepted;
+    measureSettled(this.#host.context, batch, accepted);
     return areRefused;
   }
 

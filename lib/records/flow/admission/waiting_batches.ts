@@ -16,6 +16,8 @@ export interface WaitingBatch {
   /** Records with text that is not UTF-8. */
   readonly badTexts: BadTexts;
   readonly bytes: number;
+  /** When the batch was read, by the monotonic clock. */
+  readonly arrivedMs: number;
   /** Number of records with credit. These are the first ones of the batch. */
   readonly credit: number;
   /** Other connected producers of the batch's partitions. Undefined if there are none. */

@@ -142,8 +142,11 @@ export class PipelineRun implements PipelineScope {
     if (targets.length !== 1 || loose > 0) {
       if (targets.length > 0) this.#branch(buffer, records, targets, unrouted);
     }
+    const { counters } = this.stages[stage]!;
     for (const target of targets) {
-      this.stages[target.stage]!.add(buffer, target.records);
+      const next = this.stages[target.stage]!;
+      counters.countSent(next.settings.id, buffer.countOf(target.records));
+      next.add(buffer, target.records);
     }
     if (loose > 0) this.#endUnrouted(stage, buffer, unrouted);
   }

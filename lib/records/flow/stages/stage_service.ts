@@ -215,6 +215,8 @@ export class StageService<Kind extends ServedKind> {
     const ms = endMs - startMs;
     counters.calls++;
     counters.callMs += ms;
+    // Records at another sidecar are measured there.
+    if (this.#kind !== "relay") counters.latency.observe(ms, records);
     if (startMs >= (this.#passes.get(id)?.startMs ?? -Infinity)) {
       remember(this.#passes, id, { startMs, endMs });
     }
