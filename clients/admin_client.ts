@@ -179,6 +179,34 @@ export class AdminClient extends Client {
     return pipelines;
   }
 
+  /** All pipelines with their status, disabled ones too, in order of their id. */
+  async describePipelines(
+    options: GetPipelineOptions = {},
+  ): Promise<readonly PipelineDescription[]> {
+    const { includeSidecars = false, ...callOptions } = options;
+    const found: PipelineDescription[] = [];
+    let pageToken = "";
+    do {
+      const page = await this.call(methods.listPipelines, {
+        includeDisabled: true,
+        includeStatus: true,
+        includeSidecars,
+        pageToken,
+      }, callOptions);
+      // Older routers ignore the token, and list all pipelines without their status.
+      if (page.statuses.length < page.pipelines.length) found.length = 0;
+      for (const [at, config] of page.pipelines.entries()) {
+        const status = page.statuses[at];
+        const pipeline = status
+          ? { config, status }
+          : await this.getPipeline(config.id, options);
+        if (pipeline !== undefined) found.push(pipeline);
+      }
+      pageToken = page.nextPageToken;
+    } while (pageToken !== "");
+    return found;
+  }
+
   /** Enables a pipeline: it takes records. */
   async enablePipeline(
     pipelineId: string,

@@ -33,6 +33,19 @@ export interface Codec<T> {
 /** Fields of a decoded message that the schema does not know. They are encoded again. */
 export const unknownFields: unique symbol = Symbol("unknownFields");
 
+/** A message that its sender has serialized already. A codec passes the bytes on without a copy. */
+export function serialized<T>(bytes: Uint8Array): MessageInit<T> {
+  return new Serialized(bytes) as MessageInit<T>;
+}
+
+class Serialized {
+  readonly bytes: Uint8Array;
+
+  constructor(bytes: Uint8Array) {
+    this.bytes = bytes;
+  }
+}
+
 const codecs = new Map<Type, TypeCodec>();
 
 /** The codec of a type of the schema. */
@@ -66,6 +79,7 @@ class TypeCodec implements MessageCodec {
   }
 
   encode(message: Message): Uint8Array {
+    if (message instanceof Serialized) return message.bytes;
     const writer = new WireWriter();
     try {
       this.write(writer, message);

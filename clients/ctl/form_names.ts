@@ -5,9 +5,17 @@
  */
 import type { Enum, Field, Type } from "protobufjs";
 
+/** A long list asks for the same few names of the schema again and again. */
+const fieldNames = new Map<string, string>();
+
 /** Converts `stageType` to the name in the `.proto`: `stage_type`. */
 export function fieldName(camelCase: string): string {
-  return camelCase.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+  let name = fieldNames.get(camelCase);
+  if (name === undefined) {
+    name = camelCase.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+    fieldNames.set(camelCase, name);
+  }
+  return name;
 }
 
 /** Finds the field called `name`, in snake_case or camelCase. */

@@ -91,7 +91,7 @@ export async function status(call: Call): Promise<void> {
       if (before) await pause(rateMs);
       const now = await look(admin, id, includeSidecars);
       includeSidecars = false;
-      for (const each of now.found) {
+      for (const each of now.found.values()) {
         for (const { router, statusesOf } of places) {
           const statuses = statusesOf(each);
           if (statuses === undefined) continue;
@@ -146,7 +146,8 @@ function typeNameOf(type: StageType): string {
 /** The pipelines at one moment. */
 interface Look {
   readonly atMs: number;
-  readonly found: readonly PipelineDescription[];
+  /** By id. */
+  readonly found: ReadonlyMap<string, PipelineDescription>;
 }
 
 async function look(
@@ -154,14 +155,10 @@ async function look(
   id: string | undefined,
   includeSidecars: boolean,
 ): Promise<Look> {
-  const found: PipelineDescription[] = [];
-  if (id === undefined) {
-    for (const { id } of await admin.listPipelines(true)) {
-      const pipeline = await admin.getPipeline(id, { includeSidecars });
-      // It was deleted after the list was made.
-      if (pipeline !== undefined) found.push(pipeline);
-    }
-  } else found.push(await existing(admin, id, { includeSidecars }));
+  const all = id === undefined
+    ? await admin.describePipelines({ includeSidecars })
+    : [await existing(admin, id, { includeSidecars })];
+  const found = new Map(all.map((each) => [each.config.id, each]));
   return { atMs: systemClock.monotonicMs(), found };
 }
 
@@ -175,7 +172,7 @@ function rateOf(
   stageOf: (pipeline: PipelineDescription) => StageStatus | undefined,
 ): number {
   const [last, present] = [before, now].map(({ found }) => {
-    const same = found.find(({ config }) => config.id === pipelineId);
+    const same = found.get(pipelineId);
     return Number((same && stageOf(same))?.recordsProcessed ?? 0n);
   });
   const done = present! - last!;

@@ -35,3 +35,8 @@ export async function inTime<T>(
     over.abort();
   }
 }
+
+/** Resolves after the events that are waiting now. Long work calls it between its slices. */
+export function nextTurn(): Promise<void> {
+  return new Promise((resolve) => systemScheduler.soon(resolve));
+}

@@ -8,6 +8,11 @@ export const routerMessageBytesMin = 2 * 1024 * 1024;
 
 /** Time to prepare pipelines before other work gets its turn. */
 export const pipelinesSliceMs = 5;
+/** Offsets that are put into an answer before other work gets its turn. */
+export const offsetsPerTurn = 1_000;
+/** A page of pipelines ends after this many pipelines, or bytes of their configurations. */
+export const pipelinesPerPage = 500;
+export const pipelinePageBytes = 256 * 1024;
 
 /** A learner may get its vote if it is at most this many entries behind the commit index. */
 export const promoteLagEntries = 1_000;

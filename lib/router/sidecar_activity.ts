@@ -54,6 +54,7 @@ export class SidecarActivity {
   /** The status of a pipeline's stages, summed over all sidecars, by stage id. */
   async statuses(pipelineId: string): Promise<Statuses> {
     const { clock, state } = this.#parts;
+    if (state.sidecars.size === 0) return {};
     const nowMs = clock.monotonicMs();
     if (!this.#look || nowMs - this.#lookedAtMs > activityKeptMs) {
       this.#lookedAtMs = nowMs;

@@ -551,12 +551,30 @@ export interface StageStatus {
 export interface ListPipelinesRequest {
   /** Whether to include disabled ones. */
   includeDisabled: boolean;
+  /**
+   * Whether to send the status of each pipeline too. The answer then comes in
+   * pages.
+   */
+  includeStatus: boolean;
+  /** Whether the status includes the sidecars, as in GetPipelineRequest. */
+  includeSidecars: boolean;
+  /**
+   * The next_page_token of the previous page; empty: from the first pipeline.
+   */
+  pageToken: string;
 }
 
 /** Pipelines. */
 export interface ListPipelinesResponse {
   /** The pipelines, sorted by id. */
   pipelines: PipelineConfig[];
+  /**
+   * The status of each pipeline, in the same order. Only if requested; older
+   * routers send none.
+   */
+  statuses: PipelineStatus[];
+  /** Requests the next page; empty: this is the last one. */
+  nextPageToken: string;
 }
 
 /** A pipeline to enable. */

@@ -6,7 +6,11 @@ import { snapshotPartitions } from "../limits.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
 import type { OffsetTable } from "../../../proto/messages/state.ts";
 import { OrderedTable } from "./ordered_table.ts";
-import { PartitionTable } from "./partition_table.ts";
+import {
+  allPartitions,
+  type PartitionRange,
+  PartitionTable,
+} from "./partition_table.ts";
 import {
   compareUint64,
   putUint64,
@@ -85,9 +89,9 @@ export class OffsetTables {
   }
 
   /** The committed offsets of a key, in order of their partitions. */
-  list(key: string): PartitionOffset[] {
+  list(key: string, range?: PartitionRange): PartitionOffset[] {
     const table = this.#tables.get(key);
-    return table ? rowsOf(table) : [];
+    return table ? rowsOf(table, range) : [];
   }
 
   /** Number of `partitions` without an offset. */
@@ -144,10 +148,16 @@ function rowOf(partition: number, words: Uint32Array): PartitionOffset {
   };
 }
 
-function rowsOf(table: PartitionTable): PartitionOffset[] {
+function rowsOf(
+  table: PartitionTable,
+  { first, count } = allPartitions,
+): PartitionOffset[] {
   const words = new Uint32Array(rowWords);
   const rows: PartitionOffset[] = [];
-  for (const partition of table.walk(words)) rows.push(rowOf(partition, words));
+  for (const partition of table.walk(words, first)) {
+    if (rows.length === count) break;
+    rows.push(rowOf(partition, words));
+  }
   return rows;
 }
 

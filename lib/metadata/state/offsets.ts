@@ -13,7 +13,7 @@ import {
   OffsetTables,
   type PartitionOffset,
 } from "./offset_tables.ts";
-import type { PartitionTable } from "./partition_table.ts";
+import type { PartitionRange, PartitionTable } from "./partition_table.ts";
 import {
   badOffsets,
   raiseOffsets,
@@ -47,7 +47,7 @@ export interface OffsetsView {
   readonly size: number;
   get(sourceId: string, partition: number): PartitionOffset | undefined;
   /** The committed offsets of a source, in order of their partitions. */
-  list(sourceId: string): readonly PartitionOffset[];
+  list(sourceId: string, range?: PartitionRange): readonly PartitionOffset[];
 }
 
 /** The offsets, by source and partition. */
@@ -62,8 +62,8 @@ export class Offsets implements Aggregate, OffsetsView {
     return this.#tables.get(sourceId, partition);
   }
 
-  list(sourceId: string): readonly PartitionOffset[] {
-    return this.#tables.list(sourceId);
+  list(sourceId: string, range?: PartitionRange): readonly PartitionOffset[] {
+    return this.#tables.list(sourceId, range);
   }
 
   /** Replaces the committed offset, even by a lower one. Undefined deletes it. */

@@ -11,7 +11,11 @@ import type {
   SourceHolds,
 } from "../../../proto/messages/state.ts";
 import { OrderedTable } from "./ordered_table.ts";
-import { PartitionTable } from "./partition_table.ts";
+import {
+  allPartitions,
+  type PartitionRange,
+  PartitionTable,
+} from "./partition_table.ts";
 import type { Aggregate, SnapshotEntries } from "./types.ts";
 import { putUint64, putWhole, uint64Of, wholeOf } from "./uint64_words.ts";
 
@@ -32,7 +36,10 @@ export interface PartitionHoldsView {
   /** Undefined if the partition was never reset and has no hold. */
   get(sourceId: string, partition: number): PartitionHold | undefined;
   /** The partitions of a source that have a hold or an epoch, in order. */
-  list(sourceId: string): readonly (PartitionHold & { partition: number })[];
+  list(
+    sourceId: string,
+    range?: PartitionRange,
+  ): readonly (PartitionHold & { partition: number })[];
 }
 
 /**
@@ -66,11 +73,14 @@ export class PartitionHolds implements Aggregate, PartitionHoldsView {
     return table?.get(partition, known) ? rowOf(known) : undefined;
   }
 
-  list(sourceId: string): (PartitionHold & { partition: number })[] {
+  list(
+    sourceId: string,
+    { first, count }: PartitionRange = allPartitions,
+  ): (PartitionHold & { partition: number })[] {
     const table = this.#tables.get(sourceId);
     const words = new Uint32Array(rowWords);
     return table
-      ? Array.from(table.walk(words), (partition) => ({
+      ? Array.from(table.walk(words, first).take(count), (partition) => ({
         partition,
         ...rowOf(words),
       }))

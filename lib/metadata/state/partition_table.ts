@@ -13,6 +13,14 @@ const rowsAt = 2;
 const rowsMax = 128;
 const rowsAtFirst = 4;
 
+/** Selects at most `count` partitions, from `first` on. */
+export interface PartitionRange {
+  readonly first: number;
+  readonly count: number;
+}
+
+export const allPartitions: PartitionRange = { first: 0, count: Infinity };
+
 /** Rows by partition. */
 export class PartitionTable {
   /** The epoch of all writes. Each snapshot begins a new epoch. */
@@ -69,11 +77,14 @@ export class PartitionTable {
     if (--page[countAt]! === 0) this.#pages.splice(this.#page, 1);
   }
 
-  /** The partitions in rising order. `into` has the words of each until the next step. */
-  *walk(into: Uint32Array): Generator<number> {
-    for (const page of this.#pages) {
+  /** The partitions from `first` on, in rising order. `into` has the words of each until the next step. */
+  *walk(into: Uint32Array, first = 0): Generator<number> {
+    this.#find(first);
+    for (let index = this.#page; index < this.#pages.length; index++) {
+      const page = this.#pages[index]!;
       const end = rowsAt + page[countAt]! * this.#stride;
       for (let at = rowsAt; at < end; at += this.#stride) {
+        if (page[at]! < first) continue;
         this.#copyWords(page, at, into);
         yield page[at]!;
       }

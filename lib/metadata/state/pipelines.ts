@@ -35,6 +35,8 @@ export interface PipelinesView {
   get(pipelineId: string): Readonly<Pipeline> | undefined;
   /** All pipelines, in order of their id. */
   list(): Readonly<Pipeline>[];
+  /** The pipelines from this id on, in order. The state must not change during the iteration. */
+  from(pipelineId: string): Iterable<Readonly<Pipeline>>;
   /** The stages with this id, in order of their pipelines' ids. */
   stagesNamed(stageId: string): StageOutline[];
   /** The enabled pipelines with a stage that selects this service by name, in order of their id. */
@@ -57,6 +59,12 @@ export class Pipelines implements Aggregate, PipelinesView {
 
   list(): Readonly<Pipeline>[] {
     return [...this.#table.values()];
+  }
+
+  *from(pipelineId: string): Iterable<Readonly<Pipeline>> {
+    for (const [, pipeline] of this.#table.entriesFrom(pipelineId)) {
+      yield pipeline;
+    }
   }
 
   stagesNamed(stageId: string): StageOutline[] {

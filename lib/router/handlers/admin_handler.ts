@@ -7,6 +7,7 @@
 import { codecOf, type MessageInit } from "../../../proto/codec.ts";
 import type {
   PipelineConfig,
+  PipelineStatus,
   RouterAdminMethods,
   StageStatus,
 } from "../../../proto/messages/router.ts";
@@ -16,6 +17,7 @@ import { type Service, serviceOf } from "../../../proto/service.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import { pipelineBytesMax } from "../../metadata/limits.ts";
+import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
 import { requiredString } from "../../base/options.ts";
 import { compilePipeline } from "../../records/pipeline/pipeline.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
@@ -175,30 +177,24 @@ export class AdminHandler implements AdminHandlers {
     return {
       found: true,
       config: configOf(pipeline),
-      status: {
-        enabled: pipeline.enabled,
-        version: BigInt(pipeline.version),
-        createdAt: timestampOf(pipeline.createdAtMs),
-        updatedAt: timestampOf(pipeline.updatedAtMs),
-        stageStatuses: this.#activity.stageStatuses(pipelineId),
-        ...includeSidecars && {
-          sidecarStatuses: await this.#activity.sidecarStatuses(pipelineId),
-        },
-      },
+      status: await this.#statusOf(pipeline, includeSidecars),
     };
   };
 
   listPipelines: AdminHandlers["listPipelines"] = async (
-    { includeDisabled },
+    { includeDisabled, includeStatus, includeSidecars, pageToken },
     { signal },
   ) => {
     const state = await this.#replicated.upToDate(signal);
-    const pipelines = state.pipelines.list();
-    return {
-      pipelines: pipelines
-        .filter(({ enabled }) => enabled || includeDisabled)
-        .map(configOf),
-    };
+    const wanted = Iterator.from(state.pipelines.from(pageToken)).filter((
+      { enabled },
+    ) => enabled || includeDisabled);
+    if (!includeStatus) return { pipelines: Array.from(wanted, configOf) };
+    const { page, nextPageToken } = firstPage(wanted);
+    const statuses = await Promise.all(
+      page.map((pipeline) => this.#statusOf(pipeline, includeSidecars)),
+    );
+    return { pipelines: page.map(configOf), statuses, nextPageToken };
   };
 
   enablePipeline: AdminHandlers["enablePipeline"] = async (
@@ -249,6 +245,23 @@ export class AdminHandler implements AdminHandlers {
     return { metrics: Object.fromEntries(chosen) };
   };
 
+  async #statusOf(
+    pipeline: Readonly<Pipeline>,
+    includeSidecars: boolean,
+  ): Promise<MessageInit<PipelineStatus>> {
+    const { pipelineId } = pipeline;
+    return {
+      enabled: pipeline.enabled,
+      version: BigInt(pipeline.version),
+      createdAt: timestampOf(pipeline.createdAtMs),
+      updatedAt: timestampOf(pipeline.updatedAtMs),
+      stageStatuses: this.#activity.stageStatuses(pipelineId),
+      ...includeSidecars && {
+        sidecarStatuses: await this.#activity.sidecarStatuses(pipelineId),
+      },
+    };
+  }
+
   async #setEnabled(
     pipelineId: string,
     enabled: boolean,
@@ -261,6 +274,21 @@ export class AdminHandler implements AdminHandlers {
       signal,
     );
   }
+}
+
+function firstPage(
+  pipelines: Iterable<Readonly<Pipeline>>,
+): { page: Readonly<Pipeline>[]; nextPageToken: string } {
+  const page = [];
+  let bytes = 0;
+  for (const pipeline of pipelines) {
+    if (page.length === pipelinesPerPage || bytes >= pipelinePageBytes) {
+      return { page, nextPageToken: pipeline.pipelineId };
+    }
+    page.push(pipeline);
+    bytes += pipeline.config.length;
+  }
+  return { page, nextPageToken: "" };
 }
 
 /** The configuration in the state. */

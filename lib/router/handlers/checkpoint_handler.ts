@@ -12,7 +12,6 @@ import type {
   SkipRefusedRecordsRequest,
 } from "../../../proto/messages/checkpoint.ts";
 import type { Watermark } from "../../../proto/messages/common.ts";
-import type { Timestamp } from "../../../proto/messages/google.ts";
 import { type Service, serviceOf } from "../../../proto/service.ts";
 import { type Clock, systemClock } from "../../base/clock.ts";
 import { CommandBatcher } from "../../metadata/consensus/command_batcher.ts";
@@ -34,6 +33,11 @@ import {
   raiseWatermarks,
 } from "../../metadata/consensus/offset_changes.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
+import {
+  answerForPartition,
+  answerForSource,
+  type OffsetQuestion,
+} from "./source_offsets_answer.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 
 /** CheckpointService, for the gRPC server. */
@@ -51,9 +55,6 @@ export interface HoldingSidecars {
 }
 
 type CheckpointHandlers = Required<Handlers<CheckpointServiceMethods>>;
-
-/** The highest possible sequence number: nothing follows it. */
-const sequenceMax = 2n ** 64n - 1n;
 
 export class CheckpointHandler implements CheckpointHandlers {
   readonly #replicated: ReplicatedState;
@@ -118,22 +119,14 @@ export class CheckpointHandler implements CheckpointHandlers {
     const name = progressName(sourceId, pipelineId);
     // Acked records count as settled, even if their offset is not committed yet.
     await abortable(this.#flow.commitOffsets(name), signal);
-    const { offsets: table } = await this.#replicated.upToDate(signal);
-    const offsets: Record<number, bigint> = {};
-    const timestamps: Record<number, Timestamp> = {};
-    const one = partition !== undefined && table.get(name, partition);
-    const all = partition === undefined ? table.list(name) : [];
-    for (const { partition, offset, committedAtMs } of one ? [one] : all) {
-      const next = offset < sequenceMax ? offset + 1n : sequenceMax;
-      offsets[partition] = next;
-      this.#flow.resumesAt(name, partition, next);
-      timestamps[partition] = timestampOf(committedAtMs);
-    }
-    return {
-      offsets,
-      timestamps,
-      ...holdsIn(this.#replicated.state, name, partition),
+    const question: OffsetQuestion = {
+      state: await this.#replicated.upToDate(signal),
+      name,
+      resumesAt: (each, next) => this.#flow.resumesAt(name, each, next),
     };
+    return partition === undefined
+      ? answerForSource(question, signal)
+      : answerForPartition(question, partition);
   };
 
   resetSourceOffset: CheckpointHandlers["resetSourceOffset"] = async (

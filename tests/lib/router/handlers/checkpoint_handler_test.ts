@@ -7,7 +7,10 @@ import {
 } from "../../../../lib/router/handlers/checkpoint_handler.ts";
 import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
 import { checkpointBytesMax } from "../../../../lib/metadata/limits.ts";
-import { watermarkIdleMs } from "../../../../lib/router/limits.ts";
+import {
+  offsetsPerTurn,
+  watermarkIdleMs,
+} from "../../../../lib/router/limits.ts";
 import { Loopback } from "../../../fixtures/loopback.ts";
 import { pipelineConfig } from "../../../fixtures/pipelines.ts";
 import { rejection } from "../../../fixtures/rejection.ts";
@@ -381,4 +384,33 @@ Deno.test("getPipelineCheckpoints() returns the progress of one pipeline", async
   ]);
   assertEquals(sourceOffsets, { in: { offsets: { 2: 9n } } });
   assertEquals(watermarks.map(({ sourceId }) => sourceId), ["in"]);
+});
+
+Deno.test("getSourceOffset() lets other work run between the pages of many partitions", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { replicated } = cluster.node(1);
+  const partitions = [...Array(2 * offsetsPerTurn + 1).keys()];
+  await replicated.change("commit", {
+    commitOffsets: {
+      sources: [{ sourceId: "s", partitions, offsets: partitions.map(BigInt) }],
+    },
+  });
+  let read = 0;
+  let readInFirstTurn = 0;
+  const resumesAt = (): void => {
+    if (read++ === 0) setImmediate(() => readInFirstTurn = read);
+  };
+  const calls = new Loopback().add(
+    checkpointService,
+    new CheckpointHandler(replicated, { ...committedFlow, resumesAt }),
+  );
+  const { message } = await calls.unary(methods.getSourceOffset, {
+    sourceId: "s",
+  });
+  assertEquals(
+    Object.values(message.offsets),
+    partitions.map((each) => BigInt(each + 1)),
+  );
+  assertEquals(Object.keys(message.timestamps).map(Number), partitions);
+  assertEquals(readInFirstTurn, offsetsPerTurn);
 });

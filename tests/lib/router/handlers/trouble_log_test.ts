@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { Histogram } from "../../../../lib/monitor/histogram.ts";
 import type { Failure } from "../../../../lib/records/flow/failure.ts";
 import type { FailedCondition } from "../../../../lib/records/flow/flow_context.ts";
 import type { StageReport } from "../../../../lib/records/flow/flow_report.ts";
@@ -11,6 +12,9 @@ Deno.test("TroubleLog logs once that a stage waits, and once that it has resumed
   const time = new VirtualTime();
   let trouble: Failure | undefined;
   const stage: StageReport = {
+    isSource: false,
+    latency: new Histogram(),
+    sent: undefined,
     processed: 0,
     buffered: 3,
     errors: 0,

@@ -1,0 +1,46 @@
+import { assertEquals } from "@std/assert";
+import { AdminClient } from "@conveyor/grpc";
+import { adminService } from "../../lib/router/handlers/admin_handler.ts";
+import { pipelinePageBytes } from "../../lib/router/limits.ts";
+import { Loopback } from "../fixtures/loopback.ts";
+import { pipelineConfig } from "../fixtures/pipelines.ts";
+import { StateCluster } from "../fixtures/state_cluster.ts";
+
+Deno.test("describePipelines() reads all pages", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { calls } = cluster.node(1);
+  const admin = new AdminClient(calls);
+  const description = "x".repeat(pipelinePageBytes / 2);
+  for (const id of "abc") {
+    await admin.createPipeline(
+      pipelineConfig({ id, description, enabled: id !== "b" }),
+    );
+  }
+  const { message } = await calls.unary(adminService.methods.listPipelines, {
+    includeDisabled: true,
+    includeStatus: true,
+  });
+  assertEquals([message.statuses.length, message.nextPageToken], [2, "c"]);
+  const options = { includeSidecars: true };
+  assertEquals(
+    await admin.describePipelines(options),
+    await Promise.all(
+      [..."abc"].map(async (id) => (await admin.getPipeline(id, options))!),
+    ),
+  );
+});
+
+Deno.test("describePipelines() asks an older router for each pipeline", async () => {
+  const admin = new AdminClient(new Loopback().add(adminService, {
+    listPipelines: () => ({ pipelines: [{ id: "a" }, { id: "deleted" }] }),
+    getPipeline: ({ pipelineId: id }) => ({
+      found: id === "a",
+      config: { id },
+      status: { version: 4n },
+    }),
+  }));
+  const found = await admin.describePipelines();
+  assertEquals(found.map(({ config, status }) => [config.id, status.version]), [
+    ["a", 4n],
+  ]);
+});
