@@ -1,0 +1,195 @@
+/** An Apache Kafka broker for one test. `.ci/servers/kafka` installs it. */
+import { existsSync } from "node:fs";
+import { Admin, Producer, stringSerializers } from "@platformatic/kafka";
+import { freePort } from "../../fixtures/free_ports.ts";
+import { signalled } from "../../fixtures/signalled.ts";
+import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
+import { until } from "../../fixtures/until.ts";
+
+const jars = `${
+  Deno.env.get("CONVEYOR_TEST_SERVERS") ??
+    `${Deno.env.get("HOME")}/.cache/conveyor-test-servers`
+}/kafka`;
+
+/** The reason why the broker cannot run, or undefined. */
+export const kafkaMissing: string | undefined = existsSync(jars)
+  ? undefined
+  : "Kafka is not installed; run .ci/servers/kafka";
+
+export class KafkaServer implements AsyncDisposable {
+  readonly address: string = `127.0.0.1:${freePort()}`;
+  /** Needs TLS with `tests/fixtures/tls/ca.pem`, and SASL as "ada" with the password "lovelace". */
+  readonly secureAddress: string = `localhost:${freePort()}`;
+  readonly #behindProxy = freePort();
+  /** Carries all connections of clients that start at `proxiedAddress`. */
+  readonly proxy: TcpProxy = new TcpProxy(this.#behindProxy);
+  readonly proxiedAddress: string = `127.0.0.1:${this.proxy.port}`;
+  /** Options for clients of the test. */
+  readonly client = {
+    clientId: "test",
+    bootstrapBrokers: [this.address],
+    timeout: 30_000,
+    retries: 300,
+    retryDelay: 100,
+  };
+  readonly admin: Admin = new Admin(this.client);
+  readonly #folder = Deno.makeTempDirSync({ prefix: "conveyor-kafka-" });
+  #process: Deno.ChildProcess | undefined;
+
+  static async start(): Promise<KafkaServer> {
+    const server = new KafkaServer();
+    try {
+      await server.#create();
+      await server.restart();
+      return server;
+    } catch (error) {
+      await server[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  /** Resolves when the broker leads all partitions of the new topic. */
+  async createTopic(
+    topic: string,
+    partitions = 1,
+    settings: Readonly<Record<string, string>> = {},
+  ): Promise<void> {
+    const configs = Object.entries(settings)
+      .map(([name, value]) => ({ name, value }));
+    await this.admin.createTopics({
+      topics: [topic],
+      partitions,
+      replicas: 1,
+      configs,
+    });
+    await this.leads(topic, partitions);
+  }
+
+  /** Resolves when the broker leads this many partitions of the topic. */
+  leads(name: string, length: number): Promise<void> {
+    const partitions = Array.from(
+      { length },
+      (_, partitionIndex) => ({ partitionIndex, timestamp: -1n }),
+    );
+    return until(async () => {
+      try {
+        const { topics } = await this.admin.metadata({
+          topics: [name],
+          forceUpdate: true,
+        });
+        if (topics.get(name)?.partitionsCount !== length) return false;
+        await this.admin.listOffsets({ topics: [{ name, partitions }] });
+        return true;
+      } catch {
+        return false;
+      }
+    });
+  }
+
+  /** Appends messages. Without `partition` they go to all partitions in turn. */
+  async produce(
+    topic: string,
+    values: readonly string[],
+    partition?: number,
+  ): Promise<void> {
+    const producer = new Producer({
+      ...this.client,
+      serializers: stringSerializers,
+    });
+    try {
+      for (let at = 0; at < values.length; at += 2_000) {
+        const messages = values.slice(at, at + 2_000).map((value) => (
+          { topic, value, ...partition !== undefined && { partition } }
+        ));
+        await producer.send({ messages, acks: -1 });
+      }
+    } finally {
+      await producer.close();
+    }
+  }
+
+  /** Runs one of Kafka's own tools, and returns its output. */
+  async tool(main: string, ...args: readonly string[]): Promise<string> {
+    const { success, stdout, stderr } = await this.#java(
+      [main, ...args],
+      "piped",
+    ).output();
+    if (!success) throw new Error(new TextDecoder().decode(stderr));
+    return new TextDecoder().decode(stdout);
+  }
+
+  async kill(): Promise<void> {
+    if (this.#process) signalled(this.#process, "SIGKILL");
+    await this.#process?.status;
+    this.#process = undefined;
+  }
+
+  /** Kills the broker if it runs, and starts it with the same data and ports. */
+  async restart(): Promise<void> {
+    await this.kill();
+    this.#process = this.#java(["kafka.Kafka", "server.properties"], "null")
+      .spawn();
+    await until(() => this.admin.listTopics().then(() => true, () => false));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.admin.close();
+    await this.kill();
+    await this.proxy[Symbol.asyncDispose]();
+    await Deno.remove(this.#folder, { recursive: true });
+  }
+
+  async #create(): Promise<void> {
+    const tls = new URL("../../fixtures/tls/", import.meta.url);
+    await Deno.writeTextFile(
+      `${this.#folder}/keystore.pem`,
+      await Deno.readTextFile(new URL("server.key", tls)) +
+        await Deno.readTextFile(new URL("server.pem", tls)),
+    );
+    const controller = `127.0.0.1:${freePort()}`;
+    const direct =
+      `PLAINTEXT://${this.address},SASL_SSL://${this.secureAddress}`;
+    const security = "org.apache.kafka.common.security";
+    await Deno.writeTextFile(
+      `${this.#folder}/server.properties`,
+      `node.id=1
+      process.roles=broker,controller
+      controller.quorum.voters=1@${controller}
+      controller.listener.names=CONTROLLER
+      listeners=${direct},PROXIED://127.0.0.1:${this.#behindProxy},CONTROLLER://${controller}
+      advertised.listeners=${direct},PROXIED://${this.proxiedAddress}
+      listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,PROXIED:PLAINTEXT,CONTROLLER:PLAINTEXT
+      ssl.keystore.type=PEM
+      ssl.keystore.location=keystore.pem
+      sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512
+      listener.name.sasl_ssl.plain.sasl.jaas.config=${security}.plain.PlainLoginModule required user_ada="lovelace";
+      listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=${security}.scram.ScramLoginModule required;
+      log.dirs=data
+      log.cleaner.backoff.ms=200
+      log.cleaner.dedupe.buffer.size=4000000
+      offsets.topic.replication.factor=1
+      transaction.state.log.num.partitions=1
+      transaction.state.log.replication.factor=1
+      transaction.state.log.min.isr=1`,
+    );
+    await this.tool(
+      ...["kafka.tools.StorageTool", "format"],
+      "--config=server.properties",
+      "--cluster-id=Y29udmV5b3ItdGVzdGluZw",
+      "--add-scram=SCRAM-SHA-512=[name=ada,password=lovelace]",
+    );
+  }
+
+  #java(args: readonly string[], output: "piped" | "null"): Deno.Command {
+    return new Deno.Command("java", {
+      args: [
+        ...["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"],
+        ...[`-Djava.io.tmpdir=${this.#folder}`, "-cp", `${jars}/*`, ...args],
+      ],
+      cwd: this.#folder,
+      stdin: "null",
+      stdout: output,
+      stderr: output,
+    });
+  }
+}

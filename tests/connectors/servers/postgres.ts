@@ -1,0 +1,114 @@
+/** A PostgreSQL server for one test. `.ci/servers/postgres` installs it. */
+import { existsSync, globSync } from "node:fs";
+import postgres from "postgres";
+import { freePort } from "../../fixtures/free_ports.ts";
+import { signalled } from "../../fixtures/signalled.ts";
+import { until } from "../../fixtures/until.ts";
+
+const programs = globSync("/usr/lib/postgresql/*/bin").sort()
+  .findLast((folder) => existsSync(`${folder}/initdb`));
+
+/** The reason why the server cannot run, or undefined. */
+export const postgresMissing: string | undefined = programs
+  ? undefined
+  : "PostgreSQL is not installed; run .ci/servers/postgres";
+
+/** PostgreSQL refuses to run as root. */
+const user = Deno.uid() === 0 ? { uid: 65534, gid: 65534 } : undefined;
+
+/** Asks for a password, and offers TLS for "localhost" with `tests/fixtures/tls/ca.pem`. */
+export class PostgresServer implements AsyncDisposable {
+  readonly port: number = freePort();
+  readonly url: string =
+    `postgres://postgres:elephant@127.0.0.1:${this.port}/postgres`;
+  /** A client for the test. It reconnects after a restart. */
+  readonly sql: postgres.Sql = postgres(this.url, {
+    onnotice: () => {},
+    backoff: () => 0.02,
+  });
+  readonly #folder = Deno.makeTempDirSync({ prefix: "conveyor-postgres-" });
+  #process: Deno.ChildProcess | undefined;
+
+  static async start(): Promise<PostgresServer> {
+    const server = new PostgresServer();
+    try {
+      await server.#create();
+      await server.restart();
+      return server;
+    } catch (error) {
+      await server[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  async count(table: string): Promise<number> {
+    const [row] = await this.sql`select count(*)::int from ${this.sql(table)}`;
+    return row!.count;
+  }
+
+  /** Ends all processes of the server without a checkpoint. The next start is a crash recovery. */
+  async kill(): Promise<void> {
+    if (this.#process) signalled(this.#process, "SIGQUIT");
+    await this.#process?.status;
+    this.#process = undefined;
+  }
+
+  /** Kills the server if it runs, and starts it with the same data and port. */
+  async restart(...settings: readonly string[]): Promise<void> {
+    await this.kill();
+    const flags = [
+      `port=${this.port}`,
+      "listen_addresses=127.0.0.1",
+      "unix_socket_directories=",
+      "wal_level=logical",
+      "fsync=off",
+      "ssl=on",
+      "ssl_cert_file=../server.pem",
+      "ssl_key_file=../server.key",
+      ...settings,
+    ].map((setting) => `--${setting}`);
+    this.#process = this.#command("postgres", flags, "null").spawn();
+    await until(() => this.sql`select`.then(() => true, () => false));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.sql.end({ timeout: 0 });
+    await this.kill();
+    await Deno.remove(this.#folder, { recursive: true });
+  }
+
+  async #create(): Promise<void> {
+    const tls = new URL("../../fixtures/tls/", import.meta.url);
+    const files = {
+      "password": "elephant",
+      "server.pem": await Deno.readTextFile(new URL("server.pem", tls)),
+      "server.key": await Deno.readTextFile(new URL("server.key", tls)),
+    };
+    if (user) await Deno.chown(this.#folder, user.uid, user.gid);
+    for (const [name, text] of Object.entries(files)) {
+      const path = `${this.#folder}/${name}`;
+      await Deno.writeTextFile(path, text, { mode: 0o600 });
+      if (user) await Deno.chown(path, user.uid, user.gid);
+    }
+    const { success, stderr } = await this.#command("initdb", [
+      ...["--username=postgres", "--pwfile=password", "--auth=scram-sha-256"],
+      ...["--encoding=UTF8", "--locale=C", "--no-sync"],
+    ], "piped").output();
+    if (!success) throw new Error(new TextDecoder().decode(stderr));
+  }
+
+  #command(
+    program: string,
+    args: readonly string[],
+    stderr: "piped" | "null",
+  ): Deno.Command {
+    return new Deno.Command(`${programs}/${program}`, {
+      args: ["-D", "data", ...args],
+      cwd: this.#folder,
+      stdin: "null",
+      stdout: "null",
+      stderr,
+      ...user,
+    });
+  }
+}
