@@ -11,4 +11,5 @@ export const sourceDrivers: Loaders<SourceDriver<unknown>> = {
 
 export const sinkDrivers: Loaders<SinkDriver<unknown>> = {
   log: () => import("./log/sink.ts"),
+  postgres: () => import("./postgres/sink.ts"),
 };

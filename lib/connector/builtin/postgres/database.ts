@@ -1,0 +1,110 @@
+/** Connects to PostgreSQL, and decides what its errors mean for a stage. */
+import postgres from "postgres";
+import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
+import {
+  postgresConnectTimeoutMs,
+  postgresSetupTimeoutMs,
+} from "../../limits.ts";
+import { answerOf } from "../session_sink.ts";
+import { addressOf, type ServerOptions } from "./spec.ts";
+
+export type Sql = postgres.Sql;
+type Settings = { readonly [name: string]: string };
+
+/** A client with one connection, which it opens at the first query. */
+export function connect(
+  { url, tls }: ServerOptions,
+  settings: Settings = {},
+): Sql {
+  const { username, searchParams } = new URL(url);
+  const hasSslMode = searchParams.has("sslmode") || searchParams.has("ssl");
+  return postgres(url, {
+    user: username ? "" : searchParams.get("user") ?? "postgres",
+    ...tls ? { ssl: tls } : !hasSslMode && { ssl: "prefer" },
+    max: 1,
+    max_lifetime: null,
+    connect_timeout: postgresConnectTimeoutMs / 1_000,
+    // Poolers do not keep prepared statements.
+    prepare: false,
+    fetch_types: false,
+    onnotice: () => {},
+    connection: { application_name: "conveyor", ...settings },
+  });
+}
+
+/** Closes the connection without waiting for queries. */
+export function disconnect(sql: Sql): Promise<void> {
+  return sql.end({ timeout: 0 });
+}
+
+/** Runs a few queries on a connection of their own, with a timeout. */
+export async function withDatabase<T>(
+  options: ServerOptions,
+  work: (sql: Sql) => Promise<T>,
+  settings?: Settings,
+): Promise<T> {
+  const sql = connect(options, settings);
+  try {
+    return await answerOf(serverOf(options), postgresSetupTimeoutMs, work(sql));
+  } catch (error) {
+    throw serverFault(options, error);
+  } finally {
+    await disconnect(sql);
+  }
+}
+
+export function serverOf(options: ServerOptions): string {
+  return `PostgreSQL at ${addressOf(options)}`;
+}
+
+/** SQLSTATEs that pass by themselves: connections, deadlocks, resources, shutdowns and locks. */
+const temporary = /^(08|25|40|53|57|58|55006|55P03)/;
+/** SQLSTATEs that a row causes: its values, constraints, sizes, and errors raised by triggers. */
+const ofRow = /^(21|22|23|44|54|P0)/;
+/** Codes of the library and the runtime for a failed login or TLS handshake. */
+const ofHandshake = /CERT|SIGNATURE|^(SSL|SASL|AUTH)_/;
+
+/** Converts an error for which no record is to blame. */
+export function serverFault(
+  options: ServerOptions,
+  error: unknown,
+): ConveyorError {
+  if (error instanceof ConveyorError) return error;
+  const { code = "" } = error as { readonly code?: string };
+  const isPermanent = error instanceof postgres.PostgresError
+    ? !temporary.test(code)
+    : ofHandshake.test(code);
+  return new ConveyorError(
+    isPermanent ? Code.FailedPrecondition : Code.Unavailable,
+    `Cannot use ${serverOf(options)}: ${wordsOf(error) || code}`,
+    { cause: error },
+  );
+}
+
+/** The reason for a dead letter, if a row caused the error. */
+export function rowFault(error: unknown): ConveyorError | undefined {
+  if (!(error instanceof postgres.PostgresError)) return undefined;
+  // Row security has the same SQLSTATE as a missing grant.
+  return ofRow.test(error.code) || error.routine === "ExecWithCheckOptions"
+    ? new ConveyorError(
+      Code.InvalidArgument,
+      `PostgreSQL refused the row: ${wordsOf(error)}`,
+    )
+    : undefined;
+}
+
+/** The error for a database that does not fit the options. */
+export function misfit(message: string): ConveyorError {
+  return new ConveyorError(Code.FailedPrecondition, message);
+}
+
+/** Quotes a name for places where SQL takes no parameter. */
+export function identifier(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`;
+}
+
+function wordsOf(error: unknown): string {
+  if (!(error instanceof postgres.PostgresError)) return messageOf(error);
+  const { message, detail, code } = error;
+  return `${message} (SQLSTATE ${code})${detail ? `. ${detail}` : ""}`;
+}

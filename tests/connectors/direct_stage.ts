@@ -1,0 +1,119 @@
+/** Calls the driver of a connector as the host does, without a router. */
+import { assertEquals } from "@std/assert";
+import type { CursorRecord } from "../../lib/connector/cursor_record.ts";
+import type {
+  Reader,
+  SinkDriver,
+  Spec,
+  StageContext,
+} from "../../lib/connector/hosted/contract.ts";
+import { Faults } from "../../lib/records/pipeline/faults.ts";
+import type { Record } from "../../proto/messages/common.ts";
+import { DeliveryGuarantee } from "../../proto/messages/sink.ts";
+
+export const bytesOf = (text: string): Uint8Array =>
+  new TextEncoder().encode(text);
+export const textOf = (bytes?: Uint8Array): string =>
+  new TextDecoder().decode(bytes);
+
+/** Reads valid options as they stand in a pipeline file. */
+export function optionsOf<T>(spec: Spec<T>, given: object): T {
+  const faults = new Faults();
+  const options = spec.options(given, "options", faults);
+  assertEquals(faults.list(), []);
+  return options;
+}
+
+/** A stage that keeps its warnings and errors in `logged`. */
+export function stageOf(
+  pipelineId = "test",
+): StageContext & { readonly logged: string[] } {
+  const logged: string[] = [];
+  const keep = (message: string, fields?: object): void =>
+    void logged.push(`${message} ${Deno.inspect(fields)}`);
+  const log = { debug: () => {}, info: () => {}, warn: keep, error: keep };
+  return { pipelineId, stageId: "stage", nodeId: 1, log, logged };
+}
+
+export interface DirectSink extends AsyncDisposable {
+  /** A text is a payload. Resolves with "ok" or the error of each record. */
+  write(
+    records: readonly (string | Partial<Record>)[],
+    timeoutMs?: number,
+  ): Promise<string[]>;
+}
+
+export async function openSink<T>(
+  driver: SinkDriver<T>,
+  options: T,
+): Promise<DirectSink> {
+  const sink = await driver.open(options, stageOf());
+  return {
+    write: async (records, timeoutMs = 60_000) => {
+      const results = await sink.writeBatch(records.map(recordOf), {
+        options: {
+          timeoutMs,
+          requireAck: true,
+          acceptsNotTried: true,
+          guarantee: DeliveryGuarantee.ExactlyOnce,
+        },
+        signal: new AbortController().signal,
+      });
+      return records.map((_, at) => String(results?.[at] ?? "ok"));
+    },
+    [Symbol.asyncDispose]: async () => await sink.close?.(),
+  };
+}
+
+function recordOf(given: string | Partial<Record>, at: number): Record {
+  return {
+    id: {
+      sourceId: "test",
+      partition: 0,
+      sequenceNumber: BigInt(at),
+      idempotencyKey: bytesOf(`${at}`),
+    },
+    recordType: "",
+    key: new Uint8Array(),
+    payload: new Uint8Array(),
+    metadata: {},
+    ...typeof given === "string" ? { payload: bytesOf(given) } : given,
+  } as Record;
+}
+
+/** One call of `read`. The reader advances only while the test waits for it. */
+export class Reading implements AsyncDisposable {
+  readonly #abort = new AbortController();
+  readonly #batches: AsyncIterator<readonly CursorRecord[]>;
+  #rest: CursorRecord[] = [];
+
+  constructor(reader: Reader, cursor?: string, partition = 0) {
+    const { signal } = this.#abort;
+    this.#batches = reader.read({ partition, cursor, signal })
+      [Symbol.asyncIterator]();
+  }
+
+  /** The next record, or the next cursor without a record. */
+  async next(): Promise<CursorRecord> {
+    while (this.#rest.length === 0) {
+      const { done, value } = await this.#batches.next();
+      if (done) throw new Error("the reader has ended");
+      this.#rest = value.toReversed();
+    }
+    return this.#rest.pop()!;
+  }
+
+  async take(count: number): Promise<CursorRecord[]> {
+    const records: CursorRecord[] = [];
+    while (records.length < count) {
+      const record = await this.next();
+      if (!record.skip) records.push(record);
+    }
+    return records;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#abort.abort();
+    await this.#batches.return?.();
+  }
+}

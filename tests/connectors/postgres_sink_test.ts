@@ -1,0 +1,171 @@
+/** The driver of the `postgres` sink against a real server. */
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { Code } from "../../lib/base/errors.ts";
+import { driver } from "../../lib/connector/builtin/postgres/sink.ts";
+import { postgresSink } from "../../lib/connector/builtin/postgres/spec.ts";
+import { rejection } from "../fixtures/rejection.ts";
+import { TcpProxy } from "../fixtures/tcp_proxy.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { bytesOf, openSink, optionsOf, stageOf } from "./direct_stage.ts";
+import { postgresMissing, PostgresServer } from "./servers/postgres.ts";
+
+testOrSkip(postgresMissing, "postgres sink", async (t) => {
+  await using server = await PostgresServer.start();
+  const { sql, url } = server;
+  const options = (given: object) => optionsOf(postgresSink, { url, ...given });
+  const open = (given: object) => openSink(driver, options(given));
+  const check = (given: object) => driver.check!(options(given), stageOf());
+  const rows = async (table: string) =>
+    (await sql.unsafe(`select t::text from ${table} t order by 1`)).map((
+      { t },
+    ) => t);
+
+  await t.step(
+    "keeps digits, fills in defaults, and drops repeats",
+    async () => {
+      await sql`create table orders (id bigint primary key, total numeric, tags text[], doc jsonb,
+      state text not null default 'new', twice numeric generated always as (total * 2) stored)`;
+      await using sink = await open({
+        table: "orders",
+        on_conflict: "nothing",
+      });
+      const records = [
+        '{"id":1,"tags":["a"],"doc":[1],"twice":0,"other":true}',
+        '{"id":2,"state":"paid"}',
+        '{"id":9007199254740993,"total":0.100000000000000001}',
+        '{"id":1}',
+      ];
+      await sink.write(records);
+      assertEquals(await sink.write(records), ["ok", "ok", "ok", "ok"]);
+      assertEquals(await rows("orders"), [
+        "(1,,{a},[1],new,)",
+        "(2,,,,paid,)",
+        "(9007199254740993,0.100000000000000001,,,new,0.200000000000000002)",
+      ]);
+    },
+  );
+
+  await t.step("updates in order, and follows a changed table", async () => {
+    await sql`create table stock (id int primary key, n int, note text, old int)`;
+    await using sink = await open({ table: "stock", on_conflict: "update" });
+    await sink.write([
+      '{"id":1,"n":1,"note":"kept"}',
+      '{"id":1,"n":2}',
+      '{"id":1,"n":3}',
+      '{"id":"1","n":4}',
+      '{"id":1}',
+    ]);
+    await sql`alter table stock add place text, drop old`;
+    await sink.write(['{"id":1,"place":"A"}']);
+    assertEquals(await rows("stock"), ["(1,4,kept,A)"]);
+  });
+
+  await t.step("maps columns, and keeps names and values as text", async () => {
+    const table = '"Odd; table"';
+    await sql.unsafe(
+      `create table ${table} ("a""b.c" text, k text, once text unique)`,
+    );
+    await using sink = await open({
+      table,
+      columns: { 'a"b.c': "text", k: "key", once: "idempotency_key" },
+      on_conflict: "nothing",
+      key: ["once"],
+    });
+    await sink.write([{ payload: bytesOf("';--$1"), key: bytesOf("ü") }]);
+    assertEquals(await rows(table), ["(';--$1,ü,30)"]);
+  });
+
+  await t.step(
+    "refuses only the bad records, in the server's words",
+    async () => {
+      await sql`create table picky (id int primary key check (id > 0), code varchar(2),
+      parent int references picky deferrable initially deferred)`;
+      await using sink = await open({ table: "picky" });
+      const cases = Object.entries({
+        '{"id":1}': "ok",
+        '{"id":-1}': "violates check constraint",
+        '{"id":"x"}': "invalid input syntax for type integer",
+        '{"id":2,"code":"long"}': "value too long",
+        '{"id":3,"code":"\\u0000"}': "unsupported Unicode escape",
+        '{"id":4,"parent":99}': "violates foreign key",
+        '{"id":1,"code":"b"}': "Key (id)=(1) already exists",
+        "no json": "must be JSON",
+        "[1]": "must have a value for a column of picky: id, code, parent",
+        '{"id":5}': "ok",
+      });
+      const results = await sink.write(cases.map(([payload]) => payload));
+      cases.forEach(([, says], at) => assertStringIncludes(results[at]!, says));
+      assertEquals(await rows("picky"), ["(1,,)", "(5,,)"]);
+    },
+  );
+
+  await t.step("warns if on_conflict has no unique key", async () => {
+    await sql`create table loose (id int generated always as identity primary key, n int)`;
+    const [warning] = await check({ table: "loose", on_conflict: "nothing" });
+    assertStringIncludes(warning!, "no unique key for on_conflict");
+    assertEquals(await check({ table: "loose" }), []);
+    assertEquals(await check({ table: "orders", on_conflict: "nothing" }), []);
+  });
+
+  await t.step("refuses options that do not fit the database", async () => {
+    await sql`create user guest password 'elephant'`;
+    for (
+      const [says, given] of Object.entries({
+        '"order": it does not exist': { table: "order" },
+        'did you mean "total"?': { columns: { totl: "json.total" } },
+        "needs a unique key among": { table: "loose", on_conflict: "update" },
+        "needs a unique key (total)": {
+          on_conflict: "nothing",
+          key: ["total"],
+        },
+        "password authentication failed": { url: url.replace("elephant", "x") },
+        'database "postgresx" does not exist': { url: `${url}x` },
+        "lacks the INSERT privilege": {
+          url: url.replace("//postgres", "//guest"),
+        },
+        "certificate": { tls: {} },
+      })
+    ) {
+      const checking = check({ table: "orders", ...given });
+      assertStringIncludes(
+        (await rejection(checking, Code.FailedPrecondition)).message,
+        says,
+      );
+    }
+  });
+
+  await t.step("verifies the server with an authority", async () => {
+    const ca = await Deno.readTextFile("tests/fixtures/tls/ca.pem");
+    const given = { table: "orders", tls: { ca } };
+    assertEquals(
+      await check({ ...given, url: url.replace("127.0.0.1", "localhost") }),
+      [],
+    );
+    await rejection(check(given), Code.FailedPrecondition);
+  });
+
+  await t.step(
+    "blames no record for a lock, a silent connection or a crash",
+    async () => {
+      await using proxy = new TcpProxy(server.port);
+      await using sink = await open({
+        url: url.replace(`${server.port}`, `${proxy.port}`),
+        table: "loose",
+      });
+      await sql.begin(async (transaction) => {
+        await transaction`lock loose`;
+        await rejection(sink.write(['{"n":0}'], 500), Code.Unavailable);
+      });
+      await sink.write(['{"n":1}']);
+      proxy.freeze();
+      await rejection(sink.write(['{"n":0}'], 200), Code.Unavailable);
+      await sink.write(['{"n":2}']);
+      await server.kill();
+      await rejection(sink.write(['{"n":0}']), Code.Unavailable);
+      await rejection(check({ table: "loose" }), Code.Unavailable);
+      await server.restart();
+      await sink.write(['{"n":3}']);
+      assertEquals(await rows("(select n from loose)"), ["(1)", "(2)", "(3)"]);
+    },
+  );
+});
