@@ -13,6 +13,8 @@ import { ResultView, type SentIds } from "./result_view.ts";
 export class TransformResultView extends ResultView {
   /** By result. Unknown numbers are included. */
   readonly statuses: TransformStatus[] = [];
+  /** By result: TransformResult.record_at_fault. */
+  readonly recordAtFault: boolean[] = [];
   /** The output records of all results, in order. */
   readonly outputs: RecordView = new RecordView();
   /** Output records with a text that is not UTF-8. */
@@ -78,6 +80,7 @@ export class TransformResultView extends ResultView {
 
   protected override clear(i: number): void {
     this.statuses[i] = 0;
+    this.recordAtFault[i] = false;
     this.#firstOutputs[i] = this.outputs.count;
   }
 
@@ -88,6 +91,7 @@ export class TransformResultView extends ResultView {
       this.outputs.addRecord(reader.pos, reader.valueEnd, this.badTexts);
       reader.pos = reader.valueEnd;
     } else if (tag === 0x22) this.readError(i);
+    else if (tag === 0xa8) this.recordAtFault[i] = reader.bool();
     else this.readNotTried(i, tag, 4, start);
   }
 

@@ -41,7 +41,11 @@ export type {
   ServerTlsOptions,
 } from "../net/rpc/server_options.ts";
 export { serveTransform } from "./serve_transform.ts";
+export type { PayloadViews } from "./function/sandbox/payload_views.ts";
 export type {
+  FunctionRecord,
+  RecordFunction,
+  ReturnedRecord,
   TransformContext,
   TransformFunction,
   TransformHandlers,

@@ -3,7 +3,7 @@
  * the function throws, the record failed and the rest of its batch continues, unless the error
  * means that the service cannot work now.
  */
-import type { MessageInit } from "../../proto/codec.ts";
+import { type MessageInit, unknownFields } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import {
   type ProcessStreamRequest,
@@ -13,12 +13,7 @@ import {
   TransformStatus,
 } from "../../proto/messages/transform.ts";
 import { type Service, serviceOf } from "../../proto/service.ts";
-import {
-  ConveyorError,
-  invalidArgument,
-  messageOf,
-  quote,
-} from "../base/errors.ts";
+import { ConveyorError, invalidArgument, messageOf } from "../base/errors.ts";
 import {
   requiredFunction,
   requiredObject,
@@ -26,6 +21,13 @@ import {
 } from "../base/options.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import { encodableResults } from "./encodable_results.ts";
+import {
+  type Output,
+  outputsOf,
+  type PayloadViews,
+  Utf8,
+  ViewedRecord,
+} from "./function/sandbox/payload_views.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
 import {
   heldBack,
@@ -55,14 +57,24 @@ export interface TransformContext {
   readonly signal: AbortSignal;
 }
 
+/** A record as a transform gets it: with `json`, `text` and `bytes` as views of its payload. */
+export interface FunctionRecord extends Record, PayloadViews {}
+
+/** A record as a transform returns it. A changed view becomes the payload; two are an error. */
+export interface ReturnedRecord
+  extends Omit<MessageInit<Record>, "key">, Partial<PayloadViews> {
+  /** The key. A string is sent as UTF-8. */
+  readonly key?: Uint8Array | string | undefined;
+}
+
 /**
  * A record replaces the original, an array splits it, and `null` filters it. A record without `id`
  * keeps the id of the original. Returning nothing, as a function without `return` does, is an
  * error: otherwise the record would be lost.
  */
-export type TransformOutput =
-  | MessageInit<Record>
-  | readonly MessageInit<Record>[]
+export type TransformOutput<Out = MessageInit<Record>> =
+  | Out
+  | readonly Out[]
   | null;
 
 /** The function or object that `serveTransform` serves. */
@@ -70,6 +82,12 @@ export type TransformFunction = (
   record: Record,
   context: TransformContext,
 ) => TransformOutput | Promise<TransformOutput>;
+
+/** A `TransformFunction` that uses the views of the payload. A `function` stage exports one. */
+export type RecordFunction = (
+  record: FunctionRecord,
+  context: TransformContext,
+) => TransformOutput<ReturnedRecord> | Promise<TransformOutput<ReturnedRecord>>;
 
 /**
  * A transform of whole batches, for models and stores that are faster with many records at once.
@@ -114,7 +132,7 @@ export interface TransformOptions extends ConnectorOptions {
  * ```
  */
 export async function serveTransform(
-  transform: TransformFunction | TransformHandlers,
+  transform: RecordFunction | TransformHandlers,
   options: TransformOptions = {},
 ): Promise<Connector> {
   const resolved = resolveConnectorOptions(options);
@@ -144,7 +162,7 @@ type Work = (
 ) => Promise<Result[]>;
 
 function oneByOne(
-  transform: TransformFunction,
+  transform: RecordFunction,
   { concurrency, order }: ResolvedConnectorOptions,
 ): Work {
   return async (records, config, call, acceptsNotTried) => {
@@ -154,7 +172,8 @@ function oneByOne(
       { concurrency, order, acceptsNotTried, call },
       async (record) => {
         try {
-          return resultOf(record, await transform(record, context));
+          const viewed = withViews(record);
+          return resultOf(record, await transform(viewed, context), viewed);
         } catch (error) {
           // The record is not to blame, so the router must wait instead of making it a dead letter.
           if (isOutage(error)) throw error;
@@ -248,23 +267,23 @@ function handlersOf(
   };
 }
 
-function resultOf(record: Record, output: unknown): Result {
+function resultOf(
+  record: Record,
+  output: unknown,
+  viewed?: ViewedRecord,
+): Result {
   try {
-    if (output instanceof Error) return errorOf(record, output);
     const outputs = outputsOf(output);
     return {
       originalId: record.id,
       status: statusOf(outputs.length),
-      outputRecords: outputs.map((each) => outputOf(each, record)),
+      outputRecords: outputs.map((each) =>
+        withId(viewed ? withoutViews(each, viewed) : each, record)
+      ),
     };
   } catch (error) {
     return errorOf(record, error);
   }
-}
-
-function outputsOf(output: unknown): readonly unknown[] {
-  if (output === null) return [];
-  return Array.isArray(output) ? output : [output];
 }
 
 function leftOut(record: Record): Result {
@@ -279,21 +298,24 @@ function errorOf(record: Record, error: unknown): Result {
   };
 }
 
-/**
- * Converts an output for sending. A value that is no record would be sent as an empty one, and its
- * payload would be lost.
- */
-function outputOf(made: unknown, origin: Record): MessageInit<Record> {
-  const prototype = typeof made === "object" && made !== null
-    ? Object.getPrototypeOf(made)
-    : undefined;
-  if (prototype !== Object.prototype && prototype !== null) {
-    throw new TypeError(
-      `a transform must return a record, records or null, but returned ${
-        quote(made)
-      }`,
-    );
-  }
+function withViews(record: Record): ViewedRecord {
+  const viewed = new ViewedRecord(record);
+  return unknownFields in record ? Object.assign(viewed, record) : viewed;
+}
+
+function withoutViews(output: Output, origin: ViewedRecord): Output {
+  const payload = encoded(ViewedRecord.payloadOf(output, origin));
+  const key = encoded(output.key);
+  const isSame = payload === output.payload && key === output.key;
+  return isSame ? output : { ...output, payload, key };
+}
+
+function encoded(value: unknown): unknown {
+  return typeof value === "string" ? Utf8.encoder.encode(value) : value;
+}
+
+/** The codec checks the fields of the result. */
+function withId(made: Output, origin: Record): MessageInit<Record> {
   const record = made as MessageInit<Record>;
   return record.id?.sourceId ? record : { ...record, id: origin.id };
 }

@@ -72,6 +72,12 @@ export interface TransformResult {
    * and counts no attempt. The other fields are then ignored.
    */
   notTried: boolean;
+  /**
+   * With an error: whether the record is certainly the cause, so that no retry
+   * can help. It becomes a dead letter at once, however many other records
+   * fail.
+   */
+  recordAtFault: boolean;
 }
 
 /** Status of a transformation. */

@@ -130,7 +130,10 @@ export class TransformCall implements StageCall {
     const isMade = status === TransformStatus.Success ||
       status === TransformStatus.Split;
     if (!isMade && status !== TransformStatus.Filtered) {
-      return batch.fail(position, RecordStatus.Failed, {
+      const failed = view.recordAtFault[result]
+        ? RecordStatus.FailedForGood
+        : RecordStatus.Failed;
+      return batch.fail(position, failed, {
         code: "INVALID_ARGUMENT",
         message: view.error(result) ||
           `the transform returned status ${status} without a message`,
