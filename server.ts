@@ -8,32 +8,7 @@
  *
  * @module
  */
-import { type Command, runCommand } from "./lib/cli/command.ts";
-import {
-  routerNeeds,
-  serverSettings,
-  toRouterOptions,
-} from "./lib/cli/server_settings.ts";
-import type { RouterServerOptions } from "./lib/router/router_options.ts";
+import { runCommand } from "./lib/cli/command.ts";
+import { routerCommand } from "./lib/cli/router_command.ts";
 
-const command: Command<RouterServerOptions> = {
-  name: "router",
-  usage: "server.ts [flags]",
-  settings: serverSettings,
-  optionsOf: toRouterOptions,
-  needsOf: routerNeeds,
-  make: async (options) => {
-    const { RouterServer } = await import("./lib/router/router_server.ts");
-    const router = new RouterServer(options);
-    return {
-      start: async () => {
-        const { grpc, raft, http } = await router.start();
-        return { grpc, ...(raft ? { raft } : {}), ...(http ? { http } : {}) };
-      },
-      run: () => router.run(),
-      close: () => router.close(),
-    };
-  },
-};
-
-if (import.meta.main) Deno.exit(await runCommand(command, Deno.args));
+if (import.meta.main) Deno.exit(await runCommand(routerCommand, Deno.args));

@@ -11,6 +11,7 @@ const root = new URL("../", import.meta.url);
  * included. It belongs to the first layer that matches its path.
  */
 const layers: readonly (readonly string[])[] = [
+  ["lib/pack/"],
   ["mod.ts", "server.ts", "clients/ctl/", "lib/sidecar/main.ts"],
   ["lib/cli/"],
   ["lib/sidecar/"],
@@ -189,9 +190,10 @@ Deno.test("architecture clients, ctl and the kit reach Deno through one file, so
   const door = "lib/base/platform.ts";
   const portable = new Set(
     sources.map(({ path }) => path).filter((path) =>
-      /^(clients\/\w+|clients\/ctl\/main|lib\/connector\/connector)\.ts$/.test(
-        path,
-      )
+      /^(clients\/\w+|clients\/ctl\/(main|conveyor)|lib\/connector\/connector)\.ts$/
+        .test(
+          path,
+        )
     ),
   );
   // Code that needs Deno is loaded with `import()`, which this walk does not follow. Node.js keeps

@@ -24,71 +24,9 @@
  * @module
  */
 import process from "node:process";
-import manifest from "../../deno.json" with { type: "json" };
-import { ConveyorError, messageOf } from "../../lib/base/errors.ts";
-import { subcommandHelp } from "../../lib/cli/help_text.ts";
-import { readCommandLine } from "../../lib/cli/subcommands.ts";
-import { exitCodeFor } from "../../lib/base/exit_codes.ts";
-import { print, type StandardStream } from "../../lib/base/platform.ts";
-import type { Call } from "./command.ts";
 import { commands } from "./commands.ts";
-import { globalFlags } from "./global_flags.ts";
-import { type Output, printable, render } from "./output.ts";
-import { readText } from "./files.ts";
-import { Session } from "./session.ts";
+import { runCtl } from "./run_ctl.ts";
 
-/** Runs the command. Resolves with the exit code of the process. */
-async function main(args: readonly string[]): Promise<number> {
-  let code = 0;
-  const fail = (error: unknown): void => {
-    tell("stderr", sentenceOf(error));
-    code = error instanceof ConveyorError ? exitCodeFor(error) : 1;
-  };
-  try {
-    const line = readCommandLine(commands, globalFlags, args);
-    switch (line.kind) {
-      case "help":
-        print(
-          "stdout",
-          subcommandHelp("ctl", commands, globalFlags, line.about),
-        );
-        break;
-      case "version":
-        print("stdout", `${manifest.name} ${manifest.version}\n`);
-        break;
-      case "run": {
-        const { command, words, flags } = line;
-        const output = flags.text("output") ?? command.output ?? "table";
-        const call: Call = {
-          words,
-          flags,
-          session: new Session(flags),
-          read: readText,
-          say: (text) => tell("stdout", text),
-          note: (text) => tell("stderr", text),
-          show: (found) => print("stdout", render(output as Output, found)),
-          fail,
-        };
-        await command.run(call);
-        break;
-      }
-      default:
-        line satisfies never;
-    }
-  } catch (error) {
-    fail(error);
-  }
-  return code;
+if (import.meta.main) {
+  process.exit(await runCtl("ctl", commands, process.argv.slice(2)));
 }
-
-/** The message of an error. The name of the call is left out if the router sent a full sentence. */
-function sentenceOf(error: unknown): string {
-  return messageOf(error).replace(/^Cannot call "\/[^"]+": (?=Cannot )/, "");
-}
-
-/** Prints a line, without control characters that a router may have sent. */
-function tell(to: StandardStream, text: string): void {
-  print(to, `${printable(text)}\n`);
-}
-
-if (import.meta.main) process.exit(await main(process.argv.slice(2)));

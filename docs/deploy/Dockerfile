@@ -3,13 +3,11 @@
 FROM denoland/deno:2.9.6
 
 WORKDIR /app
-COPY deno.json deno.lock mod.ts server.ts ./
+COPY deno.json deno.lock package.json mod.ts server.ts ./
 COPY clients clients
 COPY lib lib
 COPY proto proto
-# Only the demo and the tests use these two packages, which are half of all bytes.
-RUN deno remove --quiet vega-datasets grpc-js-reflection-client \
-  && deno cache --quiet --frozen server.ts clients/ctl/main.ts \
+RUN deno cache --quiet --frozen server.ts clients/ctl/main.ts \
   && install --directory --owner=deno --group=deno /data
 
 USER deno

@@ -6,12 +6,21 @@
 import { writeSync } from "node:fs";
 import process from "node:process";
 import { inspect as inspectInNode } from "node:util";
-import { messageOf } from "./errors.ts";
+import { Code, ConveyorError, messageOf } from "./errors.ts";
 
 /** The version of Deno, or undefined under Node.js. */
 export const denoVersion: string | undefined = process.versions.deno;
 
 const isDeno = denoVersion !== undefined;
+
+/** Throws FailedPrecondition under Node.js. `command` does the same as `action` from a shell. */
+export function requireDeno(action: string, command: string): void {
+  if (isDeno) return;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot ${action} under Node.js: run this program with Deno, or use "${command}"`,
+  );
+}
 
 /** A permission of Deno. */
 export type Permission = Deno.PermissionDescriptor;

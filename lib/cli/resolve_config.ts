@@ -34,15 +34,25 @@ export const otherFlags: readonly Flag[] = [
   ...commonFlags,
 ];
 
+/** All flags of a server with these settings. */
+export function flagsOf(settings: readonly Setting[]): readonly Flag[] {
+  return [
+    ...settings.map((each) => ({
+      ...each,
+      name: each.flag,
+      value: each.rule.kind === "file" ? "FILE" : "VALUE",
+      ...each.rule.kind === "choice" ? { choices: each.rule.choices } : {},
+    })),
+    ...otherFlags,
+  ];
+}
+
 /** Parses the arguments. An unknown or repeated flag is InvalidArgument. */
 export function parseCommandLine(
   settings: readonly Setting[],
   args: readonly string[],
 ): CommandLine {
-  const { words: [word], flags } = readFlags([
-    ...settings.map((each) => ({ ...each, name: each.flag, value: "VALUE" })),
-    ...otherFlags,
-  ], args);
+  const { words: [word], flags } = readFlags(flagsOf(settings), args);
   if (word !== undefined) {
     const rule = "this command takes flags only, each as --name value";
     throw notAccepted(word, rule);

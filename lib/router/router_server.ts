@@ -2,6 +2,7 @@
  * The router as a library: options in, a running router out. lib/router/running_router.ts has its
  * parts and their order.
  */
+import { requireDeno } from "../base/platform.ts";
 import {
   type ResolvedRouterOptions,
   resolveRouterOptions,
@@ -40,6 +41,7 @@ export class RouterServer implements AsyncDisposable {
 
   /** Checks the options. InvalidArgument names the invalid one. */
   constructor(options: RouterServerOptions = {}) {
+    requireDeno("create a router", "conveyor serve");
     this.#options = resolveRouterOptions(options);
   }
 

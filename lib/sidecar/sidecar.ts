@@ -2,6 +2,7 @@
  * The sidecar as a library: options in, a running sidecar out. running_sidecar.ts has its parts and
  * their order.
  */
+import { requireDeno } from "../base/platform.ts";
 import { optionsFor } from "../net/options_for.ts";
 import { RouterChannel } from "../../clients/router_channel.ts";
 import type { ConveyorError } from "../base/errors.ts";
@@ -45,6 +46,7 @@ export class Sidecar implements AsyncDisposable {
 
   /** Checks the options. InvalidArgument names the invalid one. */
   constructor(options: SidecarOptions) {
+    requireDeno("create a sidecar", "conveyor sidecar");
     this.#options = resolveSidecarOptions(options);
   }
 

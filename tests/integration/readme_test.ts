@@ -35,7 +35,8 @@ async function blockUnder(
 /** Copies the parts of the repository that an example needs into a folder for new files. */
 async function clone(): Promise<string> {
   const folder = await Deno.makeTempDir();
-  const names = "deno.json deno.lock mod.ts server.ts lib clients proto";
+  const names =
+    "deno.json deno.lock package.json mod.ts server.ts lib clients proto";
   const { success } = await new Deno.Command("cp", {
     args: ["-r", ...names.split(" "), folder],
     cwd: root,

@@ -16,6 +16,7 @@ const root = new URL("../../", import.meta.url);
 const parts = [
   "deno.json",
   "deno.lock",
+  "package.json",
   "lib",
   "proto",
   "tests/fixtures/kv_machine.ts",

@@ -1,0 +1,108 @@
+/**
+ * The program `conveyor`: the commands of `ctl`, `serve` for a router, `sidecar`, and completion for
+ * shells. Importing this module runs it.
+ *
+ * ```sh
+ * deno install -g -A --unstable-kv -n conveyor jsr:@conveyor/grpc/conveyor
+ * conveyor serve --listen-addr 127.0.0.1:50051
+ * ```
+ *
+ * @module
+ */
+import process from "node:process";
+import { notAccepted } from "../../lib/base/errors.ts";
+import { denoVersion, print } from "../../lib/base/platform.ts";
+import type { Command as ServerCommand } from "../../lib/cli/command.ts";
+import { complete } from "../../lib/cli/completion.ts";
+import {
+  completionAnswer,
+  completionRequest,
+  completionScript,
+} from "../../lib/cli/completion_scripts.ts";
+import { endWithLauncher, runInDeno } from "../../lib/cli/deno_launcher.ts";
+import type { Flag } from "../../lib/cli/flags.ts";
+import { flagsOf } from "../../lib/cli/resolve_config.ts";
+import type { Command } from "./command.ts";
+import { commands as ctlCommands } from "./commands.ts";
+import { globalFlags } from "./global_flags.ts";
+import { runCtl } from "./run_ctl.ts";
+
+/** A command that has settings instead of the flags of `ctl`. */
+interface Server {
+  readonly name: string;
+  readonly help: string;
+  readonly flags: () => Promise<readonly Flag[]>;
+  readonly run: (args: readonly string[]) => Promise<number>;
+}
+
+const servers: readonly Server[] = [
+  serverOf(
+    "serve",
+    "run a router",
+    async () => (await import("../../lib/cli/router_command.ts")).routerCommand,
+  ),
+  serverOf(
+    "sidecar",
+    "run stages beside the services of a pod",
+    async () =>
+      (await import("../../lib/cli/sidecar_command.ts")).sidecarCommand,
+  ),
+];
+
+const commands: readonly Command[] = [
+  ...servers.map(({ name, help }) => ({
+    name,
+    help,
+    run: () =>
+      Promise.reject(notAccepted(name, "it must come before all flags")),
+  })),
+  ...ctlCommands,
+  {
+    name: "completion",
+    words: ["bash|zsh|fish"],
+    help: "print the script that completes commands in a shell",
+    run: ({ words: [shell], say }) =>
+      Promise.resolve(say(completionScript(shell!))),
+  },
+];
+
+/** Resolves with the exit code of the process. */
+async function main(args: readonly string[]): Promise<number> {
+  const [first, ...rest] = args;
+  if (first === completionRequest) {
+    const server = rest.length > 1 ? serverNamed(rest[0]) : undefined;
+    const found = server
+      ? complete([], await server.flags(), rest.slice(1))
+      : complete(commands, globalFlags, rest);
+    print("stdout", completionAnswer(found));
+    return 0;
+  }
+  const server = serverNamed(first === "help" ? rest[0] : first);
+  if (server) return await server.run(first === "help" ? ["--help"] : rest);
+  return await runCtl("conveyor", commands, args);
+}
+
+function serverNamed(name: string | undefined): Server | undefined {
+  return servers.find((server) => server.name === name);
+}
+
+function serverOf<Options>(
+  name: string,
+  help: string,
+  load: () => Promise<ServerCommand<Options>>,
+): Server {
+  return {
+    name,
+    help,
+    flags: async () => flagsOf((await load()).settings),
+    run: async (args) => {
+      if (denoVersion === undefined) return await runInDeno();
+      const { runCommand } = await import("../../lib/cli/command.ts");
+      const usage = `conveyor ${name} [flags]`;
+      return await runCommand({ ...await load(), usage }, args);
+    },
+  };
+}
+
+endWithLauncher();
+process.exit(await main(process.argv.slice(2)));

@@ -1,0 +1,87 @@
+/**
+ * Starts this program again under Deno. npm starts every program with Node.js, but a router needs
+ * Deno.
+ */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { realpathSync } from "node:fs";
+import { createRequire } from "node:module";
+import { constants } from "node:os";
+import process from "node:process";
+import { exitCodes } from "../base/exit_codes.ts";
+import { permittedVariable } from "../base/permissions.ts";
+import { print, systemCodeOf } from "../base/platform.ts";
+
+/** Holds the id of the Node.js process that waits for this one. */
+const launcherVariable = "CONVEYOR_LAUNCHER_PID";
+const launcherCheckMs = 500;
+const isWindows = process.platform === "win32";
+
+/** The packages are those that npm installed. Files of Deno in the current folder do not count. */
+const denoFlags = [
+  "--allow-all",
+  "--unstable-kv",
+  "--no-config",
+  "--no-lock",
+  "--node-modules-dir=manual",
+];
+
+/** Runs the command line of this process under Deno. Resolves with the exit code. */
+export async function runInDeno(): Promise<number> {
+  const [, program, ...words] = process.argv;
+  const args = ["run", ...denoFlags, realpathSync(program!), ...words];
+  const packaged = packagedDeno();
+  // Since version 22.15, Node.js can give its process to another program.
+  if (packaged && !isWindows) {
+    process.execve?.(packaged, [packaged, ...args], process.env);
+  }
+  try {
+    return await runChild(packaged ?? "deno", args);
+  } catch (error) {
+    if (systemCodeOf(error) !== "ENOENT") throw error;
+    print(
+      "stderr",
+      'Cannot start: this command needs Deno, which is not on the PATH; "npm install -g deno" installs it\n',
+    );
+    return exitCodes.configuration;
+  }
+}
+
+/** Sends this process SIGTERM if its launcher is killed, so that it frees its ports and files. */
+export function endWithLauncher(): void {
+  const launcher = permittedVariable(launcherVariable);
+  if (launcher === undefined) return;
+  const timer = setInterval(() => {
+    if (`${process.ppid}` === launcher) return;
+    clearInterval(timer);
+    process.kill(process.pid, "SIGTERM");
+  }, launcherCheckMs).unref();
+}
+
+/** The path of the Deno that came as an optional dependency. */
+function packagedDeno(): string | undefined {
+  try {
+    // The package's own command passes no signals on. This function returns the binary behind it.
+    return createRequire(import.meta.url)("deno/install_api.cjs").runInstall();
+  } catch {
+    return undefined;
+  }
+}
+
+async function runChild(
+  deno: string,
+  args: readonly string[],
+): Promise<number> {
+  const child = spawn(deno, args, {
+    stdio: "inherit",
+    env: { ...process.env, [launcherVariable]: `${process.pid}` },
+    // In this process group, the child would get Ctrl-C twice and skip its drain.
+    detached: !isWindows,
+  });
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+    // Windows sends Ctrl-C to all processes of a console, and has no other signals.
+    process.on(signal, () => isWindows || child.kill(signal));
+  }
+  await once(child, "exit");
+  return child.exitCode ?? 128 + constants.signals[child.signalCode!];
+}

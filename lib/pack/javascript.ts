@@ -1,0 +1,113 @@
+/**
+ * Compiles the sources to the JavaScript and the types of the npm package. `deno pack` is not used:
+ * it keeps `using`, which Node.js 20 cannot read, and leaves out the modules of Workers.
+ */
+import { posix, relative, resolve, sep } from "node:path";
+import ts from "typescript";
+import manifest from "../../deno.json" with { type: "json" };
+import { checkout, program } from "./package_files.ts";
+
+/** npm does not have the JSR packages, so their stand-ins are compiled in. */
+const standIns = new Map([
+  ["@std/cli", "lib/offline/std_cli/parse_args.ts"],
+  ["@std/log", "lib/offline/std_log/mod.ts"],
+]);
+
+/** The parts of core-js with standard functions that Deno has and Node.js 20 lacks. */
+const builtins = [
+  "modules/es.array-buffer.detached",
+  "modules/es.array-buffer.transfer",
+  "modules/es.array.from-async",
+  "modules/es.map.group-by",
+  "modules/es.object.group-by",
+  "modules/es.promise.try",
+  "modules/es.promise.with-resolvers",
+  "modules/es.regexp.escape",
+  "modules/es.uint8-array.from-base64",
+  "modules/es.uint8-array.from-hex",
+  "modules/es.uint8-array.to-base64",
+  "modules/es.uint8-array.to-hex",
+  "es/async-disposable-stack/index",
+  "es/disposable-stack/index",
+  "es/iterator/index",
+  "es/set/index",
+];
+
+const entries = Object.values(manifest.exports).map(posix.normalize);
+
+/** `deno check` checks the types, so the compiler only writes. */
+const options: ts.CompilerOptions = {
+  ...manifest.compilerOptions,
+  target: ts.ScriptTarget.ES2023,
+  module: ts.ModuleKind.ESNext,
+  moduleResolution: ts.ModuleResolutionKind.Bundler,
+  lib: ["lib.esnext.d.ts"],
+  types: [],
+  resolveJsonModule: false,
+  rewriteRelativeImportExtensions: true,
+  verbatimModuleSyntax: true,
+  declaration: true,
+  noCheck: true,
+};
+
+/** The `.js` and `.d.ts` files of these modules and of their imports, by path. */
+export function compile(modules: readonly string[]): Map<string, string> {
+  const { name, version } = manifest;
+  const files = new Map([
+    ["manifest.js", `export default ${JSON.stringify({ name, version })};\n`],
+    ["no_builtins.js", ""],
+    [
+      "node_builtins.js",
+      builtins.map((each) => `import "core-js/${each}.js";\n`).join(""),
+    ],
+  ]);
+  const roots = [...modules, ...standIns.values()].map((path) =>
+    resolve(checkout, path)
+  );
+  const { diagnostics } = ts.createProgram(roots, options).emit(
+    undefined,
+    (file, text) => {
+      const path = relative(checkout, file).replaceAll(sep, "/");
+      files.set(path, headOf(path) + relinked(path, text, modules));
+    },
+  );
+  if (diagnostics.length > 0) {
+    throw new Error(
+      ts.formatDiagnostics(diagnostics, ts.createCompilerHost(options)),
+    );
+  }
+  return files;
+}
+
+/** The first lines of an export. package.json says what "#builtins" is under each runtime. */
+function headOf(path: string): string {
+  const source = path.replace(/\.(js|d\.ts)$/, ".ts");
+  if (!entries.includes(source)) return "";
+  if (path.endsWith(".d.ts")) {
+    return '/// <reference lib="esnext.disposable" />\n';
+  }
+  return `${
+    source === program ? "#!/usr/bin/env node\n" : ""
+  }import "#builtins";\n`;
+}
+
+/** Points the references that the compiler leaves alone at the compiled files. */
+function relinked(
+  path: string,
+  text: string,
+  modules: readonly string[],
+): string {
+  const link = (to: string): string =>
+    `"./${posix.relative(posix.dirname(path), to).replace(/\.ts$/, ".js")}"`
+      .replace("./../", "../");
+  return text
+    .replace(/"[./]+deno\.json" with \{ type: "json" \}/g, link("manifest.js"))
+    .replace(
+      /(?<=from )"(@std\/\w+)"/g,
+      (all, name) => standIns.has(name) ? link(standIns.get(name)!) : all,
+    )
+    .replace(/"(\.\.?\/[\w./]+\.ts)"/g, (all, to) => {
+      const module = posix.join(path, "..", to);
+      return modules.includes(module) ? link(module) : all;
+    });
+}

@@ -1,0 +1,53 @@
+/** The files of the package. Paths are relative to the checkout. */
+import { posix, resolve } from "node:path";
+import manifest from "../../deno.json" with { type: "json" };
+
+/** The root folder of the checkout. */
+export const checkout: string = resolve(import.meta.dirname!, "../..");
+
+/** The module of the program `conveyor`. */
+export const program: string = posix.normalize(manifest.exports["./conveyor"]);
+
+/** The source files that users get. Stand-ins for JSR packages are not among them. */
+export function sourceFiles(): string[] {
+  return ["mod.ts", "server.ts", "clients", "lib", "proto"].flatMap(filesAt);
+}
+
+/** The file at `path`, or all files in that folder, unless they are excluded from publishing. */
+export function filesAt(path: string): string[] {
+  if (path === "lib/offline" || manifest.publish.exclude.includes(path)) {
+    return [];
+  }
+  if (Deno.statSync(resolve(checkout, path)).isFile) return [path];
+  return [...Deno.readDirSync(resolve(checkout, path))]
+    .flatMap(({ name }) => filesAt(`${path}/${name}`)).sort();
+}
+
+export function readSource(path: string): string {
+  return Deno.readTextFileSync(resolve(checkout, path));
+}
+
+/** The modules that Workers and child processes start from. No import leads to them. */
+export function startedModules(): string[] {
+  const url = /(?:new URL|import\.meta\.resolve)\(\s*"(\.[^"]+\.ts)"/g;
+  return sourceFiles().flatMap((path) =>
+    Array.from(
+      readSource(path).matchAll(url),
+      ([, to]) => posix.join(path, "..", to!),
+    )
+  );
+}
+
+/** Writes a file and creates its folders. */
+export function writeFile(path: string, content: string): void {
+  Deno.mkdirSync(resolve(path, ".."), { recursive: true });
+  Deno.writeTextFileSync(path, content);
+}
+
+/** Copies files of the checkout to the same paths in `folder`. */
+export function copyFiles(paths: readonly string[], folder: string): void {
+  for (const path of paths) {
+    Deno.mkdirSync(resolve(folder, path, ".."), { recursive: true });
+    Deno.copyFileSync(resolve(checkout, path), resolve(folder, path));
+  }
+}

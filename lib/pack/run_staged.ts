@@ -1,0 +1,16 @@
+/**
+ * Runs a tool on files in a temporary folder. `prepare` writes them and returns the command line.
+ * The tool's exit code becomes that of this process.
+ */
+export async function runStaged(
+  prepare: (stage: string) => readonly string[],
+): Promise<void> {
+  const stage = await Deno.makeTempDir({ prefix: "conveyor-" });
+  try {
+    const [tool, ...args] = prepare(stage);
+    Deno.exitCode =
+      (await new Deno.Command(tool!, { args }).spawn().status).code;
+  } finally {
+    await Deno.remove(stage, { recursive: true });
+  }
+}

@@ -1,0 +1,23 @@
+/** The program `conveyor`, as `deno install -g` makes it from a checkout. */
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { checkout } from "../../lib/pack/package_files.ts";
+import { inFolder } from "../fixtures/in_folder.ts";
+import { Shell } from "../fixtures/shell.ts";
+
+Deno.test("conveyor has the commands of ctl, the servers and completion, in any folder", () =>
+  inFolder(async (folder) => {
+    const shell = new Shell(folder);
+    await shell.output(
+      `cd ${checkout} && deno run -A lib/pack/deno.ts install --root ${folder}`,
+    );
+    assertMatch(await shell.output("conveyor"), /^ {2}serve .*^ {2}apply /ms);
+    const refused = await shell.run("conveyor serve --node-id x");
+    assertEquals(refused.code, 64);
+    assertStringIncludes(refused.stderr, "must be an integer");
+    assertEquals(
+      await shell.output(`source <(conveyor completion bash)
+        COMP_LINE='conveyor serve --listen-addr 127.0.0.1:0 --log-format ' COMP_POINT=99 _conveyor
+        echo "\${COMPREPLY[@]}"`),
+      "text json\n",
+    );
+  }));
