@@ -7,15 +7,17 @@ import type { InboundBatch, Outcome } from "./inbound_batch.ts";
 import { type Rejection, rejectionMessage } from "./rejection.ts";
 
 const two32 = 0x1_0000_0000;
-/** Largest size of an ack without its texts. */
+/** Largest size of an ack without its texts, with room for the surplus of `putWords`. */
 const ackBytesMax = 64;
 /**
  * Buffer for acks before they go to the writer. One call of the writer for each field would take
  * three times as long.
  */
-let page = new Uint8Array(16_384);
+const page = new Uint8Array(16_384);
+const pageView = new DataView(page.buffer);
 const encoder = new TextEncoder();
 const noText = new Uint8Array(0);
+const noWords: DataView = new DataView(noText.buffer);
 
 /** The records with a new outcome, in the fields of InboundBatch. */
 export type KnownOutcomes = Pick<
@@ -38,12 +40,14 @@ export function writeRecordAcks(
   const overrideText = override && encoder.encode(override.text);
   let source: string | undefined;
   let name = noText;
+  let nameWords = noWords;
   let at = 0;
   for (let n = 0; n < freshCount; n++) {
     const i = fresh[n]!;
     if (ids.sourceIds[i] !== source) {
       source = ids.sourceIds[i]!;
       name = encoder.encode(source);
+      nameWords = wordsOf(name);
     }
     const partition = ids.partitions[i]!;
     const high = ids.sequenceHighs[i]!;
@@ -58,12 +62,8 @@ export function writeRecordAcks(
       : overrideText && reason === override.reason
       ? overrideText
       : errorOf(reason);
-    const room = ackBytesMax + name.length + error.length;
-    if (at + room > page.length) {
-      writer.raw(page.subarray(0, at));
-      at = 0;
-      if (room > page.length) page = new Uint8Array(room);
-    }
+    const room = ackBytesMax + name.length;
+    if (at + room > page.length) at = flush(writer, at);
     at = putVarint(at, tag);
     at = putVarint(
       at,
@@ -71,7 +71,13 @@ export function writeRecordAcks(
     );
     page[at++] = 0x0a;
     at = putVarint(at, idSize);
-    if (name.length > 0) at = putBytes(at, 0x0a, name);
+    if (name.length > 0) {
+      page[at++] = 0x0a;
+      at = putVarint(at, name.length);
+      at = room > page.length
+        ? flush(writer, at, name)
+        : putWords(at, nameWords, name.length);
+    }
     if (partition > 0) {
       page[at++] = 0x10;
       at = putVarint(at, partition);
@@ -82,9 +88,22 @@ export function writeRecordAcks(
     }
     page[at++] = 0x10;
     page[at++] = statusOf(outcomes[i]!, reason);
-    if (error.length > 0) at = putBytes(at, 0x1a, error);
+    if (error.length > 0) {
+      page[at++] = 0x1a;
+      at = flush(writer, putVarint(at, error.length), error);
+    }
   }
-  writer.raw(page.subarray(0, at));
+  flush(writer, at);
+}
+
+/** Moves the buffer up to `at` to the writer, followed by `text`. Returns the new position, 0. */
+function flush(
+  writer: WireWriter,
+  at: number,
+  text: Uint8Array = noText,
+): number {
+  writer.raw(page.subarray(0, at)).raw(text);
+  return 0;
 }
 
 /**
@@ -106,12 +125,19 @@ function putSequence(at: number, high: number, low: number): number {
   return putVarint(at, low);
 }
 
-function putBytes(at: number, tag: number, bytes: Uint8Array): number {
-  page[at++] = tag;
-  at = putVarint(at, bytes.length);
-  // A loop is faster than a built-in copy, as names of sources are short.
-  for (let i = 0; i < bytes.length; i++) page[at++] = bytes[i]!;
-  return at;
+/** Copies eight bytes at a time, which is fastest for short names. The next write overwrites the surplus. */
+function putWords(at: number, words: DataView, length: number): number {
+  for (let i = 0; i < length; i += 8) {
+    pageView.setBigInt64(at + i, words.getBigInt64(i, true), true);
+  }
+  return at + length;
+}
+
+/** A copy of `bytes` that can be read in whole words. */
+function wordsOf(bytes: Uint8Array): DataView {
+  const words = new Uint8Array(bytes.length + 7);
+  words.set(bytes);
+  return new DataView(words.buffer);
 }
 
 /** Size of a field with its tag and this many bytes; 0 for an empty field. */

@@ -14,7 +14,7 @@ import { codecOf } from "../../../../proto/codec.ts";
 import type { PushResponse } from "../../../../proto/messages/source.ts";
 import { RecordView } from "../../../../proto/record_view.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { inboundOf } from "../../../fixtures/record_buffers.ts";
+import { inboundOf, viewOf } from "../../../fixtures/record_buffers.ts";
 import { randomBatch } from "../../../fixtures/random_records.ts";
 import { recordBatchMessage } from "../../../fixtures/record_messages.ts";
 
@@ -68,6 +68,21 @@ Deno.test("ackMessage() has sequence numbers of every length", () => {
   assertEquals(
     ack?.recordAcks.map(({ recordId }) => recordId?.sequenceNumber),
     sequences,
+  );
+});
+
+Deno.test("ackMessage() has source ids of every length", () => {
+  const names = [1, 7, 8, 9, 200, 16_319, 16_320, 16_321, 3, 40_000, 5].map((
+    length,
+  ) => "".padEnd(length, "orders"));
+  const intake = inboundOf(
+    viewOf(names.map((sourceId) => ({ id: { sourceId } }))),
+  );
+  names.forEach((_, i) => intake.answer(i, Outcome.Accepted, Rejection.None));
+  const { ack } = codec.decode(ackMessage(intake));
+  assertEquals(
+    ack?.recordAcks.map(({ recordId }) => recordId?.sourceId),
+    names,
   );
 });
 
