@@ -4,6 +4,7 @@
  * record are copied once and unchanged, into one buffer for the whole message. Neighbours in a
  * source batch are copied together.
  */
+import { takeMessage } from "../lib/base/byte_pool.ts";
 import type { WriteOptions } from "./messages/sink.ts";
 import { varintSize, WireWriter } from "./wire_writer.ts";
 
@@ -164,11 +165,7 @@ export class RecordJoin {
 
   /** The whole message: `head`, the records, and `tail`. */
   #message(head: Uint8Array, tail: Uint8Array): Uint8Array {
-    // Allocates a new array each time. Reusing one saves 28 ns a record, but fragments the heap:
-    // with calls of 500 records, the process grew by 330 MB after some 10,000 calls.
-    const message = new Uint8Array(
-      head.length + this.byteLength + tail.length,
-    );
+    const message = takeMessage(head.length + this.byteLength + tail.length);
     message.set(head);
     const end = this.#write(message, head.length);
     message.set(tail, end);

@@ -21,3 +21,11 @@ export const retryBackoffMs = 100;
 export const retryBackoffMsMax = 5_000;
 /** Factor between the pauses of retries. */
 export const retryMultiplier = 2;
+
+/** Smaller messages get new memory, which costs less than reusing it. */
+export const pooledBytesMin = 16 * 1024;
+/** Free buffers that are kept for reuse, and their bytes. Above this, the oldest are freed. */
+export const pooledBuffersMax = 64;
+export const pooledBytesMax = 16 * 1024 * 1024;
+/** A reused buffer is larger than its message by at most this share. */
+export const pooledSlackShare = 0.25;

@@ -79,6 +79,8 @@ export const sessionEndTimeoutMs = 100;
 export const streamWindowBytes = 1024 * 1024;
 export const connectionWindowBytes = 4 * 1024 * 1024;
 
+/** Largest read from a plain socket. The rest comes with the next read. */
+export const readBufferBytes = 256 * 1024;
 /** Initial buffer for a message that has barely arrived. */
 export const initialArrivingBytes = 4 * 1024;
 /** A larger message goes to its reader in pieces, because the reader knows its limit. */

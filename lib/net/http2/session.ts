@@ -15,7 +15,6 @@ import {
   socketEndTimeoutMs,
 } from "../limits.ts";
 import { PassingMap } from "../../base/passing_map.ts";
-import { releaseBytes } from "../runtime/release_bytes.ts";
 import { codedError } from "./errors.ts";
 import { ConnectionError, errorCodes } from "./protocol/codes.ts";
 import {
@@ -26,13 +25,14 @@ import {
 import type { ReceivedHeaders } from "./protocol/header_fields.ts";
 import { initialSettings, type Settings } from "./protocol/settings.ts";
 import type { StreamState } from "./protocol/stream_state.ts";
-import { type IsReleasable, SocketWriter } from "./socket_writer.ts";
+import { readSocket } from "./socket_reader.ts";
+import { type OnWritten, SocketWriter } from "./socket_writer.ts";
 import type { Stream } from "./stream.ts";
 
 /** Options that node:http2 does not have. */
 export interface SessionOptions {
-  /** Returns true if the memory of a written message can be released. @default never */
-  readonly isReleasable?: IsReleasable;
+  /** Lets the owner of a written message free its memory. */
+  readonly onWritten?: OnWritten;
   /** Time until the first settings of the peer, in ms. Then the connection ends. @default 20000 */
   readonly handshakeTimeoutMs?: number;
 }
@@ -68,7 +68,7 @@ export abstract class Session extends EventEmitter implements ConnectionEvents {
     socket: Socket,
     connectionOptions: ConnectionOptions,
     {
-      isReleasable = () => false,
+      onWritten = () => {},
       handshakeTimeoutMs: handshakeMs = handshakeTimeoutMs,
     }: SessionOptions,
   ) {
@@ -76,7 +76,7 @@ export abstract class Session extends EventEmitter implements ConnectionEvents {
     this.socket = socket;
     this.encrypted = (socket as Partial<TLSSocket>).encrypted === true;
     this.connection = new Connection(connectionOptions, this);
-    this.#writer = new SocketWriter(socket, this.connection, isReleasable);
+    this.#writer = new SocketWriter(socket, this.connection, onWritten);
     this.#handshake = setTimeout(() => {
       this.destroy(
         new Error(`no answer to the handshake within ${handshakeMs} ms`),
@@ -84,7 +84,7 @@ export abstract class Session extends EventEmitter implements ConnectionEvents {
     }, handshakeMs);
     this.#handshake.unref();
     socket.setNoDelay(true);
-    socket.on("data", (chunk: Buffer) => this.#read(chunk));
+    readSocket(socket, (chunk) => this.#read(chunk));
     socket.on("error", (error: Error) => this.destroy(error));
     socket.on("end", () => this.destroy());
     socket.on("close", () => this.destroy());
@@ -191,7 +191,7 @@ export abstract class Session extends EventEmitter implements ConnectionEvents {
     }
   }
 
-  #read(chunk: Buffer): void {
+  #read(chunk: Uint8Array): void {
     if (this.destroyed) return;
     try {
       this.connection.receive(chunk, systemClock.monotonicMs());
@@ -199,8 +199,6 @@ export abstract class Session extends EventEmitter implements ConnectionEvents {
       if (!(error instanceof ConnectionError)) throw error;
       this.#end(codedError("ERR_HTTP2_ERROR", error.message), error.code);
     }
-    // All needed bytes have been copied, so the memory can be released.
-    if (this.socket.listenerCount("data") === 1) releaseBytes(chunk);
   }
 
   #endIfIdle(): void {

@@ -4,15 +4,11 @@
  */
 import type { Socket } from "node:net";
 import { joinBuffersKept, joinedBytesMax } from "../limits.ts";
-import { releaseBytes } from "../runtime/release_bytes.ts";
 import { atTurnEnd } from "../../base/scheduler.ts";
 import type { Connection, ConnectionOutput } from "./protocol/connection.ts";
 
-/**
- * Returns true if the memory of a written message can be released. Only its owner knows that nobody
- * uses it.
- */
-export type IsReleasable = (message: Uint8Array) => boolean;
+/** Called with a large message when the socket no longer reads its memory. */
+export type OnWritten = (message: Uint8Array) => void;
 
 /** Free buffers for joined pieces, shared by all connections. */
 const free: Uint8Array[] = [];
@@ -21,17 +17,17 @@ const free: Uint8Array[] = [];
 export class SocketWriter {
   readonly #socket: Socket;
   readonly #connection: Connection;
-  readonly #isReleasable: IsReleasable;
+  readonly #onWritten: OnWritten;
   #isScheduled = false;
 
   constructor(
     socket: Socket,
     connection: Connection,
-    isReleasable: IsReleasable,
+    onWritten: OnWritten,
   ) {
     this.#socket = socket;
     this.#connection = connection;
-    this.#isReleasable = isReleasable;
+    this.#onWritten = onWritten;
   }
 
   /** Writes at the end of this turn. */
@@ -81,9 +77,7 @@ export class SocketWriter {
   };
 
   #written(output: ConnectionOutput): void {
-    for (const message of output.finished) {
-      if (this.#isReleasable(message)) releaseBytes(message);
-    }
+    for (const message of output.finished) this.#onWritten(message);
     this.#connection.written(output);
   }
 }

@@ -13,7 +13,7 @@ import {
   type ServerOptions,
 } from "../http2/server.ts";
 import { permittedVariable } from "../../base/permissions.ts";
-import { isFrame, watchFrames } from "./grpc_frames.ts";
+import { frameWritten, watchFrames } from "./grpc_frames.ts";
 import { handshakeDeadlineMs } from "./handshake_deadlines.ts";
 import { boundDeadline } from "./http2_deadlines.ts";
 import { trackEnd } from "./http2_session_guard.ts";
@@ -52,7 +52,7 @@ export function installOwnHttp2(): void {
   watchFrames();
   installWholeMessages();
   const sessions = {
-    isReleasable: isFrame,
+    onWritten: frameWritten,
     handshakeTimeoutMs: handshakeDeadlineMs(),
   };
   replace(target, "connect", 1, (authority, options) => {

@@ -6,20 +6,17 @@
  * full collections per second under load. These use a third of the CPU time, and the memory depends
  * on the garbage that has accumulated.
  */
+import { prefixBytes, returnBytes } from "../../base/byte_pool.ts";
 import { releasedBytesMin } from "../limits.ts";
-
-/**
- * Bytes that gRPC puts before a message: a flag and its length. A view of everything after them
- * still owns the buffer.
- */
-const prefixBytes = 5;
 
 /**
  * Frees the buffer of `bytes` at once. The caller must be sure that nobody reads it again: later
  * readers find an empty buffer or get a TypeError. Small buffers and parts of larger ones are not
- * freed, because others may use the same memory.
+ * freed, because others may use the same memory. A view of everything after gRPC's prefix counts as
+ * the whole buffer.
  */
 export function releaseBytes(bytes: Uint8Array): void {
+  if (returnBytes(bytes)) return;
   const { byteOffset, byteLength } = bytes;
   const buffer = bytes.buffer as ArrayBuffer;
   const size = buffer.byteLength;

@@ -4,9 +4,8 @@
  */
 import type { Buffer } from "node:buffer";
 import { StreamDecoder } from "@grpc/grpc-js/build/src/stream-decoder.js";
+import { prefixBytes } from "../../base/byte_pool.ts";
 
-/** Length of the prefix: a flag for compression, and four bytes with the length. */
-const prefixBytes = 5;
 /** Marks grpc-js as patched, for every copy of this package in the process. */
 const installed = Symbol.for("@conveyor/grpc whole messages");
 

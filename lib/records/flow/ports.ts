@@ -4,7 +4,7 @@
  * router implements them. Tests implement them in memory.
  *
  * Requests and answers are serialized messages, so that no record is decoded. The port owns a request. The caller
- * owns the answer of a transform or lookup. The owner can free it after use.
+ * owns the answer of a transform, lookup or sink. The owner can free it after use.
  */
 import type { ServiceSelection } from "../pipeline/types.ts";
 

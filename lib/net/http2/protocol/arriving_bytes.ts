@@ -1,5 +1,6 @@
 /** Collects bytes of a known length that arrive in parts. */
 import { Buffer } from "node:buffer";
+import { returnBytes, takeBytes } from "../../../base/byte_pool.ts";
 import { initialArrivingBytes } from "../../limits.ts";
 
 /**
@@ -11,13 +12,13 @@ const growth = 8;
 /** Joins the parts in one buffer, which grows with them. */
 export class ArrivingBytes {
   readonly #length: number;
-  #bytes: Buffer;
+  #bytes: Uint8Array;
   #at = 0;
 
   /** `length` is the full length, and `available` the number of bytes that have arrived. */
   constructor(length: number, available: number) {
     this.#length = length;
-    this.#bytes = Buffer.allocUnsafeSlow(roomFor(available, length));
+    this.#bytes = takeBytes(roomFor(available, length));
   }
 
   /**
@@ -27,7 +28,7 @@ export class ArrivingBytes {
   take(chunk: Uint8Array, from: number, to: number): number {
     const end = Math.min(to, from + this.#length - this.#at);
     const size = end - from;
-    if (this.#at + size > this.#bytes.length) this.#grow(this.#at + size);
+    if (this.#bytes.length < this.#length) this.#reserve(this.#at + size);
     this.#bytes.set(
       from === 0 && end === chunk.length ? chunk : chunk.subarray(from, end),
       this.#at,
@@ -42,12 +43,17 @@ export class ArrivingBytes {
 
   /** The joined bytes, once they are complete. Nobody else uses this buffer. */
   get bytes(): Buffer {
-    return this.#bytes;
+    const { buffer, length } = this.#bytes;
+    return Buffer.from(buffer, 0, length);
   }
 
-  #grow(size: number): void {
-    const grown = Buffer.allocUnsafeSlow(roomFor(size, this.#length));
+  /** Grows to the full length as early as it may, when there is little to copy. */
+  #reserve(size: number): void {
+    const room = roomFor(size, this.#length);
+    if (size <= this.#bytes.length && room < this.#length) return;
+    const grown = takeBytes(room);
     grown.set(this.#bytes.subarray(0, this.#at));
+    returnBytes(this.#bytes);
     this.#bytes = grown;
   }
 }

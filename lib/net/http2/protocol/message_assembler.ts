@@ -3,11 +3,9 @@
  * message.
  */
 import { Buffer } from "node:buffer";
+import { prefixBytes } from "../../../base/byte_pool.ts";
 import { assembledMessageBytesMax } from "../../limits.ts";
 import { ArrivingBytes } from "./arriving_bytes.ts";
-
-/** Length of the prefix: a flag for compression, and four bytes with the length. */
-const prefixBytes = 5;
 
 /** All streams share this buffer, because its content is used at once. */
 const prefix = new Uint8Array(prefixBytes);

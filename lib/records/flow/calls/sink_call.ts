@@ -89,7 +89,7 @@ export class SinkCall implements StageCall {
     if (batch.refused === 0) batch.setAll(positions, RecordStatus.Done);
     this.#views.give(view);
     const pendingIn = status === WriteStatus.Pending ? this.#sink : undefined;
-    return { kind: "written", unknown, pendingIn };
+    return { kind: "written", unknown, pendingIn, spent: answer };
   }
 
   /** Sets the status of each record. Returns the number of results for records that were not sent. */

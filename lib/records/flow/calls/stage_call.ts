@@ -61,6 +61,8 @@ export interface WrittenRecords {
   readonly left?: Failure | undefined;
   /** Dead letters that another sidecar made of a replayed record and did not store. */
   readonly deadLetters?: readonly DeadLetter[];
+  /** The answer, if its bytes can be freed. */
+  readonly spent?: Uint8Array;
 }
 
 export interface Outputs {

@@ -246,6 +246,7 @@ export class Lane<Kind extends ServedKind> {
       return this.#follow(this.#failures.unreadable(error, ended));
     }
     counters.unknownResults += result.unknown;
+    if (result.spent) ports.release(result.spent);
     if (result.kind === "made") this.#keep(result);
     else {
       this.#settleWritten(result, call.positions);
@@ -275,7 +276,7 @@ export class Lane<Kind extends ServedKind> {
   }
 
   /** Keeps the records that a service made until they are forwarded. Settles records that end here. */
-  #keep({ outputs, split, filtered, dropped, spent }: MadeRecords): void {
+  #keep({ outputs, split, filtered, dropped }: MadeRecords): void {
     const { run, run: { context: { budget, ports } } } = this.#stage;
     if (outputs) {
       const { view, slots, lineage, recycle } = outputs;
@@ -292,7 +293,6 @@ export class Lane<Kind extends ServedKind> {
     for (const { slot, more } of split) run.addBranches(slot, more);
     this.#end(filtered, "filtered");
     this.#end(dropped, "dropped");
-    if (spent) ports.release(spent);
   }
 
   /** Settles written records, or passes them to the flusher. */

@@ -51,7 +51,7 @@ Deno.test("Flow sends records through a transform to a sink", () => {
   assert(world.time.runUntil(() => source.acks.length === 1_000));
   assertEquals(world.callsOf("archive")[0]!.records.length, 500);
   assertEquals(world.flow.inFlight.bytes, 0);
-  const answers = world.callsOf("enrich").length;
+  const answers = world.calls.length;
   assertEquals(world.released.size, 2 + answers, "batches and answers");
   world.flow.close();
 });

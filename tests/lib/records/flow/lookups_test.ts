@@ -90,8 +90,8 @@ Deno.test("Flow adds lookup results to the metadata with a prefix, and passes on
   assertEquals(world.flow.inFlight, { records: 0, bytes: 0, partitions: 1 });
   assertEquals(
     world.released.size,
-    3,
-    "the batch, the answer, what was merged",
+    4,
+    "the batch, two answers, what was merged",
   );
   world.flow.close();
 });

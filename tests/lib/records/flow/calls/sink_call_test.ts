@@ -47,8 +47,13 @@ Deno.test("SinkCall distinguishes written, failed and missing records", () => {
     { recordId: records[1]!.id, error: "full", retryable: true },
     { recordId: records[2]!.id, error: "no such column" },
   ];
-  const result = call.decode(writeResponseMessage.encode({ results }));
-  assertEquals(result, { kind: "written", unknown: 0, pendingIn: undefined });
+  const answer = writeResponseMessage.encode({ results });
+  assertEquals(call.decode(answer), {
+    kind: "written",
+    unknown: 0,
+    pendingIn: undefined,
+    spent: answer,
+  });
   const { Done, Failed, FailedForGood } = RecordStatus;
   assertEquals([...batch.statuses.subarray(0, 4)], [
     Done,

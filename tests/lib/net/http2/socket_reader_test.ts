@@ -1,0 +1,38 @@
+import { Buffer } from "node:buffer";
+import { once } from "node:events";
+import net, { type AddressInfo, type Socket } from "node:net";
+import { PassThrough } from "node:stream";
+import { assert, assertEquals } from "@std/assert";
+import { readSocket } from "../../../../lib/net/http2/socket_reader.ts";
+
+Deno.test("readSocket() reads many sockets into one buffer without mixing their bytes", async () => {
+  const server = net.createServer((socket) => socket.pipe(socket));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
+  const buffers = new Set<ArrayBufferLike>();
+  await Promise.all(Array.from({ length: 8 }, async (_, n) => {
+    const socket = net.connect(port, "127.0.0.1");
+    await once(socket, "connect");
+    const sent = Buffer.alloc(600_000, `socket ${n};`);
+    const parts: Uint8Array[] = [];
+    readSocket(socket, (chunk) => {
+      buffers.add(chunk.buffer);
+      parts.push(chunk.slice());
+    });
+    await once(socket.end(sent), "close");
+    assert(sent.equals(Buffer.concat(parts)));
+  }));
+  await once(server.close(), "close");
+  assertEquals(buffers.size, 1);
+});
+
+Deno.test("readSocket() gives chunks whose slices outlive them, as a header block in two reads needs", async () => {
+  const stream = new PassThrough();
+  const parts: Uint8Array[] = [];
+  readSocket(
+    stream as unknown as Socket,
+    (chunk) => parts.push(chunk.slice(0, 2)),
+  );
+  await once(stream.end(Buffer.alloc(20_000, 3)), "end");
+  assertEquals(parts, [Uint8Array.of(3, 3)]);
+});
