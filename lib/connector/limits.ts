@@ -34,3 +34,41 @@ export const functionResultBytesMax = 60 * 1024 * 1024;
 /** What a function can print to the log. Further lines are dropped, and longer ones are cut. */
 export const functionLinesPerSecondMax = 100;
 export const functionLineCharsMax = 2_000;
+
+/** Time to connect to a NATS server, and for its answer to a request. Then records wait. */
+export const natsConnectMs = 3_000;
+export const natsRequestMs = 10_000;
+/** Messages, bytes and time of one pull from a stream. The next pull waits until all are taken. */
+export const natsPullMessages = 1_000;
+export const natsPullBytes = 1024 * 1024;
+export const natsPullMs = 1_000;
+/** Time without a pull after which NATS removes a consumer. Its reader then starts again. */
+export const natsConsumerIdleMs = 15 * 60_000;
+/** Characters of a subject. A longer one is refused, as the server could close the connection. */
+export const natsSubjectCharsMax = 1_000;
+
+/** Time without an answer from Redis after which the connection is replaced. */
+export const redisSilenceMs = 10_000;
+/** Entries, expected bytes and waiting time of one read from Redis. More follow in the next one. */
+export const redisReadEntries = 500;
+export const redisReadBytes = 1024 * 1024;
+export const redisBlockMs = 1_000;
+/** Fields of an entry that a sink adds to Redis. A record with more becomes a dead letter. */
+export const redisEntryFieldsMax = 1_000;
+/** Idempotency keys that a sink keeps in Redis. The oldest are removed first. */
+export const redisRememberedKeys = 200_000;
+
+/** Records in one message of a durable buffer, and their bytes. A larger record goes alone. */
+export const bufferMessageRecords = 1_000;
+export const bufferMessageBytes = 1024 * 1024;
+/** Bytes in the stream of a buffer. Then sources wait. */
+export const bufferStreamBytes = 1024 * 1024 * 1024;
+/** Partitions of a buffer. More are refused. */
+export const bufferPartitionsMax = 64;
+/** Time between deletions of settled records from a buffer. */
+export const bufferTrimMs = 250;
+/** A buffer drops a repeat within this time and number of records. A later one reaches the sinks. */
+export const bufferRepeatMs = 60_000;
+export const bufferRepeatKeys = 100_000;
+/** A buffer does not look for repeats of records with a longer idempotency key. */
+export const bufferRepeatKeyBytesMax = 512;

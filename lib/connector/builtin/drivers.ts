@@ -7,9 +7,13 @@ type Loaders<Driver> = {
 
 export const sourceDrivers: Loaders<SourceDriver<unknown>> = {
   generate: () => import("./generate/source.ts"),
+  nats: () => import("./nats/source.ts"),
+  redis: () => import("./redis/source.ts"),
 };
 
 export const sinkDrivers: Loaders<SinkDriver<unknown>> = {
   log: () => import("./log/sink.ts"),
+  nats: () => import("./nats/sink.ts"),
   postgres: () => import("./postgres/sink.ts"),
+  redis: () => import("./redis/sink.ts"),
 };

@@ -2,12 +2,16 @@
 import type { Role, Spec } from "../hosted/contract.ts";
 import { generateSource } from "./generate/spec.ts";
 import { logSink } from "./log/spec.ts";
+import { natsSink, natsSource } from "./nats/spec.ts";
 import { postgresSink } from "./postgres/spec.ts";
+import { redisSink, redisSource } from "./redis/spec.ts";
 
 export const specs: {
   readonly [name: string]: { readonly [role in Role]?: Spec };
 } = {
   generate: { source: generateSource },
   log: { sink: logSink },
+  nats: { source: natsSource, sink: natsSink },
   postgres: { sink: postgresSink },
+  redis: { source: redisSource, sink: redisSink },
 };

@@ -1,0 +1,137 @@
+/** Connects to NATS, and translates the errors of its library. */
+import {
+  JetStreamApiCodes,
+  JetStreamApiError,
+  type JetStreamClient,
+  type JetStreamManager,
+  jetstreamManager,
+} from "@nats-io/jetstream";
+import {
+  connect,
+  credsAuthenticator,
+  errors,
+  type NatsConnection,
+  type TlsOptions,
+} from "@nats-io/transport-node";
+import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
+import { inTime } from "../../../base/pause.ts";
+import { systemRandom } from "../../../base/random.ts";
+import { natsConnectMs, natsRequestMs } from "../../limits.ts";
+import { Redialer } from "../redialer.ts";
+import type { ConnectionOptions } from "./spec.ts";
+
+export interface Nats {
+  readonly core: NatsConnection;
+  readonly client: JetStreamClient;
+  readonly manager: JetStreamManager;
+  /** The setting `max_payload` of the server. */
+  readonly payloadBytesMax: number;
+}
+
+export function natsConnection(options: ConnectionOptions): Redialer<Nats> {
+  return new Redialer({
+    dial: () => dialAny(options),
+    isOpen: ({ core }) => !core.isClosed(),
+    // The library first sends what is queued, which a silent server never takes.
+    close: ({ core }) => inTime(natsConnectMs, core.close()),
+    isSilence: (error) => error instanceof errors.TimeoutError,
+    explain: (error) => explain(error, options),
+  });
+}
+
+/** Tries each server once. A random start spreads the connections. */
+async function dialAny(options: ConnectionOptions): Promise<Nats> {
+  const { servers } = options;
+  const start = Math.floor(systemRandom() * servers.length);
+  const failures: unknown[] = [];
+  for (const server of [...servers.slice(start), ...servers.slice(0, start)]) {
+    try {
+      return await dial(server, options);
+    } catch (error) {
+      failures.push(error);
+    }
+  }
+  throw failures.find(needsOperator) ?? failures[0];
+}
+
+async function dial(
+  server: string,
+  { username, password = "", token, credentials, tls }: ConnectionOptions,
+): Promise<Nats> {
+  // Without "host", the library checks the certificate of an IP address against "localhost".
+  const host = server.replace(/^\[|\]?:\d+$/g, "");
+  const core = await connect({
+    name: "conveyor",
+    servers: server,
+    // The operator has allowed the servers by these names, and no others.
+    ignoreClusterUpdates: true,
+    resolve: false,
+    reconnect: false,
+    timeout: natsConnectMs,
+    noAsyncTraces: true,
+    ...username && { user: username, pass: password },
+    ...token && { token },
+    ...credentials && {
+      authenticator: credsAuthenticator(
+        new TextEncoder().encode(`${credentials}\n`),
+      ),
+    },
+    ...tls && { tls: { ...tls, host } as TlsOptions },
+  });
+  const payloadBytesMax = core.info!.max_payload;
+  const manager = await jetstreamManager(core, {
+    checkAPI: false,
+    timeout: natsRequestMs,
+  });
+  return { core, manager, client: manager.jetstream(), payloadBytesMax };
+}
+
+function explain(
+  error: unknown,
+  { servers }: ConnectionOptions,
+): ConveyorError {
+  const reason = error instanceof Error && error.name === "JetStreamNotEnabled"
+    ? "no stream answers: JetStream is off or has no leader, or no stream has the subject"
+    : messageOf(error);
+  return new ConveyorError(
+    needsOperator(error) ? Code.FailedPrecondition : Code.Unavailable,
+    `Cannot use NATS at ${servers.join(", ")}: ${reason}`,
+    { cause: error },
+  );
+}
+
+function needsOperator(error: unknown): boolean {
+  if (error instanceof JetStreamApiError) return error.status < 500;
+  return error instanceof errors.AuthorizationError ||
+    error instanceof errors.PermissionViolationError ||
+    error instanceof Error &&
+      (/certificate|credentials|'tls'/i.test(error.message) ||
+        needsOperator(error.cause));
+}
+
+/** True if JetStream answered with one of these error codes. */
+export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
+  return error instanceof JetStreamApiError && codes.includes(error.code);
+}
+
+/** The answer to a request, or undefined if the stream does not exist. */
+export async function unlessMissing<T>(
+  request: Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return await request;
+  } catch (error) {
+    if (hasCode(error, JetStreamApiCodes.StreamNotFound)) return undefined;
+    throw error;
+  }
+}
+
+/** Throws FailedPrecondition if the server runs without JetStream. */
+export function requireJetStream({ core }: Nats): void {
+  // In a cluster, other servers can have JetStream.
+  if (!core.info || core.info.jetstream || core.info.cluster) return;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot use NATS at ${core.getServer()}: JetStream is off; start the server with --jetstream`,
+  );
+}

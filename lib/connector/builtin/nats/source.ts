@@ -1,0 +1,113 @@
+/** Reads a JetStream stream. The router keeps the position, so the server needs no acks. */
+import { RetentionPolicy, type StreamInfo } from "@nats-io/jetstream";
+import type { Msg } from "@nats-io/transport-node";
+import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
+import type { Log } from "../../../base/log.ts";
+import type { CursorRecord } from "../../cursor_record.ts";
+import type { ReadStart, SourceDriver } from "../../hosted/contract.ts";
+import type { Redialer } from "../redialer.ts";
+import {
+  type Nats,
+  natsConnection,
+  requireJetStream,
+  unlessMissing,
+} from "./connection.ts";
+import { orderedMessages } from "./ordered_consumer.ts";
+import { covers, hasMessage, nanosOf, type Position } from "./position.ts";
+import type { NatsSourceOptions } from "./spec.ts";
+
+const encoder = new TextEncoder();
+const nanosPerSecond = 1_000_000_000n;
+
+export const driver: SourceDriver<NatsSourceOptions> = {
+  check: async (options) => {
+    await using connection = natsConnection(options);
+    await connection.use((nats) => readableStream(nats, options.stream));
+    return [];
+  },
+  open: (options, { log }) => {
+    const connection = natsConnection(options);
+    return {
+      read: (start) => read(connection, options, start, log),
+      close: () => connection.close(),
+    };
+  },
+};
+
+async function readableStream(nats: Nats, stream: string): Promise<StreamInfo> {
+  requireJetStream(nats);
+  const info = await unlessMissing(nats.manager.streams.info(stream));
+  if (info?.config.retention === RetentionPolicy.Limits) return info;
+  const reason = info
+    ? `its retention must be "limits", found "${info.config.retention}", which deletes messages before they are settled`
+    : "it does not exist";
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot read stream "${stream}": ${reason}`,
+  );
+}
+
+async function* read(
+  connection: Redialer<Nats>,
+  { stream, subject }: NatsSourceOptions,
+  { cursor, signal }: ReadStart,
+  log: Log,
+): AsyncGenerator<readonly CursorRecord[]> {
+  const { created, state } = await connection.use((nats) =>
+    readableStream(nats, stream)
+  );
+  const identity = `nats ${stream} ${nanosOf(created)} ${subject}`;
+  const last = positionIn(identity, cursor);
+  if (last && subject === ">" && state.first_seq > last.sequence + 1) {
+    log.warn("Messages were deleted from the stream before they were read", {
+      stream,
+      messages: state.first_seq - last.sequence - 1,
+    });
+  }
+  // If the last message is gone, the server may have used the numbers below it again.
+  const continues = last &&
+    await connection.use((nats) => hasMessage(nats, stream, last));
+  const selection = {
+    stream,
+    subject,
+    firstSequence: continues ? last.sequence + 1 : 1,
+  };
+  for await (const messages of orderedMessages(connection, selection, signal)) {
+    yield messages.filter((each) => !last || !covers(last, each))
+      .map(({ message, sequence, timeNs }) => ({
+        cursor: `${identity} ${sequence} ${timeNs}`,
+        // Unlike the cursor, the key stays the same if the option "subject" changes.
+        id: {
+          idempotencyKey: encoder.encode(`${stream}:${sequence}:${timeNs}`),
+        },
+        recordType: message.subject,
+        payload: message.data,
+        metadata: metadataOf(message),
+        eventTime: {
+          seconds: timeNs / nanosPerSecond,
+          nanos: Number(timeNs % nanosPerSecond),
+        },
+      }));
+  }
+}
+
+function positionIn(identity: string, cursor = ""): Position | undefined {
+  const [, owner, sequence, timeNs] = /^(.*) (\d+) (\d+)$/.exec(cursor) ?? [];
+  return owner === identity
+    ? { sequence: Number(sequence), timeNs: BigInt(timeNs!) }
+    : undefined;
+}
+
+function metadataOf(message: Msg): Record<string, string> {
+  try {
+    return Object.fromEntries(
+      Array.from(
+        message.headers ?? [],
+        ([name, values]) => [name, values.join(", ")],
+      ),
+    );
+  } catch (error) {
+    // The server stores headers that the library cannot read. They must not stop the source.
+    return { "nats.header_error": messageOf(error) };
+  }
+}

@@ -1,0 +1,146 @@
+/**
+ * Reads a Redis stream. Redis does not say when a stream was created, and a new stream can use old
+ * ids. So the source marks the stream with a consumer group of a random name. The group disappears
+ * with the stream, and each cursor names it.
+ */
+import type { Buffer } from "node:buffer";
+import type { Redis } from "ioredis";
+import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import type { CursorRecord } from "../../cursor_record.ts";
+import type {
+  ReadStart,
+  SourceDriver,
+  StageName,
+} from "../../hosted/contract.ts";
+import {
+  redisBlockMs,
+  redisReadBytes,
+  redisReadEntries,
+} from "../../limits.ts";
+import { hasStream, redisConnection } from "./connection.ts";
+import { recordOf } from "./entry.ts";
+import type { RedisOptions } from "./spec.ts";
+
+type Entry = readonly [id: Buffer, fields: readonly Buffer[]];
+
+export const driver: SourceDriver<RedisOptions> = {
+  check: async (options) => {
+    await using connection = redisConnection(options);
+    const exists = await connection.use((redis) =>
+      hasStream(redis, options.stream)
+    );
+    return exists ? [] : [missing(options.stream)];
+  },
+  open: (options, stage) => ({ read: (start) => read(options, stage, start) }),
+  remove: async (options, stage) => {
+    const { stream } = options;
+    await using connection = redisConnection(options);
+    await connection.use(async (redis) => {
+      if (!await hasStream(redis, stream)) return;
+      for (const mark of await marksOf(redis, stream, stage)) {
+        await redis.xgroup("DESTROY", stream, groupPrefix(stage) + mark);
+      }
+    });
+  },
+};
+
+async function* read(
+  options: RedisOptions,
+  stage: StageName,
+  { cursor = "", signal }: ReadStart,
+): AsyncGenerator<readonly CursorRecord[]> {
+  const { stream } = options;
+  await using connection = redisConnection(options);
+  // Only the end of its connection ends a blocked read.
+  const stop = (): void => void connection.close();
+  signal.addEventListener("abort", stop);
+  try {
+    const marks = await connection.use((redis) =>
+      markStream(redis, stream, stage)
+    );
+    const [, lastMark, lastId] = /^redis (\S+) (\d+-\d+)$/.exec(cursor) ?? [];
+    const mark = marks.find((each) => each === lastMark) ?? marks[0]!;
+    let after = mark === lastMark ? lastId! : "0-0";
+    let count = 1;
+    while (!signal.aborted) {
+      const [answer, marksNow] = await connection.use((redis) =>
+        Promise.all([
+          redis.xreadBuffer(
+            "COUNT",
+            count,
+            "BLOCK",
+            redisBlockMs,
+            "STREAMS",
+            stream,
+            after,
+          ),
+          marksOf(redis, stream, stage),
+        ])
+      );
+      // The stream was recreated. The next read starts at its beginning.
+      if (!marksNow.includes(mark)) return;
+      const entries: readonly Entry[] = answer?.[0]?.[1] ?? [];
+      if (entries.length === 0) continue;
+      count = nextCount(entries);
+      yield entries.map(([id, fields]) => {
+        after = id.toString();
+        return { ...recordOf(after, fields), cursor: `redis ${mark} ${after}` };
+      });
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  } finally {
+    signal.removeEventListener("abort", stop);
+  }
+}
+
+/** XREAD has no limit in bytes, so the size of the last entries decides how many to ask for. */
+function nextCount(entries: readonly Entry[]): number {
+  let bytes = 1;
+  for (const [, fields] of entries) {
+    for (const { length } of fields) bytes += length;
+  }
+  return Math.min(
+    redisReadEntries,
+    Math.ceil(entries.length * redisReadBytes / bytes),
+  );
+}
+
+/** Returns the marks of the stream, at least one. */
+async function markStream(
+  redis: Redis,
+  stream: string,
+  stage: StageName,
+): Promise<readonly string[]> {
+  if (!await hasStream(redis, stream)) {
+    throw new ConveyorError(Code.FailedPrecondition, missing(stream));
+  }
+  const marks = await marksOf(redis, stream, stage);
+  if (marks.length > 0) return marks;
+  const mark = crypto.randomUUID();
+  await redis.xgroup("CREATE", stream, groupPrefix(stage) + mark, "$");
+  return [mark];
+}
+
+async function marksOf(
+  redis: Redis,
+  stream: string,
+  stage: StageName,
+): Promise<readonly string[]> {
+  const prefix = groupPrefix(stage);
+  const groups = await redis.xinfo("GROUPS", stream) as ["name", string][];
+  return groups.filter(([, name]) => name.startsWith(prefix))
+    .map(([, name]) => name.slice(prefix.length));
+}
+
+function groupPrefix({ pipelineId, stageId }: StageName): string {
+  return `conveyor:${encodeURIComponent(pipelineId)}:${
+    encodeURIComponent(stageId)
+  }:`;
+}
+
+function missing(stream: string): string {
+  return `Redis has no stream ${
+    quote(stream)
+  }: the source waits for its first entry`;
+}

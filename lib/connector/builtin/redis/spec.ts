@@ -1,0 +1,51 @@
+/** The options of `redis`. */
+import type { Spec, Uses } from "../../hosted/contract.ts";
+import {
+  group,
+  hostOf,
+  integer,
+  mapping,
+  optional,
+  text,
+  url,
+  type ValueOf,
+} from "../../hosted/option.ts";
+import { redisRememberedKeys } from "../../limits.ts";
+import { recordField } from "../record_field.ts";
+import { tls } from "../tls_option.ts";
+
+export const redisPort = 6379;
+
+const fields = {
+  url: url("redis", "rediss"),
+  username: optional(text()),
+  password: optional(text()),
+  tls: optional(tls),
+  stream: text(),
+};
+
+const sourceOptions = group(fields);
+
+const sinkOptions = group(
+  {
+    ...fields,
+    fields: optional(mapping(recordField)),
+    id: optional(recordField),
+    max_length: optional(integer(1, Number.MAX_SAFE_INTEGER)),
+    remembered_keys: optional(integer(0, 100_000_000), redisRememberedKeys),
+  },
+  ({ fields }) =>
+    fields?.size === 0
+      ? 'must name a field in "fields", found none'
+      : undefined,
+);
+
+export type RedisOptions = ValueOf<typeof sourceOptions>;
+export type RedisSinkOptions = ValueOf<typeof sinkOptions>;
+
+export const redisSource: Spec<RedisOptions> = { options: sourceOptions, uses };
+export const redisSink: Spec<RedisSinkOptions> = { options: sinkOptions, uses };
+
+function uses({ url }: RedisOptions): Uses {
+  return { hosts: [hostOf(url, redisPort)] };
+}

@@ -1,0 +1,39 @@
+/** Opens the reader of a source without a router. */
+import type { CursorRecord } from "../../lib/connector/cursor_record.ts";
+import type {
+  Reader,
+  SourceDriver,
+  StageContext,
+} from "../../lib/connector/hosted/contract.ts";
+import { Reading, stageOf, textOf } from "./direct_stage.ts";
+
+export async function openReader<T>(
+  driver: SourceDriver<T>,
+  options: T,
+  stage: StageContext = stageOf(),
+): Promise<Reader & AsyncDisposable> {
+  const reader = await driver.open(options, stage) as Reader;
+  return Object.assign(reader, {
+    [Symbol.asyncDispose]: async () => await reader.close?.(),
+  });
+}
+
+/** Reads the next `count` records after the record `last`. */
+export async function readAfter(
+  reader: Reader,
+  last: CursorRecord | undefined,
+  count: number,
+  partition = 0,
+): Promise<CursorRecord[]> {
+  await using reading = new Reading(reader, last?.cursor, partition);
+  return await reading.take(count);
+}
+
+export function payloadsOf(records: readonly CursorRecord[]): string[] {
+  return records.map(({ payload }) => textOf(payload));
+}
+
+/** The texts "0", "1", and so on. */
+export function numbers(length: number): string[] {
+  return Array.from({ length }, (_, n) => `${n}`);
+}

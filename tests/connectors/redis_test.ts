@@ -1,0 +1,206 @@
+import {
+  assertEquals,
+  assertMatch,
+  assertNotEquals,
+  assertRejects,
+} from "@std/assert";
+import { Code } from "../../lib/base/errors.ts";
+import { driver as sinkDriver } from "../../lib/connector/builtin/redis/sink.ts";
+import { driver as sourceDriver } from "../../lib/connector/builtin/redis/source.ts";
+import {
+  redisSink,
+  redisSource,
+} from "../../lib/connector/builtin/redis/spec.ts";
+import { freePort } from "../fixtures/free_ports.ts";
+import { rejection } from "../fixtures/rejection.ts";
+import { TcpProxy } from "../fixtures/tcp_proxy.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  Reading,
+  stageOf,
+} from "./direct_stage.ts";
+import { numbers, openReader, payloadsOf, readAfter } from "./open_reader.ts";
+import { redisMissing, RedisServer } from "./servers/redis.ts";
+import { tlsFolder } from "./servers/server_program.ts";
+
+const sinkOptions = ({ url }: RedisServer, more = {}) =>
+  optionsOf(redisSink, { url, stream: "orders", ...more });
+const sourceOptions = ({ url }: RedisServer, more = {}) =>
+  optionsOf(redisSource, { url, stream: "orders", ...more });
+
+function test(
+  name: string,
+  body: (server: RedisServer) => Promise<void>,
+): void {
+  testOrSkip(redisMissing, name, async () => {
+    await using server = await RedisServer.start();
+    await body(server);
+  });
+}
+
+test("redis stores a repeated batch once, and reads it in order from any cursor", async (server) => {
+  await using sink = await openSink(sinkDriver, sinkOptions(server));
+  const texts = numbers(30_000);
+  await sink.write(texts.slice(0, 700));
+  await server.restart();
+  assertEquals(new Set(await sink.write(texts)), new Set(["ok"]));
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  const records = await readAfter(reader, undefined, texts.length);
+  assertEquals(payloadsOf(records), texts);
+  await server.restart();
+  assertEquals(await readAfter(reader, records[41], 2), records.slice(42, 44));
+});
+
+test("redis keeps all parts of a record", async (server) => {
+  await using sink = await openSink(sinkDriver, sinkOptions(server));
+  const payload = Uint8Array.of(0, 255, 13, 10);
+  await sink.write([{
+    payload,
+    key: bytesOf("k"),
+    recordType: "paid",
+    metadata: { payload: "Zürich" },
+  }]);
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  const record = (await readAfter(reader, undefined, 1))[0]!;
+  assertEquals(
+    [
+      record.payload!.toHex(),
+      record.key!.toHex(),
+      record.recordType,
+      record.metadata!.payload,
+    ],
+    ["00ff0d0a", "6b", "paid", "Zürich"],
+  );
+});
+
+test("redis sink with own ids drops a repeat, and refuses other records with old ids", async (server) => {
+  const more = { id: "json.id", fields: { v: "json.v" }, remembered_keys: 0 };
+  await using sink = await openSink(sinkDriver, sinkOptions(server, more));
+  const cases = [
+    ['{"id":5,"v":"a"}', /^ok/],
+    ['{"id":5,"v":"a"}', /^ok/],
+    ['{"id":5,"v":"b"}', /equal or smaller/],
+    ['{"id":4,"v":"a"}', /equal or smaller/],
+    ['{"id":"-","v":"a"}', /found "-"/],
+    ['{"id":"MAXLEN","v":"a"}', /found "MAXLEN"/],
+    ['{"v":"a"}', /"id" must/],
+    ['{"id":6}', /fields, found 0/],
+    ["{", /must be JSON/],
+    ['{"id":"6-1","v":"c"}', /^ok/],
+  ] as const;
+  const results = await sink.write(cases.map(([text]) => text));
+  cases.forEach(([, pattern], at) => assertMatch(results[at]!, pattern));
+  assertEquals(await server.entries("orders"), [["v", "a"], ["v", "c"]]);
+});
+
+test("redis sink bounds its keys and the stream, and forgets the keys of a deleted stream", async (server) => {
+  await using sink = await openSink(
+    sinkDriver,
+    sinkOptions(server, { max_length: 2, remembered_keys: 3 }),
+  );
+  for (let round = 0; round < 2; round++) {
+    await sink.write(numbers(10));
+    assertEquals(await server.entries("orders"), [["payload", "8"], [
+      "payload",
+      "9",
+    ]]);
+    assertEquals(
+      await server.use((redis) => redis.zcard("orders:conveyor:test/stage")),
+      3,
+    );
+    await server.use((redis) => redis.del("orders"));
+  }
+});
+
+test("redis source starts at the beginning of a recreated or another stream", async (server) => {
+  await server.use((redis) => redis.xadd("orders", "1", "v", "old"));
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  await using reading = new Reading(reader);
+  const old = await reading.next();
+  await server.use((redis) =>
+    redis.multi().del("orders").xadd("orders", "1", "v", "a").xadd(
+      "orders",
+      "2",
+      "v",
+      "b",
+    ).xadd("other", "1", "v", "c").exec()
+  );
+  await assertRejects(() => reading.next());
+  const fresh = await readAfter(reader, old, 2);
+  assertEquals(payloadsOf(fresh), ['{"v":"a"}', '{"v":"b"}']);
+  assertNotEquals(fresh[0]!.cursor, old.cursor);
+  await using other = await openReader(
+    sourceDriver,
+    sourceOptions(server, { stream: "other" }),
+  );
+  assertEquals(payloadsOf(await readAfter(other, fresh[1], 1)), ['{"v":"c"}']);
+});
+
+test("redis reports a dead, full or silent server as unavailable, and recovers", async (server) => {
+  await using proxy = new TcpProxy(server.port);
+  const url = `redis://127.0.0.1:${proxy.port}`;
+  await using sink = await openSink(sinkDriver, sinkOptions(server, { url }));
+  await server.kill();
+  await rejection(sink.write(["a"]), Code.Unavailable);
+  await server.restart();
+  await server.use((redis) => redis.config("SET", "maxmemory", 1));
+  assertMatch(
+    (await rejection(sink.write(["a"]), Code.Unavailable)).message,
+    /OOM/,
+  );
+  await server.use((redis) => redis.config("SET", "maxmemory", 0));
+  assertEquals(await sink.write(["a"]), ["ok"]);
+  await using reader = await openReader(
+    sourceDriver,
+    sourceOptions(server, { url }),
+  );
+  await using reading = new Reading(reader);
+  const first = await reading.next();
+  proxy.freeze();
+  await Promise.all([
+    rejection(sink.write(["a", "b"]), Code.Unavailable),
+    rejection(reading.next(), Code.Unavailable),
+  ]);
+  assertEquals(await sink.write(["a", "b"]), ["ok", "ok"]);
+  assertEquals(payloadsOf(await readAfter(reader, first, 1)), ["b"]);
+});
+
+testOrSkip(
+  redisMissing,
+  "redis check verifies the server, the login, the database and the key",
+  async () => {
+    const port = freePort();
+    await using server = await RedisServer.start(
+      "user ada on >l@ve ~* +@all",
+      `tls-port ${port}`,
+      `tls-cert-file ${tlsFolder}/server.pem`,
+      `tls-key-file ${tlsFolder}/server.key`,
+      "tls-auth-clients no",
+    );
+    await server.use((redis) => redis.set("text", "1"));
+    const url = `rediss://ada:l%40ve@localhost:${port}`;
+    const tls = { ca: await Deno.readTextFile(`${tlsFolder}/ca.pem`) };
+    const check = (more: object) =>
+      sourceDriver.check!(
+        sourceOptions(server, { url, tls, ...more }),
+        stageOf(),
+      );
+    assertMatch((await check({})).join(), /no stream "orders"/);
+    for (
+      const [more, pattern] of [
+        [{ password: "wrong" }, /WRONGPASS/],
+        [{ tls: {} }, /certificate/],
+        [{ url: `${url}/99` }, /DB index/],
+        [{ stream: "text" }, /found a string/],
+      ] as const
+    ) {
+      assertMatch(
+        (await rejection(check(more), Code.FailedPrecondition)).message,
+        pattern,
+      );
+    }
+  },
+);

@@ -1,0 +1,58 @@
+/** A Redis server for one test. `.ci/servers/redis` installs it. */
+import type { Redis } from "ioredis";
+import { redisConnection } from "../../../lib/connector/builtin/redis/connection.ts";
+import type { RedisOptions } from "../../../lib/connector/builtin/redis/spec.ts";
+import { freePort } from "../../fixtures/free_ports.ts";
+import { findProgram, ServerProgram } from "./server_program.ts";
+
+const program = findProgram("redis-server");
+
+/** The reason why the server cannot run, or undefined. */
+export const redisMissing: string | undefined = program
+  ? undefined
+  : "Redis is not installed; run .ci/servers/redis";
+
+export class RedisServer extends ServerProgram {
+  readonly port: number;
+  readonly url: string;
+
+  /** `settings` are further lines of the configuration. */
+  static async start(...settings: readonly string[]): Promise<RedisServer> {
+    const server = new RedisServer(freePort(), settings);
+    await server.restart();
+    return server;
+  }
+
+  private constructor(port: number, settings: readonly string[]) {
+    super(
+      [program!],
+      [
+        "bind 127.0.0.1",
+        `port ${port}`,
+        "appendonly yes",
+        "appendfsync always",
+        ...settings,
+      ].join("\n"),
+    );
+    this.port = port;
+    this.url = `redis://127.0.0.1:${port}`;
+  }
+
+  restart(): Promise<void> {
+    return this.launch(async () =>
+      await this.use((redis) => redis.ping()) === "PONG"
+    );
+  }
+
+  /** Runs `work` with a connection of its own. */
+  async use<T>(work: (redis: Redis) => Promise<T>): Promise<T> {
+    await using connection = redisConnection({ url: this.url } as RedisOptions);
+    return await connection.use(work);
+  }
+
+  /** The names and values of each entry of a stream. */
+  async entries(stream: string): Promise<string[][]> {
+    const entries = await this.use((redis) => redis.xrange(stream, "-", "+"));
+    return entries.map(([, fields]) => fields);
+  }
+}

@@ -1,0 +1,58 @@
+/** A server that is one process with a configuration file and a folder for its data. */
+import { existsSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { signalled } from "../../fixtures/signalled.ts";
+import { until } from "../../fixtures/until.ts";
+
+/** The folder of the test certificates. */
+export const tlsFolder: string = fileURLToPath(
+  new URL("../../fixtures/tls", import.meta.url),
+);
+
+/** The path of a program in `folders` or on the PATH. */
+export function findProgram(
+  name: string,
+  ...folders: readonly string[]
+): string | undefined {
+  return [...folders, ...Deno.env.get("PATH")!.split(":")]
+    .map((folder) => `${folder}/${name}`).find(existsSync);
+}
+
+export class ServerProgram implements AsyncDisposable {
+  readonly folder: string = Deno.makeTempDirSync({
+    prefix: "conveyor-server-",
+  });
+  readonly #command: readonly string[];
+  #process: Deno.ChildProcess | undefined;
+
+  /** The path of the configuration follows `command`. */
+  constructor(command: readonly string[], configuration: string) {
+    this.#command = [...command, `${this.folder}/server.conf`];
+    Deno.writeTextFileSync(`${this.folder}/server.conf`, configuration);
+  }
+
+  async kill(): Promise<void> {
+    if (this.#process) signalled(this.#process, "SIGKILL");
+    await this.#process?.status;
+    this.#process = undefined;
+  }
+
+  /** Kills the server if it runs, and starts it with the same data. */
+  protected async launch(isReady: () => Promise<boolean>): Promise<void> {
+    await this.kill();
+    const [program, ...args] = this.#command;
+    this.#process = new Deno.Command(program!, {
+      args,
+      cwd: this.folder,
+      stdin: "null",
+      stdout: "null",
+      stderr: "null",
+    }).spawn();
+    await until(() => isReady().catch(() => false));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.kill();
+    await Deno.remove(this.folder, { recursive: true });
+  }
+}
