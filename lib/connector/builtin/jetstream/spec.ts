@@ -1,0 +1,50 @@
+/** The options of the durable buffer `jetstream`. Its sink writes the stream, and its source reads it. */
+import type { Spec } from "../../hosted/contract.ts";
+import {
+  flag,
+  group,
+  hostOf,
+  integer,
+  list,
+  optional,
+  url,
+  type ValueOf,
+} from "../../hosted/option.ts";
+import {
+  bufferMessageBytes,
+  bufferMessageRecords,
+  bufferPartitionsMax,
+  bufferStreamBytes,
+} from "../../limits.ts";
+import { connectionFields, loginConflict, streamName } from "../nats/spec.ts";
+
+const options = group({
+  ...connectionFields,
+  stream: streamName,
+  partitions: optional(integer(1, bufferPartitionsMax), 4),
+  replicas: optional(integer(1, 5)),
+  max_bytes: optional(
+    integer(2 * bufferMessageBytes, Number.MAX_SAFE_INTEGER),
+    bufferStreamBytes,
+  ),
+  monitoring: optional(list(url("http", "https")), []),
+  id_metadata: optional(flag, false),
+  drain: optional(flag, false),
+}, (options) => loginConflict(options));
+
+export type BufferOptions = ValueOf<typeof options>;
+
+export const jetstreamBuffer: Spec<BufferOptions> = {
+  options,
+  uses: ({ servers, monitoring }) => ({
+    hosts: [...servers, ...monitoring.map((each) => hostOf(each))],
+  }),
+  batch: () => ({
+    maxRecords: 4 * bufferMessageRecords,
+    maxBytes: 4 * bufferMessageBytes,
+  }),
+};
+
+/** The two stages that buffer a source stage have its id with these endings. */
+export const writerSuffix = ".to-buffer";
+export const readerSuffix = ".from-buffer";

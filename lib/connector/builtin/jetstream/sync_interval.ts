@@ -1,0 +1,42 @@
+/**
+ * Checks that NATS writes each message to disk before it confirms it. Only the monitoring port of a
+ * server shows this setting.
+ */
+import { messageOf } from "../../../base/errors.ts";
+import { natsConnectMs } from "../../limits.ts";
+import type { BufferOptions } from "./spec.ts";
+
+const need =
+  'The buffer needs "sync_interval: always" on every NATS server, or a power failure can lose acked records (the default is two minutes)';
+
+/** A warning, unless the monitoring ports confirm the setting. */
+export async function syncWarning(
+  { monitoring, tls }: BufferOptions,
+): Promise<string | undefined> {
+  if (monitoring.length === 0) {
+    return `${need}: set "monitoring" to have this checked`;
+  }
+  using client = Deno.createHttpClient({ caCerts: tls?.ca ? [tls.ca] : [] });
+  const doubts = await Promise.all(
+    monitoring.map((url) => doubtsAbout(new URL("/jsz", url), client)),
+  );
+  const text = doubts.flat().join("; ");
+  return text === "" ? undefined : `${need}: ${text}`;
+}
+
+async function doubtsAbout(
+  url: URL,
+  client: Deno.HttpClient,
+): Promise<readonly string[]> {
+  try {
+    const response = await fetch(url, {
+      client,
+      redirect: "error",
+      signal: AbortSignal.timeout(natsConnectMs),
+    });
+    const { config } = await response.json();
+    return config?.sync_always === true ? [] : [`${url.host} does not have it`];
+  } catch (error) {
+    return [`${url.host} cannot be checked: ${messageOf(error)}`];
+  }
+}

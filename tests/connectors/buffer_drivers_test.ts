@@ -1,0 +1,238 @@
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../lib/base/errors.ts";
+import { subjectOf } from "../../lib/connector/builtin/jetstream/messages.ts";
+import { driver as writerDriver } from "../../lib/connector/builtin/jetstream/sink.ts";
+import { driver as readerDriver } from "../../lib/connector/builtin/jetstream/source.ts";
+import {
+  type BufferOptions,
+  jetstreamBuffer,
+} from "../../lib/connector/builtin/jetstream/spec.ts";
+import type { CursorRecord } from "../../lib/connector/cursor_record.ts";
+import { rejection } from "../fixtures/rejection.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { until } from "../fixtures/until.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  Reading,
+  stageOf,
+} from "./direct_stage.ts";
+import { numbers, openReader, payloadsOf, readAfter } from "./open_reader.ts";
+import { natsMissing, NatsServer } from "./servers/nats.ts";
+
+function test(
+  name: string,
+  body: (server: NatsServer, options: BufferOptions) => Promise<void>,
+): void {
+  testOrSkip(natsMissing, name, async () => {
+    await using server = await NatsServer.start("max_payload: 100000");
+    const given = {
+      servers: [server.address],
+      stream: "orders",
+      partitions: 1,
+    };
+    await body(server, optionsOf(jetstreamBuffer, given));
+  });
+}
+
+/** Reports the cursor as stored. A reader deletes the settled messages before it closes. */
+async function settle(
+  options: BufferOptions,
+  { cursor }: CursorRecord,
+  partition = 0,
+): Promise<void> {
+  await using reader = await openReader(readerDriver, options);
+  await reader.stored!(partition, cursor);
+}
+
+test(
+  "buffer packs 1,000 records in a message, and deletes only wholly settled messages",
+  async (server, options) => {
+    await using writer = await openSink(writerDriver, options);
+    await writer.write(numbers(2_500));
+    await using reader = await openReader(readerDriver, options);
+    const records = await readAfter(reader, undefined, 2_500);
+    assertEquals(payloadsOf(records), numbers(2_500));
+    assertEquals(records[7]!.id!.idempotencyKey!.toHex(), bytesOf("7").toHex());
+    for (const [at, messages] of [[998, 3], [999, 2], [2_498, 1]] as const) {
+      assertEquals(await readAfter(reader, records[at], 1), [records[at + 1]]);
+      await settle(options, records[at]!);
+      assertEquals((await server.state("orders")).messages, messages);
+      assertEquals(await readAfter(reader, records[at], 1), [records[at + 1]]);
+    }
+    assertMatch(
+      `${await writerDriver.holds!(options, stageOf())}`,
+      /bytes of records/,
+    );
+    await settle(options, records.at(-1)!);
+    assertEquals(await writerDriver.holds!(options, stageOf()), undefined);
+  },
+);
+
+test(
+  "buffer keeps a key in one partition, and deletes in that partition only",
+  async (_, base) => {
+    const options = { ...base, partitions: 2 };
+    await using writer = await openSink(writerDriver, options);
+    for (const round of numbers(2)) {
+      await writer.write(
+        ["a", "c"].map((key) => ({
+          key: bytesOf(key),
+          payload: bytesOf(key + round),
+        })),
+      );
+    }
+    await using reader = await openReader(readerDriver, options);
+    const first = await readAfter(reader, undefined, 2, 0);
+    assertEquals(payloadsOf(first), ["a0", "a1"]);
+    await settle(options, first[1]!);
+    assertEquals(payloadsOf(await readAfter(reader, undefined, 2, 1)), [
+      "c0",
+      "c1",
+    ]);
+  },
+);
+
+test(
+  "buffer splits at max_payload, and refuses only a record above it",
+  async (_, options) => {
+    await using writer = await openSink(writerDriver, options);
+    const texts = [60_000, 99_900, 100_000, 1].map((length) =>
+      "x".repeat(length)
+    );
+    const results = await writer.write(texts);
+    assertMatch(results[2]!, /"max_payload" of the NATS server is 100000/);
+    await using reader = await openReader(readerDriver, options);
+    assertEquals(
+      payloadsOf(await readAfter(reader, undefined, 3)),
+      texts.toSpliced(2, 1),
+    );
+  },
+);
+
+test(
+  "buffer drops repeats in other batches and foreign messages, but no new record",
+  async (server, options) => {
+    await using writer = await openSink(writerDriver, options);
+    await writer.write(["a", "b"]);
+    await server.use(({ client }) =>
+      client.publish(subjectOf("orders", "stage", 0), "hello")
+    );
+    await writer.write(["a", "b", "b"]);
+    await writer.write(["number used again"]);
+    await using reader = await openReader(readerDriver, options);
+    assertEquals(payloadsOf(await readAfter(reader, undefined, 4)), [
+      "a",
+      "b",
+      "b",
+      "number used again",
+    ]);
+  },
+);
+
+test(
+  "buffer that is full takes records again after a deletion that first failed",
+  async (server, base) => {
+    const options = { ...base, max_bytes: 200_000 };
+    await using writer = await openSink(writerDriver, options);
+    const large = "x".repeat(90_000);
+    const results = await writer.write([large, large, large, "small"]);
+    assertEquals(results, [
+      "ok",
+      "ok",
+      "Symbol(not tried)",
+      "Symbol(not tried)",
+    ]);
+    assertMatch(
+      (await rejection(writer.write([large]), Code.Unavailable)).message,
+      /buffer is full/,
+    );
+    const stage = stageOf();
+    await using reader = await openReader(readerDriver, options, stage);
+    const [first] = await readAfter(reader, undefined, 1);
+    await server.kill();
+    await reader.stored!(0, first!.cursor);
+    await until(() => stage.logged.length > 0);
+    await server.restart();
+    await until(async () => (await server.state("orders")).messages === 1);
+    assertEquals(await writer.write([large]), ["ok"]);
+
+    await using _smaller = await openSink(writerDriver, {
+      ...options,
+      max_bytes: 1_000,
+    });
+    await using larger = await openSink(writerDriver, base);
+    await larger.write([large]);
+    assertEquals((await server.state("orders")).messages, 3);
+  },
+);
+
+test(
+  "buffer neither skips nor deletes by a cursor from before a restore or a new stream",
+  async (server, options) => {
+    await using writer = await openSink(writerDriver, options);
+    await using reader = await openReader(readerDriver, options);
+    const restore = await server.backUp();
+    await writer.write(["old"]);
+    const [old] = await readAfter(reader, undefined, 1);
+    await restore();
+    await writer.write(["restored"]);
+    await settle(options, old!);
+    await using reading = new Reading(reader, old!.cursor);
+    assertEquals(payloadsOf(await reading.take(1)), ["restored"]);
+
+    await writerDriver.remove!(options, stageOf());
+    await rejection(writer.write(["new"]), Code.Unavailable);
+    await writer.write(["new"]);
+    await settle(options, old!);
+    assertEquals(payloadsOf(await readAfter(reader, old, 1)), ["new"]);
+  },
+);
+
+test(
+  "buffer refuses and keeps a stream of others, and refuses one that drops records",
+  async (server, options) => {
+    const refusal = async (
+      more: object,
+      pipelineId?: string,
+    ): Promise<string> => {
+      const check = writerDriver.check!(
+        { ...options, ...more },
+        stageOf(pipelineId),
+      );
+      return (await rejection(check, Code.FailedPrecondition)).message;
+    };
+    await using _writer = await openSink(writerDriver, options);
+    await server.use(({ manager }) => manager.streams.add({ name: "theirs" }));
+    assertMatch(await refusal({}, "other"), /belongs to pipeline "test"/);
+    assertMatch(await refusal({ stream: "theirs" }), /another program/);
+    assertMatch(await refusal({ replicas: 3 }), /without a cluster/);
+    await writerDriver.remove!(options, stageOf("other"));
+    await writerDriver.remove!({ ...options, stream: "theirs" }, stageOf());
+    assertEquals(await server.streams(), ["orders", "theirs"]);
+    await server.use(({ manager }) =>
+      manager.streams.update("orders", { discard: "old" })
+    );
+    assertMatch(await refusal({}), /"discard" must be "new", found "old"/);
+  },
+);
+
+test(
+  "buffer checks sync_interval at the monitoring ports",
+  async (server, options) => {
+    await using lazy = await NatsServer.start("", "2m");
+    const warnings = async (...monitoring: string[]) =>
+      (await writerDriver.check!({ ...options, monitoring }, stageOf())).join();
+    assertEquals(await warnings(server.monitoring), "");
+    assertMatch(await warnings(), /sync_interval: always.*set "monitoring"/);
+    const warning = await warnings(server.monitoring, lazy.monitoring);
+    assert(
+      warning.endsWith(`): ${new URL(lazy.monitoring).host} does not have it`),
+      warning,
+    );
+    await lazy.kill();
+    assertMatch(await warnings(lazy.monitoring), /cannot be checked/);
+    assertEquals(await server.streams(), []);
+  },
+);
