@@ -55,8 +55,10 @@ export type { RecordOutcome } from "./clients/push_ledger.ts";
 export { AckStatus } from "./proto/messages/source.ts";
 export { AdminClient } from "./clients/admin_client.ts";
 export type {
+  ChangePipelineOptions,
   GetPipelineOptions,
   PipelineDescription,
+  PipelineInit,
 } from "./clients/admin_client.ts";
 export { RegistryClient } from "./clients/registry_client.ts";
 export type { DeregisterOptions } from "./clients/registry_client.ts";
@@ -200,8 +202,10 @@ export type {
   AndCondition,
   BatchPolicy,
   Condition,
+  ConnectorConfig,
   DeadLetterPolicy,
   Edge,
+  FunctionConfig,
   GetClusterStatusResponse,
   LookupConfig,
   MetadataMatch,
@@ -248,3 +252,4 @@ export type {
   LookupResponse,
 } from "./proto/messages/lookup.ts";
 export { LookupStatus } from "./proto/messages/lookup.ts";
+export type { ConnectorGrants } from "./lib/router/hosted/grants.ts";

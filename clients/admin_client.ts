@@ -6,6 +6,7 @@ import { requiredString } from "../lib/base/options.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   DisablePipelineResponse,
+  Edge,
   GetClusterStatusResponse,
   PendingRecords,
   PipelineConfig,
@@ -31,6 +32,18 @@ export interface PipelineDescription {
   readonly config: PipelineConfig;
   /** Its version, and the status of its stages on the router that answered. */
   readonly status: PipelineStatus;
+}
+
+/** A pipeline to create or to update. An edge can be a chain of stages: `"a -> b -> c"`. */
+export type PipelineInit = Omit<MessageInit<PipelineConfig>, "edges"> & {
+  /** Connections between stages. */
+  readonly edges?: readonly (MessageInit<Edge> | string)[] | undefined;
+};
+
+/** Options of the calls that create, update or delete a pipeline. */
+export interface ChangePipelineOptions extends CallOptions {
+  /** Called with each warning of a connector, such as a server that is down. @default ignored */
+  readonly onWarning?: (warning: string) => void;
 }
 
 /** Options of `AdminClient.pipeline`. */
@@ -80,16 +93,16 @@ export class AdminClient extends Client {
 
   /** Adds a pipeline and resolves with its id. If `config` has no id, the router makes one. */
   async createPipeline(
-    config: MessageInit<PipelineConfig>,
-    options?: CallOptions,
+    config: PipelineInit,
+    { onWarning, ...options }: ChangePipelineOptions = {},
   ): Promise<string> {
-    refuseUnknownFields(configType, config, "config");
     const message = await this.call(
       methods.createPipeline,
-      { config },
+      { config: messageOf(config) },
       options,
     );
     refuseUnless(message);
+    for (const warning of message.warnings) onWarning?.(warning);
     return message.pipelineId;
   }
 
@@ -101,16 +114,19 @@ export class AdminClient extends Client {
    */
   async updatePipeline(
     pipelineId: string,
-    config: MessageInit<PipelineConfig>,
-    options?: CallOptions,
+    config: PipelineInit,
+    { onWarning, ...options }: ChangePipelineOptions = {},
   ): Promise<bigint> {
-    refuseUnknownFields(configType, config, "config");
     const message = await this.call(
       methods.updatePipeline,
-      { pipelineId: requiredString("pipelineId", pipelineId), config },
+      {
+        pipelineId: requiredString("pipelineId", pipelineId),
+        config: messageOf(config),
+      },
       options,
     );
     refuseUnless(message);
+    for (const warning of message.warnings) onWarning?.(warning);
     return message.version;
   }
 
@@ -119,8 +135,8 @@ export class AdminClient extends Client {
    * version. A pipeline is replaced as by `updatePipeline`.
    */
   async putPipeline(
-    config: MessageInit<PipelineConfig>,
-    options?: CallOptions,
+    config: PipelineInit,
+    options?: ChangePipelineOptions,
   ): Promise<bigint> {
     const id = requiredString("config.id", config.id);
     if (await this.getPipeline(id, options) === undefined) {
@@ -131,6 +147,7 @@ export class AdminClient extends Client {
         // Another client created it after the update failed.
         const { code } = asConveyorError(error);
         if (code !== Code.FailedPrecondition) throw error;
+        if (await this.getPipeline(id, options) === undefined) throw error;
       }
     }
     return await this.updatePipeline(id, config, options);
@@ -140,7 +157,7 @@ export class AdminClient extends Client {
   async deletePipeline(
     pipelineId: string,
     force = false,
-    options?: CallOptions,
+    { onWarning, ...options }: ChangePipelineOptions = {},
   ): Promise<void> {
     const message = await this.call(
       methods.deletePipeline,
@@ -148,6 +165,7 @@ export class AdminClient extends Client {
       options,
     );
     refuseUnless(message);
+    for (const warning of message.warnings) onWarning?.(warning);
   }
 
   /** A pipeline with its status, or undefined if there is none with that id. */
@@ -292,4 +310,17 @@ function refuseUnless(
   { success, error }: { readonly success: boolean; readonly error: string },
 ): void {
   if (!success) throw new ConveyorError(Code.FailedPrecondition, error);
+}
+
+function messageOf(config: PipelineInit): MessageInit<PipelineConfig> {
+  const message = Array.isArray(config?.edges)
+    ? {
+      ...config,
+      edges: config.edges.map((edge) =>
+        typeof edge === "string" ? { fromStage: edge } : edge
+      ),
+    }
+    : config as MessageInit<PipelineConfig>;
+  refuseUnknownFields(configType, message, "config");
+  return message;
 }

@@ -90,7 +90,7 @@ async function all(isLong: boolean): Promise<number> {
     ),
     ...isLong ? [] : [
       ...halvesOf(testsIn("tests/lib")),
-      [`--ignore=${withProcesses},tests/lib`],
+      [`--ignore=${withProcesses},tests/lib,tests/connectors`],
     ],
   ].map(part));
   const sum = (of: (outcome: Outcome) => number): number =>

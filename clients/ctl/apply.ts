@@ -5,7 +5,7 @@ import {
   invalidArgument,
 } from "../../lib/base/errors.ts";
 import type { PipelineConfig } from "../../proto/messages/router.ts";
-import type { AdminClient } from "../admin_client.ts";
+import type { AdminClient, ChangePipelineOptions } from "../admin_client.ts";
 import type { Call } from "./command.ts";
 import { noteMissingServices } from "./missing_services.ts";
 import {
@@ -13,6 +13,7 @@ import {
   pipelineType,
   readPipelines,
 } from "./pipeline_file.ts";
+import { changeOptions } from "./pipelines.ts";
 import { writeForm } from "./write_form.ts";
 
 /** If any pipeline of any file is invalid, none is applied. */
@@ -29,7 +30,7 @@ export async function apply(call: Call): Promise<void> {
   for (const pipeline of pipelines) {
     const { id, enabled } = pipeline.config;
     try {
-      const outcome = await applied(admin, pipeline);
+      const outcome = await applied(admin, pipeline, changeOptions(call));
       call.say(
         `pipeline "${id}" ${outcome}${enabled ? "" : ", and is disabled"}`,
       );
@@ -69,10 +70,13 @@ async function pipelinesOf({ flags, read }: Call): Promise<FilePipeline[]> {
 async function applied(
   admin: AdminClient,
   { config }: FilePipeline,
+  options: ChangePipelineOptions,
 ): Promise<"created" | "updated" | "unchanged"> {
   const present = await admin.getPipeline(config.id);
   if (present && sameText(present.config, config)) return "unchanged";
-  return await admin.putPipeline(config) === 1n ? "created" : "updated";
+  return await admin.putPipeline(config, options) === 1n
+    ? "created"
+    : "updated";
 }
 
 /** Whether two configurations are written as the same file. */

@@ -2,7 +2,9 @@
  * Reads and writes the files that an operator names. Errors are InvalidArgument with the reason.
  */
 import { Buffer } from "node:buffer";
+import { readFileSync, statSync } from "node:fs";
 import { open, rename, unlink } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { standardInput, systemReasonOf } from "../../lib/base/platform.ts";
 import { pipelineFileBytesMax } from "../limits.ts";
@@ -26,7 +28,21 @@ async function textOf(pieces: AsyncIterable<Uint8Array>): Promise<string> {
     }
     read.push(piece);
   }
-  const bytes = Buffer.concat(read);
+  return decoded(Buffer.concat(read));
+}
+
+/** Reads a text file whose path is relative to `file`. */
+export function readBeside(file: string, name: string): string {
+  const path = resolve(dirname(file), name);
+  requirePermissions({ read: [path] });
+  const found = statSync(path);
+  if (found.isFile() && found.size <= pipelineFileBytesMax) {
+    return decoded(readFileSync(path));
+  }
+  throw new Error(`It is not a file of at most ${pipelineFileBytesMax} bytes`);
+}
+
+function decoded(bytes: Uint8Array): string {
   const encoding = encodingOf(bytes);
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes);

@@ -17,12 +17,16 @@ import {
   type FieldViolation,
   messageOf,
 } from "../../lib/base/errors.ts";
-import { compilePipeline } from "../../lib/records/pipeline/pipeline.ts";
-import type { PipelineConfig } from "../../proto/messages/router.ts";
+import { checkPipeline } from "../../lib/connector/hosted/hosted_config.ts";
+import type {
+  ConnectorConfig,
+  PipelineConfig,
+} from "../../proto/messages/router.ts";
 import { codecOf } from "../../proto/codec.ts";
 import { schema } from "../../proto/schema.ts";
 import { readForm } from "./read_form.ts";
 import { FormNodes } from "./form_nodes.ts";
+import { optionsText } from "./short_forms.ts";
 import { writeForm } from "./write_form.ts";
 
 export const pipelineType = schema.lookupType("conveyor.router.PipelineConfig");
@@ -71,7 +75,23 @@ export function saysAll(config: PipelineConfig): boolean {
     writeForm(pipelineType, config),
   );
   return read.kind === "read" &&
-    codec.encode(read.message).length === codec.encode(config).length;
+    codec.encode(read.message).length ===
+      codec.encode(withPlainOptions(config)).length;
+}
+
+/** A program can write the options of a connector with spaces, which a file does not keep. */
+function withPlainOptions(config: PipelineConfig): PipelineConfig {
+  const plain = (connector: ConnectorConfig): ConnectorConfig => ({
+    ...connector,
+    options: optionsText(JSON.parse(connector.options || "{}")),
+  });
+  return {
+    ...config,
+    ...config.buffer && { buffer: plain(config.buffer) },
+    stages: config.stages.map((stage) =>
+      stage.connector ? { ...stage, connector: plain(stage.connector) } : stage
+    ),
+  };
 }
 
 /** Reads the pipelines of a document. */
@@ -168,11 +188,10 @@ function readPipeline(
     pipelineType,
     form,
     (path) => nodes.sourceOf(path),
+    file,
   );
   if (read.kind === "faulty") return refusal(read.faults);
-  const config = read.message;
-  const compiled = compilePipeline(config);
-  const faults = compiled.kind === "invalid" ? compiled.faults : [];
+  const { config, faults } = checkPipeline(read.message);
   const all = config.id === "" ? [noId, ...faults] : faults;
   return all.length > 0 ? refusal(all) : { config, refusal };
 }

@@ -3,6 +3,7 @@ import { asConveyorError, Code, ConveyorError } from "../../lib/base/errors.ts";
 import type { PipelineConfig } from "../../proto/messages/router.ts";
 import type {
   AdminClient,
+  ChangePipelineOptions,
   GetPipelineOptions,
   PipelineDescription,
 } from "../admin_client.ts";
@@ -24,8 +25,19 @@ export async function get(call: Call): Promise<void> {
 export async function remove(call: Call): Promise<void> {
   const id = call.words[0]!;
   await using admin = await call.session.admin();
-  await found(id, admin.deletePipeline(id, call.flags.isSet("force")));
+  await found(
+    id,
+    admin.deletePipeline(id, call.flags.isSet("force"), changeOptions(call)),
+  );
   call.say(`pipeline "${id}" deleted`);
+}
+
+/** Connectors ask their servers during a change, which takes time and can give warnings. */
+export function changeOptions({ session, note }: Call): ChangePipelineOptions {
+  return {
+    ...session.patient,
+    onWarning: (warning) => note(`Warning: ${warning}`),
+  };
 }
 
 export async function enable({ session, say, words }: Call): Promise<void> {

@@ -21,6 +21,8 @@ import {
   readDuration,
   readTimestamp,
 } from "../../proto/time_text.ts";
+import { readBeside } from "./files.ts";
+import { fieldsOf, isMapping } from "./short_forms.ts";
 
 /** The message, or the faults of the form. */
 export type ReadResult<T> =
@@ -30,15 +32,21 @@ export type ReadResult<T> =
 /**
  * Reads a message of `type` from YAML values whose integers are bigint. Field names may be in
  * snake_case or camelCase, and null means that the field is left out. `sourceOf` returns the value
- * at a path as typed in the file.
+ * at a path as typed in the file. Paths in the values are relative to `file`.
  */
 export function readForm<T>(
   type: Type,
   form: unknown,
   sourceOf: SourceOf = () => undefined,
+  file = "",
 ): ReadResult<T> {
   const faults = new Faults();
-  const init = new FormReader(faults, sourceOf).message(type, form, "", 0);
+  const init = new FormReader(faults, sourceOf, file).message(
+    type,
+    form,
+    "",
+    0,
+  );
   if (!faults.none) return { kind: "faulty", faults: faults.list() };
   const codec = codecOf<T>(type);
   // Encoding and decoding fills in the defaults.
@@ -51,8 +59,10 @@ type SourceOf = (path: string) => string | undefined;
 class FormReader {
   readonly #faults: Faults;
   readonly #sourceOf: SourceOf;
+  readonly #file: string;
 
-  constructor(faults: Faults, sourceOf: SourceOf) {
+  constructor(faults: Faults, sourceOf: SourceOf, file: string) {
+    this.#file = file;
     this.#faults = faults;
     this.#sourceOf = sourceOf;
   }
@@ -128,7 +138,15 @@ class FormReader {
     depth: number,
   ): unknown {
     if (resolvedType instanceof Type) {
-      return this.message(resolvedType, value, path, depth + 1);
+      const fields = fieldsOf(
+        resolvedType,
+        value,
+        path,
+        this.#faults,
+        (name) => readBeside(this.#file, name),
+      );
+      if (fields === undefined) return undefined;
+      return this.message(resolvedType, fields, path, depth + 1);
     }
     if (resolvedType instanceof Enum) {
       return this.#choice(resolvedType, value, path);
@@ -243,11 +261,6 @@ function unknownField(type: Type, name: string): string {
   return near === undefined
     ? `is not a field of ${type.name}, which has ${known.join(", ")}`
     : `is not a field of ${type.name}; did you mean "${near}"?`;
-}
-
-function isMapping(value: unknown): value is { [name: string]: unknown } {
-  return typeof value === "object" && value !== null && !Array.isArray(value) &&
-    !(value instanceof Uint8Array);
 }
 
 function isScalar(value: unknown): boolean {

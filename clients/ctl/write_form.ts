@@ -6,6 +6,7 @@ import { Enum, type Field, MapField, Type } from "protobufjs";
 import type { Duration, Timestamp } from "../../proto/messages/google.ts";
 import { fieldName, isRequired, valueName } from "./form_names.ts";
 import { writeDuration, writeTimestamp } from "../../proto/time_text.ts";
+import { shortFormOf } from "./short_forms.ts";
 
 /** A value in YAML or JSON. A bigint is an integer of any size. */
 export type Form =
@@ -27,6 +28,8 @@ export function writeForm(type: Type, message: object, whole = false): Form {
   if (type.fullName === ".google.protobuf.Timestamp") {
     return writeTimestamp(message as Timestamp);
   }
+  const short = shortFormOf(type, message);
+  if (short !== undefined) return short;
   const form: { [name: string]: Form } = {};
   for (const field of type.fieldsArray) {
     field.resolve();

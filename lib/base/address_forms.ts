@@ -122,6 +122,17 @@ export function dialUrl(name: string, address: string): string {
     : `http://${address}`;
 }
 
+/** True if a host, as a URL has it, is this machine. */
+export function isLoopback(hostname: string): boolean {
+  return hostname === "localhost" || hostname === "[::1]" ||
+    /^127\.\d+\.\d+\.\d+$/.test(hostname);
+}
+
+/** True if only this machine can reach a server that listens on the address. */
+export function isLocalAddress(address: string): boolean {
+  return unix.test(address) || isLoopback(address.replace(/:\d+$/, ""));
+}
+
 function isTcp(text: string, portMin: number): boolean {
   const [, host = "", port = "-1"] = tcp.exec(text) ?? [];
   return isHost(host) && Number(port) >= portMin && Number(port) <= 65_535;

@@ -21,6 +21,7 @@ import { routerMessageBytesMin } from "../router/limits.ts";
 import { timeoutMsMax } from "../base/limits.ts";
 import type { RouterServerOptions } from "../router/router_options.ts";
 import type { Configuration } from "./configuration.ts";
+import { connectorSettings, grantsOf } from "./connector_settings.ts";
 import { omitUndefined } from "./omit_undefined.ts";
 import { logSettings } from "./log_settings.ts";
 import { joinNeeds, type Needs, needsOfAddress } from "../base/permissions.ts";
@@ -180,6 +181,7 @@ export const serverSettings: readonly Setting[] = [
     fallback: drainTimeoutMs,
     help: "time for records in flight to settle when the router stops",
   },
+  ...connectorSettings,
   ...logSettings,
 ];
 
@@ -215,6 +217,7 @@ export async function toRouterOptions(
         tls,
       }),
       dialTls,
+      connectors: grantsOf(config),
       drainTimeoutMs: config.number("grpc.drain_timeout_ms"),
     }),
   });

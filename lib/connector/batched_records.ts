@@ -7,33 +7,40 @@ import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { pullBatchBytes } from "../records/limits.ts";
 
+/** One record, or several. An empty array shows the router that the source works. */
+export type Yielded = MessageInit<Record> | MessageInit<Record>[];
+
 /**
- * Yields batches of 1 to `recordsMax()` records. A record larger than a batch goes alone. Ends with
- * the source, or when `signal` aborts.
+ * Yields batches of up to `recordsMax()` records. A record larger than a batch goes alone. Ends
+ * with the source, or when `signal` aborts.
  */
 export async function* batchedRecords(
-  source: AsyncIterable<MessageInit<Record>>,
+  source: AsyncIterable<Yielded>,
   recordsMax: () => number,
   signal: AbortSignal,
 ): AsyncGenerator<MessageInit<Record>[], void, void> {
   let records: MessageInit<Record>[] = [];
   let bytes = 0;
-  for await (const record of inReach(source, signal)) {
-    if (record !== pause) {
-      const more = recordBytes(record);
-      if (records.length > 0 && bytes + more > pullBatchBytes) {
-        yield records;
-        records = [];
-        bytes = 0;
-      }
-      records.push(record);
-      bytes += more;
-    }
-    if (records.length === 0) continue;
-    if (record !== pause && records.length < recordsMax()) continue;
-    yield records;
+  const take = (): MessageInit<Record>[] => {
+    const batch = records;
     records = [];
     bytes = 0;
+    return batch;
+  };
+  for await (const item of inReach(source, signal)) {
+    if (item === pause) {
+      if (records.length > 0) yield take();
+      continue;
+    }
+    const ready = Array.isArray(item) ? item : [item];
+    if (ready.length === 0) yield take();
+    for (const record of ready) {
+      const more = recordBytes(record);
+      if (records.length > 0 && bytes + more > pullBatchBytes) yield take();
+      records.push(record);
+      bytes += more;
+      if (records.length >= recordsMax()) yield take();
+    }
   }
   if (records.length > 0) yield records;
 }
@@ -50,19 +57,25 @@ async function* inReach<T>(
   signal: AbortSignal,
 ): AsyncGenerator<T | typeof pause, void, void> {
   const iterator = source[Symbol.asyncIterator]();
-  const left = Promise.withResolvers<typeof pause>();
-  const onAbort = (): void => left.resolve(pause);
+  // Each wait has its own promise. A race with one lasting promise would keep every record.
+  let interrupt = (): void => {};
+  const interruptible = (next: Promise<IteratorResult<T>>) =>
+    new Promise<IteratorResult<T> | typeof pause>((resolve, reject) => {
+      interrupt = () => resolve(pause);
+      next.then(resolve, reject);
+      if (signal.aborted) interrupt();
+    });
+  const onAbort = (): void => interrupt();
   signal.addEventListener("abort", onAbort, { once: true });
   try {
     while (!signal.aborted) {
       const next = iterator.next();
-      const turn = Promise.withResolvers<typeof pause>();
-      const timer = setTimeout(() => turn.resolve(pause), 0);
-      let first = await Promise.race([next, turn.promise, left.promise]);
+      const timer = setTimeout(() => interrupt(), 0);
+      let first = await interruptible(next);
       clearTimeout(timer);
       if (first === pause) {
         yield pause;
-        first = await Promise.race([next, left.promise]);
+        first = await interruptible(next);
       }
       if (first === pause || first.done) return;
       yield first.value;

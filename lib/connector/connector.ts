@@ -63,3 +63,8 @@ export type {
   SourceHandlers,
   SourceOptions,
 } from "./serve_source.ts";
+export type {
+  CursorRecord,
+  CursorSource,
+  CursorStart,
+} from "./cursor_record.ts";

@@ -72,3 +72,16 @@ export const bufferRepeatMs = 60_000;
 export const bufferRepeatKeys = 100_000;
 /** A buffer does not look for repeats of records with a longer idempotency key. */
 export const bufferRepeatKeyBytesMax = 512;
+
+/** Pause between two saves of a cursor. After a crash, the records of this time are repeated. */
+export const cursorSaveMs = 200;
+/** Time to load or save a cursor. After it the attempt fails. */
+export const cursorTimeoutMs = 5_000;
+/** Sequence numbers that a read with cursors reserves. When they are used, a new read starts. */
+export const cursorNumbers = 1_000_000_000n;
+/** Records after the oldest unsettled one of a read with cursors. At this number the read waits. */
+export const cursorLagRecordsMax = 100_000;
+
+/** Unsettled records and bytes of a source with a port. Above them, senders must try again. */
+export const deliveredRecordsMax = 100_000;
+export const deliveredBytesMax = 64 * 1024 * 1024;

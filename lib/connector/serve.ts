@@ -122,7 +122,7 @@ export function resolveConnectorOptions(
 
 /**
  * Starts the server. Rejects if an option is invalid, the address is in use, or the router refuses
- * the registration.
+ * the registration. `closed` runs after the last call has ended.
  */
 export async function serveHandlers<
   M extends { readonly [P in keyof M]: MethodTypes },
@@ -130,6 +130,7 @@ export async function serveHandlers<
   service: Service<M>,
   handlers: Handlers<M>,
   options: ConnectorOptions = {},
+  closed?: () => Promise<void>,
 ): Promise<Connector> {
   const { address, drainTimeoutMs, signals, report } = resolveConnectorOptions(
     options,
@@ -164,6 +165,7 @@ export async function serveHandlers<
     draining.abort();
     const usedMs = systemClock.monotonicMs() - startMs;
     await server.close(Math.max(0, drainTimeoutMs - usedMs));
+    await closed?.();
   };
   try {
     registration = register && new Registration(

@@ -250,3 +250,13 @@ export const letterClockSkewMsMax = 60 * 60_000;
 export const letterIdsMax = 1_000;
 /** Newly failed conditions that wait to be logged. More are shown only by the status. */
 export const failedConditionsMax = 1_000;
+
+/** Longest `<pipeline>/<stage>` of a hosted stage. The ids of its checkpoints are a little longer. */
+export const hostedNameCharsMax = 500;
+/** Time of a function for one record. After it the record has failed. */
+export const functionTimeoutMs = 5_000;
+export const functionTimeoutMsMax = 600_000;
+/** Memory of a function. Above it the record has failed, and the function restarts. */
+export const functionMemoryMib = 256;
+export const functionMemoryMibMin = 32;
+export const functionMemoryMibMax = 16_384;

@@ -72,3 +72,21 @@ export const joinRetryMs = 200;
 export const waitingWordMs = 10_000;
 /** Time between checks for waiting stages to log. */
 export const troubleLogMs = 2_000;
+
+/**
+ * Connectors and functions in all pipelines. Each is a thread or a process on every router. A
+ * pipeline that would exceed the number is refused.
+ */
+export const hostedStagesMax = 256;
+/** Longest pause before a crashed connector restarts. If it runs this long, pauses start short again. */
+export const connectorBackoffMsMax = 30_000;
+/** Time for a connector to check its options or to remove what it created. After it the operator gets a warning. */
+export const connectorStepMs = 12_000;
+/** Time for a connector to close its connections. After it the Worker is ended. */
+export const connectorCloseMs = 2_000;
+/** Pause between two questions for the partitions of a hosted source. */
+export const partitionsLookMs = 3_000;
+/** A sink or function of an old pipeline version stops after this time without a call. */
+export const replacedStageIdleMs = 6_000;
+/** Largest file with a secret. A larger one is refused. */
+export const secretBytesMax = 1024 * 1024;

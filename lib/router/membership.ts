@@ -10,6 +10,7 @@ import { ClusterClient } from "../../clients/cluster_client.ts";
 import { optionsFor } from "../net/options_for.ts";
 import { systemClock } from "../base/clock.ts";
 import type { Member } from "../metadata/consensus/members.ts";
+import type { StateEvent } from "../metadata/state/types.ts";
 import type { Metadata } from "../metadata/consensus/metadata.ts";
 import { asConveyorError, Code, ConveyorError } from "../base/errors.ts";
 import { joinRetryMs, waitingWordMs } from "./limits.ts";
@@ -248,4 +249,27 @@ function clusterOf(
 ): Promise<ClusterClient> {
   const options = optionsFor(routers[0]!, dial);
   return ClusterClient.connect(routers, { ...options, signal });
+}
+
+/**
+ * Resolves when the state of the node is current, because what is on its disk may be outdated. A
+ * node that joins then asks for its vote until the result is closed.
+ */
+export async function becomeMember(
+  options: ResolvedRouterOptions,
+  metadata: Metadata<StateEvent>,
+  signal: AbortSignal,
+): Promise<{ close(): Promise<void> }> {
+  const joins = options.join.length > 0 &&
+    !metadata.status().voters.includes(options.nodeId);
+  if (joins) await enter(options, signal);
+  await untilHeard(metadata, signal);
+  const closing = new AbortController();
+  const voting = joins && getVote(options, closing.signal);
+  return {
+    close: async () => {
+      closing.abort();
+      await voting;
+    },
+  };
 }

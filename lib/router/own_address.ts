@@ -4,7 +4,7 @@
  * joins, as the request shows by which name the router is reached.
  */
 import type { Metadata } from "../metadata/consensus/metadata.ts";
-import { routerForm } from "../base/address_forms.ts";
+import { isLoopback, routerForm } from "../base/address_forms.ts";
 import { asConveyorError, Code, ConveyorError } from "../base/errors.ts";
 import type { ReachablePort } from "./handlers/cluster_handler.ts";
 import { anyHosts } from "./first_members.ts";
@@ -134,9 +134,4 @@ export class OwnAddress implements ReachablePort {
       );
     }
   }
-}
-
-function isLoopback(hostname: string): boolean {
-  return hostname === "localhost" || hostname === "[::1]" ||
-    /^127\.\d+\.\d+\.\d+$/.test(hostname);
 }

@@ -8,6 +8,9 @@ import { Code, ConveyorError } from "../base/errors.ts";
 import type { Flow } from "../records/flow/flow.ts";
 import { offsetLookupTimeoutMs, pipelinesSliceMs } from "./limits.ts";
 import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
+import { runnableConfig } from "../connector/hosted/hosted_config.ts";
+import { hostedCountIn } from "../metadata/state/pipeline_outline.ts";
+import { warnOfDisabled } from "./hosted/hosted_lifecycle.ts";
 import { configOf } from "./handlers/admin_handler.ts";
 import type { Pipeline } from "../../proto/messages/state.ts";
 import { sameBytes } from "../base/same_bytes.ts";
@@ -214,10 +217,18 @@ export class PipelineSupervisor {
 
   #set(pipeline: Readonly<Pipeline>): void {
     const { pipelineId, enabled } = pipeline;
-    if (!enabled) return this.#stop(pipelineId);
+    if (!enabled) {
+      if (hostedCountIn(pipeline.config) > 0) {
+        warnOfDisabled(configOf(pipeline));
+      }
+      return this.#stop(pipelineId);
+    }
     const before = this.#running.get(pipelineId);
     if (before && isSame(before, pipeline)) return;
-    const compiled = runnablePipeline(pipelineId, () => configOf(pipeline));
+    const compiled = runnablePipeline(
+      pipelineId,
+      () => runnableConfig(configOf(pipeline)),
+    );
     if (compiled === undefined) return this.#stop(pipelineId);
     this.#running.set(pipelineId, pipeline);
     this.#pipelines.setPipeline(compiled);

@@ -1,5 +1,6 @@
 /** Passes changes of pipelines and services from the supervisor to the parts of a router. */
 import type { Flow } from "../records/flow/flow.ts";
+import type { HostedStages } from "./hosted/hosted_stages.ts";
 import type { PipelinesPort } from "./pipeline_supervisor.ts";
 import type { PulledStages } from "../records/pull/pulled_stages.ts";
 import type { PullSupervisor } from "../records/pull/pull_supervisor.ts";
@@ -9,21 +10,24 @@ import type { StateDirectory } from "./service_directory.ts";
 export interface PipelineParts {
   readonly directory: StateDirectory;
   readonly outlets: PulledStages;
+  readonly hosted: HostedStages;
   readonly flow: Flow;
   readonly pulls: PullSupervisor;
 }
 
 /** Combines the parts into one. */
 export function pipelinesPort(
-  { directory, outlets, flow, pulls }: PipelineParts,
+  { directory, outlets, hosted, flow, pulls }: PipelineParts,
 ): PipelinesPort {
   return {
     setPipeline: (pipeline) => {
       outlets.set(pipeline);
+      hosted.set(pipeline);
       flow.setPipeline(pipeline);
     },
     removePipeline: (pipelineId) => {
       outlets.remove(pipelineId);
+      hosted.remove(pipelineId);
       return flow.removePipeline(pipelineId);
     },
     giveUpPipeline: (pipelineId) => flow.giveUpPipeline(pipelineId),

@@ -62,6 +62,7 @@ import type { RaftStore } from "../metadata/store/store.ts";
 import type { RaftTransportMethods } from "../../proto/messages/cluster.ts";
 import { type Service, serviceOf } from "../../proto/service.ts";
 import type { FlowActivity } from "./flow_activity.ts";
+import type { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
 import { letterBoundsOf } from "./letter_bounds.ts";
 
 const raftService: Service<RaftTransportMethods> = serviceOf(
@@ -84,6 +85,7 @@ export interface PublicServicesParts {
   readonly activity: FlowActivity;
   /** Counts records in flight in the whole cluster. */
   readonly pending: PendingPort;
+  readonly hosted: HostedLifecycle;
   readonly sidecars: HoldingSidecars;
   readonly producers: ClusterProducers;
   readonly peer: RaftPeerPort;
@@ -133,7 +135,13 @@ export class PublicServices {
     server.add(pullService, new PullHandler(this.#parts.supply, replicated))
       .add(
         adminService,
-        new AdminHandler(replicated, activity, pending, leader),
+        new AdminHandler(
+          replicated,
+          activity,
+          pending,
+          this.#parts.hosted,
+          leader,
+        ),
       )
       .add(registryService, new RegistryHandler(replicated, leases, activity))
       .add(

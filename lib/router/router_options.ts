@@ -4,6 +4,7 @@
  */
 import {
   formOption,
+  isLocalAddress,
   listenForm,
   tcpListenForm,
 } from "../base/address_forms.ts";
@@ -30,6 +31,7 @@ import {
   resolveFlowOptions,
 } from "../records/flow/flow_options.ts";
 import { drainTimeoutMs, messageBytesMax } from "../net/limits.ts";
+import { type ConnectorGrants, Grants } from "./hosted/grants.ts";
 import { routerMessageBytesMin } from "./limits.ts";
 import {
   integerOption,
@@ -97,6 +99,8 @@ export interface RouterSettings {
   readonly dialTls?: ClientTlsOptions;
   /** Who may call what. @default every caller may do everything */
   readonly access?: AccessOptions;
+  /** What the connectors of pipelines may use. @default everything on loopback, else nothing */
+  readonly connectors?: ConnectorGrants;
   /** Time for records in flight to settle when the router closes, in ms. @default 10000 */
   readonly drainTimeoutMs?: number;
 }
@@ -116,6 +120,7 @@ export interface ResolvedRouterOptions {
   readonly flow: FlowOptions;
   readonly grpc: RpcServerOptions;
   readonly access: Access;
+  readonly grants: Grants;
   /** Options to reach services and other nodes. */
   readonly dial:
     & Pick<ConnectOptions, "tls">
@@ -131,9 +136,15 @@ export function resolveRouterOptions(
   const settings = requiredObject("settings", options.settings ?? {});
   const nodeId = integerOption("nodeId", options.nodeId, 1, 1);
   const members = membersOf(options, nodeId);
+  const hasPeers = isReachable({ nodeId, members });
+  const addresses = addressesOf(options, hasPeers);
+  // No pipeline can come in through the HTTP port.
+  const isLocal = [addresses.grpcAddr, ...hasPeers ? [addresses.raftAddr] : []]
+    .every(isLocalAddress);
   return {
     nodeId,
-    ...addressesOf(options, isReachable({ nodeId, members })),
+    ...addresses,
+    grants: new Grants(isLocal, settings.connectors),
     members,
     join: joinUrls(options),
     dataDir: requiredString("dataDir", options.dataDir ?? "./data"),

@@ -7,7 +7,6 @@ import { inTime } from "../base/pause.ts";
 import { systemClock } from "../base/clock.ts";
 import type { LeaderClient } from "../metadata/consensus/leader_client.ts";
 import { LeaseKeeper } from "../metadata/consensus/lease_keeper.ts";
-import type { MetadataNode } from "../metadata/consensus/metadata_node.ts";
 import { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
 import { HttpServer } from "../monitor/http_server.ts";
 import { TroubleLog } from "./handlers/trouble_log.ts";
@@ -21,7 +20,6 @@ import { releaseBytes } from "../net/runtime/release_bytes.ts";
 import { RpcServer } from "../net/rpc/server.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { State } from "../metadata/state/state.ts";
-import type { StateEvent } from "../metadata/state/types.ts";
 import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
 import { openKvDeadLetters } from "../records/dead_letters/open_kv_dead_letters.ts";
 import { openKvStore } from "../metadata/store/open_kv_store.ts";
@@ -30,14 +28,11 @@ import { FileBackups } from "../metadata/backup/file_backups.ts";
 import { ChannelPool } from "../net/channel_pool.ts";
 import { FlowActivity } from "./flow_activity.ts";
 import { holdingSidecars } from "./holding_sidecars.ts";
+import { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
+import { HostedStages } from "./hosted/hosted_stages.ts";
+import { replicatedCursors } from "./hosted/replicated_cursors.ts";
 import { LetterReplays } from "./letter_replays.ts";
-import {
-  enter,
-  getVote,
-  type Membership,
-  membershipOf,
-  untilHeard,
-} from "./membership.ts";
+import { becomeMember, type Membership, membershipOf } from "./membership.ts";
 import { OwnAddress } from "./own_address.ts";
 import { PeerServer } from "./peer_server.ts";
 import { DistantProducers } from "./distant_producers.ts";
@@ -134,7 +129,7 @@ export class RunningRouter {
     fail: (reason: Error) => void,
     signal: AbortSignal,
   ): Promise<void> {
-    const { dataDir, nodeId, dial, grpc: { tls } } = this.#options;
+    const { dataDir, nodeId, dial, grants, grpc: { tls } } = this.#options;
     const state = new State();
     const membership = await membershipOf(this.#options, signal);
     const store = await this.#openStore(membership);
@@ -154,10 +149,19 @@ export class RunningRouter {
       new ChannelPool({ connectTimeoutMs: serviceConnectTimeoutMs, ...dial }),
     );
     const outlets = await PulledStages.open(nodeId, dataDir);
+    const host = { nodeId, grants, cursors: replicatedCursors(replicated) };
+    const hosted = this.#own(
+      new HostedStages({
+        ...host,
+        messageBytesMax: dial.messageBytesMax,
+        pullsChanged: () => this.#pulls?.changed(),
+      }),
+    );
     const directory = new StateDirectory(
       state,
       channels,
       outlets,
+      hosted,
       systemRandom,
     );
     const letters = await this.#openLetters(store, directory);
@@ -175,6 +179,7 @@ export class RunningRouter {
         clusterId: store.identity.clusterId,
         flow: this.#options.flow,
         intake: flow,
+        localSources: () => hosted.sources(),
         channels,
         replicated,
         leases,
@@ -206,7 +211,7 @@ export class RunningRouter {
     );
     const supervisor = new PipelineSupervisor(
       replicated,
-      pipelinesPort({ flow, directory, outlets, pulls }),
+      pipelinesPort({ flow, directory, outlets, hosted, pulls }),
       systemClock,
       systemScheduler,
     );
@@ -222,6 +227,7 @@ export class RunningRouter {
       ),
       activity,
       pending: new PendingRecords({ ...place, flow, dial }),
+      hosted: new HostedLifecycle(host),
       sidecars: holdingSidecars(state, dial),
       producers,
       peer: node.peer,
@@ -239,7 +245,7 @@ export class RunningRouter {
       services.health,
     );
     const http = await this.#listenToReaders(activity, readiness);
-    await this.#becomeMember(node, signal);
+    this.#own(await becomeMember(this.#options, node.metadata, signal));
     await own.announce(signal);
     await this.#own(supervisor).start();
     const server = this.#ownServer();
@@ -248,24 +254,6 @@ export class RunningRouter {
     this.#addresses = { grpc, raft, http };
     readiness.started();
     pulls.start(() => reachedAt(grpc, own.url));
-  }
-
-  /** Resolves when the state of the node is current. What is on its disk may be outdated. */
-  async #becomeMember(
-    { metadata }: MetadataNode<StateEvent>,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { nodeId, join } = this.#options;
-    const hasVote = metadata.status().voters.includes(nodeId);
-    if (join.length > 0 && !hasVote) await enter(this.#options, signal);
-    await untilHeard(metadata, signal);
-    if (join.length === 0 || hasVote) return;
-    const closing = new AbortController();
-    const voting = getVote(this.#options, closing.signal);
-    this.#started.push(() => {
-      closing.abort();
-      return voting;
-    });
   }
 
   #ownServer(): RpcServer {

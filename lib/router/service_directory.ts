@@ -40,6 +40,11 @@ export interface OutletsPort {
   of(pipelineId: string, stageId: string): SinkPort;
 }
 
+/** The connectors and functions of this router. */
+export interface HostedPort {
+  instance(request: InstanceRequest): ServiceInstance;
+}
+
 /** The instances that a stage selects, and the balancer between them. */
 interface Selected {
   readonly balancer: Balancer;
@@ -56,6 +61,7 @@ export class StateDirectory implements ServiceDirectory {
   /** By version of a stage, as two versions may run one after the other. */
   readonly #selected: WeakMap<ServiceSelection, Selected> = new WeakMap();
   readonly #outlets: OutletsPort;
+  readonly #hosted: HostedPort;
   /** Replicas of sources by their shared id. */
   #replicas: ReadonlyMap<string, RegisteredService> = new Map();
   #version = 0;
@@ -64,11 +70,13 @@ export class StateDirectory implements ServiceDirectory {
     state: DirectoryState,
     pool: ChannelPool,
     outlets: OutletsPort,
+    hosted: HostedPort,
     random: Random,
   ) {
     this.#state = state;
     this.#pool = pool;
     this.#outlets = outlets;
+    this.#hosted = hosted;
     this.#random = random;
   }
 
@@ -88,6 +96,10 @@ export class StateDirectory implements ServiceDirectory {
   pick<Kind extends ServedKind>(
     request: InstanceRequest<Kind>,
   ): ServiceInstance<Kind> | "busy" | undefined {
+    if (request.selector.hosted) {
+      const instance = this.#hosted.instance(request) as ServiceInstance<Kind>;
+      return request.leaveOut(instance.id) ? undefined : instance;
+    }
     if (request.pulled) {
       const { pipelineId, stageId } = request;
       // Only sink stages can be pulled.

@@ -25,8 +25,8 @@ export interface Spec<Options = unknown> {
   /** The operator must have allowed all of these. Secrets in `options` are resolved. */
   uses(options: Options): Uses;
   /**
-   * Names what the connector creates on its server, if that takes room while the pipeline is
-   * disabled: `replication slot "orders"`. Secrets in `options` are not resolved.
+   * Names what the connector creates on its server: `replication slot "orders"`. Only then are the
+   * driver's `holds` and `remove` called. Secrets in `options` are not resolved.
    */
   creates?(options: Options, stage: StageName): string | undefined;
   /** The batches of a sink whose stage sets none. Secrets in `options` are not resolved. */
@@ -90,7 +90,8 @@ export interface Reader {
   partitions?(): number | Promise<number>;
   /**
    * Yields the records after the cursor, in arrays of any size. If it throws or ends, the host
-   * reads again after a pause, from the cursor of the last settled record.
+   * reads again after a pause, from the cursor of the last settled record. The first array, even
+   * an empty one, clears the error of the read before from the status.
    */
   read(start: ReadStart): AsyncIterable<readonly CursorRecord[]>;
   /**

@@ -1,7 +1,73 @@
+// Pure: no I/O, no clock, no randomness.
 /** References to secrets in the options of a connector: `${env:NAME}` and `${file:PATH}`. */
+import { quote } from "../../base/errors.ts";
+
+/** The values of secrets by their reference. */
+export type Secrets = ReadonlyMap<string, string>;
+
+export interface Reference {
+  /** The reference as written. */
+  readonly text: string;
+  readonly kind: "env" | "file";
+  readonly name: string;
+}
 
 const reference = /\$\{(env|file):([^}]+)\}/g;
 
 export function hasReference(text: string): boolean {
   return text.search(reference) >= 0;
+}
+
+/** The references in the texts of a JSON object. */
+export function referencesIn(json: string): readonly Reference[] {
+  const found: Reference[] = [];
+  parseWith(json, (text, kind, name) => {
+    found.push({ text, kind, name });
+    return text;
+  });
+  return found;
+}
+
+/** Parses options, and puts in the secrets. A secret stays inside of its text. */
+export function withSecrets(json: string, secrets: Secrets): unknown {
+  return parseWith(json, (text) => secrets.get(text) ?? text);
+}
+
+function parseWith(
+  json: string,
+  replace: (text: string, kind: Reference["kind"], name: string) => string,
+): unknown {
+  return JSON.parse(
+    json || "{}",
+    (_name, value) =>
+      typeof value === "string" ? value.replace(reference, replace) : value,
+  );
+}
+
+/** Returns a function that replaces secrets in a message by their references. */
+export function secretHider(secrets: Secrets): (message: string) => string {
+  const references = new Map(
+    [...secrets].flatMap(([text, value]) =>
+      spellingsOf(value).map((each) => [each, text])
+    ),
+  );
+  references.delete("");
+  if (references.size === 0) return (message) => message;
+  const any = new RegExp(
+    [...references.keys()].sort((a, b) => b.length - a.length)
+      .map((each) => each.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join("|"),
+    "g",
+  );
+  return (message) => message.replace(any, (found) => references.get(found)!);
+}
+
+/** Messages can have a secret in a URL, in quotes and cut short, or only its password. */
+function spellingsOf(secret: string): readonly string[] {
+  return [
+    secret,
+    encodeURIComponent(secret),
+    JSON.stringify(secret).slice(1, -1),
+    quote(secret).slice(1, -1),
+    URL.canParse(secret) ? new URL(secret).password : "",
+  ];
 }

@@ -3,6 +3,7 @@
  * found before the backup is stored or restored.
  */
 import type { BackupHead } from "../../../proto/messages/state.ts";
+import { restoreLevel } from "../state/command_levels.ts";
 import { StateBuilder } from "../state/state_builder.ts";
 import { Tables } from "../state/tables.ts";
 import { BackupReader } from "./backup_format.ts";
@@ -12,6 +13,8 @@ export interface CheckedBackup {
   readonly head: BackupHead;
   readonly services: number;
   readonly pipelines: number;
+  /** The command level to restore it at. */
+  readonly level: number;
 }
 
 /** Checks one backup. DataLoss if it is damaged, FailedPrecondition if a newer version wrote it. */
@@ -29,7 +32,12 @@ export class BackupCheck {
   finish(): CheckedBackup {
     const { head } = this.#reader;
     const { services, pipelines } = this.#builder.finish().tables;
-    return { head, services: services.size, pipelines: pipelines.size };
+    return {
+      head,
+      services: services.size,
+      pipelines: pipelines.size,
+      level: restoreLevel(pipelines.list()),
+    };
   }
 
   /** Passes the bytes on, and ends with an error if they are not a complete backup. */

@@ -24,6 +24,7 @@
 import { codecOf, type MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
 import { schema } from "../../../proto/schema.ts";
+import { hostedCountIn } from "./pipeline_outline.ts";
 import { sourceIdLabel } from "./pull_shares.ts";
 
 /** The kind of a command: the name of its field in `Command`. */
@@ -39,7 +40,7 @@ export type CommandPart =
   }[CommandKind];
 
 /** The highest level that this version supports. */
-export const commandLevel = 1;
+export const commandLevel = 2;
 
 /** The level that introduced each kind or field. Kinds and fields without a row have level 0. */
 const introduced: Levels = {
@@ -53,6 +54,9 @@ const introduced: Levels = {
 
 /** The level from which routers act on a label of a service. */
 const labels: { readonly [label: string]: number } = { [sourceIdLabel]: 1 };
+
+/** The level from which routers run connectors, functions and buffers. */
+const hostedLevel = 2;
 
 type Levels = { readonly [part in CommandPart]?: number };
 
@@ -72,13 +76,34 @@ export function levelsOf(
   levels = introduced,
 ): { readonly full: number; readonly least: number } {
   const kind = Object.keys(command)[0] as CommandKind;
-  const least = Math.max(levelOf(kind, levels), levelOfLabels(command));
+  const least = Math.max(
+    levelOf(kind, levels),
+    levelOfLabels(command),
+    levelOfPipeline(command),
+  );
   let full = least;
   for (const field of newFields(kind, 0, levels)) {
     const value = (command[kind] as Fields)[field];
     if (isSet(value)) full = Math.max(full, levels[partOf(kind, field)]!);
   }
   return { full, least };
+}
+
+/** The level to restore a backup at. With hosted stages, every member must support them. */
+export function restoreLevel(
+  pipelines: readonly { readonly config: Uint8Array }[],
+): number {
+  return pipelines.some(({ config }) => hostedCountIn(config) > 0)
+    ? hostedLevel
+    : levelOf("beginRestore.level");
+}
+
+function levelOfPipeline(
+  { createPipeline, updatePipeline, beginRestore }: MessageInit<Command>,
+): number {
+  if (beginRestore?.level === hostedLevel) return hostedLevel;
+  const config = (createPipeline ?? updatePipeline)?.config;
+  return config && hostedCountIn(config) > 0 ? hostedLevel : 0;
 }
 
 function levelOfLabels({ registerService }: MessageInit<Command>): number {

@@ -4,9 +4,9 @@
  * anyway, the edges that close the cycle are left out, so that no walk over an outline is endless.
  */
 import { codecOf } from "../../../proto/codec.ts";
-import type {
-  PipelineConfig,
-  Stage,
+import {
+  type PipelineConfig,
+  type Stage,
   StageType,
 } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
@@ -36,6 +36,36 @@ export interface PipelineOutline {
   readonly stages: readonly StageOutline[];
 }
 
+/** The name of the service that a router hosts for a stage. For a source, it is also the source id. */
+export function hostedName(pipelineId: string, stageId: string): string {
+  return `${pipelineId}/${stageId}`;
+}
+
+/** The number of connectors and functions that routers run for a pipeline. */
+export function hostedCount({ stages, buffer }: PipelineConfig): number {
+  const sources = stages.filter(({ stageType }) =>
+    stageType === StageType.Source
+  );
+  // A buffer has a sink and a source for each source stage.
+  return stages.filter(isHosted).length + (buffer ? 2 * sources.length : 0);
+}
+
+/** The same for a stored configuration. 0 if it cannot be read. */
+export function hostedCountIn(config: Uint8Array): number {
+  let count = hostedCounts.get(config);
+  if (count === undefined) {
+    const decoded = decode(config);
+    hostedCounts.set(config, count = decoded ? hostedCount(decoded) : 0);
+  }
+  return count;
+}
+
+const hostedCounts = new WeakMap<Uint8Array, number>();
+
+function isHosted(stage: Stage): boolean {
+  return stage.connector !== undefined || stage.function !== undefined;
+}
+
 const codec = codecOf<PipelineConfig>(
   schema.lookupType("conveyor.router.PipelineConfig"),
 );
@@ -57,22 +87,27 @@ export function outlineOf(
 }
 
 function read(config: Uint8Array): StageOutline[] {
+  const { id: pipelineId = "", stages = [], edges = [] } = decode(config) ?? {};
+  const next = new Map<string, Set<string>>();
+  for (const { id } of stages) next.set(id, new Set());
+  for (const { fromStage, toStage } of edges) {
+    if (next.has(toStage)) next.get(fromStage)?.add(toStage);
+  }
+  return inOrder(pipelineId, stages, next);
+}
+
+function decode(config: Uint8Array): PipelineConfig | undefined {
   try {
-    const { stages, edges } = codec.decode(config);
-    const next = new Map<string, Set<string>>();
-    for (const { id } of stages) next.set(id, new Set());
-    for (const { fromStage, toStage } of edges) {
-      if (next.has(toStage)) next.get(fromStage)?.add(toStage);
-    }
-    return inOrder(stages, next);
+    return codec.decode(config);
   } catch (error) {
-    if (error instanceof WireError) return [];
+    if (error instanceof WireError) return undefined;
     throw error;
   }
 }
 
 /** Sorts the stages topologically, and leaves out edges that lead back. */
 function inOrder(
+  pipelineId: string,
   stages: readonly Stage[],
   next: ReadonlyMap<string, ReadonlySet<string>>,
 ): StageOutline[] {
@@ -93,17 +128,18 @@ function inOrder(
   const place = new Map(order.map((id, i) => [id, i]));
   for (const id of byId.keys()) if (!place.has(id)) place.set(id, place.size);
   return [...place.keys()].map((id) => ({
-    ...partsOf(byId.get(id)!),
+    ...partsOf(pipelineId, byId.get(id)!),
     next: [...next.get(id)!].filter((to) => place.get(to)! > place.get(id)!),
   }));
 }
 
-function partsOf(stage: Stage): Omit<StageOutline, "next"> {
+function partsOf(pipelineId: string, stage: Stage): Omit<StageOutline, "next"> {
   const { id, stageType, serviceSelector, parallelism } = stage;
   return {
     id,
     stageType,
-    service: serviceSelector?.serviceName ?? "",
+    service: serviceSelector?.serviceName ??
+      (isHosted(stage) ? hostedName(pipelineId, id) : ""),
     groupId: serviceSelector?.groupId ?? "",
     labels: serviceSelector?.labels ?? {},
     parallelism,

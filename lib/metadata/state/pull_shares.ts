@@ -26,6 +26,9 @@ export const partitionsLabel = "conveyor/partitions";
  */
 export const sourceIdLabel = "conveyor/source-id";
 
+/** Capability of a source that resumes at a cursor. It sends a record again under a new number. */
+export const cursorsCapability = "cursors";
+
 /** The part of a source that one node pulls from one replica. */
 export interface PullShare {
   readonly sourceId: string;

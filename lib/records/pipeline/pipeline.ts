@@ -46,7 +46,7 @@ export function compilePipeline(
 
   const indexes = stageIndexes(config, faults);
   const settings = config.stages.map((stage, i) =>
-    stageSettings(stage, i, `stages[${i}]`, faults)
+    stageSettings(stage, i, `stages[${i}]`, faults, config.id)
   );
   const conditions = new ConditionCompiler(faults);
   const compiler = new RouteCompiler(

@@ -6,6 +6,7 @@ import { parallelismMax } from "../limits.ts";
 import { serviceLabelsMax } from "../../metadata/limits.ts";
 import type { ServiceSelector, Stage } from "../../../proto/messages/router.ts";
 import type { Faults } from "./faults.ts";
+import { hostedSelection } from "./hosted_settings.ts";
 import { SettingReader } from "./setting_reader.ts";
 import {
   lookupSettings,
@@ -42,6 +43,7 @@ export function stageSettings(
   index: number,
   path: string,
   faults: Faults,
+  pipelineId = "",
 ): UnroutedStage | undefined {
   const read = new SettingReader(faults);
   const kind = kinds[stage.stageType];
@@ -57,7 +59,7 @@ export function stageSettings(
   const settings = {
     index,
     id: stage.id,
-    selector: selection(
+    selector: hostedSelection(pipelineId, stage, path, faults) ?? selection(
       stage.serviceSelector,
       delivery === "push",
       `${path}.service_selector`,

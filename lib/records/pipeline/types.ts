@@ -82,6 +82,17 @@ export interface ServiceSelection {
     | "least_connections"
     | "weighted_random"
     | "consistent_hash";
+  /** Set if the router hosts the service itself. */
+  readonly hosted?: ConnectorSettings | FunctionSettings;
+}
+
+/** A connector that the router hosts. */
+export interface ConnectorSettings {
+  readonly kind: "connector";
+  readonly name: string;
+  readonly role: "source" | "sink";
+  /** A JSON object, with references to secrets. */
+  readonly options: string;
 }
 
 /** A function that the router hosts. */

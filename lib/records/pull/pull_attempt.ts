@@ -134,9 +134,19 @@ export class PullAttempt implements SourceListener {
   }
 
   async #read(signal: AbortSignal): Promise<void> {
-    const { url, inFlightMax } = this.#target;
+    const { url, inFlightMax, renumbers, sourceId, partition = 0 } =
+      this.#target;
     const { channels } = this.#ports;
     const request = await this.#request(signal);
+    if (renumbers) {
+      // Rejected numbers never come again, so they must not hold the offset back.
+      this.#session.giveUp({
+        sourceId,
+        partition,
+        first: 0n,
+        last: 2n ** 64n - 1n,
+      });
+    }
     await this.#waitForRoom(signal);
     const batches = channels.stream(url, pullRecords, request, signal);
     for await (const batch of batches) {

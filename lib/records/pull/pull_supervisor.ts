@@ -15,6 +15,7 @@ import { pullLeaveMs, pullLookMs } from "../limits.ts";
 import type { Metric } from "../../monitor/sample.ts";
 import { pullMetrics } from "./pull_metrics.ts";
 import {
+  cursorsCapability,
   isUnfenced,
   ownedShares,
   type PullShare,
@@ -24,7 +25,8 @@ import {
 import { urlOf } from "../../net/channel_pool.ts";
 import { replicatedProgress } from "./replicated_progress.ts";
 import { NodeLease } from "../../metadata/consensus/node_lease.ts";
-import { type PullPorts, SourcePull } from "./source_pull.ts";
+import type { LocalSource } from "./local_source.ts";
+import { type PullPorts, type PullTarget, SourcePull } from "./source_pull.ts";
 
 export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   readonly replicated: ReplicatedState;
@@ -34,6 +36,7 @@ export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   readonly clock: Clock;
   /** Limits of the node. */
   readonly flow: FlowOptions;
+  readonly localSources: () => Iterable<LocalSource>;
 }
 
 export class PullSupervisor {
@@ -122,10 +125,16 @@ export class PullSupervisor {
   /** Why sources cannot be pulled now, by source id. */
   troubles(): ReadonlyMap<string, Failure> {
     const troubles = new Map<string, Failure>();
-    for (const { target, trouble } of this.#pulls.values()) {
+    const pulls = Array.from(
+      this.#pulls.values(),
+      ({ target: { sourceId }, trouble }) => ({ sourceId, trouble }),
+    );
+    for (
+      const { sourceId, trouble } of [...pulls, ...this.#parts.localSources()]
+    ) {
       if (trouble === undefined) continue;
       const { code, message } = trouble;
-      troubles.set(target.sourceId, { code: codeName(code), message });
+      troubles.set(sourceId, { code: codeName(code), message });
     }
     return troubles;
   }
@@ -137,7 +146,13 @@ export class PullSupervisor {
   #look(): void {
     const { replicated: { state }, nodeId } = this.#parts;
     const sources = state.pulledSources();
-    this.#pulledAnywhere = new Set(sources.map(sourceIdFor));
+    const locals = [...this.#parts.localSources()];
+    this.#pulledAnywhere = new Set([
+      ...sources.map(sourceIdFor),
+      ...locals.filter(({ partitions }) => partitions !== "local").map((
+        { sourceId },
+      ) => sourceId),
+    ]);
     for (const id of this.#pulledHere) {
       if (this.#pulledAnywhere.has(id) || state.services.get(id)) continue;
       this.#pulledHere.delete(id);
@@ -149,28 +164,74 @@ export class PullSupervisor {
     this.#unfenced = new Set(
       shares.filter(isUnfenced).map(({ sourceId }) => sourceId),
     );
-    const wanted = new Map(shares.map((share) => [keyOf(share), share]));
+    const wanted = new Map([
+      ...shares.map((share) =>
+        [keyOf(share), () => this.#pullService(share)] as const
+      ),
+      ...locals.flatMap((source) =>
+        this.#partitionsOf(source).map((partition) =>
+          [
+            `${source.key}/${partition}`,
+            () => this.#pullLocal(source, partition),
+          ] as const
+        )
+      ),
+    ]);
     for (const [key, pull] of this.#pulls) {
       if (!wanted.has(key)) this.#end(key, pull);
     }
-    for (const [key, share] of wanted) {
-      if (!this.#pulls.has(key)) this.#pulls.set(key, this.#begin(share));
+    for (const [key, begin] of wanted) {
+      if (!this.#pulls.has(key)) this.#pulls.set(key, begin());
     }
   }
 
-  #begin({ sourceId, source, partition, of }: PullShare): SourcePull {
-    const { clusterId } = this.#parts;
-    this.#pulledHere.add(sourceId);
-    const consumer = `conveyor-${clusterId}`;
-    return new SourcePull({
+  /** The partitions of a local source that this node pulls. */
+  #partitionsOf({ sourceId, partitions }: LocalSource): readonly number[] {
+    if (partitions === "local") return [this.#parts.nodeId % 2 ** 32];
+    return Array.from(
+      { length: this.#lease?.held ? partitions : 0 },
+      (_, at) => at,
+    )
+      .filter((partition) => this.#owns({ sourceId, partition }));
+  }
+
+  #pullService({ sourceId, source, partition, of }: PullShare): SourcePull {
+    const renumbers = source.identity.capabilities.includes(cursorsCapability);
+    const target = {
       sourceId,
       partition,
       url: urlOf(source.endpoint!),
+      renumbers,
+    };
+    return this.#begin(target, of, this.#ports);
+  }
+
+  #pullLocal(source: LocalSource, partition: number): SourcePull {
+    const { sourceId, url, partitions, channels } = source;
+    const pull = this.#begin(
+      { sourceId, partition, url, renumbers: true },
+      partitions === "local" ? 1 : partitions,
+      { ...this.#ports, channels },
+    );
+    source.keepUntil(pull.ended);
+    return pull;
+  }
+
+  #begin(
+    target: Omit<PullTarget, "consumerId" | "inFlightMax">,
+    shares: number,
+    ports: PullPorts,
+  ): SourcePull {
+    const { sourceId, partition } = target;
+    this.#pulledHere.add(sourceId);
+    const consumer = `conveyor-${this.#parts.clusterId}`;
+    return new SourcePull({
+      ...target,
       consumerId: partition === undefined
         ? consumer
         : `${consumer}/${partition}`,
-      inFlightMax: Math.max(1, Math.floor(this.#windowRecords / of)),
-    }, this.#ports);
+      inFlightMax: Math.max(1, Math.floor(this.#windowRecords / shares)),
+    }, ports);
   }
 
   #end(key: string, pull: SourcePull): void {

@@ -31,12 +31,14 @@ export interface PullTarget {
   readonly consumerId: string;
   /** Maximum number of records that the source can send before they are acked. */
   readonly inFlightMax: number;
+  /** True if the source sends a rejected record again under a new number. */
+  readonly renumbers?: boolean;
 }
 
 /** The dependencies of pulls. */
 export interface PullPorts {
   readonly intake: Pick<Flow, "openSource">;
-  readonly channels: ChannelPool;
+  readonly channels: Pick<ChannelPool, "call" | "stream" | "messageBytesMax">;
   readonly progress: PullProgress;
   readonly scheduler: Scheduler;
 }
@@ -64,6 +66,11 @@ export class SourcePull {
     this.target = target;
     this.#ports = ports;
     this.#running = this.#begin();
+  }
+
+  /** Resolves when the pull has ended. */
+  get ended(): Promise<void> {
+    return this.#running;
   }
 
   /** The reason why no records arrive. Undefined while the pull works. */

@@ -16,10 +16,10 @@ import { schema } from "../../../proto/schema.ts";
 import { type Service, serviceOf } from "../../../proto/service.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
-import { pipelineBytesMax } from "../../metadata/limits.ts";
 import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
 import { requiredString } from "../../base/options.ts";
-import { compilePipeline } from "../../records/pipeline/pipeline.ts";
+import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
+import { checkedConfig, checkHosted } from "./pipeline_checks.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
 import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
 import {
@@ -59,6 +59,7 @@ export class AdminHandler implements AdminHandlers {
   readonly #replicated: ReplicatedState;
   readonly #activity: PipelineActivity;
   readonly #pending: PendingPort;
+  readonly #hosted: HostedLifecycle;
   readonly #leader: LeaderStatusPort | undefined;
 
   /** Without `leader`, a node that does not lead cannot report the health of the others. */
@@ -66,11 +67,13 @@ export class AdminHandler implements AdminHandlers {
     replicated: ReplicatedState,
     activity: PipelineActivity,
     pending: PendingPort,
+    hosted: HostedLifecycle,
     leader?: LeaderStatusPort,
   ) {
     this.#replicated = replicated;
     this.#activity = activity;
     this.#pending = pending;
+    this.#hosted = hosted;
     this.#leader = leader;
   }
 
@@ -82,6 +85,8 @@ export class AdminHandler implements AdminHandlers {
     const requestId = requestIdOf(context);
     const pipelineId = checked.id || nameFrom(requestId);
     const named = { ...checked, id: pipelineId };
+    const { pipelines } = this.#replicated.state;
+    const warnings = await checkHosted(named, pipelines, this.#hosted);
     try {
       await this.#replicated.change(
         `create pipeline "${pipelineId}"`,
@@ -95,7 +100,7 @@ export class AdminHandler implements AdminHandlers {
         context.signal,
         requestId,
       );
-      return { success: true, pipelineId };
+      return { success: true, pipelineId, warnings };
     } catch (error) {
       return { success: false, pipelineId, error: domainRefusal(error) };
     }
@@ -114,20 +119,27 @@ export class AdminHandler implements AdminHandlers {
         checked.id,
       );
     }
+    const named = { ...checked, id: pipelineId };
+    const { pipelines } = await this.#replicated.upToDate(context.signal);
+    const warnings = await checkHosted(named, pipelines, this.#hosted);
     try {
       const { pipeline } = await this.#replicated.change(
         `update pipeline "${pipelineId}"`,
         {
           updatePipeline: {
             pipelineId,
-            config: configCodec.encode({ ...checked, id: pipelineId }),
+            config: configCodec.encode(named),
             enabled: checked.enabled,
           },
         },
         context.signal,
         requestIdOf(context),
       );
-      return { success: true, version: BigInt(pipeline?.version ?? 0) };
+      return {
+        success: true,
+        version: BigInt(pipeline?.version ?? 0),
+        warnings,
+      };
     } catch (error) {
       return { success: false, error: domainRefusal(error) };
     }
@@ -138,6 +150,9 @@ export class AdminHandler implements AdminHandlers {
     context,
   ) => {
     requiredString("pipeline_id", pipelineId);
+    const { pipelines } = await this.#replicated.upToDate(context.signal);
+    const stored = pipelines.get(pipelineId);
+    const config = stored && configOf(stored);
     if (!force) {
       await using search = this.#pending.search(pipelineId);
       const found = await pendingNow(search, context);
@@ -152,6 +167,15 @@ export class AdminHandler implements AdminHandlers {
           'disable it with "drain" first, or use "force"';
         return { success: false, error };
       }
+      const held = config && !config.enabled
+        ? await this.#hosted.holds(config)
+        : [];
+      if (held.length > 0) {
+        const error =
+          `Cannot delete pipeline "${pipelineId}": ${held.join("; ")}; ` +
+          'enable it until they are delivered, or use "force"';
+        return { success: false, error };
+      }
     }
     try {
       await this.#replicated.change(
@@ -160,7 +184,10 @@ export class AdminHandler implements AdminHandlers {
         context.signal,
         requestIdOf(context),
       );
-      return { success: true };
+      return {
+        success: true,
+        warnings: config && await this.#hosted.remove(config),
+      };
     } catch (error) {
       return { success: false, error: domainRefusal(error) };
     }
@@ -295,28 +322,6 @@ function firstPage(
 export function configOf(pipeline: Readonly<Pipeline>): PipelineConfig {
   const config = configCodec.decode(pipeline.config);
   return { ...config, enabled: pipeline.enabled };
-}
-
-/** A configuration that compiles. InvalidArgument lists every fault. */
-function checkedConfig(config: PipelineConfig | undefined): PipelineConfig {
-  if (config === undefined) {
-    throw invalidArgument("config", "must be set", config);
-  }
-  const { length } = configCodec.encode(config);
-  if (length > pipelineBytesMax) {
-    const rule = `must take at most ${pipelineBytesMax} bytes`;
-    throw invalidArgument("config", rule, length);
-  }
-  const result = compilePipeline(config);
-  if (result.kind === "valid") return config;
-  const faults = result.faults.map(({ field, description }) =>
-    `${field} ${description}`
-  );
-  throw new ConveyorError(
-    Code.InvalidArgument,
-    `Cannot accept pipeline "${config.id}": ${faults.join("; ")}`,
-    { details: result.faults },
-  );
 }
 
 /** Converts a refusal to the text for the response body. Other errors are thrown. */

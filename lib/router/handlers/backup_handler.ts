@@ -33,7 +33,6 @@ import { backupPieceBytes } from "../../metadata/limits.ts";
 import { log } from "../../base/log.ts";
 import { requiredString } from "../../base/options.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
-import { commandLevel } from "../../metadata/state/command_levels.ts";
 import { snapshotVersion } from "../../metadata/state/snapshot_writer.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { sendParts } from "./restore_parts.ts";
@@ -153,7 +152,7 @@ export class BackupHandler implements BackupHandlers {
     try {
       checked = await this.#check(snapshotId, signal);
       if (!validateOnly) {
-        await this.#restore(snapshotId, signal);
+        await this.#restore(snapshotId, checked.level, signal);
         await this.#caughtUp();
       }
     } catch (error) {
@@ -180,12 +179,16 @@ export class BackupHandler implements BackupHandlers {
   }
 
   /** Writes the snapshot to the log in parts. If it fails, the restore is cancelled. */
-  async #restore(id: string, signal: AbortSignal): Promise<void> {
+  async #restore(
+    id: string,
+    level: number,
+    signal: AbortSignal,
+  ): Promise<void> {
     const replicated = this.#replicated;
     const action = `restore snapshot "${id}"`;
     const restoreId = crypto.randomUUID();
     await replicated.change(action, {
-      beginRestore: { restoreId, level: commandLevel },
+      beginRestore: { restoreId, level },
     }, signal);
     try {
       const parts = await sendParts(

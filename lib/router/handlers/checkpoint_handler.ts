@@ -16,6 +16,7 @@ import { type Service, serviceOf } from "../../../proto/service.ts";
 import { type Clock, systemClock } from "../../base/clock.ts";
 import { CommandBatcher } from "../../metadata/consensus/command_batcher.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { cursorIn, cursorKey } from "../../connector/cursor/cursor_store.ts";
 import { abortable } from "../../base/abortable.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
@@ -136,6 +137,14 @@ export class CheckpointHandler implements CheckpointHandlers {
     requiredString("source_id", sourceId);
     const partitions = partition === undefined ? [] : [partition];
     const state = await this.#replicated.upToDate(context.signal);
+    const cursor = cursorIn(
+      state.checkpoints.get(cursorKey(sourceId, partition ?? 0)),
+    );
+    if (cursor !== undefined && next > 0n) {
+      const rule =
+        "must be 0, because a source with cursors can only start again at its beginning";
+      throw invalidArgument("next", rule, next);
+    }
     const { holds } = holdsIn(state, sourceId, partition);
     await this.#replicated.change(
       `reset the offsets of source "${sourceId}"`,

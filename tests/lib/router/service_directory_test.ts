@@ -24,6 +24,11 @@ class Register implements AsyncDisposable {
     this.#machine.state,
     this.#pool,
     new PulledStages(1, systemClock, systemScheduler),
+    {
+      instance: () => {
+        throw new Error("no stage is hosted");
+      },
+    },
     () => 0,
   );
 

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { configCodec } from "../../../fixtures/pipelines.ts";
 import {
   decodeCommand,
   encodeCommand,
@@ -8,6 +9,7 @@ import {
   commandLevel,
   levelOf,
   levelsOf,
+  restoreLevel,
 } from "../../../../lib/metadata/state/command_levels.ts";
 import { sourceIdLabel } from "../../../../lib/metadata/state/pull_shares.ts";
 import type { Command } from "../../../../proto/messages/state.ts";
@@ -52,7 +54,7 @@ Deno.test("levelsOf() is 0 for every command of the first release", () => {
   assertEquals(levelsOf(leave), { full: 0, least: 0 });
   assertEquals(levelsOf(join), { full: 0, least: 0 });
   assertEquals(decodeCommand(encodeCommand(join), 0), join);
-  assertEquals(commandLevel, 1);
+  assertEquals(commandLevel, 2);
 });
 
 Deno.test("levelsOf() is 1 for the registration of a source replica", () => {
@@ -60,4 +62,22 @@ Deno.test("levelsOf() is 1 for the registration of a source replica", () => {
     levelsOf({ registerService: { service: { metadata: { labels } } } });
   assertEquals(withLabels({ [sourceIdLabel]: "a" }), { full: 1, least: 1 });
   assertEquals(withLabels({ zone: "a" }), { full: 0, least: 0 });
+});
+
+Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buffer, also in a backup", () => {
+  const source = { id: "a", stageType: 1 };
+  const levels = [
+    { stages: [source] },
+    { stages: [{ connector: { name: "log" } }] },
+    { stages: [{ function: { code: "x" } }] },
+    { stages: [source], buffer: { name: "jetstream" } },
+  ].map((init) => {
+    const pipeline = { config: configCodec.encode(init) };
+    return [
+      { createPipeline: pipeline },
+      { updatePipeline: pipeline },
+      { beginRestore: { level: restoreLevel([pipeline]) } },
+    ].map((command) => levelsOf(command).least).join();
+  });
+  assertEquals(levels, ["0,0,0", "2,2,2", "2,2,2", "2,2,2"]);
 });

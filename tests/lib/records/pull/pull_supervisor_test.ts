@@ -27,6 +27,7 @@ async function pulling(
   const port = Number((await server.listen("127.0.0.1:0")).split(":")[1]);
   await using channels = new ChannelPool();
   const supervisor = new PullSupervisor({
+    localSources: () => [],
     replicated,
     nodeId,
     clusterId: "c",

@@ -31,7 +31,12 @@ Deno.test("createPipeline() creates a pipeline on every node", async () => {
   await using cluster = await StateCluster.start(3);
   const config = pipelineConfig();
   const created = await call(cluster.node(1), "createPipeline", { config });
-  assertEquals(created, { success: true, pipelineId: "orders", error: "" });
+  assertEquals(created, {
+    warnings: [],
+    success: true,
+    pipelineId: "orders",
+    error: "",
+  });
   for (const id of cluster.ids) {
     const found = await call(cluster.node(id), "getPipeline", {
       pipelineId: "orders",

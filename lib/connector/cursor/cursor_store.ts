@@ -1,0 +1,55 @@
+/** The place of a source's cursors: one checkpoint for each partition. */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type { SaveCheckpointRequest } from "../../../proto/messages/checkpoint.ts";
+
+/** The progress of a partition. */
+export interface SavedCursor {
+  /** The cursor of the last settled record. */
+  readonly cursor: string | undefined;
+  /** All numbers below this one may have been used. */
+  readonly reserved: bigint;
+  /** The epoch of the partition's offset. It changes when an operator resets the partition. */
+  readonly epoch: number;
+}
+
+export interface CursorStore {
+  /** Sees every save that was answered. */
+  load(sourceId: string, partition: number): Promise<SavedCursor | undefined>;
+  /** The present epoch of the partition. */
+  epoch(sourceId: string, partition: number): Promise<number>;
+  save(sourceId: string, partition: number, saved: SavedCursor): Promise<void>;
+}
+
+/** Distinguishes cursors from the checkpoints that services save themselves. */
+const cursorCheckpointId = "conveyor/cursor";
+
+/** The service id of a partition's checkpoint. */
+export function cursorKey(sourceId: string, partition: number): string {
+  return partition === 0 ? sourceId : `${sourceId}/${partition}`;
+}
+
+export function checkpointOf(
+  sourceId: string,
+  partition: number,
+  { cursor, reserved, epoch }: SavedCursor,
+): MessageInit<SaveCheckpointRequest> {
+  const json = JSON.stringify({ cursor, reserved: `${reserved}`, epoch });
+  return {
+    serviceId: cursorKey(sourceId, partition),
+    checkpointId: cursorCheckpointId,
+    data: new TextEncoder().encode(json),
+  };
+}
+
+/** Reads a checkpoint. Undefined if it is not that of a cursor. */
+export function cursorIn(
+  checkpoint:
+    | { readonly checkpointId: string; readonly data: Uint8Array }
+    | undefined,
+): SavedCursor | undefined {
+  if (checkpoint?.checkpointId !== cursorCheckpointId) return undefined;
+  const { cursor, reserved, epoch } = JSON.parse(
+    new TextDecoder().decode(checkpoint.data),
+  );
+  return { cursor, reserved: BigInt(reserved), epoch };
+}

@@ -1,0 +1,60 @@
+/** The parts of a pipeline's configuration that depend on its connectors. */
+import { codecOf } from "../../../proto/codec.ts";
+import type {
+  BatchPolicy,
+  PipelineConfig,
+  Stage,
+} from "../../../proto/messages/router.ts";
+import { schema } from "../../../proto/schema.ts";
+import type { FieldViolation } from "../../base/errors.ts";
+import { Faults } from "../../records/pipeline/faults.ts";
+import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
+import { longForm } from "../../records/pipeline/long_form.ts";
+import { compilePipeline } from "../../records/pipeline/pipeline.ts";
+import { readOptions, resolvedOptions, specOf } from "./connector_options.ts";
+
+const batchCodec = codecOf<BatchPolicy>(
+  schema.lookupType("conveyor.router.BatchPolicy"),
+);
+
+/** Checks a pipeline as a user wrote it, without a server. `config` is the form to store. */
+export function checkPipeline(written: PipelineConfig): {
+  readonly config: PipelineConfig;
+  readonly faults: readonly FieldViolation[];
+} {
+  const { config, faults, writtenAt } = longForm(written);
+  const compiled = compilePipeline(config);
+  const others = compiled.kind === "invalid" ? compiled.faults : [];
+  return {
+    config,
+    faults: [...faults, ...others.map(writtenAt), ...hostedFaults(config)],
+  };
+}
+
+function hostedFaults(
+  { stages, buffer }: PipelineConfig,
+): readonly FieldViolation[] {
+  const faults = new Faults();
+  stages.forEach((stage, at) => {
+    const connector = connectorOf(stage);
+    if (connector) readOptions(connector, `stages[${at}].connector`, faults);
+  });
+  if (buffer) {
+    faults.addDescription("buffer", "is not supported by this version");
+  }
+  return faults.list();
+}
+
+/** The pipeline that a router runs for a stored one. Throws if a connector is not valid here. */
+export function runnableConfig(config: PipelineConfig): PipelineConfig {
+  return { ...config, stages: config.stages.map(withBatch) };
+}
+
+function withBatch(stage: Stage): Stage {
+  const connector = connectorOf(stage);
+  if (connector === undefined || stage.batch) return stage;
+  const batch = specOf(connector)?.batch?.(resolvedOptions(connector));
+  if (batch === undefined) return stage;
+  // Encoding and decoding fills in the defaults.
+  return { ...stage, batch: batchCodec.decode(batchCodec.encode(batch)) };
+}

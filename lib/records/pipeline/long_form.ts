@@ -1,0 +1,92 @@
+/**
+ * Writes out the short forms of a pipeline: chains of edges, and stages without `stage_type`.
+ * Routers store the long form, which every version reads.
+ */
+import {
+  type Edge,
+  type PipelineConfig,
+  type Stage,
+  StageType,
+} from "../../../proto/messages/router.ts";
+import type { FieldViolation } from "../../base/errors.ts";
+import { Faults } from "./faults.ts";
+
+export interface LongForm {
+  readonly config: PipelineConfig;
+  /** Short forms that contradict other fields. */
+  readonly faults: readonly FieldViolation[];
+  /** Moves a fault of `config` to the place that the user wrote. */
+  readonly writtenAt: (fault: FieldViolation) => FieldViolation;
+}
+
+const typeOf = {
+  source: StageType.Source,
+  transform: StageType.Transform,
+  lookupService: StageType.Lookup,
+  sink: StageType.Sink,
+} as const;
+
+export function longForm(written: PipelineConfig): LongForm {
+  const chains = written.edges.map(edgesOf);
+  const origins = chains.flatMap((chain, at) => chain.map(() => at));
+  const edges = chains.flat();
+  const targets = new Set(edges.map(({ toStage }) => toStage));
+  const faults = new Faults();
+  const stages = written.stages.map((stage, at) =>
+    longStage(stage, targets.has(stage.id), `stages[${at}]`, faults)
+  );
+  return {
+    config: { ...written, stages, edges },
+    faults: faults.list(),
+    writtenAt: ({ field, description }) => ({
+      field: field.replace(
+        /(?<=^edges\[)\d+/,
+        (at) => `${origins[Number(at)]}`,
+      ),
+      description,
+    }),
+  };
+}
+
+function edgesOf(edge: Edge): readonly Edge[] {
+  if (edge.toStage !== "" || !edge.fromStage.includes("->")) return [edge];
+  const ids = edge.fromStage.split("->").map((id) => id.trim());
+  return ids.slice(1).map((toStage, at) => ({
+    ...edge,
+    fromStage: ids[at]!,
+    toStage,
+  }));
+}
+
+function longStage(
+  stage: Stage,
+  hasInput: boolean,
+  path: string,
+  faults: Faults,
+): Stage {
+  if (stage.function || stage.connector) {
+    const end = hasInput ? StageType.Sink : StageType.Source;
+    const implied = stage.function ? StageType.Transform : end;
+    return { ...stage, stageType: stage.stageType || implied };
+  }
+  const kind = (Object.keys(typeOf) as (keyof typeof typeOf)[])
+    .find((each) => stage[each] !== undefined);
+  if (kind === undefined) return stage;
+  const { [kind]: serviceName, ...long } = stage;
+  if (stage.stageType || stage.serviceSelector?.serviceName) {
+    const rule =
+      "must not have stage_type or service_name beside the short form";
+    faults.add(path, rule, serviceName);
+  }
+  return {
+    ...long,
+    stageType: typeOf[kind],
+    serviceSelector: {
+      groupId: "",
+      labels: {},
+      loadBalance: 0,
+      ...stage.serviceSelector,
+      serviceName: serviceName!,
+    },
+  };
+}

@@ -1,0 +1,79 @@
+/** Checks a pipeline before it is proposed. InvalidArgument lists every fault. */
+import { codecOf } from "../../../proto/codec.ts";
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import { schema } from "../../../proto/schema.ts";
+import {
+  Code,
+  ConveyorError,
+  type FieldViolation,
+  invalidArgument,
+} from "../../base/errors.ts";
+import { checkPipeline } from "../../connector/hosted/hosted_config.ts";
+import { pipelineBytesMax } from "../../metadata/limits.ts";
+import {
+  hostedCount,
+  hostedCountIn,
+} from "../../metadata/state/pipeline_outline.ts";
+import type { PipelinesView } from "../../metadata/state/pipelines.ts";
+import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
+import { hostedStagesMax } from "../limits.ts";
+
+const codec = codecOf<PipelineConfig>(
+  schema.lookupType("conveyor.router.PipelineConfig"),
+);
+
+/** The long form of a configuration that compiles. */
+export function checkedConfig(
+  written: PipelineConfig | undefined,
+): PipelineConfig {
+  if (written === undefined) {
+    throw invalidArgument("config", "must be set", written);
+  }
+  const { length } = codec.encode(written);
+  if (length > pipelineBytesMax) {
+    const rule = `must take at most ${pipelineBytesMax} bytes`;
+    throw invalidArgument("config", rule, length);
+  }
+  const { config, faults } = checkPipeline(written);
+  refuse(config, faults);
+  return config;
+}
+
+/** Checks the connectors and functions of a pipeline, and returns their warnings. */
+export async function checkHosted(
+  config: PipelineConfig,
+  pipelines: PipelinesView,
+  hosted: Pick<HostedLifecycle, "check">,
+): Promise<readonly string[]> {
+  const own = hostedCount(config);
+  const total = own &&
+    pipelines.list().filter(({ pipelineId }) => pipelineId !== config.id)
+      .reduce((sum, other) => sum + hostedCountIn(other.config), own);
+  if (total > hostedStagesMax) {
+    const rule =
+      `must have at most ${hostedStagesMax} connectors and functions with all other pipelines`;
+    throw invalidArgument("stages", rule, total);
+  }
+  const before = pipelines.get(config.id)?.config;
+  const { faults, warnings } = await hosted.check(
+    config,
+    before && codec.decode(before),
+  );
+  refuse(config, faults);
+  return warnings;
+}
+
+function refuse(
+  { id }: PipelineConfig,
+  faults: readonly FieldViolation[],
+): void {
+  if (faults.length === 0) return;
+  const texts = faults.map(({ field, description }) =>
+    `${field} ${description}`
+  );
+  throw new ConveyorError(
+    Code.InvalidArgument,
+    `Cannot accept pipeline "${id}": ${texts.join("; ")}`,
+    { details: faults },
+  );
+}

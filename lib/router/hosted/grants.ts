@@ -1,0 +1,163 @@
+/**
+ * The variables, folders and hosts that connectors may use. Anyone who can apply a pipeline could
+ * otherwise read the router's files and send them anywhere. So a router that others can reach
+ * grants nothing unless its operator names it.
+ */
+import {
+  basename,
+  dirname,
+  isAbsolute,
+  join,
+  relative,
+  resolve,
+  sep,
+} from "node:path";
+import {
+  formOption,
+  hostForm,
+  tcpListenForm,
+  type TextForm,
+} from "../../base/address_forms.ts";
+import {
+  Code,
+  ConveyorError,
+  invalidArgument,
+  quote,
+} from "../../base/errors.ts";
+import { requiredObject } from "../../base/options.ts";
+import {
+  forbiddenAddress,
+  needsOfAddress,
+  processPermits,
+} from "../../base/permissions.ts";
+
+/**
+ * What the connectors of pipelines may use. `"*"` grants everything of its kind. The default of each
+ * list is everything if the router listens on loopback alone, and nothing otherwise.
+ */
+export interface ConnectorGrants {
+  /** Environment variables for `${env:NAME}`. A name can end with `*`. */
+  readonly env?: readonly string[];
+  /** Folders for files, and for `${file:PATH}`. */
+  readonly dirs?: readonly string[];
+  /**
+   * Hosts to dial or to listen on: `host` or `host:port`. Named hosts need Deno's flag
+   * `--unstable-worker-options`.
+   */
+  readonly hosts?: readonly string[];
+}
+
+type Kind = keyof ConnectorGrants;
+
+export const grantForms: Readonly<Record<Kind, TextForm>> = {
+  env: {
+    rule: 'must be the name of a variable, which can end with "*",',
+    fits: (text) => /^(\w+\*?|\*)$/.test(text),
+  },
+  dirs: { rule: 'must be a folder or "*"', fits: (text) => text.trim() !== "" },
+  hosts: {
+    rule: 'must be "host", "host:port" or "*"',
+    fits: (text) =>
+      text === "*" || hostForm.fits(text) || tcpListenForm.fits(text),
+  },
+};
+
+/** Each `require` method throws PermissionDenied with the flag to add. */
+export class Grants {
+  readonly #granted: Required<ConnectorGrants>;
+
+  /** `isLocal` is true if only this machine can reach the router. */
+  constructor(isLocal: boolean, options: ConnectorGrants = {}) {
+    requiredObject("settings.connectors", options);
+    const listOf = (kind: Kind): readonly string[] => {
+      const name = `settings.connectors.${kind}`;
+      const list = options[kind] ?? (isLocal ? ["*"] : []);
+      if (!Array.isArray(list)) {
+        throw invalidArgument(name, "must be an array", list);
+      }
+      return list.map((each) => formOption(name, each, grantForms[kind]));
+    };
+    this.#granted = {
+      env: listOf("env"),
+      dirs: listOf("dirs"),
+      hosts: listOf("hosts"),
+    };
+  }
+
+  /**
+   * The hosts to which the runtime must limit a Worker, because a server can name further servers.
+   * Undefined if all or no hosts are granted.
+   */
+  get workerHosts(): string[] | undefined {
+    const { hosts } = this.#granted;
+    if (hosts.length === 0 || hosts.includes("*")) return undefined;
+    return hosts.filter((host) => !forbiddenAddress(host))
+      .flatMap((host) => needsOfAddress(host).net);
+  }
+
+  requireVariable(name: string): void {
+    this.#require(
+      "env",
+      name,
+      (each) =>
+        each.endsWith("*") ? name.startsWith(each.slice(0, -1)) : each === name,
+    );
+    if (!processPermits.environment([name])) throw refusal(name, "allow-env");
+  }
+
+  /** `address` is `host:port`. */
+  requireHost(address: string): void {
+    const wanted = [address, address.replace(/:\d+$/, "")].map((each) =>
+      each.toLowerCase()
+    );
+    this.#require(
+      "hosts",
+      address,
+      (each) => wanted.includes(each.toLowerCase()),
+    );
+    const reason = forbiddenAddress(address);
+    if (reason) throw new ConveyorError(Code.PermissionDenied, reason);
+  }
+
+  requirePath(path: string): void {
+    if (!processPermits.query({ name: "read", path })) {
+      throw refusal(path, "allow-read");
+    }
+    this.#require("dirs", path, (folder) => {
+      const way = relative(realPath(folder), realPath(path));
+      return way.split(sep)[0] !== ".." && !isAbsolute(way);
+    });
+  }
+
+  #require(
+    kind: Kind,
+    wanted: string,
+    grants: (entry: string) => boolean,
+  ): void {
+    if (this.#granted[kind].some((each) => each === "*" || grants(each))) {
+      return;
+    }
+    throw refusal(wanted, `connector-${kind}`);
+  }
+}
+
+function refusal(wanted: string, flag: string): ConveyorError {
+  return new ConveyorError(
+    Code.PermissionDenied,
+    `Connectors may not use ${
+      quote(wanted)
+    }: start the router with --${flag}=${wanted}`,
+  );
+}
+
+/** Follows the links in the part of the path that exists. */
+function realPath(path: string): string {
+  try {
+    return Deno.realPathSync(path);
+  } catch {
+    const parent = dirname(path);
+    return parent === path
+      ? resolve(path)
+      : join(realPath(parent), basename(path));
+  }
+}

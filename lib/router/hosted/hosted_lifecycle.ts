@@ -1,0 +1,202 @@
+/**
+ * The steps of connectors and functions when an operator applies, disables or deletes their
+ * pipeline. They run on the router that got the command, each in a Worker of its own.
+ */
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import {
+  asConveyorError,
+  Code,
+  type FieldViolation,
+  messageOf,
+  quote,
+} from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { HostedFunction } from "../../connector/function/hosted_function.ts";
+import {
+  resolvedOptions,
+  specOf,
+} from "../../connector/hosted/connector_options.ts";
+import { runnableConfig } from "../../connector/hosted/hosted_config.ts";
+import type { WorkerCalls } from "../../connector/hosted/worker_calls.ts";
+import {
+  hostedCount,
+  hostedName,
+} from "../../metadata/state/pipeline_outline.ts";
+import { runnablePipeline } from "../../records/flow/pipelines/runnable_pipeline.ts";
+import type { FunctionSettings } from "../../records/pipeline/types.ts";
+import type { StageName } from "../../connector/hosted/contract.ts";
+import { connectorStepMs } from "../limits.ts";
+import type { ConnectorHost, ConnectorStage } from "./connector_worker.ts";
+import { HostedConnector } from "./hosted_connector.ts";
+
+type HostedStage = ConnectorStage | StageName & FunctionSettings;
+
+export interface Findings {
+  /** Reasons to refuse the pipeline. */
+  readonly faults: readonly FieldViolation[];
+  readonly warnings: readonly string[];
+}
+
+/** These errors last until someone changes the pipeline, the router's flags or the server. */
+const refusals: ReadonlySet<Code> = new Set([
+  Code.FailedPrecondition,
+  Code.InvalidArgument,
+  Code.NotFound,
+  Code.PermissionDenied,
+  Code.Unauthenticated,
+]);
+
+export class HostedLifecycle {
+  readonly #host: ConnectorHost;
+
+  constructor(host: ConnectorHost) {
+    this.#host = host;
+  }
+
+  /** Checks a valid pipeline against its servers. `before` is the version that it replaces. */
+  async check(
+    config: PipelineConfig,
+    before?: PipelineConfig,
+  ): Promise<Findings> {
+    const found = await Promise.all(
+      stagesOf(config).map((stage) => this.#check(config, stage)),
+    );
+    const kept = createdBy(config);
+    const left = before
+      ? createdBy(before).filter((each) => !kept.includes(each))
+      : [];
+    return {
+      faults: found.flatMap(({ faults }) => faults),
+      warnings: [
+        ...found.flatMap(({ warnings }) => warnings),
+        ...left.map((each) =>
+          `The pipeline no longer uses ${each}: remove it from its server`
+        ),
+      ],
+    };
+  }
+
+  /** Describes the records that a deletion would destroy. */
+  holds(config: PipelineConfig): Promise<readonly string[]> {
+    return this.#eachCreator(
+      config,
+      (stage, created) =>
+        this.#step(stage, "holds").catch((error) =>
+          `${created} may hold records (${messageOf(error)})`
+        ),
+    );
+  }
+
+  /** Removes what the connectors created. Returns a warning for each thing that stays. */
+  remove(config: PipelineConfig): Promise<readonly string[]> {
+    return this.#eachCreator(
+      config,
+      (stage, created) =>
+        this.#step(stage, "remove").then(() => undefined, (error) => {
+          const reason = messageOf(error);
+          log.warn("Cannot remove what a deleted pipeline created", {
+            pipeline: config.id,
+            created,
+            reason,
+          });
+          return `Cannot remove ${created}, so remove it by hand: ${reason}`;
+        }),
+    );
+  }
+
+  async #eachCreator(
+    config: PipelineConfig,
+    step: (
+      stage: ConnectorStage,
+      created: string,
+    ) => Promise<string | undefined>,
+  ): Promise<readonly string[]> {
+    const found = await Promise.all(
+      creatorsOf(config).map((each) => step(...each)),
+    );
+    return [...new Set(found.filter((each) => each !== undefined))];
+  }
+
+  async #check(config: PipelineConfig, stage: HostedStage): Promise<Findings> {
+    const about = (text: string): string =>
+      `Stage ${quote(stage.stageId)}: ${text}`;
+    try {
+      const warnings = stage.kind === "function"
+        ? await checkFunction(stage)
+        : await this.#step(stage, "check");
+      return { faults: [], warnings: warnings.map(about) };
+    } catch (thrown) {
+      const { code, message } = asConveyorError(thrown);
+      if (!refusals.has(code)) {
+        return { faults: [], warnings: [about(`not checked. ${message}`)] };
+      }
+      const at = config.stages.findIndex(({ id }) => id === stage.stageId);
+      // Only the buffer adds stages.
+      const field = at < 0 ? "buffer" : `stages[${at}].${stage.kind}`;
+      return {
+        faults: [{ field, description: `cannot work: ${message}` }],
+        warnings: [],
+      };
+    }
+  }
+
+  async #step<Name extends "check" | "holds" | "remove">(
+    stage: ConnectorStage,
+    name: Name,
+  ): Promise<Awaited<ReturnType<WorkerCalls[Name]>>> {
+    const connector = new HostedConnector(stage, this.#host);
+    try {
+      return await connector.call(name, undefined, {
+        timeoutMs: connectorStepMs,
+      });
+    } finally {
+      await connector.close();
+    }
+  }
+}
+
+/** A replication slot that nobody reads fills the disk of its server. */
+export function warnOfDisabled(config: PipelineConfig): void {
+  for (const created of createdBy(config)) {
+    log.warn("Disabled pipeline takes room on a server: enable or delete it", {
+      pipeline: config.id,
+      created,
+    });
+  }
+}
+
+async function checkFunction(
+  stage: StageName & FunctionSettings,
+): Promise<readonly string[]> {
+  const hosted = new HostedFunction(
+    hostedName(stage.pipelineId, stage.stageId),
+    stage,
+  );
+  await hosted.check().finally(() => hosted.close());
+  return [];
+}
+
+function stagesOf(config: PipelineConfig): readonly HostedStage[] {
+  const { id: pipelineId } = config;
+  if (hostedCount(config) === 0) return [];
+  const { stages = [] } =
+    runnablePipeline(pipelineId, () => runnableConfig(config)) ?? {};
+  return stages.flatMap(({ id: stageId, selector: { hosted } }) =>
+    hosted ? [{ ...hosted, pipelineId, stageId }] : []
+  );
+}
+
+/** The stages that create something on a server, each with the name of that thing. */
+function creatorsOf(
+  config: PipelineConfig,
+): readonly (readonly [ConnectorStage, string])[] {
+  return stagesOf(config).flatMap((stage) => {
+    if (stage.kind === "function") return [];
+    const created = specOf(stage)?.creates?.(resolvedOptions(stage), stage);
+    return created === undefined ? [] : [[stage, created] as const];
+  });
+}
+
+function createdBy(config: PipelineConfig): readonly string[] {
+  return [...new Set(creatorsOf(config).map(([, created]) => created))];
+}

@@ -1,0 +1,39 @@
+/** A hosted connector as the sink of a stage. */
+import { asConveyorError, Code, UnansweredError } from "../../base/errors.ts";
+import type { CallLimits } from "../../records/flow/ports.ts";
+import { HostedConnector } from "./hosted_connector.ts";
+import type { ConnectorHost, ConnectorStage } from "./connector_worker.ts";
+
+/** These errors say nothing about the records, so the stage waits and makes no dead letter. */
+const outages: ReadonlySet<Code> = new Set([
+  Code.DeadlineExceeded,
+  Code.FailedPrecondition,
+  Code.PermissionDenied,
+  Code.Unauthenticated,
+  Code.Unavailable,
+]);
+
+export class HostedSink {
+  readonly #connector: HostedConnector;
+
+  constructor(stage: ConnectorStage, host: ConnectorHost) {
+    this.#connector = new HostedConnector(stage, host);
+  }
+
+  async call(request: Uint8Array, limits: CallLimits): Promise<Uint8Array> {
+    try {
+      return await this.#connector.call("write", request, limits);
+    } catch (thrown) {
+      const { code, message, retryDelayMs } = asConveyorError(thrown);
+      // The stage halves a batch that timed out, which helps a slow server.
+      const mayBeTooLarge = code === Code.DeadlineExceeded &&
+        limits.records > 1;
+      if (!outages.has(code) || mayBeTooLarge) throw thrown;
+      throw new UnansweredError("refused", code, message, { retryDelayMs });
+    }
+  }
+
+  close(): Promise<void> {
+    return this.#connector.close();
+  }
+}

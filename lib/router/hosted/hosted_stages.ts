@@ -1,0 +1,178 @@
+/**
+ * The connectors and functions that run on this router. Sources run while their pipeline is enabled.
+ * Sinks and functions start with their first call. An update keeps the stages that it does not change.
+ */
+import { Code, UnansweredError } from "../../base/errors.ts";
+import { systemScheduler } from "../../base/scheduler.ts";
+import { HostedFunction } from "../../connector/function/hosted_function.ts";
+import { releaseBytes } from "../../net/runtime/release_bytes.ts";
+import type {
+  CallLimits,
+  InstanceRequest,
+  ServiceInstance,
+} from "../../records/flow/ports.ts";
+import type {
+  CompiledPipeline,
+  ServiceSelection,
+} from "../../records/pipeline/types.ts";
+import type { LocalSource } from "../../records/pull/local_source.ts";
+import { replacedStageIdleMs } from "../limits.ts";
+import { tryWorkerOptions } from "./connector_worker.ts";
+import { HostedSink } from "./hosted_sink.ts";
+import { HostedSource, type SourceHost } from "./hosted_source.ts";
+
+/** A sink or a function that was called. */
+interface Called {
+  readonly work: HostedSink | HostedFunction;
+  readonly pipelineId: string;
+  openCalls: number;
+  cancelStop?: () => void;
+}
+
+export class HostedStages {
+  readonly #host: SourceHost;
+  /** The keys of the hosted stages in the present version, by pipeline. */
+  readonly #present: Map<string, ReadonlySet<string>> = new Map();
+  readonly #sources: Map<string, HostedSource> = new Map();
+  readonly #called: Map<string, Called> = new Map();
+  readonly #instances: WeakMap<ServiceSelection, ServiceInstance> =
+    new WeakMap();
+  readonly #stopping: Set<Promise<void>> = new Set();
+  #isClosed = false;
+
+  constructor(host: SourceHost) {
+    this.#host = host;
+    tryWorkerOptions(host.grants);
+  }
+
+  sources(): Iterable<LocalSource> {
+    return this.#sources.values();
+  }
+
+  set({ id: pipelineId, stages, sources }: CompiledPipeline): void {
+    const keys = stages.flatMap(({ selector }) =>
+      selector.hosted ? [keyOf(selector)] : []
+    );
+    this.#keepOnly(pipelineId, new Set(keys));
+    for (const { id: stageId, selector } of sources) {
+      const { hosted } = selector;
+      if (hosted?.kind !== "connector" || this.#sources.has(keyOf(selector))) {
+        continue;
+      }
+      const source = new HostedSource(
+        { ...hosted, pipelineId, stageId },
+        this.#host,
+      );
+      this.#sources.set(keyOf(selector), source);
+    }
+  }
+
+  remove(pipelineId: string): void {
+    this.#keepOnly(pipelineId, new Set());
+  }
+
+  /** The one instance of a hosted stage. */
+  instance(stage: InstanceRequest): ServiceInstance {
+    const { selector } = stage;
+    const known = this.#instances.get(selector);
+    if (known) return known;
+    const key = keyOf(selector);
+    const instance: ServiceInstance<"sink"> = {
+      id: selector.serviceName,
+      exactlyOnce: true,
+      port: {
+        call: (request, limits) => this.#call(key, stage, request, limits),
+        // A connector answers when its records are durable, so none is ever pending.
+        flush: () => Promise.resolve(true),
+        incarnation: 0,
+      },
+    };
+    this.#instances.set(selector, instance);
+    return instance;
+  }
+
+  /** Stops all stages. The pulls must have ended. Idempotent. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const key of [...this.#sources.keys(), ...this.#called.keys()]) {
+      this.#stop(key);
+    }
+    await Promise.all(this.#stopping);
+  }
+
+  async #call(
+    key: string,
+    stage: InstanceRequest,
+    request: Uint8Array,
+    limits: CallLimits,
+  ): Promise<Uint8Array> {
+    if (this.#isClosed) {
+      throw new UnansweredError(
+        "unsent",
+        Code.Unavailable,
+        "The router is stopping",
+      );
+    }
+    const called = this.#called.get(key) ?? this.#start(key, stage);
+    called.cancelStop?.();
+    called.openCalls++;
+    try {
+      const answer = await called.work.call(request, limits);
+      releaseBytes(request);
+      return answer;
+    } finally {
+      called.openCalls--;
+      this.#stopIfReplaced(key);
+    }
+  }
+
+  #start(
+    key: string,
+    { pipelineId, stageId, selector }: InstanceRequest,
+  ): Called {
+    const hosted = selector.hosted!;
+    const work = hosted.kind === "function"
+      ? new HostedFunction(selector.serviceName, hosted)
+      : new HostedSink({ ...hosted, pipelineId, stageId }, this.#host);
+    const called = { work, pipelineId, openCalls: 0 };
+    this.#called.set(key, called);
+    return called;
+  }
+
+  #keepOnly(pipelineId: string, keys: ReadonlySet<string>): void {
+    const before = this.#present.get(pipelineId) ?? [];
+    if (keys.size > 0) this.#present.set(pipelineId, keys);
+    else this.#present.delete(pipelineId);
+    for (const key of before) {
+      if (keys.has(key)) continue;
+      if (this.#sources.has(key)) this.#stop(key);
+      else this.#stopIfReplaced(key);
+    }
+  }
+
+  /** An old version of a pipeline still finishes its records, so its stages stop when they are idle. */
+  #stopIfReplaced(key: string): void {
+    const called = this.#called.get(key);
+    if (called === undefined || called.openCalls > 0) return;
+    if (this.#present.get(called.pipelineId)?.has(key)) return;
+    called.cancelStop?.();
+    called.cancelStop = systemScheduler.after(
+      replacedStageIdleMs,
+      () => this.#stop(key),
+    );
+  }
+
+  #stop(key: string): void {
+    const called = this.#called.get(key);
+    called?.cancelStop?.();
+    const stopped = (called?.work ?? this.#sources.get(key)!).close()
+      .finally(() => this.#stopping.delete(stopped));
+    this.#stopping.add(stopped);
+    this.#called.delete(key);
+    this.#sources.delete(key);
+  }
+}
+
+function keyOf({ serviceName, hosted }: ServiceSelection): string {
+  return JSON.stringify([serviceName, hosted]);
+}
