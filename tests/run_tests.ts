@@ -24,6 +24,7 @@ const long: ReadonlySet<string> = new Set([
   "grow",
   "killed_server",
   "met_stray",
+  "npm_package",
   "pull_cluster",
   "pull_kills",
   "raft_process",

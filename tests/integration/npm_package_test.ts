@@ -1,0 +1,117 @@
+/**
+ * The npm package as users get it: installed from its tarball into an empty folder, with an empty
+ * HOME. With the argument `git`, it is installed from the last commit instead. These tests need
+ * npm's registry.
+ */
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { checkout } from "../../lib/pack/package_files.ts";
+import packageJson from "../../package.json" with { type: "json" };
+import { freePorts } from "../fixtures/free_ports.ts";
+import { inFolder } from "../fixtures/in_folder.ts";
+import { type Job, Shell } from "../fixtures/shell.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+
+const developer = new Shell(checkout);
+const conveyor = "node_modules/.bin/conveyor";
+
+testOrSkip(
+  await developer.lacks("npm"),
+  "the npm package works under Node.js 20, Node.js 24 and Deno",
+  (t) =>
+    inFolder(async (folder) => {
+      const user = await installIn(folder);
+      const runtimes = {
+        node20: await nodeOf(20),
+        node24: await nodeOf(24),
+        deno: "deno run -A --unstable-kv",
+      };
+      await t.step("a program compiles with its types", async () => {
+        await user.output(
+          `cp ${checkout}/tests/fixtures/packaged_flow.ts flow.ts
+          node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node flow.ts`,
+        );
+      });
+      for (const [name, runtime] of Object.entries(runtimes)) {
+        await t.step(
+          `records flow under ${name}`,
+          () => flow(user, name, runtime),
+        );
+      }
+      await t.step("a router ends if its launcher is killed", async () => {
+        await using router = await serve(user, runtimes.node20);
+        assertStringIncludes(
+          (await router.end("SIGKILL")).output,
+          "is draining",
+        );
+      });
+      await t.step("a router in a Node.js program is refused", async () => {
+        const { stderr } = await user.run(
+          `${runtimes.node20} -e 'new (require("@conveyor/grpc").RouterServer)()'`,
+        );
+        assertStringIncludes(stderr, "Cannot create a router under Node.js");
+      });
+    }),
+);
+
+/** Installs the package and a compiler, and returns the user's shell. */
+async function installIn(folder: string): Promise<Shell> {
+  const source = Deno.args.includes("git")
+    ? `git+file://${checkout}`
+    : `./${await developer.output(`deno task pack ${folder}`)}`.trim();
+  const [grpc, http] = freePorts(2);
+  const user = new Shell(folder, {
+    HOME: `${folder}/home`,
+    DENO_DIR: `${folder}/home/deno`,
+    npm_config_cache: `${folder}/home/npm`,
+    npm_config_registry: (await developer.output("npm config get registry"))
+      .trim(),
+    CONVEYOR_LISTEN_ADDR: `127.0.0.1:${grpc}`,
+    CONVEYOR_HTTP_ADDR: `127.0.0.1:${http}`,
+    CONVEYOR_ROUTER: `http://127.0.0.1:${grpc}`,
+  });
+  await user.output(`mkdir home
+    echo '{ "type": "module" }' > package.json
+    npm install --no-audit ${source} typescript@${packageJson.devDependencies.typescript}`);
+  return user;
+}
+
+async function nodeOf(major: number): Promise<string> {
+  return (await developer.output(
+    `npx -y --prefer-offline node@${major} -p process.execPath`,
+  )).trim();
+}
+
+function serve(user: Shell, runtime: string): Promise<Job> {
+  return user.start(`${runtime} ${conveyor} serve`, "The router is ready");
+}
+
+async function flow(user: Shell, name: string, runtime: string): Promise<void> {
+  const ctl = `${runtime} ${conveyor}`;
+  await using router = await serve(user, runtime);
+  await user.output(`${ctl} apply -f - <<END
+id: ${name}
+enabled: true
+stages:
+  - { id: people, stage_type: source, service_selector: { service_name: ${name} } }
+  - { id: shout, stage_type: transform, service_selector: { service_name: ${name}-shout } }
+  - { id: wall, stage_type: sink, service_selector: { service_name: ${name}-wall } }
+edges:
+  - { from_stage: people, to_stage: shout }
+  - { from_stage: shout, to_stage: wall }
+END`);
+  await using program = await user.start(
+    `${runtime} flow.js $CONVEYOR_ROUTER ${name}`,
+    " right\n",
+  );
+  assertStringIncludes(await user.output(`${ctl} status ${name}`), "2000");
+  assertEquals(await program.end("SIGTERM"), {
+    code: 0,
+    output: "2000 acked, 2000 right\n",
+  });
+  assertEquals(await user.run(`${ctl} apply -f absent.yaml`), {
+    code: 64,
+    stdout: "",
+    stderr: 'Cannot read "absent.yaml": No such file or directory\n',
+  });
+  assertEquals((await router.end("SIGTERM")).code, 0);
+}
