@@ -8,6 +8,7 @@ import { realpathSync } from "node:fs";
 import { createRequire } from "node:module";
 import { constants } from "node:os";
 import process from "node:process";
+import manifest from "../../deno.json" with { type: "json" };
 import { exitCodes } from "../base/exit_codes.ts";
 import { permittedVariable } from "../base/permissions.ts";
 import { print, systemCodeOf } from "../base/platform.ts";
@@ -20,7 +21,7 @@ const isWindows = process.platform === "win32";
 /** The packages are those that npm installed. Files of Deno in the current folder do not count. */
 const denoFlags = [
   "--allow-all",
-  "--unstable-kv",
+  ...manifest.unstable.map((name) => `--unstable-${name}`),
   "--no-config",
   "--no-lock",
   "--node-modules-dir=manual",

@@ -52,9 +52,8 @@ const options: ts.CompilerOptions = {
 
 /** The `.js` and `.d.ts` files of these modules and of their imports, by path. */
 export function compile(modules: readonly string[]): Map<string, string> {
-  const { name, version } = manifest;
   const files = new Map([
-    ["manifest.js", `export default ${JSON.stringify({ name, version })};\n`],
+    ["manifest.js", `export default ${JSON.stringify(manifest)};\n`],
     ["no_builtins.js", ""],
     [
       "node_builtins.js",
