@@ -1,6 +1,11 @@
 /** The host of connectors, with a real router and pipeline files. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { globSync } from "node:fs";
+import config from "../../deno.json" with { type: "json" };
+import { serveSource } from "../../lib/connector/serve_source.ts";
+import { freePorts } from "../fixtures/free_ports.ts";
+import { HostedRouter, onLoopback } from "../fixtures/hosted_router.ts";
+import { inFolder } from "../fixtures/in_folder.ts";
 import { until } from "../fixtures/until.ts";
 
 function ticks(options: string): string {
@@ -106,4 +111,115 @@ Deno.test("a connector gets only the secrets that the operator has granted, and 
     (await router.ctl("get", "ticks")).stdout,
     "${env:SHOP_WORD}",
   );
+});
+
+Deno.test("a connector that crashes shows in the status, and restarts without a loss", () =>
+  inFolder(async (folder) => {
+    const driver = import.meta.resolve(
+      "../../lib/connector/builtin/log/sink.ts",
+    );
+    const imports = {
+      ...config.imports,
+      [driver]: import.meta.resolve("../fixtures/crashing_sink.ts"),
+    };
+    await Deno.writeTextFile(`${folder}/map.json`, JSON.stringify({ imports }));
+    await using router = await HostedRouter.start({
+      deno: [...onLoopback, "--no-lock", `--import-map=${folder}/map.json`],
+    });
+    await Deno.writeTextFile(`${router.folder}/crash`, "");
+    await router.apply(ticks('rate: 1000, count: 2, template: "{{n}}"'));
+    await until(() =>
+      router.process.lines.filter((line) => line.includes("Connector restarts"))
+        .length >= 5
+    );
+    assertStringIncludes(
+      (await router.ctl("status", "ticks")).stdout,
+      "Connector log crashed: a bug in a library",
+    );
+    await Deno.remove(`${router.folder}/crash`);
+    await until(() => router.logged.length === 2);
+    assertEquals(router.logged, upTo(2));
+  }));
+
+Deno.test("a router fetches the library of a connector only when a pipeline names it", () =>
+  inFolder(async (cache) => {
+    const libraries = (): string[] =>
+      globSync(`${cache}/npm/*/{*,@*/*}/[0-9]*`).map((path) =>
+        path.split("/").at(-2)!
+      )
+        .filter((name) =>
+          /kafka|postgres|^pg|jetstream|redis|aws4|vega/.test(name)
+        );
+    // The environment can have a proxy or a registry of its own.
+    await using router = await HostedRouter.start({
+      env: { ...Deno.env.toObject(), DENO_DIR: cache },
+    });
+    await router.apply(ticks("count: 1"));
+    await until(() => router.logged.length === 1);
+    assertEquals(libraries(), []);
+    const [port] = freePorts(1);
+    const postgres =
+      `{ postgres: { url: "postgres://127.0.0.1:${port}/a", table: a } }`;
+    assertStringIncludes(
+      await router.apply(ticks("").replace("log", postgres)),
+      'Stage "out": not checked',
+    );
+    await until(() => libraries().length > 0);
+    assertEquals(libraries(), ["postgres"]);
+  }));
+
+Deno.test("a service with cursors continues after its last settled record", async () => {
+  await using router = await HostedRouter.start();
+  await router.apply(
+    ticks("").replace(/connector: \{ generate.*\} \}(?= \})/, "source: pages"),
+  );
+  for (const count of [3, 5]) {
+    let stored = "";
+    await using _source = await serveSource({
+      async *read({ cursor = "page 0" }) {
+        for (const n of upTo(count).slice(Number(cursor.slice(5)))) {
+          yield { cursor: `page ${n}`, payload: new TextEncoder().encode(n) };
+        }
+      },
+      stored: (_partition, cursor) => void (stored = cursor),
+    }, {
+      address: "127.0.0.1:0",
+      sourceId: "pages",
+      register: {
+        router: router.url,
+        service: { serviceId: `pages-${count}`, name: "pages" },
+      },
+    });
+    await until(() =>
+      stored === `page ${count}` && router.logged.length >= count
+    );
+    assertEquals(router.logged, upTo(count));
+  }
+});
+
+Deno.test("another router continues a hosted source when its router is killed", async () => {
+  const addresses = freePorts(3).map((port) => `127.0.0.1:${port}`);
+  const peers = addresses.map((address, at) => `${at + 1}=${address}`).join();
+  await using stack = new AsyncDisposableStack();
+  const routers = await Promise.all(
+    addresses.map(async (address, at) =>
+      stack.use(
+        await HostedRouter.start({
+          args: [
+            `--node-id=${at + 1}`,
+            `--raft-addr=${address}`,
+            `--peers=${peers}`,
+          ],
+        }),
+      )
+    ),
+  );
+  await routers[0]!.apply(ticks('rate: 1000, count: 4000, template: "{{n}}"'));
+  const owner = () => routers.find(({ logged }) => logged.includes("2000"));
+  await until(() => owner() !== undefined);
+  owner()!.process.signal("SIGKILL");
+  const all = () => routers.flatMap(({ logged }) => logged);
+  await until(() => all().includes("4000"));
+  assertEquals(new Set(all()), new Set(upTo(4_000)));
+  assert(all().length < 6_000, "the next router must start at the cursor");
 });

@@ -123,9 +123,11 @@ export class Grants {
     if (!processPermits.query({ name: "read", path })) {
       throw refusal(path, "allow-read");
     }
+    // The system and the runtime disagree about ".." after a link.
+    const turnsBack = /[^./\\][./\\]*[/\\]\.\.([/\\]|$)/.test(path);
     this.#require("dirs", path, (folder) => {
       const way = relative(realPath(folder), realPath(path));
-      return way.split(sep)[0] !== ".." && !isAbsolute(way);
+      return !turnsBack && way.split(sep)[0] !== ".." && !isAbsolute(way);
     });
   }
 
