@@ -223,3 +223,21 @@ Deno.test("another router continues a hosted source when its router is killed", 
   assertEquals(new Set(all()), new Set(upTo(4_000)));
   assert(all().length < 6_000, "the next router must start at the cursor");
 });
+
+Deno.test("a router with scoped permissions names the one that connectors need, and then runs them", async () => {
+  const deno = [
+    "--allow-net=127.0.0.1",
+    "--allow-read=data",
+    "--allow-write=data",
+    "--ignore-env",
+  ];
+  await using router = await HostedRouter.start({
+    deno,
+    args: ["--connector-hosts=127.0.0.1"],
+  });
+  const { stderr } = await router.tryApply(ticks("count: 1"));
+  deno.push(/--allow-read=\S+/.exec(stderr)![0]);
+  await router.restart();
+  assertEquals(await router.apply(ticks("count: 1")), "");
+  await until(() => router.logged.length === 1);
+});

@@ -16,6 +16,7 @@ import { secretHider } from "./secret_references.ts";
 import { ServedSink } from "./served_sink.ts";
 import { ServedSource } from "./served_source.ts";
 import type {
+  LogLine,
   RouterCalls,
   Sharing,
   WorkerCalls,
@@ -148,15 +149,17 @@ function cursorsOf(router: Router): CursorStore {
   };
 }
 
+/** Lines that are written together cross in one message. */
 function logOf(router: Router): Log {
-  const at = (level: keyof Log) => (message: string, fields: LogFields = {}) =>
-    void router.call("log", {
-      level,
-      message,
-      fields: Object.entries(fields).map((
-        [name, value],
-      ) => [name, messageOf(value)]),
-    });
+  const lines: LogLine[] = [];
+  const at =
+    (level: keyof Log) => (message: string, values: LogFields = {}) => {
+      const fields = Object.entries(values).map(([name, value]) =>
+        [name, messageOf(value)] as const
+      );
+      if (lines.push({ level, message, fields }) > 1) return;
+      queueMicrotask(() => void router.call("log", lines.splice(0)));
+    };
   return {
     debug: at("debug"),
     info: at("info"),

@@ -36,13 +36,15 @@ export interface WorkerCalls {
   close(): Promise<void>;
 }
 
+export interface LogLine {
+  readonly level: keyof Log;
+  readonly message: string;
+  readonly fields: readonly (readonly [string, string])[];
+}
+
 /** The methods of the router. */
 export interface RouterCalls {
-  log(line: {
-    readonly level: keyof Log;
-    readonly message: string;
-    readonly fields: readonly (readonly [string, string])[];
-  }): void;
+  log(lines: readonly LogLine[]): void;
   loadCursor(partition: number): Promise<SavedCursor | undefined>;
   epoch(partition: number): Promise<number>;
   saveCursor(

@@ -1,8 +1,10 @@
 /** One Worker with a connector, from its start to its end. No secret leaves it in a log line or an error. */
+import { fileURLToPath } from "node:url";
 import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
+import { processPermits } from "../../base/permissions.ts";
 import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
 import {
   resolvedOptions,
@@ -50,6 +52,7 @@ export class ConnectorWorker {
     const name = hostedName(stage.pipelineId, stage.stageId);
     const hide = this.#hide = secretHider(secrets);
     this.secrets = secrets;
+    requireOwnCode();
     try {
       requireGrants(stage, secrets, grants);
     } catch (error) {
@@ -68,11 +71,15 @@ export class ConnectorWorker {
       crashed(event.message);
     };
     this.#link = new Link<RouterCalls, WorkerCalls>(this.#worker, {
-      log: ({ level, message, fields }) =>
-        log[level](hide(message), {
-          stage: name,
-          ...Object.fromEntries(fields.map(([key, text]) => [key, hide(text)])),
-        }),
+      log: (lines) =>
+        lines.forEach(({ level, message, fields }) =>
+          log[level](hide(message), {
+            stage: name,
+            ...Object.fromEntries(
+              fields.map(([key, text]) => [key, hide(text)]),
+            ),
+          })
+        ),
       loadCursor: (partition) => cursors.load(name, partition),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),
@@ -116,6 +123,21 @@ export class ConnectorWorker {
     const { code, message, retryDelayMs } = asConveyorError(thrown);
     return new ConveyorError(code, this.#hide(message), { retryDelayMs });
   }
+}
+
+/** A Worker loads its modules with the permissions of the process. */
+function requireOwnCode(): void {
+  if (!import.meta.url.startsWith("file:") || Deno.build.standalone) return;
+  const missing = ["clients", "lib", "proto"]
+    .map((folder) =>
+      fileURLToPath(new URL(`../../../${folder}`, import.meta.url))
+    )
+    .filter((path) => !processPermits.query({ name: "read", path }));
+  if (missing.length === 0) return;
+  throw new ConveyorError(
+    Code.PermissionDenied,
+    `The router may not load connectors: start it with --allow-read=${missing} too`,
+  );
 }
 
 function requireGrants(
