@@ -18,6 +18,7 @@ const long: ReadonlySet<string> = new Set([
   "cluster_removal",
   "control_kills",
   "ctl_cluster",
+  "dashboard",
   "dead_letters",
   "demo",
   "flow_kills",

@@ -1,6 +1,6 @@
 /**
  * The HTTP server of the router, with metrics for Prometheus and health checks for orchestrators.
- * It is read-only.
+ * A router adds the pages of its dashboard.
  */
 import { bareHost, formOption, tcpListenForm } from "../base/address_forms.ts";
 import { bindError } from "../base/bind_error.ts";
@@ -12,6 +12,8 @@ export interface HttpContent {
   readonly metrics: readonly MetricSource[];
   /** The reason why the node cannot take records. Undefined if it is ready. */
   readonly unready: () => string | undefined;
+  /** Answers requests for further paths. Resolves with undefined if it has no such path. */
+  readonly pages?: (request: Request) => Promise<Response | undefined>;
 }
 
 /** A running HTTP server. */
@@ -19,8 +21,14 @@ export class HttpServer implements AsyncDisposable {
   /** The address in the form `host:port`. */
   readonly address: string;
   readonly #server: Deno.HttpServer;
+  readonly #closing: AbortController;
 
-  private constructor(server: Deno.HttpServer, address: string) {
+  private constructor(
+    server: Deno.HttpServer,
+    address: string,
+    closing: AbortController,
+  ) {
+    this.#closing = closing;
     this.#server = server;
     this.address = address;
   }
@@ -39,22 +47,33 @@ export class HttpServer implements AsyncDisposable {
     const colon = address.lastIndexOf(":");
     const hostname = bareHost(address.slice(0, colon));
     const bound = Promise.withResolvers<Deno.NetAddr>();
+    const closing = new AbortController();
     try {
-      const server = Deno.serve({
-        hostname,
-        port: Number(address.slice(colon + 1)),
-        onListen: bound.resolve,
-      }, (request) => answer(request, content));
+      const server = Deno.serve(
+        {
+          hostname,
+          port: Number(address.slice(colon + 1)),
+          signal: closing.signal,
+          onListen: bound.resolve,
+        },
+        async (request) =>
+          await content.pages?.(request) ?? answer(request, content),
+      );
       const { port } = await bound.promise;
-      return new HttpServer(server, address.replace(/\d+$/, String(port)));
+      return new HttpServer(
+        server,
+        address.replace(/\d+$/, String(port)),
+        closing,
+      );
     } catch (cause) {
       throw bindError(option, address, cause);
     }
   }
 
-  /** Stops the server after it has answered the current requests. Idempotent. */
+  /** Stops the server and closes its connections, as a live stream never ends by itself. Idempotent. */
   close(): Promise<void> {
-    return this.#server.shutdown();
+    this.#closing.abort();
+    return this.#server.finished;
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,10 +1,11 @@
 /** The status of this node's pipelines, for operators, metrics, and services that want to leave. */
+import type { StageActivities } from "../../proto/messages/sidecar.ts";
 import type { Failure } from "../records/flow/failure.ts";
 import type { Flow } from "../records/flow/flow.ts";
-import type { StageReport } from "../records/flow/flow_report.ts";
+import type { PipelineReport } from "../records/flow/flow_report.ts";
 import type { PipelineActivity } from "./handlers/admin_handler.ts";
 import type { ServiceActivity } from "./handlers/registry_handler.ts";
-import { statusOf } from "./handlers/stage_status.ts";
+import { activitiesOf, statusOf } from "./handlers/stage_status.ts";
 import { numbers } from "../monitor/exposition.ts";
 import type { MetricSource } from "../monitor/sample.ts";
 import { flowMetrics } from "../records/flow/flow_metrics.ts";
@@ -44,13 +45,18 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
   stageStatuses(
     pipelineId: string,
   ): ReturnType<PipelineActivity["stageStatuses"]> {
-    const { stages } = this.#flow.report(pipelineId) ?? { stages: new Map() };
-    const pulling = this.#pullTroubles(pipelineId);
+    const report = this.#report(pipelineId, this.#pulls.troubles());
     return Object.fromEntries(
-      Array.from(stages as ReadonlyMap<string, StageReport>, ([id, stage]) => [
-        id,
-        statusOf(stage, pulling.get(id)),
-      ]),
+      Array.from(report?.stages ?? [], ([id, stage]) => [id, statusOf(stage)]),
+    );
+  }
+
+  /** All pipelines that have had records or have a problem. */
+  pipelines(): Record<string, StageActivities> {
+    const troubles = this.#pulls.troubles();
+    return activitiesOf(
+      this.#flow.presentPipelineIds,
+      (id) => this.#report(id, troubles),
     );
   }
 
@@ -64,15 +70,21 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
   serviceDrained: ServiceActivity["serviceDrained"] = (serviceId, signal) =>
     this.#calls.none(serviceId, signal);
 
-  /** Why no records arrive at source stages that this node pulls for. */
-  #pullTroubles(pipelineId: string): ReadonlyMap<string, Failure> {
-    const troubles = new Map<string, Failure>();
-    for (const [sourceId, failure] of this.#pulls.troubles()) {
+  /** Like `Flow.report`, with the reasons why no records arrive from pulled sources. */
+  #report(
+    pipelineId: string,
+    troubles: ReadonlyMap<string, Failure>,
+  ): PipelineReport | undefined {
+    const report = this.#flow.report(pipelineId);
+    if (report === undefined || troubles.size === 0) return report;
+    const stages = new Map(report.stages);
+    for (const [sourceId, failure] of troubles) {
       for (const stageId of this.#flow.entriesOf(pipelineId, sourceId)) {
-        troubles.set(stageId, failure);
+        const stage = stages.get(stageId)!;
+        stages.set(stageId, { ...stage, trouble: stage.trouble ?? failure });
       }
     }
-    return troubles;
+    return { ...report, stages };
   }
 
   metrics(): ReadonlyMap<string, number> {

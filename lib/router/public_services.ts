@@ -61,6 +61,10 @@ import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
 import type { RaftTransportMethods } from "../../proto/messages/cluster.ts";
 import { type Service, serviceOf } from "../../proto/service.ts";
+import manifest from "../../deno.json" with { type: "json" };
+import type { GetActivityResponse } from "../../proto/messages/sidecar.ts";
+import { LeaseKind } from "../../proto/messages/state.ts";
+import type { OwnRouter } from "./dashboard/places.ts";
 import type { FlowActivity } from "./flow_activity.ts";
 import type { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
 import { letterBoundsOf } from "./letter_bounds.ts";
@@ -104,33 +108,43 @@ export class PublicServices {
   readonly #parts: PublicServicesParts;
   /** Health of the server for clients. */
   readonly health: Health = new Health(names);
+  readonly #letters: DeadLetterHandler;
   #raft: RaftHandler | undefined;
 
   constructor(parts: PublicServicesParts) {
     this.#parts = parts;
-  }
-
-  /** Adds the services for sources, services and operators. */
-  addPublic(server: RpcServer): void {
-    const { replicated, leases, flow, letters, activity, leader } = this.#parts;
-    const {
-      backups,
-      messageBytesMax,
-      caughtUp,
-      pending,
-      replays,
-      sidecars,
-      producers,
-    } = this.#parts;
-    const source = new SourceHandler(flow, caughtUp);
-    const deadLetters = {
+    const { letters, replays, replicated, messageBytesMax } = parts;
+    this.#letters = new DeadLetterHandler({
       letters,
       flow: replays,
       scheduler: systemScheduler,
       boundsOf: (pipelineId: string) =>
         letterBoundsOf(replicated.state, pipelineId),
       messageBytesMax,
+    });
+  }
+
+  /** The services as the dashboard of this router calls them. */
+  get own(): OwnRouter {
+    return {
+      letters: this.#letters,
+      activity: () => this.#activity(),
+      heartbeats: (id) =>
+        this.#parts.leases.heardAtMs({ kind: LeaseKind.Service, id }),
     };
+  }
+
+  /** Adds the services for sources, services and operators. */
+  addPublic(server: RpcServer): void {
+    const { replicated, leases, flow, activity, leader } = this.#parts;
+    const {
+      backups,
+      caughtUp,
+      pending,
+      sidecars,
+      producers,
+    } = this.#parts;
+    const source = new SourceHandler(flow, caughtUp);
     for (const service of pushServices) server.add(service, source);
     server.add(pullService, new PullHandler(this.#parts.supply, replicated))
       .add(
@@ -151,9 +165,14 @@ export class PublicServices {
       .add(sidecarService, new SidecarCoordinatorImpl(replicated, leases))
       .add(
         dataPlaneService,
-        new DataPlaneHandler({ flow, expectSource: caughtUp, producers }),
+        new DataPlaneHandler({
+          flow,
+          expectSource: caughtUp,
+          producers,
+          activity: () => this.#activity(),
+        }),
       )
-      .add(deadLetterService, new DeadLetterHandler(deadLetters))
+      .add(deadLetterService, this.#letters)
       .add(backupService, new BackupHandler(replicated, backups, caughtUp))
       .add(clusterService, this.#cluster());
     this.health.addTo(server);
@@ -172,6 +191,24 @@ export class PublicServices {
   /** Ends the streams of other nodes. */
   leavePeers(): void {
     this.#raft?.close();
+  }
+
+  #activity(): GetActivityResponse {
+    const { activity, letters, replicated } = this.#parts;
+    const { term, applied } = replicated.metadata.status();
+    return {
+      pipelines: activity.pipelines(),
+      refusedSources: {},
+      router: {
+        version: manifest.version,
+        term: BigInt(term),
+        appliedIndex: BigInt(applied),
+        deadLetters: letters.counts.map((each) => ({
+          ...each,
+          count: BigInt(each.count),
+        })),
+      },
+    };
   }
 
   #cluster(): ClusterHandler {

@@ -26,6 +26,7 @@ import { openKvStore } from "../metadata/store/open_kv_store.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
 import { FileBackups } from "../metadata/backup/file_backups.ts";
 import { ChannelPool } from "../net/channel_pool.ts";
+import { Dashboard, type DashboardParts } from "./dashboard/dashboard.ts";
 import { FlowActivity } from "./flow_activity.ts";
 import { holdingSidecars } from "./holding_sidecars.ts";
 import { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
@@ -244,7 +245,11 @@ export class RunningRouter {
       node.metadata,
       services.health,
     );
-    const http = await this.#listenToReaders(activity, readiness);
+    const http = await this.#listenToReaders(activity, readiness, {
+      ...this.#options,
+      ...place,
+      own: services.own,
+    });
     this.#own(await becomeMember(this.#options, node.metadata, signal));
     await own.announce(signal);
     await this.#own(supervisor).start();
@@ -363,10 +368,13 @@ export class RunningRouter {
   async #listenToReaders(
     activity: FlowActivity,
     readiness: Readiness,
+    parts: DashboardParts,
   ): Promise<string | undefined> {
     const { httpAddr } = this.#options;
     if (httpAddr === "") return undefined;
+    const dashboard = this.#own(new Dashboard(parts));
     const server = await HttpServer.listen(httpAddr, {
+      pages: (request) => dashboard.answer(request),
       metrics: activity.metricSources,
       unready: () => readiness.reason,
     }, "httpAddr");

@@ -81,7 +81,7 @@ export class SidecarActivity {
       sums[stageId] = sumOf(sums[stageId], { ...stage, trouble })!;
     };
     for (const { sidecarId, activity, error } of answers) {
-      const { stages } = activity?.pipelines[pipelineId] ?? { stages: {} };
+      const stages = activity?.pipelines[pipelineId]?.stages ?? {};
       for (const [id, stage] of Object.entries(stages)) {
         add(id, sidecarId, stage);
       }

@@ -7,7 +7,7 @@ import { quote } from "../base/errors.ts";
 import type { Flow } from "../records/flow/flow.ts";
 import type { FailedCondition } from "../records/flow/flow_context.ts";
 import type { PipelineReport } from "../records/flow/flow_report.ts";
-import { isIdle, statusOf, textOf } from "../router/handlers/stage_status.ts";
+import { activitiesOf, textOf } from "../router/handlers/stage_status.ts";
 import { troubleLogMs } from "../router/limits.ts";
 import type { Scheduler } from "../base/scheduler.ts";
 import type {
@@ -60,16 +60,10 @@ export class PodActivity {
 
   /** All pipelines that have had records or have a problem. */
   pipelines(): Record<string, StageActivities> {
-    const found: Record<string, StageActivities> = {};
-    for (const pipelineId of this.#parts.flow.presentPipelineIds) {
-      const stages = Array.from(
-        this.report(pipelineId)?.stages ?? [],
-        ([id, stage]) => [id, statusOf(stage)] as const,
-      ).filter(([, status]) => !isIdle(status));
-      if (stages.length === 0) continue;
-      found[pipelineId] = { stages: Object.fromEntries(stages) };
-    }
-    return found;
+    return activitiesOf(
+      this.#parts.flow.presentPipelineIds,
+      (id) => this.report(id),
+    );
   }
 
   /**

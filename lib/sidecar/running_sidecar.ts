@@ -303,11 +303,11 @@ export class RunningSidecar {
           replay: (...letter) =>
             replayHanded(this.#flow, deadLetters, ...letter),
           watchSource: (...source) => this.#activity.watchSource(...source),
-          activity: () => ({
-            pipelines: this.#activity.pipelines(),
-            refusedSources: Object.fromEntries(this.#refusals.reasons),
-          }),
         },
+        activity: () => ({
+          pipelines: this.#activity.pipelines(),
+          refusedSources: Object.fromEntries(this.#refusals.reasons),
+        }),
       }),
     ).add(checkpointService, sourceOffsets(checkpoints, offsets, this.#flow));
     this.#health.addTo(server);

@@ -73,11 +73,10 @@ Deno.test("every method of every service answers through a follower and through 
     const paths = methodPaths(schema);
     const unanswered = paths.filter((path) => !called.get(path));
     assertEquals(paths.filter((path) => !called.has(path)), []);
-    assertEquals(unanswered, [
-      ...Object.values(raft.methods).map(({ path }) => path),
-      // Only sidecars serve this method.
-      "/conveyor.sidecar.SidecarDataPlane/GetActivity",
-    ]);
+    assertEquals(
+      unanswered,
+      Object.values(raft.methods).map(({ path }) => path),
+    );
   });
 });
 

@@ -98,7 +98,7 @@ export class DeadLetterHandler implements DeadLetterHandlers {
 
   async *list(
     { filter, pageSize, pageToken }: ListDeadLettersRequest,
-    { signal }: CallContext,
+    { signal }: Pick<CallContext, "signal">,
   ): AsyncGenerator<Uint8Array, void, void> {
     let sent = 0;
     const { letters, messageBytesMax } = this.#parts;
@@ -124,7 +124,7 @@ export class DeadLetterHandler implements DeadLetterHandlers {
 
   replay(
     { filter, fromSource }: ReplayDeadLettersRequest,
-    { signal }: CallContext,
+    { signal }: Pick<CallContext, "signal">,
   ): AsyncIterable<MessageInit<ReplayResult>> {
     const selected = selective("replay", filterOf(filter));
     return new LetterReplay(this.#parts, fromSource, signal).run(selected);

@@ -202,6 +202,11 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     }
   }
 
+  /** Like the counts of `stats`, without reading each dead letter. */
+  get counts(): LetterStats["counts"] {
+    return this.#parts.index.counts;
+  }
+
   /** Number of dead letters that `filter` selects. */
   async stats(filter: LetterFilter = {}): Promise<LetterStats> {
     const tally = new LetterTally();

@@ -4,7 +4,7 @@
  * slices, so that other work is not blocked.
  */
 import { OrderedTable } from "../../metadata/state/ordered_table.ts";
-import type { LetterFilter, LetterHead } from "./letter.ts";
+import type { LetterCount, LetterFilter, LetterHead } from "./letter.ts";
 import { type LetterBody, storedBytes } from "./letter_record.ts";
 
 /** Data that many dead letters share, stored once. */
@@ -52,6 +52,14 @@ export class LetterIndex {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** Numbers by kind. Expired dead letters count until they are deleted. */
+  get counts(): LetterCount[] {
+    return Array.from(
+      this.#kinds.values(),
+      ({ letters, ...kind }) => ({ ...kind, count: letters }),
+    );
   }
 
   /** The highest id; empty if there is none. */

@@ -55,6 +55,7 @@ export interface DataPlaneParts {
     sourceId: string,
     signal: AbortSignal,
   ) => Promise<void>;
+  readonly activity: () => MessageInit<GetActivityResponse>;
   /** Functions that only a sidecar has; absent on a router. */
   readonly pod?: PodParts;
 }
@@ -86,7 +87,6 @@ export interface PodParts {
     { sourceId, pipelineId }: PushInit,
     say: (reason: string) => void,
   ): () => void;
-  activity(): MessageInit<GetActivityResponse>;
 }
 
 /** The methods. Messages with records stay bytes. */
@@ -278,12 +278,7 @@ export class DataPlaneHandler implements Required<Handlers<DataPlaneMethods>> {
   }
 
   getActivity(): MessageInit<GetActivityResponse> {
-    const { pod } = this.#parts;
-    if (pod) return pod.activity();
-    throw new ConveyorError(
-      Code.Unimplemented,
-      "Cannot show the activity of a sidecar: this is a router",
-    );
+    return this.#parts.activity();
   }
 }
 

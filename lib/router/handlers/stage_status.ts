@@ -1,21 +1,25 @@
 /** Computes the status of a stage for operators, from one process or from several. */
 import type { Failure } from "../../records/flow/failure.ts";
-import type { StageReport } from "../../records/flow/flow_report.ts";
+import type {
+  PipelineReport,
+  StageReport,
+} from "../../records/flow/flow_report.ts";
 import type { StageStatus } from "../../../proto/messages/router.ts";
+import type { StageActivities } from "../../../proto/messages/sidecar.ts";
 
 /** A failure as text; empty if there is none. */
 export function textOf(failure: Failure | undefined): string {
   return failure === undefined ? "" : `${failure.code}: ${failure.message}`;
 }
 
-/** The status of a stage in one process. `other` is a problem that its flow does not know. */
-export function statusOf(stage: StageReport, other?: Failure): StageStatus {
+/** The status of a stage in one process. */
+export function statusOf(stage: StageReport): StageStatus {
   return {
     recordsProcessed: BigInt(stage.processed),
     recordsBuffered: BigInt(stage.buffered),
     errors: BigInt(stage.errors),
     avgLatencyMs: stage.avgLatencyMs,
-    trouble: textOf(stage.trouble ?? other),
+    trouble: textOf(stage.trouble),
     conditionFailures: BigInt(stage.conditionFailures),
     conditionFailure: stage.conditionFailure ?? "",
     recordsFiltered: BigInt(stage.filtered + stage.dropped),
@@ -37,8 +41,37 @@ export const idleStatus: StageStatus = {
 };
 
 /** Whether a stage has had no records and no problem. */
-export function isIdle(status: StageStatus): boolean {
-  return Object.values(status).every((value) => !value);
+function isIdle(
+  { processed, buffered, errors, deadLettered, dropped, trouble }: StageReport,
+): boolean {
+  return processed + buffered + errors + deadLettered + dropped === 0 &&
+    trouble === undefined;
+}
+
+/** The stages that have had records or have a problem, by pipeline id. */
+export function activitiesOf(
+  pipelineIds: Iterable<string>,
+  reportOf: (pipelineId: string) => PipelineReport | undefined,
+): Record<string, StageActivities> {
+  const found = new Map<string, StageActivities>();
+  for (const pipelineId of pipelineIds) {
+    const active = [...reportOf(pipelineId)?.stages ?? []].filter(([, stage]) =>
+      !isIdle(stage)
+    );
+    if (active.length === 0) continue;
+    const stages = active.map(([id, stage]) => [id, statusOf(stage)]);
+    const counts = active.map((
+      [id, { latency, sent }],
+    ) => [id, {
+      latencies: [...latency.counts],
+      sent: Object.fromEntries(sent ?? []),
+    }]);
+    found.set(pipelineId, {
+      stages: Object.fromEntries(stages),
+      counts: Object.fromEntries(counts),
+    });
+  }
+  return Object.fromEntries(found);
 }
 
 /** Combines the status of a stage from two processes. */

@@ -158,8 +158,7 @@ export const recordWalks: readonly Walk[] = [
       const claim = { sourceId: name, partitions: [0], sidecarId: "x" };
       await here.answers(plane.getHeldPartitions, claim, { partitions: [] });
       await here.refuses(Code.InvalidArgument, plane.getHeldPartitions, {});
-      // Only sidecars serve this method.
-      await here.refuses(Code.Unimplemented, plane.getActivity, {});
+      await here.answers(plane.getActivity, {}, { pipelines: { [name]: {} } });
       await here.answers(deletePipeline, { pipelineId: name, force: true });
     },
   },

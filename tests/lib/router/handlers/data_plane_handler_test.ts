@@ -42,6 +42,7 @@ class DataPlane implements AsyncDisposable {
     const plane = new DataPlane();
     plane.world.serve("archive", writesAll);
     const handler = new DataPlaneHandler({
+      activity: () => ({}),
       flow: plane.world.flow,
       expectSource: (sourceId) => {
         plane.expected.push(sourceId);

@@ -1,7 +1,6 @@
 import { assertEquals } from "@std/assert";
 import {
   idleStatus,
-  isIdle,
   sumOf,
 } from "../../../../lib/router/handlers/stage_status.ts";
 
@@ -29,5 +28,4 @@ Deno.test("sumOf() adds the counts of two processes, and keeps the troubles of b
     conditionFailure: "no such field",
   });
   assertEquals([sumOf(one, undefined), sumOf(undefined, one)], [one, one]);
-  assertEquals([isIdle(idleStatus), isIdle(one)], [true, false]);
 });

@@ -1,0 +1,185 @@
+/** The dashboard of a router: its page, the routes that the page calls, and the loop that keeps it live. */
+import { systemClock } from "../../base/clock.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { pause } from "../../base/pause.ts";
+import { listLetters, replayLetters } from "./cluster_letters.ts";
+import { surveyMs } from "./limits.ts";
+import { LiveStreams } from "./live_streams.ts";
+import { Logins, type LoginsParts, requireOwnOrigin } from "./logins.ts";
+import { pageFiles } from "./page_files.ts";
+import { Places, type PlacesParts } from "./places.ts";
+import { Query } from "./query.ts";
+import { Survey } from "./survey.ts";
+import type { Session } from "./types.ts";
+import { frameOf } from "./views.ts";
+
+/** Trusted Types make the browser refuse every attempt to parse text as markup. */
+const securityHeaders = {
+  "content-security-policy": [
+    "default-src 'none'",
+    "script-src 'self'",
+    "style-src 'self'",
+    "img-src 'self'",
+    "connect-src 'self'",
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+    "trusted-types 'none'",
+  ].join("; "),
+  "x-content-type-options": "nosniff",
+  "cross-origin-resource-policy": "same-origin",
+  "cache-control": "no-store",
+};
+
+const statuses: Partial<Record<Code, number>> = {
+  [Code.InvalidArgument]: 400,
+  [Code.Unauthenticated]: 401,
+  [Code.PermissionDenied]: 403,
+  [Code.ResourceExhausted]: 429,
+};
+
+export type DashboardParts = PlacesParts & Omit<LoginsParts, "clock">;
+
+export class Dashboard {
+  readonly #closing = new AbortController();
+  readonly #logins: Logins;
+  readonly #places: Places;
+  readonly #streams: LiveStreams;
+  readonly #running: Promise<void>;
+
+  constructor(parts: DashboardParts) {
+    const clock = systemClock;
+    const places = this.#places = new Places(parts, this.#closing.signal);
+    const { state } = parts.replicated;
+    const survey = new Survey({ state, clock, places: () => places.refresh() });
+    this.#logins = new Logins({ ...parts, clock });
+    this.#streams = new LiveStreams((search) =>
+      frameOf({ ...parts, survey, places }, new Query(search))
+    );
+    this.#running = this.#run(survey);
+  }
+
+  /** Answers a request. Undefined if the dashboard has no such route. */
+  async answer(request: Request): Promise<Response | undefined> {
+    try {
+      return await this.#route(request);
+    } catch (error) {
+      if (!(error instanceof ConveyorError)) throw error;
+      return respond(
+        "text/plain",
+        `${error.message}\n`,
+        statuses[error.code] ?? 500,
+      );
+    }
+  }
+
+  /** Ends the live streams and the surveys. Idempotent. */
+  async close(): Promise<void> {
+    this.#closing.abort();
+    this.#streams.close();
+    await this.#places.close();
+    await this.#running;
+  }
+
+  async #route(request: Request): Promise<Response | undefined> {
+    const { method } = request;
+    const { pathname, search } = new URL(request.url);
+    const file = pageFiles[pathname];
+    if (file && (method === "GET" || method === "HEAD")) {
+      return respond(file.type, file.text);
+    }
+    // A live stream reads the headers after the request has ended.
+    const headers = new Headers(request.headers);
+    const session = () => this.#logins.sessionOf(headers);
+    const { signal } = this.#closing;
+    if (method === "POST" && pathname.startsWith("/api/")) {
+      requireOwnOrigin(headers);
+    }
+    switch (`${method} ${pathname}`) {
+      case "GET /api/session":
+        return json(session());
+      case "POST /api/login":
+        return withCookie(this.#logins.logIn(headers));
+      case "POST /api/logout":
+        return withCookie(this.#logins.logOut(headers));
+      case "GET /api/live":
+        requireViewer(session());
+        return respond(
+          "text/event-stream",
+          this.#streams.open(search, () => session().mayRead),
+        );
+      case "GET /api/letters":
+        requireOperator(session());
+        return json(await listLetters(this.#places, new Query(search), signal));
+      case "POST /api/replay": {
+        requireOperator(session());
+        const tally = await replayLetters(
+          this.#places,
+          new Query(search),
+          signal,
+        );
+        const { settled, failed } = tally;
+        const by = session().name ?? "loopback";
+        log.info("Dead letters replayed", { by, search, settled, failed });
+        return json(tally);
+      }
+      default:
+        return undefined;
+    }
+  }
+
+  async #run(survey: Survey): Promise<void> {
+    const { signal } = this.#closing;
+    while (true) {
+      await pause(surveyMs, signal);
+      if (signal.aborted) return;
+      if (!survey.isDue(this.#streams.isWatched)) continue;
+      // A fault of the dashboard must not stop the router.
+      await survey.run().catch((error) =>
+        log.error("Dashboard survey failed", { error })
+      );
+      await this.#streams.update();
+    }
+  }
+}
+
+function requireViewer({ mayRead }: Session): void {
+  if (mayRead) return;
+  throw new ConveyorError(
+    Code.Unauthenticated,
+    "Log in with a token of the role viewer or operator",
+  );
+}
+
+function requireOperator(session: Session): void {
+  requireViewer(session);
+  if (session.mayOperate) return;
+  throw new ConveyorError(
+    Code.PermissionDenied,
+    "Reading and replaying dead letters needs the role operator",
+  );
+}
+
+function respond(type: string, body: BodyInit, status = 200): Response {
+  return new Response(body, {
+    status,
+    headers: {
+      ...securityHeaders,
+      "content-type": `${type}; charset=utf-8`,
+      // Otherwise nginx holds events back until its buffer is full.
+      "x-accel-buffering": "no",
+    },
+  });
+}
+
+function json(value: object): Response {
+  return respond("application/json", JSON.stringify(value));
+}
+
+function withCookie(cookie: string): Response {
+  const response = json({});
+  response.headers.set("set-cookie", cookie);
+  return response;
+}

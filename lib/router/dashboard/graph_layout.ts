@@ -1,0 +1,55 @@
+/**
+ * Lays out the graph of a pipeline with dagre. The router does this and not the browser, as it can import a library but
+ * may have no permission to read its files and serve them.
+ */
+import { Graph, layout } from "@dagrejs/dagre";
+import { nextTurn } from "../../base/pause.ts";
+import { drawnEdgesMax } from "./limits.ts";
+import type { EdgeRow, Layout, Position } from "./types.ts";
+
+const box = { width: 204, height: 112 };
+const label = { width: 52, height: 20, labelpos: "c" };
+
+/** Records flow from left to right, or downwards on a narrow screen. Undefined if the graph is too large. */
+export async function layoutOf(
+  stageIds: readonly string[],
+  edges: readonly Pick<EdgeRow, "from" | "to">[],
+  isNarrow: boolean,
+): Promise<Layout | undefined> {
+  if (edges.length > drawnEdgesMax) return undefined;
+  // Other work runs between the layouts of an overview.
+  await nextTurn();
+  const graph = new Graph();
+  graph.setGraph({
+    rankdir: isNarrow ? "TB" : "LR",
+    nodesep: isNarrow ? 8 : 22,
+    ranksep: 48,
+    marginx: 2,
+    marginy: 4,
+  });
+  // The library keeps nodes in plain objects, in which an id like "constructor" is taken.
+  const nodeOf = (id: string): string => `${stageIds.indexOf(id)}`;
+  const size = isNarrow ? { ...box, width: 168 } : box;
+  for (const id of stageIds) graph.setNode(nodeOf(id), { ...size });
+  for (const { from, to } of edges) {
+    graph.setEdge(nodeOf(from), nodeOf(to), { ...label });
+  }
+  layout(graph);
+  const { width, height } = graph.graph();
+  return {
+    width,
+    height,
+    boxes: stageIds.map((id) => {
+      const { x, y } = graph.node(nodeOf(id));
+      return { x: x - size.width / 2, y: y - size.height / 2, ...size };
+    }),
+    lines: edges.map(({ from, to }) => {
+      const edge = graph.edge(nodeOf(from), nodeOf(to));
+      return { label: pixel(edge), points: edge.points.map(pixel) };
+    }),
+  };
+}
+
+function pixel({ x, y }: Position): Position {
+  return { x: Math.round(x), y: Math.round(y) };
+}

@@ -1,0 +1,39 @@
+/** The limits of the dashboard. Each name contains the unit, and each comment says what happens at the limit. */
+
+/** Time between surveys of the cluster while a browser watches. */
+export const surveyMs = 2_000;
+/** Time between the points of a plot, and between surveys while no browser watches. */
+export const pointMs = 10_000;
+/** Time between surveys of the largest clusters. */
+export const surveyMsMax = 30_000;
+/** Time for a router or sidecar to answer. Then the figures leave it out, and the page says so. */
+export const surveyTimeoutMs = 1_500;
+/** Age at which a point is removed from its plot. */
+export const historyMs = 3_600_000;
+/** Pipelines and stages with plots, each 40 kB at most. Further ones have their present figures only. */
+export const historiesMax = 500;
+
+/** Rows of a list. The page says how many more there are. */
+export const rowsMax = 100;
+/** Warnings about the cluster, reasons of a stage, and places of a reason. Further ones are left out. */
+export const reasonsMax = 5;
+/** Pipelines that the overview draws. Further ones are rows of a table. */
+export const overviewGraphsMax = 4;
+/** A pipeline with more edges is shown as a table only, as its layout would hold the event loop. */
+export const drawnEdgesMax = 64;
+/** With more services, a router does not ask the leader for their heartbeats. */
+export const heartbeatsAskedMax = 500;
+
+/** Dead letters on one page. */
+export const lettersPerPage = 20;
+/** Bytes of a payload, key or other field that are shown. The rest is cut. */
+export const shownBytesMax = 4_096;
+/** Time for a router to list or replay dead letters. A replay then starts no further ones. */
+export const lettersTimeoutMs = 20_000;
+
+/** Open live streams. Further ones are refused. */
+export const streamsMax = 100;
+/** Logins. The oldest is ended first. */
+export const loginsMax = 1_000;
+/** Time after which a login ends. */
+export const loginMs = 7 * 24 * 3_600_000;

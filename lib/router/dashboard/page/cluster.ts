@@ -1,0 +1,118 @@
+/** The views of services, of nodes, and of the offsets of one source. */
+import type {
+  NodesView,
+  ServiceRow,
+  ServicesView,
+  SourceView,
+} from "../types.ts";
+import { type Child, h } from "./dom.ts";
+import { ago, count, duration } from "./format.ts";
+import {
+  badge,
+  empty,
+  heading,
+  leftOut,
+  link,
+  searchField,
+  table,
+  type Tone,
+} from "./widgets.ts";
+
+const tones: Readonly<Record<string, Tone>> = {
+  healthy: "good",
+  unhealthy: "bad",
+  "lease expired": "bad",
+};
+
+export function servicesView({ services }: ServicesView, nowMs: number): Child {
+  return [
+    heading(
+      "Services",
+      badge("calm", count(services.total)),
+      searchField("find", "Find a service"),
+    ),
+    services.total === 0
+      ? empty("No registered service was found.")
+      : table(services.rows, [
+        ["Service", (row) => h("b", {}, row.name)],
+        ["Instance", (row) => row.id],
+        ["Type", (row) => row.type],
+        ["Address", (row) => row.address || "–"],
+        [
+          "Health",
+          (
+            { health, message },
+          ) => [badge(tones[health] ?? "warn", health), ` ${message}`],
+        ],
+        ["Heartbeat", (row) => ago(row.heardAtMs, nowMs)],
+        ["Lease", (row) => lease(row, nowMs)],
+      ]),
+    leftOut(services),
+  ];
+}
+
+function lease({ leaseMs, heardAtMs }: ServiceRow, nowMs: number): Child {
+  if (heardAtMs === undefined) return duration(leaseMs);
+  const leftMs = Math.max(0, Math.min(leaseMs, heardAtMs + leaseMs - nowMs));
+  return [
+    h("meter", {
+      max: leaseMs,
+      low: leaseMs / 3,
+      optimum: leaseMs,
+      value: leftMs,
+      "aria-label": "Time left",
+    }),
+    ` ${duration(leftMs)} of ${duration(leaseMs)}`,
+  ];
+}
+
+export function nodesView({ nodes }: NodesView): Child {
+  return [
+    heading("Nodes", badge("calm", count(nodes.length))),
+    table(nodes, [
+      ["Node", ({ id }) => h("b", {}, `Router ${id}`)],
+      ["Role", ({ role }) => badge(role === "leader" ? "good" : "calm", role)],
+      ["State", ({ status }) => status ? "up" : badge("bad", "no report")],
+      ["Address", ({ address }) => address || "–"],
+      ["Version", ({ status }) => status?.version ?? "–"],
+      ["Term", ({ status }) => status ? count(status.term) : "–", "number"],
+      [
+        "Applied",
+        ({ status }) => status ? count(status.applied) : "–",
+        "number",
+      ],
+      ["Lag", ({ status }) => status ? count(status.lag) : "–", "number"],
+    ]),
+    h(
+      "p.dim",
+      {},
+      "Lag counts the log entries that a router has not applied yet.",
+    ),
+  ];
+}
+
+export function sourceView(
+  { id, partitions, next }: SourceView,
+  nowMs: number,
+): Child {
+  return [
+    heading(
+      `Source ${id}`,
+      searchField("partition", "From partition", "\\d{1,10}"),
+    ),
+    partitions.length === 0
+      ? empty("No committed offset was found.")
+      : table(partitions, [
+        ["Partition", (row) => `${row.partition}`],
+        ["Resumes at", (row) => row.resumesAt || "–", "number"],
+        ["Committed", (row) => ago(row.committedAtMs, nowMs), "number"],
+        ["Held by refused records", ({ hold }) =>
+          hold ? badge("warn", hold) : "–", "number"],
+      ]),
+    next !== undefined &&
+    link(
+      { view: "source", source: id, partition: `${next}` },
+      "Next partitions",
+    ),
+  ];
+}

@@ -1,0 +1,86 @@
+/** The connection to the router, and the state that the page shows. All URLs are relative, for proxies with a prefix. */
+import type { Frame, Session } from "../types.ts";
+import { currentRoute, type Route, searchOf } from "./route.ts";
+
+const reconnectMs = 2_000;
+/** The router sends a frame at least every 30 s. After a longer silence, the connection counts as lost. */
+const silenceMsMax = 45_000;
+
+export const narrowScreen: MediaQueryList = matchMedia("(max-width: 700px)");
+
+interface Live {
+  session?: Session;
+  frame?: Frame;
+  /** The route to which the frame belongs. */
+  route: Route;
+  isLost: boolean;
+}
+
+export const live: Live = { route: {}, isLost: false };
+
+let stream: EventSource | undefined;
+let timer: ReturnType<typeof setTimeout> | undefined;
+
+/** Asks for the page to be drawn again. */
+export function changed(): void {
+  dispatchEvent(new Event("changed"));
+}
+
+/** Calls the router. Rejects with its reason if it refuses. */
+export async function call<T>(
+  path: string,
+  route: Route = {},
+  init: RequestInit = {},
+): Promise<T> {
+  const response = await fetch(`api/${path}?${searchOf(route)}`, init);
+  if (!response.ok) throw new Error(await response.text());
+  return await response.json();
+}
+
+/** Finds out what the browser may do, then watches. */
+export async function connect(): Promise<void> {
+  try {
+    live.session = await call<Session>("session");
+  } catch {
+    return lost();
+  }
+  if (!live.session.mayRead) {
+    delete live.frame;
+    live.isLost = false;
+  }
+  watch();
+  changed();
+}
+
+/** Follows the view in the URL. A hidden tab has no stream, as a browser allows only six for a host. */
+export function watch(): void {
+  if (live.session === undefined) return;
+  stream?.close();
+  clearTimeout(timer);
+  if (document.hidden || !live.session.mayRead) return;
+  const route = currentRoute();
+  const narrow = narrowScreen.matches ? "yes" : "";
+  stream = new EventSource(`api/live?${searchOf({ ...route, narrow })}`);
+  stream.onerror = lost;
+  stream.onmessage = ({ data }) => {
+    if (route.view !== live.route.view) scrollTo(0, 0);
+    live.frame = JSON.parse(data);
+    live.route = route;
+    live.isLost = false;
+    after(silenceMsMax, lost);
+    changed();
+  };
+  after(silenceMsMax, lost);
+}
+
+function lost(): void {
+  stream?.close();
+  live.isLost = true;
+  after(reconnectMs, connect);
+  changed();
+}
+
+function after(ms: number, work: () => unknown): void {
+  clearTimeout(timer);
+  timer = setTimeout(work, ms);
+}

@@ -1,0 +1,44 @@
+/** Writes numbers and times for people. */
+
+const compact = new Intl.NumberFormat("en", {
+  notation: "compact",
+  maximumSignificantDigits: 3,
+});
+const whole = new Intl.NumberFormat("en");
+
+export function count(value: number): string {
+  return whole.format(value);
+}
+
+/** Three digits: "12.3K". */
+export function rough(value: number): string {
+  return compact.format(value);
+}
+
+export function rate(perSecond: number): string {
+  return `${rough(Math.round(perSecond * 10) / 10)}/s`;
+}
+
+export function plural(value: number, noun: string): string {
+  return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
+}
+
+const units = [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000], [
+  "s",
+  1_000,
+]] as const;
+
+export function duration(ms: number | null): string {
+  if (ms === null) return "–";
+  const [unit, size] = units.find(([, size]) => ms >= size) ?? ["ms", 1];
+  return `${Number((ms / size).toPrecision(2))} ${unit}`;
+}
+
+export function ago(atMs: number | undefined, nowMs: number): string {
+  if (atMs === undefined) return "–";
+  return nowMs - atMs < 1_000 ? "just now" : `${duration(nowMs - atMs)} ago`;
+}
+
+export function timeOfDay(atMs: number): string {
+  return new Date(atMs).toLocaleTimeString();
+}

@@ -1,0 +1,121 @@
+/** Draws a pipeline. Each stage is a link to its plots, and each edge is as thick as its share of the records. */
+import type {
+  EdgeRow,
+  Layout,
+  PipelineGraph,
+  Position,
+  StageRow,
+} from "../types.ts";
+import { h, svg } from "./dom.ts";
+import { duration, plural, rate, rough } from "./format.ts";
+import { hrefOf } from "./route.ts";
+
+const edgeWidthMin = 1.5;
+const edgeWidthMax = 14;
+
+export function graph(
+  { id, stages, edges, layout }: PipelineGraph,
+  selected?: string,
+): Element {
+  if (layout === undefined) {
+    return h(
+      "p.dim",
+      {},
+      `With ${edges.length} edges, the pipeline is too large to draw.`,
+    );
+  }
+  const { width, height, boxes, lines } = layout;
+  const peak = Math.max(1, ...edges.map(({ rate }) => rate));
+  return h(
+    "div.graph.scrolls",
+    {},
+    svg(
+      "svg",
+      { width, height, role: "group", "aria-label": `Graph of ${id}` },
+      edges.map((each, at) => edge(each, lines[at]!, peak)),
+      stages.map((stage, at) =>
+        svg(
+          "foreignObject",
+          { ...boxes[at] },
+          stageBox(id, stage, stage.id === selected),
+        )
+      ),
+    ),
+  );
+}
+
+function edge(
+  row: EdgeRow,
+  { points, label }: Layout["lines"][number],
+  peak: number,
+): Element {
+  const width = edgeWidthMin + (edgeWidthMax - edgeWidthMin) * row.rate / peak;
+  const condition = row.isConditional ? ", if a condition holds" : "";
+  return svg(
+    row.rate > 0 ? "g.edge.flows" : "g.edge",
+    {},
+    svg("title", {}, `${row.from} → ${row.to}${condition}`),
+    svg("path", { d: curve(points), "stroke-width": width }),
+    svg("rect", {
+      x: label.x - 28,
+      y: label.y - 10,
+      width: 56,
+      height: 20,
+      rx: 10,
+      "stroke-dasharray": row.isConditional && "3 2",
+    }),
+    svg("text", { ...label }, rate(row.rate)),
+  );
+}
+
+/** A line through the points, with round corners. */
+function curve(points: readonly Position[]): string {
+  const middle = (a: Position, b: Position) =>
+    `${(a.x + b.x) / 2} ${(a.y + b.y) / 2}`;
+  return points.map((point, at) => {
+    const [before, after] = [points[at - 1], points[at + 1]];
+    const here = `${point.x} ${point.y}`;
+    if (before === undefined) return `M${here}`;
+    if (after === undefined) return `L${here}`;
+    return `L${middle(before, point)}Q${here} ${middle(point, after)}`;
+  }).join("");
+}
+
+function stageBox(
+  pipeline: string,
+  stage: StageRow,
+  isSelected: boolean,
+): Element {
+  const { id, type, worker, troubles: [trouble], deadLetters } = stage;
+  const problem = trouble?.reason.replace(/^[A-Z_]+: /, "") ??
+    (deadLetters > 0
+      ? plural(deadLetters, "dead letter")
+      : stage.conditionFailure && "A condition fails");
+  const tone = trouble
+    ? "bad"
+    : problem
+    ? "warn"
+    : stage.rate > 0
+    ? "good"
+    : "calm";
+  const figure = (value: string, name: string) =>
+    h("span", {}, h("b", {}, value), h("small", {}, name));
+  return h(
+    `a.stage.${tone}`,
+    {
+      href: hrefOf({ view: "pipeline", pipeline, stage: isSelected ? "" : id }),
+      title: [id, worker, problem].join("\n").trim(),
+      "aria-current": isSelected,
+    },
+    h("strong", {}, id),
+    h("small", {}, `${type} · ${worker}`),
+    h(
+      "span.figures",
+      {},
+      figure(rate(stage.rate), "rate"),
+      figure(rough(stage.waiting), "waiting"),
+      figure(duration(stage.p99Ms), "p99"),
+    ),
+    problem && h("small.problem", {}, problem),
+  );
+}

@@ -1,0 +1,62 @@
+/** Logs in with a token, and logs out. The page does not keep the token. */
+import type { Session } from "../types.ts";
+import { call, changed, connect } from "./connection.ts";
+import { type Child, h } from "./dom.ts";
+import { empty, notice } from "./widgets.ts";
+
+/** True if a user who may read already has asked for the form. */
+let isOpen = false;
+let refusal = "";
+
+export function loginButton({ name, hasTokens, mayRead }: Session): Child {
+  if (name !== undefined) {
+    const onclick = () =>
+      call("logout", {}, { method: "POST" }).then(connect, connect);
+    return h("button", { onclick }, `Log out ${name}`);
+  }
+  const onclick = (): void => {
+    isOpen = !isOpen;
+    changed();
+  };
+  return hasTokens && mayRead &&
+    h("button", { onclick, "aria-expanded": `${isOpen}` }, "Log in");
+}
+
+export function loginForm({ hasTokens, mayRead }: Session): Child {
+  if (mayRead && !isOpen) return false;
+  if (!hasTokens) {
+    return empty(
+      "This address needs a login, but the router has no tokens. Start it with --tokens-file, or let it listen on loopback and open it as localhost.",
+    );
+  }
+  return h(
+    "form.card.login",
+    { onsubmit: logIn },
+    h("h1", {}, "Log in"),
+    h("label", { for: "token" }, "Token of a viewer or an operator"),
+    h("input", {
+      id: "token",
+      name: "token",
+      type: "password",
+      autocomplete: "current-password",
+      required: true,
+      autofocus: true,
+    }),
+    h("div", { role: "alert" }, refusal && notice("bad", refusal)),
+    h("button", {}, "Continue"),
+  );
+}
+
+async function logIn(event: Event): Promise<void> {
+  event.preventDefault();
+  const token = `${new FormData(event.target as HTMLFormElement).get("token")}`;
+  try {
+    const headers = { authorization: `Bearer ${token.trim()}` };
+    await call("login", {}, { method: "POST", headers });
+    isOpen = false;
+    refusal = "";
+  } catch (error) {
+    refusal = (error as Error).message;
+  }
+  await connect();
+}

@@ -1,0 +1,149 @@
+/** The page of the dashboard. After each change, it draws everything again from the latest frame. */
+import type { Frame } from "../types.ts";
+import { nodesView, servicesView, sourceView } from "./cluster.ts";
+import { connect, live, narrowScreen, watch } from "./connection.ts";
+import { type Child, h, render } from "./dom.ts";
+import { rough, timeOfDay } from "./format.ts";
+import { followLetters, lettersView } from "./letters.ts";
+import { loginButton, loginForm } from "./login.ts";
+import { overview, pipelineView } from "./pipelines.ts";
+import { hrefOf } from "./route.ts";
+import { badge, empty, notice } from "./widgets.ts";
+
+const tabs = [
+  { key: "1", view: "", title: "Pipelines" },
+  { key: "2", view: "letters", title: "Dead letters" },
+  { key: "3", view: "services", title: "Services" },
+  { key: "4", view: "nodes", title: "Nodes" },
+] as const;
+
+function draw(): void {
+  const { frame, session, isLost } = live;
+  render(document.body, [
+    header(),
+    h(
+      "main",
+      {},
+      h(
+        "div.stack",
+        { role: "alert" },
+        isLost &&
+          notice(
+            "bad",
+            "The connection to the router is lost. Trying again. ",
+            frame && `The figures are from ${timeOfDay(frame.nowMs)}.`,
+          ),
+        frame?.warnings.map((text) => notice("warn", text)),
+      ),
+      session && loginForm(session),
+      frame &&
+        h(
+          isLost ? "div.stack.stale" : "div.stack",
+          { key: frame.view.kind },
+          viewOf(frame),
+        ),
+    ),
+    h(
+      "footer.dim",
+      {},
+      h("kbd", {}, "1"),
+      " to ",
+      h("kbd", {}, "4"),
+      " views ",
+      h("kbd", {}, "/"),
+      " find ",
+      h("kbd", {}, "t"),
+      " theme",
+    ),
+  ]);
+}
+
+function header(): Element {
+  const { frame, session, route, isLost } = live;
+  const current = tabs.find(({ view }) => view === route.view) ?? tabs[0];
+  document.title = `${route.pipeline ?? current.title} · Conveyor`;
+  const letters = frame?.deadLetters ?? 0;
+  const links = tabs.map(({ key, view, title }) =>
+    h(
+      "a",
+      {
+        href: hrefOf({ view }),
+        "aria-current": view === current.view && "page",
+        "aria-keyshortcuts": key,
+      },
+      title,
+      view === "letters" && letters > 0 && badge("warn", rough(letters)),
+    )
+  );
+  return h(
+    "header",
+    {},
+    h("b.brand", {}, h("img", { src: "icon.svg", alt: "" }), "Conveyor"),
+    h("nav", {}, session?.mayRead && links),
+    h(
+      "span.end",
+      {},
+      isLost
+        ? badge("bad", "offline")
+        : frame && badge("good", `live · router ${frame.nodeId}`),
+    ),
+    h("button", { onclick: switchTheme }, "Theme"),
+    session && loginButton(session),
+  );
+}
+
+function viewOf({ view, nowMs }: Frame): Child {
+  switch (view.kind) {
+    case "overview":
+      return overview(view, nowMs);
+    case "pipeline":
+      return pipelineView(view, nowMs);
+    case "letters":
+      return lettersView(view, nowMs);
+    case "services":
+      return servicesView(view, nowMs);
+    case "nodes":
+      return nodesView(view);
+    case "source":
+      return sourceView(view, nowMs);
+    case "error":
+      return empty(view.message);
+    default:
+      return view satisfies never;
+  }
+}
+
+/** Switches between the theme of the system and the other one. */
+function switchTheme(): void {
+  const { dataset } = document.documentElement;
+  const system = matchMedia("(prefers-color-scheme: dark)").matches
+    ? "dark"
+    : "light";
+  const other = system === "dark" ? "light" : "dark";
+  dataset.theme = dataset.theme === other ? "" : other;
+  localStorage.setItem("theme", dataset.theme);
+}
+
+function onKey(event: KeyboardEvent): void {
+  const { key, target, ctrlKey, metaKey, altKey } = event;
+  if (ctrlKey || metaKey || altKey) return;
+  if (target instanceof HTMLInputElement) {
+    if (key === "Escape") target.blur();
+    return;
+  }
+  const tab = tabs.find((each) => each.key === key);
+  if (tab) location.hash = hrefOf({ view: tab.view });
+  else if (key === "t") switchTheme();
+  else if (key === "/") document.querySelector("input")?.focus();
+  else return;
+  event.preventDefault();
+}
+
+addEventListener("changed", followLetters);
+addEventListener("changed", draw);
+addEventListener("keydown", onKey);
+addEventListener("hashchange", watch);
+document.addEventListener("visibilitychange", watch);
+narrowScreen.addEventListener("change", watch);
+void connect();
+document.documentElement.dataset.theme = localStorage.getItem("theme") ?? "";

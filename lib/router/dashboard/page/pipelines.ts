@@ -1,0 +1,166 @@
+/** The overview, and the view of one pipeline. */
+import type {
+  Figures,
+  Overview,
+  PipelineGraph,
+  PipelineRow,
+  PipelineView,
+} from "../types.ts";
+import { live } from "./connection.ts";
+import { type Child, h } from "./dom.ts";
+import { count, duration, plural, rate } from "./format.ts";
+import { graph } from "./graph.ts";
+import { plots } from "./plots.ts";
+import {
+  badge,
+  type Column,
+  empty,
+  heading,
+  leftOut,
+  link,
+  notice,
+  searchField,
+  table,
+} from "./widgets.ts";
+
+const figureColumns: readonly Column<Figures>[] = [
+  ["Rate", (row) => rate(row.rate), "number"],
+  ["Waiting", (row) => count(row.waiting), "number"],
+  ["Median", (row) => duration(row.p50Ms), "number"],
+  ["p99", (row) => duration(row.p99Ms), "number"],
+];
+
+export function overview(
+  { trend, pipelines, graphs }: Overview,
+  nowMs: number,
+): Child {
+  const rest = pipelines.rows.slice(graphs.length);
+  return [
+    heading(
+      "Pipelines",
+      badge("calm", count(pipelines.total)),
+      searchField("find", "Find a pipeline"),
+    ),
+    plots(trend, nowMs),
+    pipelines.total === 0 &&
+    empty(
+      live.route.find ? "No pipeline has this text in its id." : [
+        "No pipelines yet. Add one with ",
+        h("code", {}, "ctl apply -f FILE"),
+      ],
+    ),
+    graphs.map((each) =>
+      h(
+        "section.card",
+        { key: each.id },
+        h("div.bar", {}, h("h2", {}, pipelineLink(each)), summary(each)),
+        graph(each),
+        troubles(each),
+      )
+    ),
+    rest.length > 0 && table(rest, [
+      ["Pipeline", pipelineLink],
+      ["State", stateOf],
+      ...figureColumns,
+      ["Dead letters", (row) => lettersLink(row.deadLetters, row.id), "number"],
+    ]),
+    leftOut(pipelines),
+  ];
+}
+
+export function pipelineView(
+  { graph: shown, trend, sources }: PipelineView,
+  nowMs: number,
+): Child {
+  const { id: pipeline, stages } = shown;
+  const selected = stages.find(({ id }) => id === live.route.stage);
+  return [
+    heading(pipeline, summary(shown)),
+    h("section.card", {}, graph(shown, selected?.id), troubles(shown)),
+    h(
+      "div.bar",
+      {},
+      h("h2", {}, selected ? `Stage ${selected.id}` : "Whole pipeline"),
+      selected
+        ? link({ view: "pipeline", pipeline }, "Show the whole pipeline")
+        : h("span.dim", {}, "Select a stage to see its plots."),
+    ),
+    plots(trend, nowMs, selected && selected.type !== "source"),
+    table(stages, [
+      [
+        "Stage",
+        ({ id }) => link({ view: "pipeline", pipeline, stage: id }, id),
+      ],
+      ["Type", (row) => row.type],
+      ["Served by", (row) => row.worker],
+      ...figureColumns,
+      ["Errors", (row) => count(row.errors), "number"],
+      [
+        "Dead letters",
+        (row) => lettersLink(row.deadLetters, pipeline, row.id),
+        "number",
+      ],
+    ]),
+    sources.length > 0 &&
+    h(
+      "div.bar",
+      {},
+      h("h2", {}, "Offsets of sources"),
+      sources.map((source) => link({ view: "source", source }, source)),
+    ),
+  ];
+}
+
+function pipelineLink({ id }: PipelineRow): Element {
+  return link({ view: "pipeline", pipeline: id }, id);
+}
+
+function lettersLink(letters: number, pipeline: string, stage = ""): Child {
+  return letters === 0
+    ? "0"
+    : link({ view: "letters", pipeline, stage }, count(letters));
+}
+
+function stateOf({ isTroubled, enabled, rate, waiting }: PipelineRow): Element {
+  if (isTroubled) return badge("bad", "in trouble");
+  if (!enabled) return badge("calm", "disabled");
+  if (rate > 0) return badge("good", "flowing");
+  return waiting > 0 ? badge("warn", "waiting") : badge("calm", "idle");
+}
+
+function summary(shown: PipelineGraph): Child {
+  const { id: pipeline, deadLetters, buffer, description, version } = shown;
+  const facts = [
+    description,
+    buffer && `${buffer} buffer`,
+    `version ${version}`,
+  ];
+  return [
+    stateOf(shown),
+    deadLetters > 0 &&
+    link(
+      { view: "letters", pipeline },
+      badge("warn", plural(deadLetters, "dead letter")),
+    ),
+    h("span.dim.end", {}, facts.filter(Boolean).join(" · ")),
+  ];
+}
+
+function troubles({ stages }: PipelineGraph): Child {
+  return stages.map(({ id, troubles, conditionFailure }) => [
+    troubles.map(({ reason, places }) =>
+      notice(
+        "bad",
+        h("b", {}, `Stage ${id} waits. `),
+        reason,
+        h("span.dim", {}, ` (${places.join(", ")})`),
+      )
+    ),
+    conditionFailure &&
+    notice(
+      "warn",
+      h("b", {}, `A condition behind ${id} counts as false. `),
+      conditionFailure,
+    ),
+  ]);
+}

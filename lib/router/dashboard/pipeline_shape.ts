@@ -1,0 +1,72 @@
+/**
+ * The parts of a pipeline's configuration that the dashboard shows. Options of connectors, code of functions and
+ * settings of stages are never among them, as they can contain secrets.
+ */
+import { type Stage, StageType } from "../../../proto/messages/router.ts";
+import type { Pipeline } from "../../../proto/messages/state.ts";
+import { configOf } from "../handlers/admin_handler.ts";
+import { layoutOf } from "./graph_layout.ts";
+import type { EdgeRow, PipelineGraph, StageRow } from "./types.ts";
+
+export interface PipelineShape
+  extends Pick<PipelineGraph, "description" | "buffer" | "layout"> {
+  readonly stages: readonly Pick<StageRow, "id" | "type" | "worker">[];
+  readonly edges: readonly Omit<EdgeRow, "rate">[];
+}
+
+/** Shapes by configuration. A pipeline keeps the same bytes until it is updated. */
+const wide = new WeakMap<Uint8Array, Promise<PipelineShape>>();
+const narrow = new WeakMap<Uint8Array, Promise<PipelineShape>>();
+
+export function shapeOf(
+  pipeline: Readonly<Pipeline>,
+  isNarrow: boolean,
+): Promise<PipelineShape> {
+  const shapes = isNarrow ? narrow : wide;
+  const shape = shapes.get(pipeline.config) ?? readShape(pipeline, isNarrow);
+  shapes.set(pipeline.config, shape);
+  return shape;
+}
+
+async function readShape(
+  pipeline: Readonly<Pipeline>,
+  isNarrow: boolean,
+): Promise<PipelineShape> {
+  const { stages, name, description, buffer, ...config } = configOf(pipeline);
+  const withRules = new Set(
+    stages.filter((each) => each.routingRules.length > 0).map(({ id }) => id),
+  );
+  const edges = config.edges.map((
+    { fromStage: from, toStage: to, condition },
+  ) => ({
+    from,
+    to,
+    isConditional: condition !== undefined || withRules.has(from),
+  }));
+  const targets = new Set(edges.map(({ to }) => to));
+  return {
+    description: description || name,
+    buffer: buffer?.name ?? "",
+    stages: stages.map((stage) => ({
+      id: stage.id,
+      type: typeOf(stage, targets.has(stage.id)),
+      worker: workerOf(stage),
+    })),
+    edges,
+    layout: await layoutOf(stages.map(({ id }) => id), edges, isNarrow),
+  };
+}
+
+function typeOf(stage: Stage, isTarget: boolean): string {
+  if (stage.connector) return isTarget ? "sink" : "source";
+  if (stage.function) return "transform";
+  return StageType[stage.stageType]?.toLowerCase() ?? "stage";
+}
+
+function workerOf(stage: Stage): string {
+  if (stage.connector) return `${stage.connector.name} connector`;
+  if (stage.function) return "function";
+  const { serviceName, groupId, labels = {} } = stage.serviceSelector ?? {};
+  return serviceName || groupId && `group ${groupId}` ||
+    Object.entries(labels).map((label) => label.join("=")).join(", ");
+}

@@ -1,0 +1,134 @@
+/** Makes the overview and the view of one pipeline, from the state and the last survey. */
+import type { Pipeline } from "../../../proto/messages/state.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import type { State } from "../../metadata/state/state.ts";
+import { progressName } from "../../records/flow/admission/progress_name.ts";
+import { overviewGraphsMax, rowsMax } from "./limits.ts";
+import { shapeOf } from "./pipeline_shape.ts";
+import type { Query } from "./query.ts";
+import type { Survey } from "./survey.ts";
+import { PipelineTraffic, StageTraffic } from "./traffic.ts";
+import type {
+  LetterGroup,
+  Overview,
+  PipelineGraph,
+  PipelineRow,
+  PipelineView,
+} from "./types.ts";
+
+const idlePipeline = new PipelineTraffic(false);
+const idleStage = new StageTraffic(false);
+
+export async function overview(
+  state: State,
+  survey: Survey,
+  query: Query,
+): Promise<Overview> {
+  const { traffic } = survey;
+  const rankOf = ({ pipelineId, enabled }: Readonly<Pipeline>) => {
+    const known = traffic.pipelines.get(pipelineId);
+    if (known?.isTroubled) return "troubled";
+    return !enabled ? "disabled" : known ? "used" : "idle";
+  };
+  const found = state.pipelines.list().filter(({ pipelineId }) =>
+    query.finds(pipelineId)
+  );
+  const { troubled = [], used = [], idle = [], disabled = [] } = Object.groupBy(
+    found,
+    rankOf,
+  );
+  const shown = troubled.concat(used, idle, disabled).slice(0, rowsMax);
+  const graphs = [];
+  for (const pipeline of shown.slice(0, overviewGraphsMax)) {
+    graphs.push(await graphOf(pipeline, survey, query));
+  }
+  return {
+    kind: "overview",
+    trend: traffic.cluster.trend,
+    pipelines: {
+      rows: shown.map((pipeline) => rowOf(pipeline, survey)),
+      total: found.length,
+    },
+    graphs,
+  };
+}
+
+export async function pipelineView(
+  state: State,
+  survey: Survey,
+  query: Query,
+): Promise<PipelineView> {
+  const id = query.text("pipeline");
+  const pipeline = state.pipelines.get(id);
+  if (pipeline === undefined) {
+    throw new ConveyorError(Code.NotFound, `There is no pipeline ${quote(id)}`);
+  }
+  const traffic = survey.traffic.pipelines.get(id) ?? idlePipeline;
+  const stageId = query.text("stage");
+  const series = stageId === "" ? traffic : traffic.stages.get(stageId);
+  const sources = state.sourceIdsOf(pipeline).slice(0, rowsMax).flatMap(
+    (sourceId) => {
+      const own = progressName(sourceId, id);
+      const isUsed = state.offsets.list(own, { first: 0, count: 1 }).length > 0;
+      return isUsed ? [sourceId, own] : [sourceId];
+    },
+  );
+  return {
+    kind: "pipeline",
+    graph: await graphOf(pipeline, survey, query),
+    trend: (series ?? idleStage).trend,
+    sources,
+  };
+}
+
+export function letterCount(groups: readonly LetterGroup[]): number {
+  return groups.reduce((sum, { count }) => sum + count, 0);
+}
+
+function rowOf(
+  { pipelineId: id, enabled }: Readonly<Pipeline>,
+  { traffic, letters }: Survey,
+): PipelineRow {
+  const { figures, isTroubled } = traffic.pipelines.get(id) ?? idlePipeline;
+  const deadLetters = letterCount(
+    letters.filter(({ pipeline }) => pipeline === id),
+  );
+  return { id, enabled, isTroubled, deadLetters, ...figures };
+}
+
+async function graphOf(
+  pipeline: Readonly<Pipeline>,
+  survey: Survey,
+  query: Query,
+): Promise<PipelineGraph> {
+  const { pipelineId, version } = pipeline;
+  const shape = await shapeOf(pipeline, query.text("narrow") !== "");
+  const { stages } = survey.traffic.pipelines.get(pipelineId) ?? idlePipeline;
+  const letters = survey.letters.filter((each) => each.pipeline === pipelineId);
+  return {
+    ...rowOf(pipeline, survey),
+    ...shape,
+    version,
+    stages: shape.stages.map((stage) => {
+      const { figures, errors, troubles, conditionFailure } =
+        stages.get(stage.id) ?? idleStage;
+      return {
+        ...stage,
+        ...figures,
+        errors,
+        conditionFailure,
+        deadLetters: letterCount(
+          letters.filter((each) => each.stage === stage.id),
+        ),
+        troubles: [...troubles.keys()].sort().map((reason) => ({
+          reason,
+          places: troubles.get(reason)!.toSorted(),
+        })),
+      };
+    }),
+    edges: shape.edges.map((edge) => ({
+      ...edge,
+      rate: stages.get(edge.from)?.edgeRates.get(edge.to) ?? 0,
+    })),
+  };
+}

@@ -1,0 +1,198 @@
+/** Reaches the routers and sidecars of the cluster. This router is called directly, and the others by gRPC. */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type {
+  DeadLetter,
+  DeadLettersMethods,
+  ListDeadLettersRequest,
+  ReplayDeadLettersRequest,
+  ReplayResult,
+} from "../../../proto/messages/dead_letters.ts";
+import type { GetActivityResponse } from "../../../proto/messages/sidecar.ts";
+import { type Method, rawMethod, serviceOf } from "../../../proto/service.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
+import { forbiddenAddress } from "../../base/permissions.ts";
+import { msOf } from "../../base/wire_time.ts";
+import {
+  otherRouters,
+  type RouterPlace,
+} from "../../metadata/consensus/other_routers.ts";
+import type { ConnectOptions } from "../../net/channel_options.ts";
+import { ChannelPool } from "../../net/channel_pool.ts";
+import {
+  type DeadLetterHandler,
+  deadLetterService,
+} from "../../records/dead_letters/dead_letter_handler.ts";
+import { dataPlaneService } from "../handlers/data_plane_handler.ts";
+import { registryService } from "../handlers/registry_handler.ts";
+import { heartbeatsAskedMax, surveyTimeoutMs } from "./limits.ts";
+
+const { list, replay } =
+  serviceOf<DeadLettersMethods>(deadLetterService.name).methods;
+const { getActivity } = dataPlaneService.methods;
+
+/** Finds the time of a service's last heartbeat. */
+export type Heartbeats = (serviceId: string) => number | undefined;
+
+/** The parts of this router that the dashboard calls. */
+export interface OwnRouter {
+  readonly activity: () => GetActivityResponse;
+  readonly heartbeats: Heartbeats;
+  readonly letters: Pick<DeadLetterHandler, "list" | "replay">;
+}
+
+export interface PlacesParts extends RouterPlace {
+  readonly own: OwnRouter;
+  readonly dial: ConnectOptions;
+}
+
+/** A router or a sidecar. */
+export interface Place {
+  /** For people: "router 2". */
+  readonly name: string;
+  readonly activity: () => Promise<GetActivityResponse>;
+}
+
+export function routerName(nodeId: number): string {
+  return `router ${nodeId}`;
+}
+
+export class Places {
+  readonly #parts: PlacesParts;
+  readonly #channels: ChannelPool;
+  readonly #closing: AbortSignal;
+
+  constructor(parts: PlacesParts, closing: AbortSignal) {
+    this.#parts = parts;
+    this.#closing = closing;
+    this.#channels = new ChannelPool({
+      ...parts.dial,
+      connectTimeoutMs: surveyTimeoutMs,
+    });
+  }
+
+  get routerIds(): readonly number[] {
+    return this.#parts.replicated.metadata.members.filter(({ removed }) =>
+      !removed
+    ).map(({ id }) => id);
+  }
+
+  /** All routers, and the live sidecars. Closes the connections to those that have left. */
+  refresh(): readonly Place[] {
+    const { nodeId, own, replicated: { state } } = this.#parts;
+    const sidecars = state.sidecars.list().filter(({ expired }) => !expired);
+    this.#channels.keepOnly(
+      new Set([
+        ...otherRouters(this.#parts).values(),
+        ...sidecars.map(({ endpoint }) => endpoint),
+      ]),
+    );
+    return [
+      ...this.routerIds.map((id) => ({
+        name: routerName(id),
+        activity: async () =>
+          id === nodeId
+            ? own.activity()
+            : await this.#call(this.#urlOf(id), getActivity, {}),
+      })),
+      ...sidecars.map(({ sidecarId, endpoint }) => ({
+        name: `sidecar ${sidecarId}`,
+        activity: () => this.#call(endpoint, getActivity, {}),
+      })),
+    ];
+  }
+
+  /** Only the leader knows the heartbeats. If it cannot be asked, none is found. */
+  async heartbeats(): Promise<Heartbeats> {
+    const { nodeId, own, replicated: { metadata, state } } = this.#parts;
+    const { lead } = metadata.role;
+    if (lead === nodeId || state.services.size > heartbeatsAskedMax) {
+      return own.heartbeats;
+    }
+    try {
+      const { services } = await this.#call(
+        this.#urlOf(lead),
+        registryService.methods.listServices,
+        { includeUnhealthy: true },
+      );
+      const times = new Map(
+        services.map((
+          each,
+        ) => [each.identity?.serviceId, msOf(each.lastHeartbeat)]),
+      );
+      return (serviceId) => times.get(serviceId);
+    } catch {
+      // The survey reports a leader that does not answer.
+      return () => undefined;
+    }
+  }
+
+  async *letters(
+    nodeId: number,
+    request: ListDeadLettersRequest,
+    signal: AbortSignal,
+  ): AsyncGenerator<DeadLetter> {
+    if (nodeId !== this.#parts.nodeId) {
+      return yield* this.#stream(nodeId, list, request, signal);
+    }
+    const { letters } = this.#parts.own;
+    for await (const bytes of letters.list(request, { signal })) {
+      yield list.response.decode(bytes);
+    }
+  }
+
+  replay(
+    nodeId: number,
+    request: ReplayDeadLettersRequest,
+    signal: AbortSignal,
+  ): AsyncIterable<MessageInit<ReplayResult>> {
+    return nodeId === this.#parts.nodeId
+      ? this.#parts.own.letters.replay(request, { signal })
+      : this.#stream(nodeId, replay, request, signal);
+  }
+
+  close(): Promise<void> {
+    return this.#channels.close();
+  }
+
+  #urlOf(nodeId: number): string {
+    const url = otherRouters(this.#parts).get(nodeId);
+    if (url !== undefined) return url;
+    throw new ConveyorError(Code.Unavailable, "it is not running");
+  }
+
+  async #call<I, O>(
+    url: string,
+    method: Method<I, O, "unary">,
+    request: MessageInit<I>,
+  ): Promise<O> {
+    const answer = await this.#channels.call(
+      permitted(url),
+      rawMethod(method),
+      method.request.encode(request),
+      { signal: this.#closing, timeoutMs: surveyTimeoutMs },
+    );
+    return method.response.decode(answer);
+  }
+
+  async *#stream<I, O>(
+    nodeId: number,
+    method: Method<I, O, "server_stream">,
+    request: MessageInit<I>,
+    signal: AbortSignal,
+  ): AsyncGenerator<O> {
+    const answers = this.#channels.stream(
+      permitted(this.#urlOf(nodeId)),
+      rawMethod(method),
+      method.request.encode(request),
+      signal,
+    );
+    for await (const answer of answers) yield method.response.decode(answer);
+  }
+}
+
+/** Dialling an address without permission would make Deno ask at the terminal. */
+function permitted(url: string): string {
+  const reason = forbiddenAddress(url);
+  if (reason === undefined) return url;
+  throw new ConveyorError(Code.PermissionDenied, reason);
+}

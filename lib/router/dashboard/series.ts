@@ -1,0 +1,87 @@
+// Pure: no I/O, no clock, no randomness.
+/** The figures of one stage, one pipeline or the cluster: now, and over the last hour. */
+import { quantileMs } from "../../monitor/histogram.ts";
+import { historyMs } from "./limits.ts";
+import type { Figures, Point, Trend } from "./types.ts";
+
+export class Series {
+  /** False if the series keeps no points. */
+  readonly hasHistory: boolean;
+  #rate = 0;
+  #waiting = 0;
+  readonly #points: Point[] = [];
+  /** Records since the last point, and their latencies by bucket. */
+  #records = 0;
+  #latencies: number[] = [];
+  #latenciesBefore: readonly number[] = [];
+
+  constructor(hasHistory: boolean) {
+    this.hasHistory = hasHistory;
+  }
+
+  /** Latencies include those of the last point, so that they do not flicker if records are rare. */
+  get figures(): Figures {
+    const latencies = [...this.#latenciesBefore];
+    addTo(latencies, this.#latencies);
+    return this.#figuresOf(this.#rate, latencies);
+  }
+
+  get trend(): Trend {
+    return { now: this.figures, points: this.#points };
+  }
+
+  beginSurvey(): void {
+    this.#rate = this.#waiting = 0;
+  }
+
+  addWaiting(records: number): void {
+    this.#waiting += records;
+  }
+
+  /** Adds the records that one process has finished in the last `seconds`. */
+  addFinished(
+    records: number,
+    seconds: number,
+    latencies: readonly number[],
+  ): void {
+    this.#rate += records / seconds;
+    this.#records += records;
+    addTo(this.#latencies, latencies);
+  }
+
+  /** Makes a point of the records of the last `seconds`. */
+  addPoint(atMs: number, seconds: number): void {
+    if (this.hasHistory) {
+      const points = this.#points;
+      const figures = this.#figuresOf(this.#records / seconds, this.#latencies);
+      // The wall clock may have been set back.
+      while (points.length > 0 && points.at(-1)!.atMs >= atMs) points.pop();
+      points.push({ atMs, ...figures });
+      while (points[0]!.atMs <= atMs - historyMs) points.shift();
+    }
+    this.#records = 0;
+    this.#latenciesBefore = this.#latencies;
+    this.#latencies = [];
+  }
+
+  #figuresOf(rate: number, latencies: readonly number[]): Figures {
+    const quantile = (share: number): number | null => {
+      const ms = quantileMs(latencies, share);
+      return ms === undefined ? null : rounded(ms);
+    };
+    return {
+      rate: rounded(rate),
+      waiting: this.#waiting,
+      p50Ms: quantile(0.5),
+      p99Ms: quantile(0.99),
+    };
+  }
+}
+
+function addTo(sums: number[], counts: readonly number[]): void {
+  counts.forEach((count, at) => sums[at] = (sums[at] ?? 0) + count);
+}
+
+function rounded(value: number): number {
+  return Math.round(value * 100) / 100;
+}

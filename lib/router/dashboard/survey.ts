@@ -1,0 +1,116 @@
+/**
+ * Asks all routers and sidecars for their counters, and keeps what they said. One survey serves all browsers. Surveys
+ * go on slowly without a browser, so that the plots have the last hour when an operator comes to look.
+ */
+import type { RouterActivity } from "../../../proto/messages/sidecar.ts";
+import type { Clock } from "../../base/clock.ts";
+import { asConveyorError, Code } from "../../base/errors.ts";
+import { outlineOf } from "../../metadata/state/pipeline_outline.ts";
+import type { PipelinesView } from "../../metadata/state/pipelines.ts";
+import { sidecarsAskedAtOnce } from "../limits.ts";
+import { pointMs, surveyMsMax } from "./limits.ts";
+import type { Place } from "./places.ts";
+import { type Report, Traffic } from "./traffic.ts";
+import type { LetterGroup } from "./types.ts";
+
+/** The pause after a survey for each thing in it. Each is about 200 times its CPU time. */
+const pauseMsPer = { place: 100, pipeline: 0.5, reportedStage: 5 };
+
+export interface SurveyParts {
+  readonly state: { readonly pipelines: Pick<PipelinesView, "get" | "size"> };
+  readonly places: () => readonly Place[];
+  readonly clock: Clock;
+}
+
+export class Survey {
+  readonly traffic: Traffic = new Traffic((id) => this.#stagesOf(id));
+  /** The routers that answered, by name. */
+  routers: ReadonlyMap<string, RouterActivity> = new Map();
+  /** The stored dead letters of these routers. */
+  letters: readonly LetterGroup[] = [];
+  /** Processes that did not answer, and sources that sidecars refuse. */
+  warnings: readonly string[] = [];
+  readonly #parts: SurveyParts;
+  #lastMs: number;
+  #pauseMs = 0;
+
+  constructor(parts: SurveyParts) {
+    this.#parts = parts;
+    this.#lastMs = parts.clock.monotonicMs();
+  }
+
+  /** A large cluster is surveyed less often, and only while a browser watches. */
+  isDue(isWatched: boolean): boolean {
+    const passedMs = this.#parts.clock.monotonicMs() - this.#lastMs;
+    return isWatched
+      ? passedMs >= Math.min(this.#pauseMs, surveyMsMax)
+      : passedMs >= pointMs && this.#pauseMs <= pointMs;
+  }
+
+  async run(): Promise<void> {
+    const { clock, state } = this.#parts;
+    const startMs = clock.monotonicMs();
+    const places = this.#parts.places();
+    const { reports, routers, warnings } = await askAll(places);
+    const seconds = Math.max(1, startMs - this.#lastMs) / 1_000;
+    this.traffic.add(reports, clock.nowMs(), seconds);
+    this.routers = routers;
+    this.letters = letterGroups(routers.values());
+    this.warnings = warnings.sort();
+    this.#lastMs = startMs;
+    const stages = reports.values().flatMap((report) => Object.values(report))
+      .reduce((sum, { stages }) => sum + Object.keys(stages).length, 0);
+    this.#pauseMs = pauseMsPer.place * places.length +
+      pauseMsPer.pipeline * state.pipelines.size +
+      pauseMsPer.reportedStage * stages;
+  }
+
+  #stagesOf(pipelineId: string): ReadonlyMap<string, boolean> | undefined {
+    const pipeline = this.#parts.state.pipelines.get(pipelineId);
+    if (pipeline === undefined) return undefined;
+    const { stages } = outlineOf(pipeline);
+    const targets = new Set(stages.flatMap(({ next }) => next));
+    return new Map(stages.map(({ id }) => [id, !targets.has(id)]));
+  }
+}
+
+async function askAll(places: readonly Place[]) {
+  const reports = new Map<string, Report>();
+  const routers = new Map<string, RouterActivity>();
+  const warnings: string[] = [];
+  const left = places.values();
+  const ask = async (): Promise<void> => {
+    for (const { name, activity } of left) {
+      try {
+        const { pipelines, router, refusedSources } = await activity();
+        reports.set(name, pipelines);
+        if (router) routers.set(name, router);
+        for (const [source, reason] of Object.entries(refusedSources)) {
+          warnings.push(`Source "${source}" is refused by ${name}: ${reason}`);
+        }
+      } catch (error) {
+        const { code, message } = asConveyorError(error);
+        const reason = code === Code.Unimplemented
+          ? "it runs an older version"
+          : message;
+        warnings.push(`The figures leave out ${name}: ${reason}`);
+      }
+    }
+  };
+  await Promise.all(places.slice(0, sidecarsAskedAtOnce).map(ask));
+  return { reports, routers, warnings };
+}
+
+function letterGroups(routers: Iterable<RouterActivity>): LetterGroup[] {
+  const groups = new Map<string, LetterGroup>();
+  for (const { deadLetters } of routers) {
+    for (const each of deadLetters) {
+      const { pipelineId: pipeline, stageId: stage, errorCode: code } = each;
+      const key = JSON.stringify([pipeline, stage, code]);
+      const count = Number(each.count) + (groups.get(key)?.count ?? 0);
+      groups.set(key, { pipeline, stage, code, count });
+    }
+  }
+  // The order must not depend on the counts, or a row would move away under the pointer.
+  return [...groups.keys()].sort().map((key) => groups.get(key)!);
+}

@@ -1,0 +1,181 @@
+// Pure: no I/O, no clock, no randomness.
+/**
+ * Turns the counters of all routers and sidecars into rates and latencies of the cluster. Each process is compared with
+ * its own last report, so a process that joins, leaves or restarts makes no spike.
+ */
+import type { StageActivities } from "../../../proto/messages/sidecar.ts";
+import { historiesMax, pointMs, reasonsMax } from "./limits.ts";
+import { Series } from "./series.ts";
+
+/** The counters of one process, by pipeline id. */
+export type Report = Readonly<Record<string, StageActivities>>;
+
+/** For each stage of a pipeline, whether it is a source. Undefined if the pipeline does not exist. */
+export type StagesOf = (
+  pipelineId: string,
+) => ReadonlyMap<string, boolean> | undefined;
+
+export class StageTraffic extends Series {
+  errors = 0;
+  conditionFailure = "";
+  /** The processes at which the stage waits, by reason. */
+  readonly troubles: Map<string, string[]> = new Map();
+  /** Records per second, by the id of the next stage. */
+  readonly edgeRates: Map<string, number> = new Map();
+
+  override beginSurvey(): void {
+    super.beginSurvey();
+    this.errors = 0;
+    this.conditionFailure = "";
+    this.troubles.clear();
+    this.edgeRates.clear();
+  }
+
+  addTrouble(reason: string, place: string): void {
+    const places = this.troubles.get(reason);
+    if (places === undefined) {
+      if (this.troubles.size < reasonsMax) this.troubles.set(reason, [place]);
+    } else if (places.length < reasonsMax) places.push(place);
+  }
+}
+
+/** Its rate and latency are those of its source stages. */
+export class PipelineTraffic extends Series {
+  readonly stages: Map<string, StageTraffic> = new Map();
+
+  get isTroubled(): boolean {
+    return this.stages.values().some(({ troubles }) => troubles.size > 0);
+  }
+}
+
+export class Traffic {
+  readonly cluster: Series = new Series(true);
+  /** The pipelines that have had records or trouble. */
+  readonly pipelines: Map<string, PipelineTraffic> = new Map();
+  readonly #stagesOf: StagesOf;
+  #reports: ReadonlyMap<string, Report> = new Map();
+  #secondsSincePoint = 0;
+  #histories = 0;
+
+  constructor(stagesOf: StagesOf) {
+    this.#stagesOf = stagesOf;
+  }
+
+  /** Adds a survey that was made `seconds` after the last one. `reports` are by the name of their process. */
+  add(
+    reports: ReadonlyMap<string, Report>,
+    atMs: number,
+    seconds: number,
+  ): void {
+    this.#forgetRemoved();
+    this.#histories = 0;
+    for (const series of this.#all()) {
+      series.beginSurvey();
+      if (series.hasHistory) this.#histories++;
+    }
+    for (const [place, report] of reports) {
+      for (const [id, now] of Object.entries(report)) {
+        this.#addPipeline(place, id, now, seconds);
+      }
+    }
+    if (this.#reports.size > 0) this.#secondsSincePoint += seconds;
+    this.#reports = reports;
+    if (this.#secondsSincePoint * 1_000 < pointMs) return;
+    for (const series of this.#all()) {
+      series.addPoint(atMs, this.#secondsSincePoint);
+    }
+    this.#secondsSincePoint = 0;
+  }
+
+  #addPipeline(
+    place: string,
+    id: string,
+    now: StageActivities,
+    seconds: number,
+  ): void {
+    const stages = this.#stagesOf(id);
+    if (stages === undefined) return;
+    const pipeline = this.#seriesIn(this.pipelines, id, PipelineTraffic);
+    const last = this.#reports.get(place);
+    // The first report of a process is only the start from which it counts.
+    const before = last === undefined ? now : entry(last, id);
+    for (const [stageId, status] of Object.entries(now.stages)) {
+      if (!stages.has(stageId)) continue;
+      const stage = this.#seriesIn(pipeline.stages, stageId, StageTraffic);
+      const { records, latencies, sent } = growthOf(stageId, before, now);
+      for (const series of [stage, pipeline, this.cluster]) {
+        series.addWaiting(Number(status.recordsBuffered));
+        if (series === stage || stages.get(stageId)) {
+          series.addFinished(records, seconds, latencies);
+        }
+      }
+      for (const [to, count] of sent) {
+        stage.edgeRates.set(
+          to,
+          (stage.edgeRates.get(to) ?? 0) + count / seconds,
+        );
+      }
+      stage.errors += Number(status.errors);
+      stage.conditionFailure ||= status.conditionFailure;
+      if (status.trouble !== "") stage.addTrouble(status.trouble, place);
+    }
+  }
+
+  #seriesIn<T>(
+    known: Map<string, T>,
+    id: string,
+    Kind: new (hasHistory: boolean) => T,
+  ): T {
+    const series = known.get(id) ?? new Kind(this.#histories++ < historiesMax);
+    known.set(id, series);
+    return series;
+  }
+
+  #forgetRemoved(): void {
+    for (const [id, { stages }] of this.pipelines) {
+      const present = this.#stagesOf(id);
+      if (present === undefined) this.pipelines.delete(id);
+      for (const stageId of stages.keys()) {
+        if (!present?.has(stageId)) stages.delete(stageId);
+      }
+    }
+  }
+
+  *#all(): Generator<Series> {
+    yield this.cluster;
+    for (const pipeline of this.pipelines.values()) {
+      yield pipeline;
+      yield* pipeline.stages.values();
+    }
+  }
+}
+
+/** How much the counters of a stage have grown between two reports of one process. */
+function growthOf(
+  stageId: string,
+  before: StageActivities | undefined,
+  now: StageActivities,
+) {
+  const [was, is] = [before, now].map((report) =>
+    Number(entry(report?.stages, stageId)?.recordsProcessed ?? 0)
+  );
+  const hasRestarted = is! < was!;
+  const old = hasRestarted ? undefined : entry(before?.counts, stageId);
+  const { latencies = [], sent = {} } = entry(now.counts, stageId) ?? {};
+  const grown = (count: number, from = 0) => Math.max(0, count - from);
+  return {
+    records: hasRestarted ? is! : is! - was!,
+    latencies: latencies.map((count, at) => grown(count, old?.latencies[at])),
+    sent: Object.entries(sent).map(([to, count]) =>
+      [to, grown(count, entry(old?.sent, to))] as const
+    ),
+  };
+}
+
+/** Users choose the ids, so an id can be "constructor". */
+function entry<T>(
+  values: Readonly<Record<string, T>> | undefined,
+  id: string,
+): T | undefined {
+  return values && Object.hasOwn(values, id) ? values[id] : undefined;
+}

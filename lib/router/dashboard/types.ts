@@ -1,0 +1,229 @@
+/** The JSON that the router sends to the page. Both sides are checked against these types. */
+
+/** What a browser may do. */
+export interface Session {
+  /** The name of its token. Undefined if it is not logged in. */
+  readonly name: string | undefined;
+  readonly mayRead: boolean;
+  /** True if it may read records and replay dead letters. */
+  readonly mayOperate: boolean;
+  /** True if the router has tokens to log in with. */
+  readonly hasTokens: boolean;
+}
+
+/** One event of the live stream. It replaces the one before. */
+export interface Frame {
+  readonly nowMs: number;
+  readonly nodeId: number;
+  readonly deadLetters: number;
+  /** Problems of the cluster, such as routers that are missing from the figures. */
+  readonly warnings: readonly string[];
+  readonly view: View;
+}
+
+export type View =
+  | Overview
+  | PipelineView
+  | LettersView
+  | ServicesView
+  | NodesView
+  | SourceView
+  | { readonly kind: "error"; readonly message: string };
+
+/** The first rows of a list. */
+export interface Rows<T> {
+  readonly rows: readonly T[];
+  readonly total: number;
+}
+
+/** The present state of a stage, a pipeline or the cluster. */
+export interface Figures {
+  /** Records per second. */
+  readonly rate: number;
+  readonly waiting: number;
+  /** Null if no record has finished lately. */
+  readonly p50Ms: number | null;
+  readonly p99Ms: number | null;
+}
+
+export interface Point extends Figures {
+  readonly atMs: number;
+}
+
+/** The present figures, and those of the last hour. */
+export interface Trend {
+  readonly now: Figures;
+  readonly points: readonly Point[];
+}
+
+export interface Overview {
+  readonly kind: "overview";
+  readonly trend: Trend;
+  /** Pipelines with trouble come first. */
+  readonly pipelines: Rows<PipelineRow>;
+  /** The graphs of the first pipelines. */
+  readonly graphs: readonly PipelineGraph[];
+}
+
+export interface PipelineRow extends Figures {
+  readonly id: string;
+  readonly enabled: boolean;
+  readonly isTroubled: boolean;
+  readonly deadLetters: number;
+}
+
+export interface PipelineGraph extends PipelineRow {
+  readonly version: number;
+  readonly description: string;
+  /** Name of the connector that buffers its records. Empty if none does. */
+  readonly buffer: string;
+  readonly stages: readonly StageRow[];
+  readonly edges: readonly EdgeRow[];
+  /** Undefined if the pipeline is too large to draw. */
+  readonly layout: Layout | undefined;
+}
+
+export interface StageRow extends Figures {
+  readonly id: string;
+  readonly type: string;
+  /** The service, connector or function that does its work. */
+  readonly worker: string;
+  readonly errors: number;
+  readonly deadLetters: number;
+  readonly troubles: readonly Trouble[];
+  /** The first condition behind the stage that failed on a record. Empty if none has. */
+  readonly conditionFailure: string;
+}
+
+/** Why a stage waits, and at which routers and sidecars. */
+export interface Trouble {
+  readonly reason: string;
+  readonly places: readonly string[];
+}
+
+export interface EdgeRow {
+  readonly from: string;
+  readonly to: string;
+  readonly rate: number;
+  readonly isConditional: boolean;
+}
+
+export interface Position {
+  readonly x: number;
+  readonly y: number;
+}
+
+export interface Size {
+  readonly width: number;
+  readonly height: number;
+}
+
+/** Pixels of a graph, in the order of its stages and edges. */
+export interface Layout extends Size {
+  /** The top left corner and the size of each stage. */
+  readonly boxes: readonly (Position & Size)[];
+  readonly lines: readonly {
+    readonly label: Position;
+    readonly points: readonly Position[];
+  }[];
+}
+
+export interface PipelineView {
+  readonly kind: "pipeline";
+  readonly graph: PipelineGraph;
+  /** Of the selected stage, or else of the pipeline. */
+  readonly trend: Trend;
+  readonly sources: readonly string[];
+}
+
+export interface LettersView {
+  readonly kind: "letters";
+  readonly groups: Rows<LetterGroup>;
+}
+
+/** The dead letters with the same pipeline, stage and kind of failure. */
+export interface LetterGroup {
+  readonly pipeline: string;
+  readonly stage: string;
+  readonly code: string;
+  readonly count: number;
+}
+
+export interface LetterPage {
+  readonly letters: readonly Letter[];
+  readonly hasMore: boolean;
+  /** Routers that did not answer, with the reason. */
+  readonly warnings: readonly string[];
+}
+
+export interface Letter extends Omit<LetterGroup, "count"> {
+  readonly id: string;
+  readonly nodeId: number;
+  readonly reason: string;
+  readonly attempts: number;
+  readonly failedAtMs: number;
+  /** The identity, type, key and metadata of the record. */
+  readonly fields: readonly (readonly [name: string, value: string])[];
+  readonly payload: string;
+}
+
+export interface ReplayTally {
+  readonly settled: number;
+  readonly failed: number;
+  /** The first failure at each router. */
+  readonly warnings: readonly string[];
+}
+
+export interface ServicesView {
+  readonly kind: "services";
+  /** Services and sidecars. Those that are not healthy come first. */
+  readonly services: Rows<ServiceRow>;
+}
+
+export interface ServiceRow {
+  readonly id: string;
+  readonly name: string;
+  readonly type: string;
+  readonly address: string;
+  readonly health: string;
+  readonly message: string;
+  readonly leaseMs: number;
+  /** Time of the last heartbeat, if known. */
+  readonly heardAtMs: number | undefined;
+}
+
+export interface NodesView {
+  readonly kind: "nodes";
+  readonly nodes: readonly NodeRow[];
+}
+
+export interface NodeRow {
+  readonly id: number;
+  readonly address: string;
+  readonly role: "leader" | "follower" | "learner";
+  /** Undefined if the router did not answer. */
+  readonly status: {
+    readonly version: string;
+    readonly term: number;
+    readonly applied: number;
+    /** Log entries that another router has applied and this one has not. */
+    readonly lag: number;
+  } | undefined;
+}
+
+export interface SourceView {
+  readonly kind: "source";
+  readonly id: string;
+  readonly partitions: readonly PartitionRow[];
+  /** The first partition of the next page. Undefined on the last page. */
+  readonly next: number | undefined;
+}
+
+/** Sequence numbers are text, as they have 64 bits. */
+export interface PartitionRow {
+  readonly partition: number;
+  readonly resumesAt: string;
+  readonly committedAtMs: number | undefined;
+  /** The refused records that hold the offset back. */
+  readonly hold: string;
+}

@@ -1,0 +1,201 @@
+/**
+ * Makes the frame that a browser has asked for. It reads the state of this router without asking a majority, so the
+ * dashboard also works while the cluster has no leader.
+ */
+import { HealthStatus, ServiceType } from "../../../proto/messages/common.ts";
+import type { Sidecar } from "../../../proto/messages/state.ts";
+import { hostInUrl } from "../../base/address_forms.ts";
+import { systemClock } from "../../base/clock.ts";
+import { ConveyorError, invalidArgument } from "../../base/errors.ts";
+import type { RouterPlace } from "../../metadata/consensus/other_routers.ts";
+import {
+  positionPage,
+  sequenceAfter,
+} from "../../metadata/state/position_page.ts";
+import type { State } from "../../metadata/state/state.ts";
+import type { RegisteredService } from "../../metadata/state/types.ts";
+import { reasonsMax, rowsMax } from "./limits.ts";
+import { letterCount, overview, pipelineView } from "./pipeline_views.ts";
+import { type Heartbeats, type Places, routerName } from "./places.ts";
+import type { Query } from "./query.ts";
+import type { Survey } from "./survey.ts";
+import type {
+  Frame,
+  LettersView,
+  NodeRow,
+  NodesView,
+  Rows,
+  ServiceRow,
+  ServicesView,
+  SourceView,
+  View,
+} from "./types.ts";
+
+export interface ViewParts extends RouterPlace {
+  readonly survey: Survey;
+  readonly places: Places;
+}
+
+export async function frameOf(parts: ViewParts, query: Query): Promise<Frame> {
+  const { nodeId, survey, replicated: { metadata } } = parts;
+  const view = await viewOf(parts, query).catch((error): View => {
+    if (!(error instanceof ConveyorError)) throw error;
+    return { kind: "error", message: error.message };
+  });
+  const warnings = survey.warnings.slice(0, reasonsMax);
+  const more = survey.warnings.length - warnings.length;
+  if (more > 0) warnings.push(`Further warnings: ${more}`);
+  if (metadata.role.lead === 0) {
+    warnings.unshift(
+      "The cluster has no leader: a majority of the routers must run",
+    );
+  }
+  const deadLetters = letterCount(survey.letters);
+  return { nowMs: systemClock.nowMs(), nodeId, deadLetters, warnings, view };
+}
+
+async function viewOf(parts: ViewParts, query: Query): Promise<View> {
+  const { replicated: { state }, survey, places } = parts;
+  const view = query.text("view");
+  switch (view) {
+    case "":
+      return await overview(state, survey, query);
+    case "pipeline":
+      return await pipelineView(state, survey, query);
+    case "letters":
+      return lettersView(survey, query);
+    case "services":
+      return servicesView(state, await places.heartbeats(), query);
+    case "nodes":
+      return nodesView(parts);
+    case "source":
+      return sourceView(state, query);
+    default: {
+      const rule =
+        "must be pipeline, letters, services, nodes, source or empty";
+      throw invalidArgument("view", rule, view);
+    }
+  }
+}
+
+function firstRows<T>(all: readonly T[]): Rows<T> {
+  return { rows: all.slice(0, rowsMax), total: all.length };
+}
+
+function lettersView({ letters }: Survey, query: Query): LettersView {
+  const names = (["pipeline", "stage", "code"] as const).filter((name) =>
+    query.text(name) !== ""
+  );
+  const groups = letters.filter((group) =>
+    names.every((name) => group[name] === query.text(name))
+  );
+  return { kind: "letters", groups: firstRows(groups) };
+}
+
+function servicesView(
+  { services, sidecars }: State,
+  heartbeats: Heartbeats,
+  query: Query,
+): ServicesView {
+  const rankOf = ({ health }: ServiceRow) => health === "healthy" ? 1 : 0;
+  const found = services.list({ includeUnhealthy: true }).map((service) =>
+    serviceRow(service, heartbeats)
+  )
+    .concat(sidecars.list().map(sidecarRow))
+    .filter(({ id, name }) => query.finds(id, name))
+    .sort((a, b) => rankOf(a) - rankOf(b));
+  return { kind: "services", services: firstRows(found) };
+}
+
+function serviceRow(
+  service: RegisteredService,
+  heartbeats: Heartbeats,
+): ServiceRow {
+  const { identity, endpoint, health } = service;
+  return {
+    id: identity.serviceId,
+    name: identity.name,
+    type: ServiceType[identity.serviceType]?.toLowerCase() ?? "",
+    address: endpoint ? `${hostInUrl(endpoint.host)}:${endpoint.port}` : "",
+    health: healthText(service, health.status),
+    message: health.message,
+    leaseMs: service.leaseTtlMs,
+    heardAtMs: heartbeats(identity.serviceId),
+  };
+}
+
+function sidecarRow(sidecar: Readonly<Sidecar>): ServiceRow {
+  const broken = sidecar.unhealthy.join(", ");
+  return {
+    id: sidecar.sidecarId,
+    name: sidecar.services.map(({ serviceName }) => serviceName).join(", "),
+    type: "sidecar",
+    address: sidecar.endpoint,
+    health: healthText(
+      sidecar,
+      broken ? HealthStatus.Degraded : HealthStatus.Healthy,
+    ),
+    message: broken && `Broken services: ${broken}`,
+    leaseMs: sidecar.leaseTtlMs,
+    heardAtMs: undefined,
+  };
+}
+
+function healthText(
+  { expired, draining }: Pick<Sidecar, "expired" | "draining">,
+  status: HealthStatus,
+): string {
+  if (expired) return "lease expired";
+  if (draining) return "draining";
+  return status && HealthStatus[status]?.toLowerCase() || "unknown";
+}
+
+function nodesView(
+  { replicated: { metadata, state }, survey, places }: ViewParts,
+): NodesView {
+  const { lead, learners } = metadata.status();
+  const latest = Math.max(
+    ...survey.routers.values().map(({ appliedIndex }) => Number(appliedIndex)),
+  );
+  const nodes = places.routerIds.map((id): NodeRow => {
+    const router = survey.routers.get(routerName(id));
+    const node = state.nodes.list().find(({ nodeId }) => nodeId === id);
+    return {
+      id,
+      address: node?.address ?? "",
+      role: id === lead
+        ? "leader"
+        : learners.includes(id)
+        ? "learner"
+        : "follower",
+      status: router &&
+        {
+          version: router.version,
+          term: Number(router.term),
+          applied: Number(router.appliedIndex),
+          lag: latest - Number(router.appliedIndex),
+        },
+    };
+  });
+  return { kind: "nodes", nodes };
+}
+
+function sourceView(state: State, query: Query): SourceView {
+  const id = query.text("source");
+  const range = { first: query.integer("partition"), count: rowsMax };
+  const { offsets, holds, next } = positionPage(state, id, range);
+  const numbers = new Set(
+    [...offsets, ...holds].map(({ partition }) => partition),
+  );
+  const partitions = [...numbers].sort((a, b) => a - b).map((partition) => {
+    const committed = state.offsets.get(id, partition);
+    const hold = state.partitionHolds.get(id, partition)?.hold;
+    return {
+      partition,
+      resumesAt: committed ? `${sequenceAfter(committed.offset)}` : "",
+      committedAtMs: committed?.committedAtMs,
+      hold: hold ? `${hold.first} to ${hold.last}` : "",
+    };
+  });
+  return { kind: "source", id, partitions, next };
+}

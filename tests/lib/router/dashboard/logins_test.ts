@@ -1,0 +1,83 @@
+import { assertEquals, assertMatch, assertThrows } from "@std/assert";
+import type { Caller } from "../../../../lib/net/access/tokens_file.ts";
+import { roles } from "../../../../lib/net/access/roles.ts";
+import { loginMs, loginsMax } from "../../../../lib/router/dashboard/limits.ts";
+import {
+  Logins,
+  type LoginsParts,
+} from "../../../../lib/router/dashboard/logins.ts";
+
+/** Each role is also the name of its token. */
+function setup(isRequired: boolean, parts: Partial<LoginsParts> = {}) {
+  const tokens = new Map<string, Caller>(
+    roles.map((role) => [role, { role, name: role }]),
+  );
+  const time = { ms: 0 };
+  const logins = new Logins({
+    nodeId: 1,
+    httpAddr: "127.0.0.1:1",
+    grpc: {},
+    access: {
+      isRequired,
+      hasTokens: true,
+      callerOfToken: (token) => tokens.get(token),
+    },
+    clock: { nowMs: () => time.ms, monotonicMs: () => time.ms },
+    ...parts,
+  });
+  const rights = (cookie = "", host = "localhost:1"): string => {
+    const session = logins.sessionOf(new Headers({ cookie, host }));
+    return session.mayOperate ? "operate" : session.mayRead ? "read" : "none";
+  };
+  const logIn = (token: string) =>
+    logins.logIn(new Headers({ authorization: `Bearer ${token}` }));
+  return { tokens, time, logins, rights, logIn };
+}
+
+Deno.test("Logins lets a browser without a token operate on loopback only", () => {
+  const httpAddr = "0.0.0.0:1";
+  assertEquals(setup(false).rights(), "operate");
+  assertEquals(
+    setup(false, { httpAddr: "[::1]:1" }).rights("", "[::1]:1"),
+    "operate",
+  );
+  assertEquals(setup(false).rights("", "127.0.0.1.example"), "none");
+  assertEquals(setup(false, { httpAddr }).rights(), "read");
+  assertEquals(
+    setup(false, { httpAddr, grpc: { tls: { clientCa: "ca" } } }).rights(),
+    "none",
+  );
+  assertEquals(setup(true).rights(), "none");
+});
+
+Deno.test("Logins gives each token the rights of its role", () => {
+  const { rights, logIn } = setup(true);
+  assertEquals(
+    ["viewer", "node", "operator"].map((role) => rights(logIn(role))),
+    ["read", "read", "operate"],
+  );
+  for (const role of ["source", "service"]) {
+    assertThrows(() => logIn(role), Error, `found ${role}`);
+  }
+  assertThrows(() => logIn("other"), Error, "does not know");
+  assertMatch(
+    logIn("viewer"),
+    /^conveyor_1=[\da-f-]{36}; .*HttpOnly; SameSite=Strict$/,
+  );
+});
+
+Deno.test("Logins ends a login by logout, revocation, age, and the limit", () => {
+  const ends: ((world: ReturnType<typeof setup>, cookie: string) => unknown)[] =
+    [
+      ({ logins }, cookie) => logins.logOut(new Headers({ cookie })),
+      ({ tokens }) => tokens.delete("operator"),
+      ({ time }) => time.ms += loginMs,
+      ({ logIn }) => Array.from({ length: loginsMax }, () => logIn("viewer")),
+    ];
+  for (const end of ends) {
+    const world = setup(true);
+    const cookie = world.logIn("operator");
+    end(world, cookie);
+    assertEquals(world.rights(cookie), "none");
+  }
+});

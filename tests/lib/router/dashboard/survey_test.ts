@@ -1,0 +1,29 @@
+import { assertEquals } from "@std/assert";
+import { Code, ConveyorError } from "@conveyor/grpc";
+import { Survey } from "../../../../lib/router/dashboard/survey.ts";
+
+Deno.test("Survey names an older router, and spares a large cluster", async () => {
+  let nowMs = 0;
+  const pipelines = { size: 1, get: () => undefined };
+  const survey = new Survey({
+    state: { pipelines },
+    clock: { nowMs: () => nowMs, monotonicMs: () => nowMs },
+    places: () => [{
+      name: "router 2",
+      activity: () => Promise.reject(new ConveyorError(Code.Unimplemented, "")),
+    }],
+  });
+  const dueAfter = async (ms: number) => {
+    await survey.run();
+    nowMs += ms;
+    return { watched: survey.isDue(true), alone: survey.isDue(false) };
+  };
+  assertEquals(await dueAfter(2_000), { watched: true, alone: false });
+  assertEquals(await dueAfter(10_000), { watched: true, alone: true });
+  pipelines.size = 100_000;
+  assertEquals(await dueAfter(10_000), { watched: false, alone: false });
+  assertEquals(await dueAfter(30_000), { watched: true, alone: false });
+  assertEquals(survey.warnings, [
+    "The figures leave out router 2: it runs an older version",
+  ]);
+});
