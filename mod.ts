@@ -83,6 +83,8 @@ export type {
   DeadLetterStats,
   ReplayResult,
 } from "./proto/messages/dead_letters.ts";
+export { RecordState } from "./proto/messages/trace.ts";
+export type { RecordPlace, RecordTrace } from "./proto/messages/trace.ts";
 export { BackupClient } from "./clients/backup_client.ts";
 export type { DownloadOptions } from "./clients/backup_client.ts";
 export { CompressionType } from "./proto/messages/backup.ts";

@@ -19,9 +19,16 @@ import { refuseUnknownFields } from "../proto/unknown_fields.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import { RouterChannel } from "./router_channel.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
+import type {
+  RecordTrace,
+  RecordTracesMethods,
+} from "../proto/messages/trace.ts";
 
 const { methods }: Service<RouterAdminMethods> = serviceOf(
   "conveyor.router.RouterAdmin",
+);
+const traces: Service<RecordTracesMethods> = serviceOf(
+  "conveyor.trace.RecordTraces",
 );
 
 const configType = schema.lookupType("conveyor.router.PipelineConfig");
@@ -282,6 +289,23 @@ export class AdminClient extends Client {
     );
     refuseUnless(message);
     return message;
+  }
+
+  /**
+   * Says where a record is in the whole cluster: at which stages, which dead letters it became, or
+   * that it is settled. The partition is 0 by default.
+   */
+  async traceRecord({ sourceId, partition = 0, sequenceNumber }: {
+    readonly sourceId: string;
+    readonly partition?: number;
+    readonly sequenceNumber: bigint;
+  }, options?: CallOptions): Promise<RecordTrace> {
+    requiredString("sourceId", sourceId);
+    const request = { sourceId, partition, sequenceNumber };
+    return await this.call(traces.methods.traceRecord, request, {
+      timeoutMs: callTimeoutMs,
+      ...options,
+    });
   }
 
   /** The cluster as the answering router sees it. */

@@ -18,7 +18,7 @@ const layers: readonly (readonly string[])[] = [
   ["lib/router/"],
   ["lib/connector/"],
   ["clients/"],
-  ["lib/records/pull/", "lib/records/dead_letters/"],
+  ["lib/records/pull/", "lib/records/dead_letters/", "lib/records/traces/"],
   [
     "lib/records/flow/flow.ts",
     "lib/records/flow/flow_metrics.ts",

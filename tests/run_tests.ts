@@ -35,6 +35,7 @@ const long: ReadonlySet<string> = new Set([
   "sidecar_kills",
   "sidecar_moves",
   "tls_cluster",
+  "trace",
   "whole_records",
 ].map((name) => `${name}_test.ts`));
 

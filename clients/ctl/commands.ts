@@ -8,6 +8,7 @@ import * as letters from "./letters.ts";
 import * as offsets from "./offsets.ts";
 import { disable, enable, get, list, remove } from "./pipelines.ts";
 import { status } from "./status.ts";
+import { trace } from "./trace.ts";
 
 /** Flags that select dead letters. */
 const letterFlags: readonly Flag[] = [
@@ -89,6 +90,13 @@ export const commands: readonly Command[] = [
     help: "show the stages of one pipeline, or of all, on each router",
     flags: [{ name: "rate", help: "measure records/s for one second" }],
     run: status,
+  },
+  {
+    name: "trace",
+    words: ["SOURCE", "NUMBER"],
+    help: "show where a record is: at a stage, a dead letter, or settled",
+    flags: [{ ...partition, help: "partition of the record (default: 0)" }],
+    run: trace,
   },
   {
     name: "letters",

@@ -102,7 +102,8 @@ function sequenceOf(text: string): bigint {
   );
 }
 
-function partitionOf(flags: Flags): number | undefined {
+/** The value of `--partition`, if it is set. */
+export function partitionOf(flags: Flags): number | undefined {
   const text = flags.text("partition");
   if (text === undefined) return undefined;
   const number = /^\d{1,10}$/.test(text) ? Number(text) : -1;

@@ -260,3 +260,27 @@ export const functionTimeoutMsMax = 600_000;
 export const functionMemoryMib = 256;
 export const functionMemoryMibMin = 32;
 export const functionMemoryMibMax = 16_384;
+
+/** Records a second that continue the trace of their metadata. Further records have no spans. */
+export const continuedTracesPerSecond = 1_000;
+/** Records a second without a trace context that start a trace. Further records have no spans. */
+export const newTracesPerSecond = 100;
+/** Records in flight with spans. Further records have none. */
+export const tracedRecordsMax = 10_000;
+/** Spans for the calls of one record. Further calls have none. */
+export const recordSpansMax = 100;
+/** Characters of a text in a span. A longer text is cut, and a longer `tracestate` is left out. */
+export const spanTextCharsMax = 512;
+/** Bytes of spans that wait for their export. Further spans are dropped and counted. */
+export const spanBytesWaitingMax = 8 * 1024 * 1024;
+/** Spans in one export. The rest follows in the next one. */
+export const exportedSpansMax = 512;
+/** Time for which spans are collected before an export, and the pause after a failed one. */
+export const spanExportMs = 1_000;
+/** Timeout of an export, and its attempts. Then its spans are dropped and counted. */
+export const spanExportTimeoutMs = 10_000;
+export const spanExportAttemptsMax = 5;
+/** Time for the last exports when a process stops. Then the rest is dropped. */
+export const spanCloseMs = 2_000;
+/** Places in flight, and dead letters, that a process reports for one record. The rest is left out. */
+export const recordPlacesMax = 100;

@@ -90,3 +90,6 @@ export const partitionsLookMs = 3_000;
 export const replacedStageIdleMs = 6_000;
 /** Largest file with a secret. A larger one is refused. */
 export const secretBytesMax = 1024 * 1024;
+
+/** Time for another router or a sidecar to find a record. Then it is named as not answering. */
+export const traceTimeoutMs = 5_000;

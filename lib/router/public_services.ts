@@ -68,6 +68,8 @@ import type { OwnRouter } from "./dashboard/places.ts";
 import type { FlowActivity } from "./flow_activity.ts";
 import type { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
 import { letterBoundsOf } from "./letter_bounds.ts";
+import { traceService } from "../records/traces/trace_handler.ts";
+import type { ClusterTraces } from "./cluster_traces.ts";
 
 const raftService: Service<RaftTransportMethods> = serviceOf(
   "conveyor.cluster.RaftTransport",
@@ -90,6 +92,7 @@ export interface PublicServicesParts {
   /** Counts records in flight in the whole cluster. */
   readonly pending: PendingPort;
   readonly hosted: HostedLifecycle;
+  readonly traces: ClusterTraces;
   readonly sidecars: HoldingSidecars;
   readonly producers: ClusterProducers;
   readonly peer: RaftPeerPort;
@@ -173,6 +176,7 @@ export class PublicServices {
         }),
       )
       .add(deadLetterService, this.#letters)
+      .add(traceService, this.#parts.traces)
       .add(backupService, new BackupHandler(replicated, backups, caughtUp))
       .add(clusterService, this.#cluster());
     this.health.addTo(server);
@@ -231,6 +235,7 @@ const names = [
   sidecarService,
   dataPlaneService,
   deadLetterService,
+  traceService,
   backupService,
   clusterService,
   ...reflectionServices,

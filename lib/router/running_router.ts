@@ -56,6 +56,11 @@ import { startNode } from "./start_node.ts";
 import { StateDirectory } from "./service_directory.ts";
 import { SidecarActivity } from "./sidecar_activity.ts";
 import { SinkLetters } from "../records/dead_letters/sink_letters.ts";
+import {
+  exporterOf,
+  type SpanExporter,
+} from "../records/traces/span_exporter.ts";
+import { ClusterTraces } from "./cluster_traces.ts";
 
 /** Addresses of a started router. */
 export interface RouterAddresses {
@@ -74,6 +79,7 @@ export class RunningRouter {
   readonly #started: (() => Promise<void> | void)[] = [];
   #addresses: RouterAddresses | undefined;
   #flow: Flow | undefined;
+  #spans: SpanExporter | undefined;
   #pulls: PullSupervisor | undefined;
   #services: PublicServices | undefined;
   #readiness: Readiness | undefined;
@@ -229,6 +235,7 @@ export class RunningRouter {
       activity,
       pending: new PendingRecords({ ...place, flow, dial }),
       hosted: new HostedLifecycle(host),
+      traces: new ClusterTraces({ ...place, flow, letters, dial }),
       sidecars: holdingSidecars(state, dial),
       producers,
       peer: node.peer,
@@ -330,6 +337,7 @@ export class RunningRouter {
     producers: DistantProducers,
   ): Flow {
     const { state } = replicated;
+    this.#spans = exporterOf("router", this.#options.nodeId);
     const flow = new Flow({
       services: directory,
       deadLetters,
@@ -342,10 +350,9 @@ export class RunningRouter {
       scheduler: systemScheduler,
       random: systemRandom,
       release: releaseBytes,
+      spans: this.#spans && this.#own(this.#spans),
     }, this.#options.flow);
-    this.#own(
-      new TroubleLog(flow, systemScheduler),
-    );
+    this.#own(new TroubleLog(flow, systemScheduler));
     return this.#own(flow);
   }
 
@@ -361,6 +368,7 @@ export class RunningRouter {
     return new FlowActivity(flow, calls, pulls, sidecars, [
       () => metrics.metrics(),
       () => pulls.metrics(),
+      () => this.#spans?.metrics() ?? [],
       ofNode,
     ]);
   }

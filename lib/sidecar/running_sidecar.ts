@@ -57,8 +57,18 @@ import { SourceRefusals } from "./source_refusals.ts";
 import { sourceOffsets } from "./source_offsets.ts";
 import { SidecarOffsets } from "./sidecar_offsets.ts";
 import type { ResolvedSidecarOptions } from "./sidecar_options.ts";
+import {
+  exporterOf,
+  type SpanExporter,
+} from "../records/traces/span_exporter.ts";
+import { TraceHandler, traceService } from "../records/traces/trace_handler.ts";
 
-const names = [dataPlaneService, checkpointService, ...reflectionServices]
+const names = [
+  dataPlaneService,
+  checkpointService,
+  traceService,
+  ...reflectionServices,
+]
   .map(({ name }) => name).concat("grpc.health.v1.Health");
 
 /** Actual addresses of a sidecar. */
@@ -76,6 +86,7 @@ export class RunningSidecar {
   readonly #cluster: RouterChannel;
   readonly #table: RoutingTable;
   readonly #flow: Flow;
+  readonly #spans: SpanExporter | undefined;
   readonly #assigned: AssignedPipelines;
   readonly #assignments: ClusterAssignments;
   readonly #services: LocalServices;
@@ -138,6 +149,7 @@ export class RunningSidecar {
       systemClock,
       systemRandom,
     );
+    this.#spans = exporterOf("sidecar", sidecarId);
     this.#flow = new Flow({
       services: this.#table,
       deadLetters,
@@ -147,6 +159,7 @@ export class RunningSidecar {
       scheduler: systemScheduler,
       random: systemRandom,
       release: releaseBytes,
+      spans: this.#spans,
     }, options.flow);
     this.#assigned = new AssignedPipelines({
       flow: this.#flow,
@@ -233,6 +246,7 @@ export class RunningSidecar {
     await this.#flow.close();
     // Streams of sources stay open until they are ended here.
     await this.#server.close(farewellMs);
+    await this.#spans?.close();
     await this.#http?.close();
     this.#metrics.close();
     await this.#pool.close();
@@ -269,6 +283,7 @@ export class RunningSidecar {
         () => this.#metrics.metrics(),
         () => flowMetrics(this.#flow),
         () => this.#pulls.metrics(),
+        () => this.#spans?.metrics() ?? [],
         () => serviceMetrics(this.#services, this.#table),
       ],
       unready: () => this.#unready,
@@ -310,6 +325,8 @@ export class RunningSidecar {
         }),
       }),
     ).add(checkpointService, sourceOffsets(checkpoints, offsets, this.#flow));
+    const process = `sidecar ${this.#options.sidecarId}`;
+    server.add(traceService, new TraceHandler(process, this.#flow));
     this.#health.addTo(server);
     for (const service of reflectionServices) {
       server.add(service, reflectionHandlers(names));

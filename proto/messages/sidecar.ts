@@ -450,6 +450,11 @@ export interface ReceiveRecordsRequest {
    * Absent for new records.
    */
   replayed?: ReplayedLetter | undefined;
+  /**
+   * The W3C traceparent of each sampled record, by its index in the batch.
+   * Other records have no spans.
+   */
+  traceparents: { [key: number]: string };
 }
 
 /** History of a replayed dead letter. */

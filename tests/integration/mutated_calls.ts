@@ -42,6 +42,7 @@ const served = [
   "conveyor.source.SourceService",
   "conveyor.router.RouterAdmin",
   "conveyor.router.DeadLetters",
+  "conveyor.trace.RecordTraces",
   "conveyor.registry.ServiceRegistry",
   "conveyor.checkpoint.CheckpointService",
   "conveyor.sidecar.SidecarCoordinator",

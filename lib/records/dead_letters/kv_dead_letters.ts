@@ -49,6 +49,7 @@ import {
 import { LetterTally } from "./letter_tally.ts";
 import type { LetterWriter } from "./letter_writer.ts";
 import { checkOpen } from "../../metadata/store/store_refusals.ts";
+import { numberHashOf } from "./letter_search.ts";
 
 /** The parts of a store. */
 export interface KvDeadLettersParts {
@@ -276,8 +277,8 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     const { drafts, count, refusal } = this.#admit(letters, bounds);
     try {
       await this.#writer.write(writesOf(drafts));
-      for (const { head, body, place } of drafts) {
-        index.add(head, body);
+      for (const { head, body, record, place } of drafts) {
+        index.add(head, body, numberHashOf(record));
         place.kept = true;
       }
     } finally {

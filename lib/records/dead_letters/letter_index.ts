@@ -23,6 +23,8 @@ export interface IndexedLetter {
   readonly body: LetterBody;
   /** Its bytes in the store. */
   readonly bytes: number;
+  /** Hash of its record's number, for searches. Undefined until the record was read. */
+  numberHash: number | undefined;
 }
 
 /** One slice of a query. */
@@ -77,13 +79,21 @@ export class LetterIndex {
   }
 
   /** Adds a dead letter, or replaces the one with its id. */
-  add(head: LetterHead, body: LetterBody): void {
+  add(head: LetterHead, body: LetterBody, numberHash?: number): void {
     const { id, lastFailureMs, expiresAtMs } = head;
     const kind = this.#kindOf(head);
     kind.letters++;
     this.remove(id);
     const bytes = storedBytes(head, body);
-    const letter = { id, kind, lastFailureMs, expiresAtMs, body, bytes };
+    const letter = {
+      id,
+      kind,
+      lastFailureMs,
+      expiresAtMs,
+      body,
+      bytes,
+      numberHash,
+    };
     this.#letters.set(id, letter);
     this.#bytes += bytes;
     this.#pipelines.set(kind.pipelineId, this.countOf(kind.pipelineId) + 1);

@@ -47,6 +47,7 @@ import { LetterWriter } from "./letter_writer.ts";
 import { bytesOf, RecordError } from "../../metadata/store/record.ts";
 import type { StorageError } from "../../metadata/store/storage_error.ts";
 import type { NodeIdentity } from "../../metadata/store/store.ts";
+import { numberHashOf } from "./letter_search.ts";
 
 export interface OpenKvDeadLettersOptions {
   /** The data directory, which is created if needed. */
@@ -188,8 +189,8 @@ async function recover(
       const [, id] = key;
       at = `dead letter ${String(id)}`;
       if (!owner) throw new RecordError("has no owner");
-      const { head, body } = decodeHead(bytesOf(value), String(id));
-      index.add(head, body);
+      const { head, body, inline } = decodeHead(bytesOf(value), String(id));
+      index.add(head, body, numberHashOf(inline));
       lastId = head.id;
       generation = Math.max(generation, body.generation);
     }

@@ -40,6 +40,9 @@ import {
 import { Sources } from "./admission/sources.ts";
 import { StageEntry } from "./admission/stage_entry.ts";
 import { Views } from "./views.ts";
+import { type Places, placesOf } from "./admission/record_places.ts";
+import type { RecordName } from "./tracing/sighting.ts";
+import { Tracer } from "./tracing/tracer.ts";
 
 const sequenceMax = 2n ** 64n - 1n;
 
@@ -93,6 +96,7 @@ export class Flow implements AsyncDisposable {
       options: resolved,
       budget,
       tracker: new AckTracker(budget),
+      tracer: ports.spans && new Tracer(ports.spans, ports),
       counters: this.counters,
       views,
       releaseBatch: (view) => {
@@ -234,6 +238,11 @@ export class Flow implements AsyncDisposable {
     return reportOf(this.#pipelines.runsOf(pipelineId));
   }
 
+  /** Says where a record is in this flow. */
+  find(name: RecordName): Places {
+    return placesOf(name, this.#host, this.#sessions);
+  }
+
   /** Ids of the pipeline's source stages that accept records of the source. */
   entriesOf(pipelineId: string, sourceId: string): readonly string[] {
     const run = this.#pipelines.get(pipelineId);
@@ -325,6 +334,7 @@ export class Flow implements AsyncDisposable {
     this.#pipelines.close();
     this.#entry.close();
     this.#committer.close();
+    this.#context.tracer?.close();
     return Promise.resolve();
   }
 

@@ -14,6 +14,7 @@ import type { DeadLetterLog } from "./dead_letter_log.ts";
 import type { FlowCounters } from "./counters.ts";
 import type { ResolvedFlowOptions } from "./flow_options.ts";
 import type { Views } from "./views.ts";
+import type { SpanPort, Tracer } from "./tracing/tracer.ts";
 
 /** A client that pushes records. */
 export interface Producer {
@@ -51,6 +52,8 @@ export interface FlowPorts {
   readonly release: (bytes: Uint8Array) => void;
   /** Undefined if there are no other routers and sidecars. */
   readonly producers?: ProducersPort;
+  /** Undefined if tracing is off. */
+  readonly spans?: SpanPort | undefined;
   /** Writes a warning to the log. @default that of the process */
   readonly warn?: Log["warn"];
 }
@@ -84,6 +87,8 @@ export interface FlowContext {
   /** Frees a batch when no stage reads it any longer. */
   readonly releaseBatch: (view: RecordView) => void;
   readonly tracker: AckTracker;
+  /** Undefined if tracing is off. */
+  readonly tracer: Tracer | undefined;
   readonly counters: FlowCounters;
   readonly views: Views;
   readonly deadLetterLog: DeadLetterLog;

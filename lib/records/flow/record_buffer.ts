@@ -20,6 +20,8 @@ export class RecordBuffer {
   readonly slots: Uint32Array;
   /** The lineage of each record, or one number if all have the same. */
   readonly lineage: number | Float64Array;
+  /** When a stage first queued records of it, by the monotonic clock. */
+  queuedMs: number | undefined;
   readonly #owner: BufferOwner;
   #uses = 1;
 
@@ -50,6 +52,19 @@ export class RecordBuffer {
 
   countOf(records: Records): number {
     return records === "all" ? this.view.count : records.length;
+  }
+
+  /** The first of `slots` that one of `records` has, from the place `from` on. */
+  slotAmong(
+    slots: ReadonlySet<number>,
+    records: Records,
+    from = 0,
+  ): number | undefined {
+    for (let n = from; n < this.countOf(records); n++) {
+      const slot = this.slots[records === "all" ? n : records[n]!]!;
+      if (slots.has(slot)) return slot;
+    }
+    return undefined;
   }
 
   lineageOf(index: number): number {

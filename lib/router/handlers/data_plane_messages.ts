@@ -107,6 +107,7 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
     let stageId = "";
     let [start, end] = [0, 0];
     const lineages: number[] = [];
+    const traceparents = new Map<number, string>();
     let replayed: ReplayedLetter | undefined;
     while (reader.pos < reader.end) {
       const tag = reader.tag();
@@ -123,6 +124,8 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
         const last = reader.delimited();
         replayed = replayedLetter.decode(bytes.subarray(reader.pos, last));
         reader.pos = last;
+      } else if (tag === traceparentsTag) {
+        traceparents.set(...entryIn(reader.bytes()));
       } else reader.skip(tag & 7, tag >>> 3);
     }
     return {
@@ -133,6 +136,7 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
       end,
       lineages: lineages.length === 0 ? undefined : Float64Array.from(lineages),
       replayed,
+      ...traceparents.size > 0 && { traceparents },
     };
   } catch (error) {
     throw unreadable(error);
@@ -142,6 +146,20 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
 /** Field 20, packed. */
 const lineagesTag = 20 << 3 | 2;
 const replayedTag = 21 << 3 | 2;
+const traceparentsTag = 22 << 3 | 2;
+
+/** Reads an entry of a map from numbers to texts. */
+function entryIn(bytes: Uint8Array): [number, string] {
+  const reader = new WireReader(bytes);
+  const entry: [number, string] = [0, ""];
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    if (tag === 0x08) entry[0] = reader.uint32();
+    else if (tag === 0x12) entry[1] = reader.string();
+    else reader.skip(tag & 7, tag >>> 3);
+  }
+  return entry;
+}
 
 /** A rejected record is not lost: it can be sent again, unless it can never be accepted. */
 function statusOf(outcome: Outcome, reason: Rejection): AckStatus {

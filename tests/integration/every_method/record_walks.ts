@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
 import { dataPlaneService } from "../../../lib/router/handlers/data_plane_handler.ts";
+import { traceService } from "../../../lib/records/traces/trace_handler.ts";
 import { Code } from "../../../lib/base/errors.ts";
 import {
   AckStatus as PushStatus,
@@ -159,6 +160,9 @@ export const recordWalks: readonly Walk[] = [
       await here.answers(plane.getHeldPartitions, claim, { partitions: [] });
       await here.refuses(Code.InvalidArgument, plane.getHeldPartitions, {});
       await here.answers(plane.getActivity, {}, { pipelines: { [name]: {} } });
+      const { traceRecord } = traceService.methods;
+      await here.answers(traceRecord, { sourceId: "nobody" }, { places: [] });
+      await here.refuses(Code.InvalidArgument, traceRecord, {});
       await here.answers(deletePipeline, { pipelineId: name, force: true });
     },
   },

@@ -20,7 +20,8 @@ Deno.test("the permission set of the package includes the variables of a router"
   );
   assertEquals(
     manifest.permissions.default.env,
-    environmentNames(serverSettings),
+    // A router starts without the variables for traces.
+    [...environmentNames(serverSettings), "OTEL_*"],
   );
 });
 

@@ -11,6 +11,7 @@ import type { Budget } from "./budget.ts";
 import { type InboundBatch, Outcome } from "./inbound_batch.ts";
 import type { EntryOwner, PartitionWindow } from "./partition_window.ts";
 import { Rejection } from "./rejection.ts";
+import type { IdTest } from "../tracing/sighting.ts";
 
 /** The batch and place in which a record arrived. */
 export interface Origin {
@@ -90,6 +91,17 @@ export class AckTracker implements EntryOwner {
       place: this.#placeOf[slot]!,
       window: this.#windowOf[slot],
     };
+  }
+
+  /** The slots of the records that arrived with a certain id. This checks every record in flight. */
+  slotsOf(isIt: IdTest): ReadonlySet<number> {
+    const slots = new Set<number>();
+    for (let slot = 1; slot < this.#branches.length; slot++) {
+      if (this.#branches[slot] === 0) continue;
+      const { batch, place } = this.originOf(slot);
+      if (isIt(batch.ids, place)) slots.add(slot);
+    }
+    return slots;
   }
 
   /** Adds a copy of the record in the slot `first`. */

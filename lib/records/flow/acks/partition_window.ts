@@ -149,11 +149,13 @@ export class PartitionWindow {
     return this.raised && !before;
   }
 
-  /** The slot of the record with this number. 0 if it is not in flight. */
+  /** The slot of the record with this number. `settledRecord` if its entry is settled, and 0 if it has none. */
   slotOf(low: number, high: number): number {
     const entry = this.#find(low, high);
     const state = this.#stateOf(entry);
-    return state < rejected && this.#isAt(entry, low, high) ? state : 0;
+    const isAt = this.#isAt(entry, low, high);
+    if (state === settledRun || isAt && state === settled) return settledRecord;
+    return isAt && state < rejected ? state : 0;
   }
 
   /** Notes that the source will not send these records again. Returns true if `raised` became true. */
@@ -174,10 +176,7 @@ export class PartitionWindow {
     this.refused.reopen({ first: next, last: this.#last });
   }
 
-  /**
-   * Applies the commit of another router, except for holds on records that arrived here. Returns true if `raised`
-   * became true.
-   */
+  /** Applies the commit of another router, except for holds on records that arrived here. Result as for `reject`. */
   follow({ offset, hold }: PartitionPosition): boolean {
     const before = this.raised;
     if (offset !== undefined && this.#reachNumber(offset)) {

@@ -18,6 +18,7 @@ import { WireError } from "../../../../proto/wire.ts";
 import type { FlowContext } from "../flow_context.ts";
 import type { Pipelines } from "../pipelines/pipelines.ts";
 import type { StageEntry } from "./stage_entry.ts";
+import type { Traceparents } from "../tracing/tracer.ts";
 
 /** Records from another sidecar for a stage. */
 export interface Handover {
@@ -29,6 +30,8 @@ export interface Handover {
   readonly end: number;
   /** The lineage of each record. Undefined if all came directly from their source. */
   readonly lineages: Float64Array | undefined;
+  /** The records that the sender has sampled. */
+  readonly traceparents?: Traceparents;
 }
 
 export class Receiver {
@@ -99,6 +102,7 @@ export class Receiver {
       bytes: end - start,
       account,
       lineage: lineages ?? sourceLineage,
+      traceparents: handover.traceparents ?? new Map(),
       done: (batch) => {
         if (account.records === 0) this.#accounts.delete(key);
         done(batch);

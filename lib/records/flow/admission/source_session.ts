@@ -131,6 +131,10 @@ export class SourceSession implements BatchSender, Producer {
     return this.#inFlight;
   }
 
+  get waitingBatches(): readonly WaitingBatch[] {
+    return this.#batches.all;
+  }
+
   /** True before the first batch, and if no pipeline here accepts the source. */
   get unclaimed(): boolean {
     return this.#source === undefined ||
@@ -212,6 +216,7 @@ export class SourceSession implements BatchSender, Producer {
     if (admitted.length > 0) {
       batch.arrival = arrivalOf(arrivedMs, admitted);
       batch.countBytes(admitted[0]!.source.account, bytes);
+      context.tracer?.accepted(batch, slots);
       const buffer = batch.bufferOf(slots);
       for (const { entries, records } of admitted) {
         for (const { run, stage } of entries) run.enter(stage, buffer, records);
@@ -234,6 +239,7 @@ export class SourceSession implements BatchSender, Producer {
 
   onAcked(batch: InboundBatch): void {
     this.#inFlight -= batch.freshCount;
+    this.#host.context.tracer?.acked(batch);
     const areRefused = this.#count(batch);
     if (this.closed) return;
     const isHeld = !areRefused || this.#order !== undefined ||

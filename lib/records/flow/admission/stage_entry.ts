@@ -7,6 +7,7 @@ import { type BatchSender, InboundBatch } from "../acks/inbound_batch.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 import type { FlowContext } from "../flow_context.ts";
 import type { PipelineRun } from "../pipelines/pipeline_run.ts";
+import type { Traceparents } from "../tracing/tracer.ts";
 
 /** A batch of records that enters at a stage. */
 export interface Entry {
@@ -19,6 +20,8 @@ export interface Entry {
   readonly account: SourceAccount;
   /** The lineages of the records, as in a RecordBuffer. */
   readonly lineage: number | Float64Array;
+  /** The records that another sidecar has sampled. Undefined if they are sampled here. */
+  readonly traceparents?: Traceparents;
   /** Called with the slots of the records before they move. */
   readonly opened?: (slots: Uint32Array) => void;
   /** Called once, when all outcomes are known, or without a batch if the flow closes first. Must not throw. */
@@ -64,6 +67,7 @@ export class StageEntry implements BatchSender {
     budget.addRecords(account, count);
     batch.countBytes(account, bytes);
     entry.opened?.(slots);
+    context.tracer?.accepted(batch, slots, entry.traceparents);
     const buffer = batch.bufferOf(slots);
     run.enterAt(stage, buffer);
     buffer.release();
@@ -82,6 +86,7 @@ export class StageEntry implements BatchSender {
     if (entry === undefined) return;
     const { account, done } = entry;
     this.#context.budget.removeRecords(account, batch.freshCount);
+    this.#context.tracer?.acked(batch);
     if (batch.open > 0) return;
     this.#open.delete(batch);
     done(batch);

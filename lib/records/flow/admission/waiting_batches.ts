@@ -42,6 +42,10 @@ export class WaitingBatches {
     return this.#batches.length === 0;
   }
 
+  get all(): readonly WaitingBatch[] {
+    return this.#batches;
+  }
+
   add(batch: WaitingBatch): void {
     this.#batches.push(batch);
     this.#host.context.budget.waitingBytes += batch.bytes;

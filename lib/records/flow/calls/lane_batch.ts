@@ -11,6 +11,8 @@ import type { RecordJoin } from "../../../../proto/record_join.ts";
 import { laneRecordsKept } from "../../limits.ts";
 import type { Failure } from "../failure.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
+import { RecordState } from "../../../../proto/messages/trace.ts";
+import type { Sighting } from "../tracing/sighting.ts";
 
 export enum RecordStatus {
   /** Without an answer. */
@@ -217,6 +219,22 @@ export class LaneBatch {
     ) {
       if (this.#outputsOf[this.#next]) this.#forwardRun(forward);
       else this.#next++;
+    }
+  }
+
+  /** Finds the records in these slots. Unfinished ones get `state`. */
+  *find(slots: ReadonlySet<number>, state: RecordState): Iterable<Sighting> {
+    for (let position = this.#next; position < this.count; position++) {
+      const slot = this.slots[position]!;
+      const isDone = this.statuses[position] === RecordStatus.Done;
+      if (!slots.has(slot) || isDone && !this.#outputsOf[position]) continue;
+      yield {
+        slot,
+        state: isDone ? RecordState.Waiting : state,
+        sinceMs: this.buffer(position).queuedMs,
+        attempts: this.attempts[position]!,
+        failure: isDone ? undefined : this.failures.get(position),
+      };
     }
   }
 

@@ -23,6 +23,8 @@ export interface StageCall {
    * WireError for a malformed answer, and a ConveyorError if the whole call failed. The batch is then unchanged.
    */
   decode(answer: Uint8Array | undefined, nowMs: number): CallResult;
+  /** Called instead of `decode` if there is no answer. */
+  failed?(error: unknown): void;
 }
 
 /** Creates a call to an instance for positions of a batch. */

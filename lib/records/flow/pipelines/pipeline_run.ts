@@ -13,6 +13,8 @@ import { type PipelineCounters, StageCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
 import { StageRun } from "../stages/stage_run.ts";
 import type { PipelineScope } from "../stages/stage_scope.ts";
+import { RecordState } from "../../../../proto/messages/trace.ts";
+import type { Sighting } from "../tracing/sighting.ts";
 
 /** Records that wait for older versions. */
 interface Held {
@@ -85,6 +87,14 @@ export class PipelineRun implements PipelineScope {
         held.stage === stage ? sum + held.buffer.countOf(held.records) : sum,
       0,
     );
+  }
+
+  *findHeld(stage: number, slots: ReadonlySet<number>): Iterable<Sighting> {
+    for (const held of this.#held) {
+      const slot = held.stage === stage &&
+        held.buffer.slotAmong(slots, held.records);
+      if (slot) yield { slot, state: RecordState.Queued };
+    }
   }
 
   /** Indexes of the source stages that accept records of the source. */

@@ -15,9 +15,12 @@ import {
 } from "../../limits.ts";
 import type { DeadLetter } from "../../../../proto/messages/dead_letters.ts";
 import type { StageScope } from "./stage_scope.ts";
+import { RecordState } from "../../../../proto/messages/trace.ts";
+import type { Sighting } from "../tracing/sighting.ts";
 
 interface Waiting {
   readonly slot: number;
+  readonly sinceMs: number | undefined;
   readonly deadLetter: FailedRecord;
 }
 
@@ -74,6 +77,7 @@ export class DeadLetterQueue {
     run.context.budget.addDerived(record.length);
     this.#waiting.push({
       slot,
+      sinceMs: buffer.queuedMs,
       deadLetter: {
         record,
         lineage: buffer.lineageOf(i),
@@ -97,6 +101,15 @@ export class DeadLetterQueue {
     const [{ errorCode, errorMessage }] = deadLetters as [DeadLetter];
     replay.handedBack.push(...deadLetters);
     replay.failure = { code: errorCode, message: errorMessage };
+  }
+
+  /** Finds the records in these slots. */
+  *find(slots: ReadonlySet<number>): Iterable<Sighting> {
+    for (const { slot, sinceMs, deadLetter: { attempts } } of this.#waiting) {
+      if (slots.has(slot)) {
+        yield { slot, state: RecordState.Waiting, sinceMs, attempts };
+      }
+    }
   }
 
   /** Removes all waiting dead letters. Calls `each` with the slot of each. */
@@ -146,7 +159,8 @@ export class DeadLetterQueue {
     this.#trouble = undefined;
     counters.deadLettered += batch.length;
     run.context.counters.deadLettered += batch.length;
-    for (const { deadLetter } of batch) {
+    for (const { slot, deadLetter } of batch) {
+      run.context.tracer?.deadLettered(slot, deadLetter);
       run.context.deadLetterLog.note(deadLetter);
     }
     run.settle(Uint32Array.from(batch, ({ slot }) => slot));

@@ -60,11 +60,11 @@ enum State {
 
 export class Lane<Kind extends ServedKind> {
   readonly queue: LaneQueue;
+  readonly batch: LaneBatch = new LaneBatch();
   readonly #stage: LaneStage;
   readonly #service: StageService<Kind>;
   readonly #planCall: PlanCall<Kind>;
   readonly #forward: (buffer: RecordBuffer, records: Records) => void;
-  readonly #batch: LaneBatch = new LaneBatch();
   readonly #calls: CallQueue = new CallQueue();
   /** Defined once a call for the batch has failed. */
   #retries: LaneRetries<Kind> | undefined;
@@ -97,7 +97,7 @@ export class Lane<Kind extends ServedKind> {
 
   /** Number of records in the current batch. */
   get working(): number {
-    return this.#batch.count - this.#done;
+    return this.batch.count - this.#done;
   }
 
   get busy(): boolean {
@@ -124,7 +124,7 @@ export class Lane<Kind extends ServedKind> {
   /** Settles the records in these slots, except those in a running call. */
   skip(slots: ReadonlySet<number>): void {
     this.#stage.skipped(Uint32Array.from(this.queue.takeOut(slots)));
-    const { slots: own } = this.#batch;
+    const { slots: own } = this.batch;
     const isSkipped = (position: number) => slots.has(own[position]!);
     if (this.busy || !this.#calls.some(isSkipped)) return;
     this.#retries?.endInquiry();
@@ -139,7 +139,7 @@ export class Lane<Kind extends ServedKind> {
     this.queue.clear((buffer, indexes) => {
       for (const index of indexes) each(buffer.slots[index]!);
     });
-    this.#batch.takeUnfinished(each);
+    this.batch.takeUnfinished(each);
   }
 
   /** Stops at once. Later answers are ignored. */
@@ -162,21 +162,21 @@ export class Lane<Kind extends ServedKind> {
     this.#clearTimer();
     const count = this.#stage.takeable(this.queue.count);
     if (count === 0) return false;
-    this.queue.take(this.#batch, count);
-    this.#stage.taken(this.#batch.count);
-    this.#calls.begin(firstPositions(this.#batch.count));
+    this.queue.take(this.batch, count);
+    this.#stage.taken(this.batch.count);
+    this.#calls.begin(firstPositions(this.batch.count));
     return true;
   }
 
   /** Adds queued records to the batch, to test whether others pass. Returns false if there are none. */
   #takeMore(): boolean {
-    const { count } = this.#batch;
+    const { count } = this.batch;
     const { rest } = this.#calls;
     const more = this.#stage.takeableInDoubt(this.queue.count, rest.length);
     if (more === 0) return false;
-    this.queue.take(this.#batch, more);
-    this.#stage.taken(this.#batch.count - count);
-    this.#calls.append(firstPositions(this.#batch.count).subarray(count));
+    this.queue.take(this.batch, more);
+    this.#stage.taken(this.batch.count - count);
+    this.#calls.append(firstPositions(this.batch.count).subarray(count));
     return true;
   }
 
@@ -185,17 +185,17 @@ export class Lane<Kind extends ServedKind> {
     const { loadBalance } = this.#stage.settings.selector;
     const isByKey = loadBalance === "consistent_hash";
     if (isByKey && !grouped) {
-      const groups = this.#service.groupByKey(this.#batch, positions);
+      const groups = this.#service.groupByKey(this.batch, positions);
       if (groups) return this.#calls.group(groups);
     }
-    const keyHash = isByKey ? this.#batch.orderHash(positions[0]!) : 0;
+    const keyHash = isByKey ? this.batch.orderHash(positions[0]!) : 0;
     const only = this.#retries?.instanceId;
     const choice = this.#service.choose(keyHash, only);
     if (choice.kind !== "call") return this.#waitFor(choice, keyHash, only);
     const { instance } = choice;
     const { recordsMax } = this.#service;
     if (positions.length > recordsMax) return this.#calls.splitAt(recordsMax);
-    const call = this.#planCall(this.#batch, positions, instance);
+    const call = this.#planCall(this.batch, positions, instance);
     const { length } = call.positions;
     if (length < positions.length) return this.#calls.splitAt(length);
     const startMs = this.#stage.run.context.ports.clock.monotonicMs();
@@ -208,6 +208,7 @@ export class Lane<Kind extends ServedKind> {
     this.#service.call(instance, request, length, (answer, ended) => {
       if (!this.#closed) this.#ended(this.#answered(answer, call, ended));
     }, (error, ended, mayBeOthers) => {
+      call.failed?.(error);
       if (this.#closed) return;
       const step = this.#failures.failed(error, ended, mayBeOthers);
       this.#ended(this.#follow(step));
@@ -236,7 +237,7 @@ export class Lane<Kind extends ServedKind> {
     call: StageCall,
     ended: EndedCall<Kind>,
   ): Pause | undefined {
-    const batch = this.#batch;
+    const { batch } = this;
     const { run: { context: { ports } }, counters } = this.#stage;
     batch.refused = 0;
     let result: CallResult;
@@ -269,7 +270,7 @@ export class Lane<Kind extends ServedKind> {
     return this.#retries ??= new LaneRetries(
       this.#stage,
       this.#service,
-      this.#batch,
+      this.batch,
       this.#calls,
       () => this.#takeMore(),
     );
@@ -288,7 +289,7 @@ export class Lane<Kind extends ServedKind> {
         recycle();
       };
       const buffer = new RecordBuffer({ bufferReleased }, view, slots, lineage);
-      this.#batch.addOutputs(buffer);
+      this.batch.addOutputs(buffer);
     }
     for (const { slot, more } of split) run.addBranches(slot, more);
     this.#end(filtered, "filtered");
@@ -300,7 +301,7 @@ export class Lane<Kind extends ServedKind> {
     { pendingIn, left, deadLetters = [] }: WrittenRecords,
     positions: Uint32Array,
   ): void {
-    const batch = this.#batch;
+    const { batch } = this;
     const { run, flusher } = this.#stage;
     const done = batch.refused === 0 && left === undefined
       ? positions
@@ -315,8 +316,8 @@ export class Lane<Kind extends ServedKind> {
   }
 
   #settle(positions: Uint32Array): void {
-    this.#batch.setAll(positions, RecordStatus.Done);
-    this.#stage.run.settle(this.#batch.slotsOf(positions));
+    this.batch.setAll(positions, RecordStatus.Done);
+    this.#stage.run.settle(this.batch.slotsOf(positions));
   }
 
   /** Counts and settles records that end here without reaching a sink. */
@@ -330,7 +331,7 @@ export class Lane<Kind extends ServedKind> {
 
   /** Makes dead letters and drops records after a failure. Returns the pause before the next call. */
   #follow({ deadLetters, dropped, pause }: NextStep): Pause | undefined {
-    const batch = this.#batch;
+    const { batch } = this;
     for (const position of deadLetters) {
       batch.statuses[position] = RecordStatus.Done;
       this.#stage.deadLetters.add(
@@ -349,15 +350,15 @@ export class Lane<Kind extends ServedKind> {
   /** Forwards finished records. If the whole batch is finished, clears it. */
   #finish(): void {
     const { counters, settings } = this.#stage;
-    const { count } = this.#batch;
-    this.#batch.forwardFinished(this.#forward);
+    const { count } = this.batch;
+    this.batch.forwardFinished(this.#forward);
     const done = count - this.#calls.count;
     // Records at another sidecar are counted there.
     if (settings.kind !== "relay") counters.processed += done - this.#done;
     this.#done = done;
     if (!this.#calls.isEmpty) return;
     this.#done = 0;
-    this.#batch.clear();
+    this.batch.clear();
     this.#retries = undefined;
     this.#stage.finished(count);
   }

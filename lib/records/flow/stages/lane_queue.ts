@@ -5,6 +5,8 @@
  */
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
+import { RecordState } from "../../../../proto/messages/trace.ts";
+import type { Sighting } from "../tracing/sighting.ts";
 
 /** The limits of a batch. The first one that is reached ends it. */
 export interface BatchBounds {
@@ -48,6 +50,7 @@ export class LaneQueue {
     const count = buffer.countOf(records);
     if (count === 0) return;
     buffer.retain();
+    buffer.queuedMs ??= nowMs;
     this.#pieces.push({ buffer, records, sinceMs: nowMs, taken: 0 });
     this.#count += count;
     this.#bytes += bytesOf(buffer, records);
@@ -101,6 +104,16 @@ export class LaneQueue {
     }
     this.#count -= count;
     this.#bytes -= bytes;
+  }
+
+  /** Finds the records in these slots. */
+  *find(slots: ReadonlySet<number>): Iterable<Sighting> {
+    for (const { buffer, records, taken } of this.#pieces.slice(this.#first)) {
+      const slot = buffer.slotAmong(slots, records, taken);
+      if (slot) {
+        yield { slot, state: RecordState.Queued, sinceMs: buffer.queuedMs };
+      }
+    }
   }
 
   /** Removes the records in these slots. Returns the slot of each. */

@@ -12,6 +12,8 @@ import { flushMs, pendingRecordsMax } from "../../limits.ts";
 import type { PendingSink } from "../calls/stage_call.ts";
 import type { StageScope } from "./stage_scope.ts";
 import type { StageService } from "./stage_service.ts";
+import { RecordState } from "../../../../proto/messages/trace.ts";
+import type { Sighting } from "../tracing/sighting.ts";
 
 const notDurable = {
   code: "UNKNOWN",
@@ -105,6 +107,17 @@ export class SinkFlusher {
     if (this.#count > 0 || this.#cancelPause) return;
     this.#failures = 0;
     this.#trouble = undefined;
+  }
+
+  /** Finds the records in these slots. */
+  *find(slots: ReadonlySet<number>): Iterable<Sighting> {
+    const groups = [...this.#groups.values(), ...this.#flushing];
+    for (const { buffer, indexes } of groups.flatMap((each) => each.pending)) {
+      const slot = buffer.slotAmong(slots, indexes);
+      if (slot) {
+        yield { slot, state: RecordState.Flushing, sinceMs: buffer.queuedMs };
+      }
+    }
   }
 
   /** Removes all pending records. Calls `each` with the slot of each. */

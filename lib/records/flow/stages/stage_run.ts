@@ -26,6 +26,9 @@ import type { PlanCall } from "../calls/stage_call.ts";
 import type { PipelineScope } from "./stage_scope.ts";
 import { StageService } from "./stage_service.ts";
 import { TransformCall } from "../calls/transform_call.ts";
+import { RecordState } from "../../../../proto/messages/trace.ts";
+import type { Sighting } from "../tracing/sighting.ts";
+import { withSpans } from "./traced_call.ts";
 
 /** A lane for any kind of service. */
 type AnyLane =
@@ -225,6 +228,20 @@ export class StageRun implements LaneStage, FlushedStage {
     this.conditionFailures += failures;
   }
 
+  /** Finds the records in these slots. */
+  *find(slots: ReadonlySet<number>): Iterable<Sighting> {
+    const { kind, index } = this.settings;
+    const { Processing, Relayed, Waiting } = RecordState;
+    const inCall = kind === "relay" ? Relayed : Processing;
+    if (kind === "source") yield* this.run.findHeld(index, slots);
+    for (const { batch, busy, queue } of this.#lanes) {
+      yield* batch.find(slots, busy ? inCall : Waiting);
+      yield* queue.find(slots);
+    }
+    yield* this.deadLetters.find(slots);
+    yield* this.flusher?.find(slots) ?? [];
+  }
+
   /** Removes all records for good. Calls `each` with the slot of each branch. */
   takeUnfinished(each: (slot: number) => void): void {
     this.#closed = true;
@@ -317,7 +334,8 @@ export class StageRun implements LaneStage, FlushedStage {
 
   #serve<Kind extends ServedKind>(kind: Kind, planCall: PlanCall<Kind>) {
     const service = new StageService(this, kind);
-    return { service, makeLane: () => new Lane(this, service, planCall) };
+    const plan = withSpans(this, planCall);
+    return { service, makeLane: () => new Lane(this, service, plan) };
   }
 }
 

@@ -3,6 +3,7 @@ import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { CompiledPipeline, CompiledStage } from "../../pipeline/types.ts";
 import type { StageCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
+import type { Sighting } from "../tracing/sighting.ts";
 
 /** A version of a pipeline, as its stages see it. */
 export interface PipelineScope {
@@ -16,6 +17,8 @@ export interface PipelineScope {
   signalFor(hasTimeout: boolean): AbortSignal;
   /** Records at a source stage that wait for older versions. */
   heldAt(stage: number): number;
+  /** Finds the records in these slots among them. */
+  findHeld(stage: number, slots: ReadonlySet<number>): Iterable<Sighting>;
   /** Sends records to the stages behind `stage`. Each record has one branch there. */
   forward(stage: number, buffer: RecordBuffer, records: Records): void;
   /** Adds branches to a record. The number can be negative. */

@@ -1,0 +1,126 @@
+/**
+ * RecordTraces for a cluster. Each router and sidecar knows only its own records, so the called
+ * router asks all others. It looks at offsets first and at dead letters last. So a record that
+ * becomes a dead letter meanwhile is never reported as just settled.
+ */
+import { asConveyorError, Code, ConveyorError } from "../base/errors.ts";
+import { requiredString } from "../base/options.ts";
+import { forbiddenAddress } from "../base/permissions.ts";
+import {
+  otherRouters,
+  type RouterPlace,
+} from "../metadata/consensus/other_routers.ts";
+import { ChannelPool } from "../net/channel_pool.ts";
+import type { CallContext, Handlers } from "../net/rpc/handler.ts";
+import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
+import { progressName } from "../records/flow/admission/progress_name.ts";
+import type { Places } from "../records/flow/admission/record_places.ts";
+import type { Flow } from "../records/flow/flow.ts";
+import { mergedPlaces } from "../records/traces/merged_places.ts";
+import { TraceHandler, traceService } from "../records/traces/trace_handler.ts";
+import type { MessageInit } from "../../proto/codec.ts";
+import {
+  RecordState,
+  type RecordTrace,
+  type RecordTracesMethods,
+  type TraceRecordRequest,
+} from "../../proto/messages/trace.ts";
+import { rawMethod } from "../../proto/service.ts";
+import { askSidecars, type SidecarQuestion } from "./ask_sidecars.ts";
+import { traceTimeoutMs as timeoutMs } from "./limits.ts";
+
+const { traceRecord } = traceService.methods;
+const method = rawMethod(traceRecord);
+
+export interface ClusterTracesParts extends RouterPlace {
+  readonly flow: Pick<Flow, "find">;
+  readonly letters: KvDeadLetters;
+  readonly dial: SidecarQuestion["dial"];
+}
+
+type Answer = readonly [process: string, answer: Uint8Array | ConveyorError];
+
+export class ClusterTraces implements Handlers<RecordTracesMethods> {
+  readonly #parts: ClusterTracesParts;
+  readonly #own: TraceHandler;
+
+  constructor(parts: ClusterTracesParts) {
+    const { nodeId, flow, letters } = this.#parts = parts;
+    this.#own = new TraceHandler(`router ${nodeId}`, flow, letters);
+  }
+
+  async traceRecord(
+    name: TraceRecordRequest,
+    call: CallContext,
+  ): Promise<MessageInit<RecordTrace>> {
+    if (name.local) return await this.#own.traceRecord(name, call);
+    requiredString("source_id", name.sourceId);
+    const places = [...this.#committed(name)];
+    const request = traceRecord.request.encode({ ...name, local: true });
+    const answers = [
+      ...await this.#askSidecars(request),
+      ...await this.#askRouters(request, call.signal),
+    ];
+    places.push(...(await this.#own.traceRecord(name, call)).places);
+    const unanswered: Record<string, string> = {};
+    for (const [process, answer] of answers) {
+      if (answer instanceof ConveyorError) {
+        unanswered[process] = answer.code === Code.Unimplemented
+          ? "its version is too old to find records"
+          : answer.message;
+      } else places.push(...traceRecord.response.decode(answer).places);
+    }
+    return { places: mergedPlaces(places), unanswered };
+  }
+
+  #committed(
+    { sourceId, partition, sequenceNumber: number }: TraceRecordRequest,
+  ): Places {
+    const { state } = this.#parts.replicated;
+    const ids = state.pipelines.list().map(({ pipelineId }) => pipelineId);
+    return ["", ...ids].flatMap((pipelineId): Places => {
+      const { offset = -1n, hold } =
+        state.position(progressName(sourceId, pipelineId), partition) ?? {};
+      if (number <= offset) return [{ state: RecordState.Settled, pipelineId }];
+      const isHeld = hold && hold.first <= number && number <= hold.last;
+      return isHeld ? [{ state: RecordState.Refused, pipelineId }] : [];
+    });
+  }
+
+  async #askSidecars(request: Uint8Array): Promise<readonly Answer[]> {
+    const { replicated: { state }, dial } = this.#parts;
+    const question = { method, request, timeoutMs, dial };
+    const answers = await askSidecars(state.sidecars.list(), question);
+    return answers.map((
+      { sidecarId, answer },
+    ) => [`sidecar ${sidecarId}`, answer]);
+  }
+
+  async #askRouters(
+    request: Uint8Array,
+    signal: AbortSignal,
+  ): Promise<readonly Answer[]> {
+    const { nodeId, replicated, dial } = this.#parts;
+    const urls = otherRouters(this.#parts);
+    await using channels = new ChannelPool({
+      ...dial,
+      connectTimeoutMs: timeoutMs,
+    });
+    const ask = async (url: string | undefined): Promise<Answer[1]> => {
+      const obstacle = url === undefined
+        ? "the cluster has no contact with it"
+        : forbiddenAddress(url);
+      if (obstacle) return new ConveyorError(Code.Unavailable, obstacle);
+      return await channels.call(url!, method, request, { signal, timeoutMs })
+        .catch(asConveyorError);
+    };
+    return await Promise.all(
+      replicated.metadata.members.filter(({ id, removed }) =>
+        !removed && id !== nodeId
+      )
+        .map(async (
+          { id },
+        ): Promise<Answer> => [`router ${id}`, await ask(urls.get(id))]),
+    );
+  }
+}

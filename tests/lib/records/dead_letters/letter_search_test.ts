@@ -1,0 +1,45 @@
+import { assertEquals } from "@std/assert";
+import { lettersOf } from "../../../../lib/records/dead_letters/letter_search.ts";
+import { letterInlineBytesMax } from "../../../../lib/records/limits.ts";
+import { order } from "../../../fixtures/flow_world.ts";
+import { inFolder } from "../../../fixtures/in_folder.ts";
+import { letter, openLetters, unbounded } from "../../../fixtures/letters.ts";
+import { recordMessage } from "../../../fixtures/record_messages.ts";
+
+Deno.test("lettersOf() finds small and large dead letters after a restart, and reads other large ones only once", async () => {
+  await inFolder(async (folder) => {
+    const payload = new Uint8Array(2 * letterInlineBytesMax);
+    const records = [
+      order(7),
+      order(7, { payload }),
+      order(7, { sourceId: "other" }),
+      order(8, { payload }),
+      order(7, { partition: 1 }),
+      order(9),
+    ];
+    const before = await openLetters(folder);
+    await before.put(
+      records.map((each, n) =>
+        letter(n, { record: recordMessage.encode(each) })
+      ),
+      unbounded,
+    );
+    await before.close();
+    await using store = await openLetters(folder);
+    for (const expected of [4, 3]) {
+      let reads = 0;
+      const found = await lettersOf({
+        sourceId: "orders",
+        partition: 0,
+        sequenceNumber: 7n,
+      }, {
+        slices: () => store.slices(),
+        get: (id) => store.get(id).finally(() => reads++),
+      }, new AbortController().signal);
+      assertEquals([found.map(({ lineage }) => lineage), reads], [
+        [0, 1],
+        expected,
+      ]);
+    }
+  });
+});

@@ -1,0 +1,45 @@
+import { assert, assertEquals } from "@std/assert";
+import { seededRandom } from "../../../../../lib/base/random.ts";
+import { Sampler } from "../../../../../lib/records/flow/tracing/sampler.ts";
+import type { TraceContext } from "../../../../../lib/records/flow/tracing/trace_context.ts";
+import {
+  continuedTracesPerSecond,
+  newTracesPerSecond,
+} from "../../../../../lib/records/limits.ts";
+
+function context(isSampled: boolean, digit = "1"): TraceContext {
+  return { traceId: digit.repeat(32), spanId: digit.repeat(16), isSampled };
+}
+
+/** How many of 5,000 records are sampled. */
+function sampled(
+  sampler: Sampler,
+  nowMs: number,
+  parent?: TraceContext,
+): number {
+  return Array.from({ length: 5_000 }).filter(() =>
+    sampler.hasRoom(nowMs) && sampler.samples(parent)
+  ).length;
+}
+
+Deno.test("Sampler follows the parent, and limits new and continued traces in each second", () => {
+  const sampler = new Sampler(
+    { followsParent: true, ratio: 1 },
+    seededRandom(1),
+  );
+  assertEquals(sampled(sampler, 0, context(false)), 0);
+  assertEquals(sampled(sampler, 0), newTracesPerSecond);
+  assertEquals(sampled(sampler, 0, context(true)), continuedTracesPerSecond);
+  assertEquals(sampled(sampler, 999, context(true)), 0);
+  assertEquals(sampled(sampler, 1_000), newTracesPerSecond);
+});
+
+Deno.test("Sampler takes its share, by the trace id if there is one", () => {
+  const sampler = new Sampler(
+    { followsParent: false, ratio: 0.01 },
+    seededRandom(1),
+  );
+  assert(Math.abs(sampled(sampler, 0) - 50) < 20);
+  assertEquals(sampled(sampler, 0, context(true, "1")), 0);
+  assert(sampled(sampler, 0, context(false, "0")) > 0);
+});

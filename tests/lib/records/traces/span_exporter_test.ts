@@ -1,0 +1,99 @@
+/** The exporter with a receiver that fails or hangs. tests/connectors/traces_test.ts has a real one. */
+import { assert, assertEquals } from "@std/assert";
+import type { Span } from "../../../../lib/records/flow/tracing/tracer.ts";
+import {
+  spanCloseMs,
+  spanExportAttemptsMax,
+  spanExportMs,
+} from "../../../../lib/records/limits.ts";
+import { systemScheduler } from "../../../../lib/base/scheduler.ts";
+import { endpointOf } from "../../../../lib/records/traces/otlp_endpoint.ts";
+import { SpanExporter } from "../../../../lib/records/traces/span_exporter.ts";
+import { until } from "../../../fixtures/until.ts";
+
+const span: Span = {
+  traceId: "ab".repeat(16),
+  spanId: "12".repeat(8),
+  parentId: "",
+  traceState: "",
+  name: "route orders",
+  kind: "consumer",
+  startMs: 1,
+  endMs: 2,
+  attributes: {},
+  failure: undefined,
+};
+
+/** An exporter that does not wait, except for the timeout of a request. */
+function exporterTo({ addr }: Deno.HttpServer<Deno.NetAddr>): SpanExporter {
+  const settings = {
+    url: `http://127.0.0.1:${addr.port}/`,
+    isGrpc: false,
+    headers: { team: "a" },
+    resource: {},
+    sampling: { followsParent: true, ratio: 1 },
+  };
+  return new SpanExporter(settings, endpointOf(settings), {
+    ...systemScheduler,
+    after: (ms, work) =>
+      systemScheduler.after(
+        [spanExportMs, spanCloseMs].includes(ms) ? 0 : ms,
+        work,
+      ),
+  });
+}
+
+function countsOf(exporter: SpanExporter) {
+  const [exported, dropped] = exporter.metrics().map(({ samples }) =>
+    samples[0]!.value
+  );
+  return { exported: exported!, dropped: dropped! };
+}
+
+const local = { hostname: "127.0.0.1", port: 0, onListen: () => {} };
+
+Deno.test("SpanExporter retries a few times while the receiver is busy, and never after a refusal", async () => {
+  const statuses = [
+    429,
+    200,
+    400,
+    ...Array(spanExportAttemptsMax).fill(503),
+    200,
+  ];
+  await using server = Deno.serve(
+    local,
+    ({ headers }) =>
+      new Response(null, {
+        status: headers.get("team") === "a" ? statuses.shift() : 401,
+      }),
+  );
+  const exporter = exporterTo(server);
+  for (let added = 1; added <= 4; added++) {
+    exporter.add(span);
+    await until(() =>
+      countsOf(exporter).exported + countsOf(exporter).dropped === added
+    );
+  }
+  assertEquals([countsOf(exporter), statuses], [
+    { exported: 2, dropped: 2 },
+    [],
+  ]);
+  await exporter.close();
+});
+
+Deno.test("SpanExporter drops spans if the receiver hangs, and closes without its answer", async () => {
+  const answer = Promise.withResolvers<Response>();
+  const asked = Promise.withResolvers<void>();
+  await using server = Deno.serve(local, () => {
+    asked.resolve();
+    return answer.promise;
+  });
+  const exporter = exporterTo(server);
+  for (let n = 0; n < 20_000; n++) exporter.add(span);
+  const { dropped } = countsOf(exporter);
+  await asked.promise;
+  await exporter.close();
+  answer.resolve(new Response());
+  assert(dropped > 0);
+  assertEquals(countsOf(exporter), { exported: 0, dropped: 20_000 });
+});
