@@ -15,6 +15,22 @@ export const sessionTimeoutShare = 0.8;
 export const postgresConnectTimeoutMs = 5_000;
 /** Time for PostgreSQL to describe tables, or to create or drop a slot. Then the step fails. */
 export const postgresSetupTimeoutMs = 20_000;
+/** Time between status messages to a slot. A cursor without records moves at most this often. */
+export const postgresStatusMs = 1_000;
+/** Silence on a replication connection. Then both sides close it, and the source reconnects. */
+export const postgresSilenceMs = 30_000;
+/** Changes that are received and not yet read. With more, the source stops reading its socket. */
+export const postgresReadAheadBytes = 256 * 1024;
+/** Time for a Kafka broker to accept a connection. Then the next broker is tried. */
+export const kafkaConnectTimeoutMs = 5_000;
+/** Time for a Kafka broker to answer a request. Then the connection is closed. */
+export const kafkaRequestTimeoutMs = 10_000;
+/** Time that a broker holds a fetch at the end of a partition. Then the source fetches again. */
+export const kafkaFetchWaitMs = 2_000;
+/** Bytes of one fetch, as the broker stores them. A larger batch of messages comes alone. */
+export const kafkaFetchBytes = 512 * 1024;
+/** Pause before the sink sends messages again that a broker has not confirmed. */
+export const kafkaRetryMs = 200;
 
 /** Processes of one function, if the machine has that many cores. Further lanes share them. */
 export const functionProcessesMax = 8;

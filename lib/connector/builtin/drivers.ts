@@ -9,9 +9,12 @@ export const sourceDrivers: Loaders<SourceDriver<unknown>> = {
   generate: () => import("./generate/source.ts"),
   nats: () => import("./nats/source.ts"),
   redis: () => import("./redis/source.ts"),
+  kafka: () => import("./kafka/source.ts"),
+  postgres: () => import("./postgres/source.ts"),
 };
 
 export const sinkDrivers: Loaders<SinkDriver<unknown>> = {
+  kafka: () => import("./kafka/sink.ts"),
   log: () => import("./log/sink.ts"),
   nats: () => import("./nats/sink.ts"),
   postgres: () => import("./postgres/sink.ts"),

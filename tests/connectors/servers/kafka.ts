@@ -112,7 +112,6 @@ export class KafkaServer implements AsyncDisposable {
   async tool(main: string, ...args: readonly string[]): Promise<string> {
     const { success, stdout, stderr } = await this.#java(
       [main, ...args],
-      "piped",
     ).output();
     if (!success) throw new Error(new TextDecoder().decode(stderr));
     return new TextDecoder().decode(stdout);
@@ -127,9 +126,19 @@ export class KafkaServer implements AsyncDisposable {
   /** Kills the broker if it runs, and starts it with the same data and ports. */
   async restart(): Promise<void> {
     await this.kill();
-    this.#process = this.#java(["kafka.Kafka", "server.properties"], "null")
-      .spawn();
-    await until(() => this.admin.listTopics().then(() => true, () => false));
+    this.#process = this.#java(["kafka.Kafka", "server.properties"]).spawn();
+    const ended = this.#process.output().then(({ code, stdout, stderr }) => {
+      const output = [stdout, stderr].map((bytes) =>
+        new TextDecoder().decode(bytes)
+      );
+      throw new Error(`Kafka ended with code ${code}: ${output.join("")}`);
+    });
+    await until(() =>
+      Promise.race([
+        ended,
+        this.admin.listTopics().then(() => true, () => false),
+      ])
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -180,7 +189,7 @@ export class KafkaServer implements AsyncDisposable {
     );
   }
 
-  #java(args: readonly string[], output: "piped" | "null"): Deno.Command {
+  #java(args: readonly string[]): Deno.Command {
     return new Deno.Command("java", {
       args: [
         ...["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"],
@@ -188,8 +197,8 @@ export class KafkaServer implements AsyncDisposable {
       ],
       cwd: this.#folder,
       stdin: "null",
-      stdout: output,
-      stderr: output,
+      stdout: "piped",
+      stderr: "piped",
     });
   }
 }

@@ -1,5 +1,6 @@
 /** The options of `postgres`. */
-import type { Spec, Uses } from "../../hosted/contract.ts";
+import { crc32c } from "../../../base/crc32c.ts";
+import type { Spec, StageName, Uses } from "../../hosted/contract.ts";
 import {
   choice,
   group,
@@ -46,10 +47,44 @@ const sinkOptions = group({
     : undefined;
 });
 
+const sourceOptions = group(
+  {
+    ...server,
+    tables: optional(list(text())),
+    publication: optional(text()),
+    slot: optional(text(
+      "must have 1 to 63 lower-case letters, digits and underscores",
+      (text) => /^[a-z\d_]{1,63}$/.test(text),
+    )),
+  },
+  ({ tables, publication }) =>
+    (tables === undefined) === (publication === undefined)
+      ? 'must have either "tables" or "publication"'
+      : undefined,
+);
+
+export type SourceOptions = ValueOf<typeof sourceOptions>;
 export type SinkOptions = ValueOf<typeof sinkOptions>;
 export type ServerOptions = Pick<SinkOptions, keyof typeof server>;
 
 export const postgresSink: Spec<SinkOptions> = { options: sinkOptions, uses };
+
+export const postgresSource: Spec<SourceOptions> = {
+  options: sourceOptions,
+  uses,
+  creates: (options, stage) => `replication slot "${slotOf(options, stage)}"`,
+};
+
+/** The name of the slot. The checksum separates ids that differ only in case or punctuation. */
+export function slotOf(
+  { slot }: SourceOptions,
+  { pipelineId, stageId }: StageName,
+): string {
+  const id = `${pipelineId}/${stageId}`;
+  const readable = id.toLowerCase().replace(/[^a-z\d]/g, "_").slice(0, 45);
+  const checksum = crc32c(new TextEncoder().encode(id)).toString(16);
+  return slot ?? `conveyor_${readable}_${checksum}`;
+}
 
 export function addressOf({ url }: ServerOptions): string {
   return hostOf(url, 5432);

@@ -1,0 +1,49 @@
+/** Decides what the errors of Kafka and its library mean for a stage. */
+import { ProtocolError, ResponseError } from "@platformatic/kafka";
+import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
+import type { TopicOptions } from "./spec.ts";
+
+/** Ids of errors that last until an operator changes credentials, certificates or the topic. */
+const permanent =
+  /AUTH|SASL|CERT|SIGNATURE|UNSUPPORTED|INVALID_TOPIC|PLT_KFK_USER/;
+
+/** Converts an error for which no record is to blame. */
+export function brokerFault(
+  { topic }: TopicOptions,
+  error: unknown,
+): ConveyorError {
+  if (error instanceof ConveyorError) return error;
+  const isPermanent = causesOf(error).some(({ apiId, code = "" }) =>
+    permanent.test(apiId ?? code)
+  );
+  return new ConveyorError(
+    isPermanent ? Code.FailedPrecondition : Code.Unavailable,
+    `Cannot use Kafka topic ${quote(topic)}: ${wordsOf(error)}`,
+    { cause: error },
+  );
+}
+
+/** The messages of an error and its causes, with the broker's own words. */
+export function wordsOf(error: unknown): string {
+  const messages = causesOf(error).map((cause) =>
+    cause instanceof ProtocolError
+      ? `${cause.serverErrorMessage || cause.message} (${cause.apiId})`
+      : cause.message
+  );
+  return messages.join(" ") || messageOf(error);
+}
+
+/** The library throws if one partition has an error. This returns the whole response instead. */
+export function withErrorCodes<T>(request: Promise<T>): Promise<T> {
+  return request.catch((error) => {
+    if (error instanceof ResponseError) return error.response as T;
+    throw error;
+  });
+}
+
+type Cause = Error & { readonly code?: string; readonly apiId?: string };
+
+function causesOf(error: unknown): readonly Cause[] {
+  if (error instanceof AggregateError) return error.errors.flatMap(causesOf);
+  return error instanceof Error ? [error, ...causesOf(error.cause)] : [];
+}

@@ -1,0 +1,362 @@
+/** The drivers of `kafka` against a real broker. Kafka's own tools are the other side where formats matter. */
+import { Producer, stringSerializers } from "@platformatic/kafka";
+import {
+  assert,
+  assertEquals,
+  assertNotEquals,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
+import { Code, ConveyorError } from "../../lib/base/errors.ts";
+import { driver as sinkDriver } from "../../lib/connector/builtin/kafka/sink.ts";
+import { driver as sourceDriver } from "../../lib/connector/builtin/kafka/source.ts";
+import {
+  kafkaSink,
+  kafkaSource,
+} from "../../lib/connector/builtin/kafka/spec.ts";
+import type { CursorRecord } from "../../lib/connector/cursor_record.ts";
+import type { Reader } from "../../lib/connector/hosted/contract.ts";
+import { freePort } from "../fixtures/free_ports.ts";
+import { rejection } from "../fixtures/rejection.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { until } from "../fixtures/until.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  Reading,
+  stageOf,
+  textOf,
+} from "./direct_stage.ts";
+import { kafkaMissing, KafkaServer } from "./servers/kafka.ts";
+
+const valuesOf = (records: CursorRecord[]) =>
+  records.map(({ payload }) => textOf(payload));
+const keyed = (key: string, value: string) => ({
+  key: bytesOf(key),
+  payload: bytesOf(value),
+});
+
+testOrSkip(kafkaMissing, "kafka", async (t) => {
+  await using server = await KafkaServer.start();
+  const brokers = [server.address];
+  const stage = stageOf();
+  const sinkOf = (topic: string, given = {}) =>
+    openSink(sinkDriver, optionsOf(kafkaSink, { brokers, topic, ...given }));
+  const readerOf = (topic: string, given = {}) =>
+    sourceDriver.open(
+      optionsOf(kafkaSource, { brokers, topic, ...given }),
+      stage,
+    ) as Reader;
+  const take = async (
+    reader: Reader,
+    count: number,
+    cursor?: string,
+    partition?: number,
+  ) => {
+    await using reading = new Reading(reader, cursor, partition);
+    return await reading.take(count);
+  };
+
+  await t.step("keeps keys, headers, times and tombstones", async () => {
+    await server.createTopic("parts");
+    await using sink = await sinkOf("parts", { idempotency_header: "once" });
+    const metadata = { tier: "göld", empty: "", "kafka.base64.raw": "/wA=" };
+    const eventTime = {
+      seconds: BigInt(Math.floor(Date.now() / 1_000) - 60),
+      nanos: 5e6,
+    };
+    await sink.write([
+      {
+        ...keyed("k", "v"),
+        metadata: { ...metadata, "kafka.offset": "9" },
+        eventTime,
+      },
+      { ...keyed("k", ""), metadata: { "kafka.tombstone": "true" } },
+      "",
+      "last",
+    ]);
+    const records = await take(readerOf("parts"), 3);
+    const first = records[0]!;
+    assertEquals([textOf(first.key), first.eventTime], ["k", eventTime]);
+    assertEquals(first.metadata, {
+      ...metadata,
+      once: "30",
+      "kafka.topic": "parts",
+      "kafka.partition": "0",
+      "kafka.offset": "0",
+    });
+    assertEquals(records.map(({ metadata }) => metadata!["kafka.tombstone"]), [
+      undefined,
+      "true",
+      undefined,
+    ]);
+    const skipping = readerOf("parts", { tombstones: "skip" });
+    assertEquals(valuesOf(await take(skipping, 3)), ["v", "", "last"]);
+    const since = new Date(Number(eventTime.seconds + 1n) * 1_000)
+      .toISOString();
+    assertEquals(await take(readerOf("parts", { since }), 2), records.slice(1));
+  });
+
+  await t.step(
+    "writes and reads every compression, and resumes inside a batch",
+    async () => {
+      const codecs = ["gzip", "snappy", "lz4", "zstd"];
+      const values = Array.from(
+        { length: 2_000 },
+        (_, n) => `${n} `.repeat(60),
+      );
+      for (const [at, compression] of codecs.entries()) {
+        // The broker unpacks the messages, and packs them with its own encoder of another codec.
+        await server.createTopic(compression, 1, {
+          "compression.type": codecs.at(at - 1)!,
+        });
+        await using sink = await sinkOf(compression, { compression });
+        await sink.write(values);
+        const head = await take(readerOf(compression), 7);
+        const tail = await take(
+          readerOf(compression),
+          1_993,
+          head.at(-1)!.cursor,
+        );
+        assertEquals(valuesOf([...head, ...tail]), values);
+      }
+    },
+  );
+
+  await t.step("reads only committed transactions", async () => {
+    const topic = "transactions";
+    await server.createTopic(topic);
+    const producer = new Producer({
+      ...server.client,
+      serializers: stringSerializers,
+      idempotent: true,
+      transactionalId: "shop",
+    });
+    await using _ = { [Symbol.asyncDispose]: () => producer.close() };
+    await using reading = new Reading(readerOf(topic));
+    const taking = reading.take(5);
+    for (const [n, end] of (["abort", "commit", "abort"] as const).entries()) {
+      const transaction = await producer.beginTransaction();
+      await transaction.send({ messages: [{ topic, value: `${end} a` }] });
+      await server.produce(topic, [`plain ${n}`]);
+      await transaction.send({ messages: [{ topic, value: `${end} b` }] });
+      await transaction[end]();
+    }
+    await server.produce(topic, ["last"]);
+    const records = [...await taking, ...await reading.take(1)];
+    assertEquals(valuesOf(records), [
+      "plain 0",
+      "commit a",
+      "plain 1",
+      "commit b",
+      "plain 2",
+      "last",
+    ]);
+    for (const [at, { cursor }] of records.entries()) {
+      assertEquals(
+        await take(readerOf(topic), 5 - at, cursor),
+        records.slice(at + 1),
+      );
+    }
+  });
+
+  await t.step("reads across the gaps of a compacted topic", async () => {
+    await server.createTopic("compact", 1, {
+      "cleanup.policy": "compact",
+      "segment.ms": "1",
+      "min.cleanable.dirty.ratio": "0",
+    });
+    await using sink = await sinkOf("compact");
+    await sink.write([keyed("a", "a1"), keyed("b", "b1"), keyed("c", "c1")]);
+    const [, b1] = await take(readerOf("compact"), 2);
+    await sink.write([keyed("a", "a2"), keyed("c", "c2")]);
+    await until(async () => {
+      await sink.write([keyed("z", "z")]);
+      return valuesOf(await take(readerOf("compact"), 3)).join() === "b1,a2,c2";
+    });
+    assertEquals(valuesOf(await take(readerOf("compact"), 2, b1!.cursor)), [
+      "a2",
+      "c2",
+    ]);
+    assertEquals(stage.logged, []);
+  });
+
+  await t.step(
+    "refuses only the bad records, in the broker's words",
+    async () => {
+      await server.createTopic("picky", 1, {
+        "cleanup.policy": "compact",
+        "max.message.bytes": "1000",
+      });
+      await using sink = await sinkOf("picky", { key: "json.id" });
+      const sized = (id: number, length: number) =>
+        JSON.stringify({ id, pad: "x".repeat(length) });
+      const results = await sink.write([
+        sized(1, 600),
+        sized(2, 600),
+        sized(3, 2_000),
+        "{}",
+        "{",
+        sized(4, 1),
+      ]);
+      ["ok", "ok", "MESSAGE_TOO_LARGE", "without key", "must be JSON", "ok"]
+        .forEach((says, at) => assertStringIncludes(results[at]!, says));
+      assertEquals(
+        (await take(readerOf("picky"), 3)).map(({ key }) => textOf(key)),
+        ["1", "2", "4"],
+      );
+    },
+  );
+
+  await t.step(
+    "reports messages that retention deleted, and a truncated log",
+    async () => {
+      await server.createTopic("short");
+      await server.produce("short", ["0", "1", "2", "3"]);
+      const [{ cursor }] = await take(readerOf("short"), 1) as [CursorRecord];
+      await server.admin.deleteRecords({
+        topics: [{ name: "short", partitions: [{ partition: 0, offset: 3n }] }],
+      });
+      assertEquals(valuesOf(await take(readerOf("short"), 1, cursor)), ["3"]);
+      assertStringIncludes(stage.logged.pop()!, "Messages lost");
+
+      await using beyondTheEnd = new Reading(
+        readerOf("short"),
+        cursor.replace(/\d+$/, "99"),
+      );
+      await beyondTheEnd.next();
+      await server.produce("short", ["4"]);
+      assertEquals(valuesOf(await beyondTheEnd.take(1)), ["4"]);
+      assertStringIncludes(stage.logged.pop()!, "Partition truncated");
+    },
+  );
+
+  await t.step(
+    "starts at the beginning of a topic that was created again",
+    async () => {
+      await server.createTopic("again");
+      await server.produce("again", ["old"]);
+      await using reading = new Reading(readerOf("again"));
+      const [old] = await reading.take(1);
+      await server.admin.deleteTopics({ topics: ["again"] });
+      await assertRejects(() => reading.take(1), ConveyorError);
+      await server.createTopic("again");
+      await server.produce("again", ["new", "newer"]);
+      const records = await take(readerOf("again"), 2, old!.cursor);
+      assertEquals(valuesOf(records), ["new", "newer"]);
+      assertNotEquals(records[0]!.cursor, old!.cursor);
+    },
+  );
+
+  await t.step(
+    "uses added partitions, and puts keys where Java puts them",
+    async () => {
+      await server.createTopic("grows");
+      await using sink = await sinkOf("grows");
+      const reader = readerOf("grows");
+      using _ = { [Symbol.dispose]: () => reader.close!() };
+      await sink.write(["first"]);
+      assertEquals(await reader.partitions!(), 1);
+      await server.admin.createPartitions({
+        topics: [{ name: "grows", count: 3, assignments: null }],
+      });
+      await server.leads("grows", 3);
+      assertEquals(await reader.partitions!(), 3);
+      const output = await server.tool(
+        "org.apache.kafka.tools.VerifiableProducer",
+        ...["--bootstrap-server", server.address, "--topic", "grows"],
+        ...["--max-messages", "30", "--repeating-keys", "30"],
+      );
+      const sent = output.split("\n").filter((line) =>
+        line.includes("send_success")
+      ).map((line) => JSON.parse(line));
+      await sink.write(sent.map(({ key }) => keyed(key, "ours")));
+      for (const partition of [1, 2]) {
+        const keys = sent.filter((each) => each.partition === partition).map((
+          { key },
+        ) => key);
+        assert(keys.length > 0);
+        const records = await take(
+          reader,
+          2 * keys.length,
+          undefined,
+          partition,
+        );
+        assertEquals(records.map(({ key }) => textOf(key)), [...keys, ...keys]);
+      }
+    },
+  );
+
+  await t.step(
+    "stores a batch once if the broker's answer is lost",
+    async () => {
+      await server.createTopic("once");
+      let sent = 0;
+      server.proxy.tamper = (bytes) => {
+        if (textOf(bytes).includes("unanswered") && ++sent === 1) {
+          server.proxy.hold();
+        }
+      };
+      await using sink = await sinkOf("once", {
+        brokers: [server.proxiedAddress],
+      });
+      await using reading = new Reading(readerOf("once"));
+      const writing = sink.write(["unanswered"]);
+      await reading.take(1);
+      server.proxy.cut();
+      server.proxy.release();
+      assertEquals([await writing, sent], [["ok"], 2]);
+      server.proxy.freeze();
+      await rejection(sink.write(["silent"], 200), Code.Unavailable);
+      await sink.write(["next"]);
+      assertEquals(valuesOf(await reading.take(1)), ["next"]);
+    },
+  );
+
+  await t.step("checks the topic, TLS and credentials", async () => {
+    const tls = { ca: await Deno.readTextFile("tests/fixtures/tls/ca.pem") };
+    const sasl = { mechanism: "PLAIN", username: "ada", password: "lovelace" };
+    const valid = {
+      brokers: [server.secureAddress],
+      topic: "parts",
+      tls,
+      sasl,
+    };
+    const check = (given: object) =>
+      sourceDriver.check!(
+        optionsOf(kafkaSource, { ...valid, ...given }),
+        stage,
+      );
+    const dead = `127.0.0.1:${freePort()}`;
+    assertEquals(valuesOf(await take(readerOf("parts", valid), 1)), ["v"]);
+    await check({ sasl: { ...sasl, mechanism: "SCRAM-SHA-512" } });
+    await check({ brokers: [dead, server.secureAddress] });
+    assertStringIncludes(
+      (await rejection(check({ brokers: [dead] }), Code.Unavailable)).message,
+      dead,
+    );
+    for (
+      const [says, given] of Object.entries({
+        '"nope": it does not exist': { topic: "nope" },
+        "Invalid username or password": { sasl: { ...sasl, password: "x" } },
+        "certificate": { tls: {} },
+        "requires TLS": { tls: undefined, sasl: undefined },
+      })
+    ) {
+      assertStringIncludes(
+        (await rejection(check(given), Code.FailedPrecondition)).message,
+        says,
+      );
+    }
+  });
+
+  await t.step("blames no record for a killed broker", async () => {
+    await using sink = await sinkOf("parts");
+    await using reading = new Reading(readerOf("parts"));
+    await reading.take(4);
+    await server.kill();
+    await rejection(sink.write(["lost"]), Code.Unavailable);
+    await rejection(reading.take(1), Code.Unavailable);
+  });
+});
