@@ -37,6 +37,19 @@ export class MetadataReader {
 
   /** The value of `key`; undefined if there is none. Other entries are not decoded. */
   value(record: FieldReader, key: string): string | undefined {
+    return this.#find(record, key, cachedText);
+  }
+
+  /** The same value as a view of the buffer. */
+  bytes(record: FieldReader, key: string): Uint8Array | undefined {
+    return this.#find(record, key, rangeOf);
+  }
+
+  #find<T>(
+    record: FieldReader,
+    key: string,
+    read: (buf: Uint8Array, start: number, end: number) => T,
+  ): T | undefined {
     if (key !== this.#key) {
       this.#key = key;
       this.#keyBytes = encoder.encode(key);
@@ -48,7 +61,7 @@ export class MetadataReader {
       start = this.#valueStart;
       end = this.#valueEnd;
     }
-    return start < 0 ? undefined : cachedText(record.buf, start, end);
+    return start < 0 ? undefined : read(record.buf, start, end);
   }
 
   #next(record: FieldReader): boolean {
@@ -98,4 +111,8 @@ export class MetadataReader {
     }
     return true;
   }
+}
+
+function rangeOf(buf: Uint8Array, start: number, end: number): Uint8Array {
+  return buf.subarray(start, end);
 }

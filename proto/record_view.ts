@@ -173,6 +173,11 @@ export class RecordView {
     return this.#metadata.value(this.#open(i), key);
   }
 
+  /** The same as a view of the buffer. That is faster if each record has another value. */
+  metadataBytes(i: number, key: string): Uint8Array | undefined {
+    return this.#metadata.bytes(this.#open(i), key);
+  }
+
   /** The reader, moved to the fields of record `i`. */
   #open(i: number): FieldReader {
     if (i < 0 || i >= this.count) {

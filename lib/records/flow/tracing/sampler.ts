@@ -5,7 +5,7 @@
  */
 import type { Random } from "../../../base/random.ts";
 import { continuedTracesPerSecond, newTracesPerSecond } from "../../limits.ts";
-import type { TraceContext } from "./trace_context.ts";
+import { isSampled, randomnessOf, traceparentBytes } from "./trace_context.ts";
 
 export interface Sampling {
   /** True if the flag in a record's trace context decides. */
@@ -36,19 +36,19 @@ export class Sampler {
     return this.#continuedLeft > 0;
   }
 
-  /** Decides for one record, after `hasRoom`. */
-  samples(parent: TraceContext | undefined): boolean {
+  /** Decides for one record by its `traceparent`, after `hasRoom`. */
+  samples(parent: Uint8Array | undefined): boolean {
     const { followsParent, ratio } = this.#sampling;
-    if (parent === undefined) {
+    if (parent === undefined || parent.length < traceparentBytes) {
       if (this.#newLeft === 0 || this.#random() >= ratio) return false;
       this.#newLeft--;
       return true;
     }
     // The id decides, so that all routers keep the same traces.
-    const isSampled = followsParent
-      ? parent.isSampled
-      : parseInt(parent.traceId.slice(-8), 16) < ratio * 2 ** 32;
-    if (isSampled) this.#continuedLeft--;
-    return isSampled;
+    const isTaken = followsParent
+      ? isSampled(parent)
+      : randomnessOf(parent) < ratio;
+    if (isTaken) this.#continuedLeft--;
+    return isTaken;
   }
 }

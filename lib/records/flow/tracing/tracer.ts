@@ -98,12 +98,12 @@ export class Tracer {
       if (!chosen && !this.#sampler.hasRoom(nowMs)) break;
       const slot = slots[place]!;
       if (slot === 0) continue;
+      const isTaken = chosen?.has(place) ??
+        this.#sampler.samples(batch.view.metadataBytes(place, "traceparent"));
+      if (!isTaken) continue;
       const parent = parseTraceparent(
-        chosen
-          ? chosen.get(place)
-          : batch.view.metadataValue(place, "traceparent"),
+        chosen?.get(place) ?? batch.view.metadataValue(place, "traceparent"),
       );
-      if (!(chosen ? parent : this.#sampler.samples(parent))) continue;
       const span = this.#spanOf(batch, place, parent, startMs);
       records.push({ batch, place, slot, span, epochMs, calls: 0 });
     }

@@ -1,21 +1,23 @@
 import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../../../../../lib/base/random.ts";
 import { Sampler } from "../../../../../lib/records/flow/tracing/sampler.ts";
-import type { TraceContext } from "../../../../../lib/records/flow/tracing/trace_context.ts";
 import {
   continuedTracesPerSecond,
   newTracesPerSecond,
 } from "../../../../../lib/records/limits.ts";
 
-function context(isSampled: boolean, digit = "1"): TraceContext {
-  return { traceId: digit.repeat(32), spanId: digit.repeat(16), isSampled };
+function context(isSampled: boolean, digit = "1"): Uint8Array {
+  const flags = isSampled ? "0b" : "0a";
+  return new TextEncoder().encode(
+    `00-${digit.repeat(32)}-${"f".repeat(16)}-${flags}`,
+  );
 }
 
 /** How many of 5,000 records are sampled. */
 function sampled(
   sampler: Sampler,
   nowMs: number,
-  parent?: TraceContext,
+  parent?: Uint8Array,
 ): number {
   return Array.from({ length: 5_000 }).filter(() =>
     sampler.hasRoom(nowMs) && sampler.samples(parent)

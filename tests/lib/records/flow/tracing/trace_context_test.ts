@@ -8,14 +8,10 @@ import {
 const traceId = "ab".repeat(16);
 const spanId = "12".repeat(8);
 
-Deno.test("parseTraceparent() reads the ids and the flag, also of later versions", () => {
-  const sampled = { traceId, spanId, isSampled: true };
+Deno.test("parseTraceparent() reads the ids, also of later versions", () => {
+  const sampled = { traceId, spanId };
   assertEquals(parseTraceparent(traceparentOf(sampled)), sampled);
   assertEquals(parseTraceparent(`07-${traceId}-${spanId}-03-more`), sampled);
-  assertEquals(
-    parseTraceparent(`00-${traceId}-${spanId}-02`)?.isSampled,
-    false,
-  );
 });
 
 Deno.test("parseTraceparent() ignores invalid texts", () => {
