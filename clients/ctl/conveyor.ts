@@ -3,7 +3,7 @@
  * shells. Importing this module runs it.
  *
  * ```sh
- * deno install -g -A --unstable-kv -n conveyor jsr:@conveyor/grpc/conveyor
+ * deno install -g -A --unstable-kv --unstable-worker-options jsr:@conveyor/grpc/conveyor
  * conveyor serve --listen-addr 127.0.0.1:50051
  * ```
  *

@@ -1,6 +1,6 @@
 /**
- * Runs `deno install -g`, `deno compile` or `deno publish` with the arguments that this package
- * needs. The first argument names the tool, and the others go to it.
+ * Runs `deno install -g`, `deno compile`, `deno cache` or `deno publish` with the arguments that this
+ * package needs. The first argument names the tool, and the others go to it.
  */
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -39,6 +39,12 @@ function argumentsFor(stage: string): readonly string[] {
         ...flags,
         program,
       ];
+    case "cache":
+      return [
+        ...flags,
+        ...Object.values(manifest.exports),
+        ...startedModules(),
+      ];
     case "publish":
       copyFiles([
         "README.md",
@@ -49,7 +55,9 @@ function argumentsFor(stage: string): readonly string[] {
       ], stage);
       return [configIn(stage), ...flags];
     default:
-      throw new Error(`Cannot run "${tool}": use install, compile or publish`);
+      throw new Error(
+        `Cannot run "${tool}": use install, compile, cache or publish`,
+      );
   }
 }
 

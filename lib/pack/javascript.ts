@@ -2,6 +2,7 @@
  * Compiles the sources to the JavaScript and the types of the npm package. `deno pack` is not used:
  * it keeps `using`, which Node.js 20 cannot read, and leaves out the modules of Workers.
  */
+import { existsSync } from "node:fs";
 import { posix, relative, resolve, sep } from "node:path";
 import ts from "typescript";
 import manifest from "../../deno.json" with { type: "json" };
@@ -44,7 +45,6 @@ const options: ts.CompilerOptions = {
   lib: ["lib.esnext.d.ts"],
   types: [],
   resolveJsonModule: false,
-  rewriteRelativeImportExtensions: true,
   verbatimModuleSyntax: true,
   declaration: true,
   noCheck: true,
@@ -67,7 +67,7 @@ export function compile(modules: readonly string[]): Map<string, string> {
     undefined,
     (file, text) => {
       const path = relative(checkout, file).replaceAll(sep, "/");
-      files.set(path, headOf(path) + relinked(path, text, modules));
+      files.set(path, headOf(path) + relinked(path, text));
     },
   );
   if (diagnostics.length > 0) {
@@ -90,11 +90,13 @@ function headOf(path: string): string {
   }import "#builtins";\n`;
 }
 
-/** Points the references that the compiler leaves alone at the compiled files. */
+/**
+ * Points imports and URLs at the compiled files. The compiler's own option for this adds a helper to
+ * `import()`, which the program of a function's process would lack.
+ */
 function relinked(
   path: string,
   text: string,
-  modules: readonly string[],
 ): string {
   const link = (to: string): string =>
     `"./${posix.relative(posix.dirname(path), to).replace(/\.ts$/, ".js")}"`
@@ -107,6 +109,6 @@ function relinked(
     )
     .replace(/"(\.\.?\/[\w./]+\.ts)"/g, (all, to) => {
       const module = posix.join(path, "..", to);
-      return modules.includes(module) ? link(module) : all;
+      return existsSync(resolve(checkout, module)) ? link(module) : all;
     });
 }

@@ -10,6 +10,7 @@ import { freePorts } from "../fixtures/free_ports.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
 import { type Job, Shell } from "../fixtures/shell.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { until } from "../fixtures/until.ts";
 
 const developer = new Shell(checkout);
 const conveyor = "node_modules/.bin/conveyor";
@@ -23,7 +24,7 @@ testOrSkip(
       const runtimes = {
         node20: await nodeOf(20),
         node24: await nodeOf(24),
-        deno: "deno run -A --unstable-kv",
+        deno: "deno run -A --unstable-kv --unstable-worker-options",
       };
       await t.step("a program compiles with its types", async () => {
         await user.output(
@@ -37,6 +38,8 @@ testOrSkip(
           () => flow(user, name, runtime),
         );
       }
+      await t.step("a router hosts connectors and functions", () =>
+        host(user, runtimes.node20));
       await t.step("a router ends if its launcher is killed", async () => {
         await using router = await serve(user, runtimes.node20);
         assertStringIncludes(
@@ -67,6 +70,7 @@ async function installIn(folder: string): Promise<Shell> {
       .trim(),
     CONVEYOR_LISTEN_ADDR: `127.0.0.1:${grpc}`,
     CONVEYOR_HTTP_ADDR: `127.0.0.1:${http}`,
+    CONVEYOR_CONNECTOR_HOSTS: "127.0.0.1",
     CONVEYOR_ROUTER: `http://127.0.0.1:${grpc}`,
   });
   await user.output(`mkdir home
@@ -114,4 +118,34 @@ END`);
     stderr: 'Cannot read "absent.yaml": No such file or directory\n',
   });
   assertEquals((await router.end("SIGTERM")).code, 0);
+}
+
+async function host(user: Shell, runtime: string): Promise<void> {
+  const ctl = `${runtime} ${conveyor}`;
+  const apply = (id: string, sink: string) =>
+    user.output(`cat > ${id}.yaml <<END
+id: ${id}
+enabled: true
+stages:
+  - { id: ticks, stage_type: source, connector: { generate: { template: tick } } }
+  - { id: shout, stage_type: transform, function: "export default (r) => ({ text: r.text.toUpperCase() })" }
+  - { id: out, stage_type: sink, connector: ${sink} }
+edges: [ticks -> shout -> out]
+END
+      ${ctl} apply -f ${id}.yaml`);
+  await using router = await serve(user, runtime);
+  await apply("logged", "log");
+  await until(() => router.output().includes("TICK"));
+
+  // The connector dials its server as soon as its library is there.
+  using server = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  await apply(
+    "streamed",
+    `{ redis: { url: "redis://127.0.0.1:${server.addr.port}", stream: ticks } }`,
+  );
+  const advice = /npm install ioredis@[\d.]+/;
+  await until(() => advice.test(router.output()));
+  await user.output(advice.exec(router.output())![0]);
+  (await server.accept()).close();
+  await user.output(`${ctl} delete --force streamed`);
 }
