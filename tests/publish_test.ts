@@ -1,9 +1,11 @@
 /**
- * What JSR gets. Its check of the module graph is stricter than `deno publish --dry-run`, which needs
+ * What JSR and npm get. JSR's check of the module graph is stricter than `deno publish --dry-run`, which needs
  * this test beside it.
  */
 import { assert, assertEquals } from "@std/assert";
 import manifest from "../deno.json" with { type: "json" };
+import { lateModules } from "../lib/pack/package_files.ts";
+import packageJson from "../package.json" with { type: "json" };
 
 const root = new URL("../", import.meta.url);
 
@@ -31,22 +33,29 @@ async function deno(...args: string[]): Promise<string> {
   return said! + errors!;
 }
 
-/** The modules of the package that its exports import, by path. */
-async function publishedModules(): Promise<Map<string, Module>> {
-  const found = new Map<string, Module>();
-  for (const file of Object.values(manifest.exports)) {
-    const { modules } = JSON.parse(await deno("info", "--json", file));
-    for (const module of modules as Module[]) {
-      if (!module.specifier.startsWith(root.href)) continue;
-      const path = module.specifier.slice(root.href.length);
-      if (!path.startsWith("lib/offline/")) found.set(path, module);
-    }
-  }
-  return found;
+const exported = Object.values(manifest.exports);
+
+/** The modules of the package that these files import, by path. */
+async function modulesOf(
+  files: readonly string[],
+): Promise<Map<string, Module>> {
+  const imports = files.map((file) => `import "${new URL(file, root)}";`);
+  const entry = `data:text/javascript,${encodeURIComponent(imports.join(""))}`;
+  const { modules } = JSON.parse(
+    await deno("info", "--quiet", "--json", entry),
+  );
+  return new Map(
+    (modules as Module[])
+      .filter(({ specifier }) =>
+        specifier.startsWith(root.href) && !specifier.includes("/lib/offline/")
+      )
+      .map((module) => [module.specifier.slice(root.href.length), module]),
+  );
 }
 
-Deno.test("publish: every import is one that JSR and npm's tools read", async () => {
-  const modules = await publishedModules();
+const modules = await modulesOf([...exported, ...lateModules()]);
+
+Deno.test("publish: every import is one that JSR and npm's tools read", () => {
   assert(modules.size > 200, `only ${modules.size} modules were found`);
   const odd = [...modules].flatMap(([path, { dependencies = [] }]) =>
     dependencies.filter(({ specifier, assertionType }) => {
@@ -62,22 +71,52 @@ Deno.test("publish: every import is one that JSR and npm's tools read", async ()
 });
 
 Deno.test("publish: only modules that an export imports are published", async () => {
-  const modules = await publishedModules();
   const said = await deno(
+    "task",
     "publish",
     "--dry-run",
     "--allow-dirty",
     "--no-check",
   );
-  const files = said.matchAll(/file:\/\/\S+/g).map(([file]) =>
-    file.slice(root.href.length)
+  const [, stage] = /(file:\S+\/)deno\.json/.exec(said)!;
+  const files = Array.from(
+    said.matchAll(/file:\S+\.ts\b/g),
+    ([file]) => file.slice(stage!.length),
   );
-  const unused = [...files].filter((file) =>
-    file.endsWith(".ts") && !file.startsWith("docs/") && !modules.has(file)
+  assert(files.includes("mod.ts"));
+  assertEquals(
+    files.filter((file) => !file.startsWith("docs/") && !modules.has(file)),
+    [],
   );
-  // `deno publish` refuses to leave out what "links" puts in place of its imports.
-  assertEquals(unused, [
-    "lib/offline/std_cli/parse_args.ts",
-    "lib/offline/std_log/mod.ts",
+});
+
+Deno.test("publish: package.json has the version and the exports of deno.json", () => {
+  assertEquals(packageJson.version, manifest.version);
+  assertEquals(
+    Object.entries(packageJson.exports),
+    Object.entries(manifest.exports).map((
+      [name, path],
+    ) => [name, path.replace(/^\.(.*)\.ts$/, "./dist$1.js")]),
+  );
+});
+
+Deno.test("publish: users get the dependencies of package.json, and a connector's library only if they use it", async () => {
+  const imports: Record<string, string> = manifest.imports;
+  const always = await modulesOf([
+    ...exported,
+    "lib/connector/hosted/worker.ts",
   ]);
+  const imported = [...always.values()]
+    .flatMap(({ dependencies = [] }) => dependencies)
+    .flatMap(({ specifier }) =>
+      /^npm:(.+@[\d.]+)/.exec(imports[specifier] ?? specifier)?.[1] ?? []
+    );
+  // Only the compiled package imports core-js.
+  const declared = Object.entries(packageJson.dependencies)
+    .filter(([name]) => name !== "core-js").map((entry) => entry.join("@"));
+  assertEquals(
+    [...new Set(imported)].sort(),
+    declared,
+    "add a package to package.json, or load its driver with withLibrary()",
+  );
 });

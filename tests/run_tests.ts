@@ -16,6 +16,7 @@ const withProcesses = "tests/integration";
 /** Files of `withProcesses` that only the long suite runs. */
 const long: ReadonlySet<string> = new Set([
   "cluster_removal",
+  "compile",
   "control_kills",
   "ctl_cluster",
   "dashboard",

@@ -7,7 +7,8 @@ COPY deno.json deno.lock package.json mod.ts server.ts ./
 COPY clients clients
 COPY lib lib
 COPY proto proto
-RUN deno cache --quiet --frozen server.ts clients/ctl/main.ts \
+# With the libraries of all connectors, so that a container downloads nothing.
+RUN deno run -A lib/pack/deno.ts cache --quiet --frozen \
   && install --directory --owner=deno --group=deno /data
 
 USER deno
@@ -21,5 +22,5 @@ ENV CONVEYOR_DATA_DIR=/data
 HEALTHCHECK --start-period=60s --start-interval=1s \
   CMD ["deno", "eval", "Deno.exit((await fetch('http://127.0.0.1:9464/readyz')).ok ? 0 : 1)"]
 
-# The entry point of the base image runs Deno with these arguments.
-CMD ["run", "--allow-env", "--allow-net", "--allow-read", "--allow-write=/data", "server.ts"]
+# The entry point of the base image runs Deno with these arguments. Only functions need --allow-run.
+CMD ["run", "--allow-env", "--allow-net", "--allow-read", "--allow-run=deno", "--allow-sys", "--allow-write=/data", "server.ts"]

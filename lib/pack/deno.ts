@@ -9,9 +9,9 @@ import {
   checkout,
   copyFiles,
   filesAt,
+  lateModules,
   program,
   sourceFiles,
-  startedModules,
   writeFile,
 } from "./package_files.ts";
 import { runStaged } from "./run_staged.ts";
@@ -35,7 +35,7 @@ function argumentsFor(stage: string): readonly string[] {
         "--allow-all",
         "--no-check",
         "--exclude-unused-npm",
-        ...startedModules().map((path) => `--include=${path}`),
+        ...lateModules().map((path) => `--include=${path}`),
         ...flags,
         program,
       ];
@@ -43,7 +43,7 @@ function argumentsFor(stage: string): readonly string[] {
       return [
         ...flags,
         ...Object.values(manifest.exports),
-        ...startedModules(),
+        ...lateModules(),
       ];
     case "publish":
       copyFiles([

@@ -27,9 +27,9 @@ export function readSource(path: string): string {
   return Deno.readTextFileSync(resolve(checkout, path));
 }
 
-/** The modules that Workers and child processes start from. No import leads to them. */
-export function startedModules(): string[] {
-  const url = /(?:new URL|import\.meta\.resolve)\(\s*"(\.[^"]+\.ts)"/g;
+/** The modules that Deno does not find by itself: entries of Workers, and drivers with a library. */
+export function lateModules(): string[] {
+  const url = /(?:new URL|withLibrary)\(\s*"(\.[^"]+\.ts)"/g;
   return sourceFiles().flatMap((path) =>
     Array.from(
       readSource(path).matchAll(url),

@@ -7,16 +7,24 @@ type Loaders<Driver> = {
 
 export const sourceDrivers: Loaders<SourceDriver<unknown>> = {
   generate: () => import("./generate/source.ts"),
-  nats: () => import("./nats/source.ts"),
-  redis: () => import("./redis/source.ts"),
-  kafka: () => import("./kafka/source.ts"),
-  postgres: () => import("./postgres/source.ts"),
+  nats: withLibrary("./nats/source.ts"),
+  redis: withLibrary("./redis/source.ts"),
+  kafka: withLibrary("./kafka/source.ts"),
+  postgres: withLibrary("./postgres/source.ts"),
 };
 
 export const sinkDrivers: Loaders<SinkDriver<unknown>> = {
-  kafka: () => import("./kafka/sink.ts"),
+  kafka: withLibrary("./kafka/sink.ts"),
   log: () => import("./log/sink.ts"),
-  nats: () => import("./nats/sink.ts"),
-  postgres: () => import("./postgres/sink.ts"),
-  redis: () => import("./redis/sink.ts"),
+  nats: withLibrary("./nats/sink.ts"),
+  postgres: withLibrary("./postgres/sink.ts"),
+  redis: withLibrary("./redis/sink.ts"),
 };
+
+/**
+ * Loads a driver that imports an npm package. Deno downloads all that it finds behind a literal
+ * `import()`, so every user would get every library.
+ */
+function withLibrary<Driver>(path: string): Loaders<Driver>[string] {
+  return () => import(path);
+}

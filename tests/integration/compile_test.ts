@@ -1,0 +1,31 @@
+/**
+ * The contents of the binary. Its real base would have to be downloaded, so Deno itself takes that
+ * place, and the result cannot be run.
+ */
+import { assertEquals } from "@std/assert";
+import { checkout } from "../../lib/pack/package_files.ts";
+import { inFolder } from "../fixtures/in_folder.ts";
+import { Shell } from "../fixtures/shell.ts";
+
+Deno.test("the binary has the router and the connectors, and nothing of the tests", () =>
+  inFolder(async (folder) => {
+    const shell = new Shell(checkout, { DENORT_BIN: Deno.execPath() });
+    const listed = await shell.output(
+      `deno task compile --output ${folder}/conveyor 2>&1`,
+    );
+    const needed = ["sorted-btree", "@grpc", "ioredis"];
+    const needless = [
+      "vega-datasets",
+      "reflection-client",
+      "typescript",
+      "core-js",
+      "std_assert",
+    ];
+    assertEquals(
+      [...needed, ...needless].filter((name) => listed.includes(name)),
+      needed,
+    );
+    for (const name of ["RunningRouter", "RunningSidecar", "DriverHost"]) {
+      await shell.output(`grep -q "class ${name} " ${folder}/conveyor`);
+    }
+  }));
