@@ -108,6 +108,7 @@ export type {
   ServerTlsOptions,
 } from "./lib/net/rpc/server_options.ts";
 export type { AccessOptions } from "./lib/net/access/access.ts";
+export type { Renewal } from "./lib/net/access/guard.ts";
 export { Sidecar } from "./lib/sidecar/sidecar.ts";
 export type { SidecarAddresses } from "./lib/sidecar/running_sidecar.ts";
 export type {

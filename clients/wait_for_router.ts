@@ -7,6 +7,7 @@ import { pause } from "../lib/base/pause.ts";
 import { backoffMs, resolveRetryPolicy } from "../lib/base/retry.ts";
 import { asConveyorError, Code } from "../lib/base/errors.ts";
 import { connectTimeoutMs } from "../lib/net/limits.ts";
+import { tlsFailed } from "../lib/net/tls/refusal_reasons.ts";
 import { routerNoticeMs } from "./limits.ts";
 import { systemRandom } from "../lib/base/random.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
@@ -16,7 +17,7 @@ export class RouterNotice {
   readonly #onFailure: (reason: unknown) => void;
   readonly #onAnswer: () => void;
   /** The reported failure; undefined while the router answers. */
-  #said: Code | undefined;
+  #said: Code | typeof tlsFailed | undefined;
 
   /**
    * `onFailure` is called with the first reason, and again if the kind of failure changes.
@@ -29,9 +30,7 @@ export class RouterNotice {
 
   /** An attempt failed. */
   failed(reason: unknown): void {
-    const kind = isAway(reason)
-      ? Code.Unavailable
-      : asConveyorError(reason).code;
+    const kind = kindOf(reason);
     if (kind === this.#said) return;
     this.#said = kind;
     this.#onFailure(reason);
@@ -71,6 +70,13 @@ export async function waitForRouter<T>(
     // The next attempt reports an aborted signal.
     await pause(pauseMs, options.signal);
   }
+}
+
+/** A failure of TLS is its own kind, because it needs an operator. */
+function kindOf(error: unknown): Code | typeof tlsFailed {
+  const { code, message } = asConveyorError(error);
+  if (message.includes(tlsFailed)) return tlsFailed;
+  return isAway(error) ? Code.Unavailable : code;
 }
 
 /**

@@ -15,6 +15,7 @@ const withProcesses = "tests/integration";
 
 /** Files of `withProcesses` that only the long suite runs. */
 const long: ReadonlySet<string> = new Set([
+  "certificates",
   "cluster_removal",
   "compile",
   "control_kills",
@@ -36,6 +37,7 @@ const long: ReadonlySet<string> = new Set([
   "sidecar_kills",
   "sidecar_moves",
   "tls_cluster",
+  "token_cluster",
   "trace",
   "whole_records",
 ].map((name) => `${name}_test.ts`));

@@ -9,6 +9,7 @@ import * as offsets from "./offsets.ts";
 import { disable, enable, get, list, remove } from "./pipelines.ts";
 import { status } from "./status.ts";
 import { trace } from "./trace.ts";
+import { createToken } from "./tokens.ts";
 
 /** Flags that select dead letters. */
 const letterFlags: readonly Flag[] = [
@@ -236,4 +237,5 @@ export const commands: readonly Command[] = [
     }],
     run: backups.restore,
   },
+  createToken,
 ];

@@ -3,7 +3,7 @@
  */
 import { Buffer } from "node:buffer";
 import { readFileSync, statSync } from "node:fs";
-import { open, rename, unlink } from "node:fs/promises";
+import { appendFile, open, rename, unlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { standardInput, systemReasonOf } from "../../lib/base/platform.ts";
@@ -96,6 +96,12 @@ export async function writeBytes(
     await unlink(part);
     throw error;
   }
+}
+
+/** Adds `text` to the end of a file, and creates the file if it is missing. */
+export async function appendText(path: string, text: string): Promise<void> {
+  requirePermissions({ write: [path] });
+  await named("write", path, () => appendFile(path, text));
 }
 
 async function named<T>(

@@ -82,3 +82,9 @@ groups:
         annotations:
           summary: Router {{ $labels.instance }} has more to do than it can.
           action: Send some of the sources to another router, or give this one a faster processor.
+      - alert: ConveyorCertificateExpires
+        expr: conveyor_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The {{ $labels.use }} certificate of {{ $labels.instance }} expires within two weeks.
+          action: Replace its files. The router reads them without a restart.

@@ -75,6 +75,8 @@ export function print(to: StandardStream, data: string | Uint8Array): boolean {
       );
     } catch (error) {
       if (systemCodeOf(error) === "EPIPE") return false;
+      // The terminal was closed. A server outlives it, because it handles SIGHUP.
+      if (/\bEIO\b|\(os error 5\)/.test(messageOf(error))) return false;
       if (systemCodeOf(error) !== "EAGAIN") throw error;
       // Node.js makes pipes non-blocking. This one is full, so the reader gets a millisecond.
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);

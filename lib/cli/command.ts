@@ -14,6 +14,8 @@ import {
 import { configureLog, log, type LogFields } from "../base/log.ts";
 import { exitCodeFor, exitCodes } from "../base/exit_codes.ts";
 import { StorageError } from "../metadata/store/storage_error.ts";
+import type { Renewal } from "../net/access/guard.ts";
+import { CredentialFiles } from "./credential_files.ts";
 import { helpText } from "./help_text.ts";
 import { Configuration } from "./configuration.ts";
 import {
@@ -44,6 +46,7 @@ export interface Served {
   start(): Promise<LogFields>;
   /** Resolves when it has closed. Rejects if it stopped by itself. */
   run(): Promise<void>;
+  renew(renewal: Renewal): void;
   close(): Promise<void>;
 }
 
@@ -95,8 +98,9 @@ export async function runCommand<Options>(
       print("stderr", `${missing}\n`);
       return exitCodes.noPermission;
     }
-    const read = readerOf(config);
-    const served = await make(await optionsOf(config, read));
+    using files = new CredentialFiles(config, readerOf(config));
+    const served = await make(await optionsOf(config, files.readFirst));
+    void files.watch((renewal) => served.renew(renewal));
     return await serve(name, served);
   } catch (error) {
     return failed(config?.inOperatorsWords(error) ?? error);

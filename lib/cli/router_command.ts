@@ -22,6 +22,7 @@ export const routerCommand: Command<RouterServerOptions> = {
         return { grpc, ...(raft ? { raft } : {}), ...(http ? { http } : {}) };
       },
       run: () => router.run(),
+      renew: (renewal) => router.renew(renewal),
       close: () => router.close(),
     };
   },

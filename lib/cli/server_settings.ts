@@ -25,6 +25,7 @@ import { connectorSettings, grantsOf } from "./connector_settings.ts";
 import { omitUndefined } from "./omit_undefined.ts";
 import { logSettings } from "./log_settings.ts";
 import { joinNeeds, type Needs, needsOfAddress } from "../base/permissions.ts";
+import { accessOf, accessSettings } from "./access_settings.ts";
 import { tlsOf, tlsSettings } from "./tls_settings.ts";
 import type { Setting, SettingRule } from "./setting.ts";
 
@@ -173,6 +174,7 @@ export const serverSettings: readonly Setting[] = [
     help: "largest message received or sent",
   },
   ...tlsSettings,
+  ...accessSettings,
   {
     key: "grpc.drain_timeout_ms",
     flag: "drain-timeout-ms",
@@ -218,6 +220,7 @@ export async function toRouterOptions(
       }),
       dialTls,
       connectors: grantsOf(config),
+      access: await accessOf(config, read),
       drainTimeoutMs: config.number("grpc.drain_timeout_ms"),
     }),
   });

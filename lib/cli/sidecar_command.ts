@@ -20,6 +20,7 @@ export const sidecarCommand: Command<SidecarOptions> = {
     return {
       start: async () => ({ ...await sidecar.start() }),
       run: () => sidecar.run(),
+      renew: (renewal) => sidecar.renew(renewal),
       close: () => sidecar.close(),
     };
   },

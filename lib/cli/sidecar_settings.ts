@@ -19,6 +19,7 @@ import type { Configuration } from "./configuration.ts";
 import { omitUndefined } from "./omit_undefined.ts";
 import { logSettings } from "./log_settings.ts";
 import { joinNeeds, type Needs, needsOfAddress } from "../base/permissions.ts";
+import { accessOf, accessSettings } from "./access_settings.ts";
 import { tlsOf, tlsSettings } from "./tls_settings.ts";
 import type { Setting } from "./setting.ts";
 
@@ -137,6 +138,7 @@ export const sidecarSettings: readonly Setting[] = [
     help: "time between heartbeats; the lease lasts three of them",
   },
   ...tlsSettings,
+  ...accessSettings,
   {
     key: "grpc.drain_timeout_ms",
     flag: "drain-timeout-ms",
@@ -197,6 +199,7 @@ export async function toSidecarOptions(
       drainTimeoutMs: config.number("grpc.drain_timeout_ms"),
       grpc: omitUndefined({ tls }),
       dialTls,
+      access: await accessOf(config, read),
     }),
   };
 }

@@ -22,7 +22,7 @@
 export type { Connector, ConnectorOptions } from "./serve.ts";
 export { notTried } from "./record_order.ts";
 export type { RecordOrder } from "./record_order.ts";
-export type { RegisterOptions } from "./registration.ts";
+export type { RegisterOptions } from "./register_options.ts";
 export { AckStatus } from "../../proto/messages/source.ts";
 export type { RecordAck } from "../../proto/messages/source.ts";
 export { ServiceType } from "../../proto/messages/common.ts";

@@ -28,9 +28,9 @@ import type { RpcServerOptions } from "../net/rpc/server_options.ts";
 import type { MethodTypes, Service } from "../../proto/service.ts";
 import {
   type RegisterOptions,
-  Registration,
   resolveRegisterOptions,
-} from "./registration.ts";
+} from "./register_options.ts";
+import { Registration } from "./registration.ts";
 import { drainable } from "./drainable.ts";
 import { orderOption, type RecordOrder } from "./record_order.ts";
 

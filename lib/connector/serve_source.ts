@@ -20,7 +20,7 @@ import { messageBytesMax } from "../net/limits.ts";
 import { CursorPulls } from "./cursor/cursor_pulls.ts";
 import { RouterCursors } from "./cursor/router_cursors.ts";
 import type { CursorSource } from "./cursor_record.ts";
-import type { RegisterOptions } from "./registration.ts";
+import type { RegisterOptions } from "./register_options.ts";
 import {
   type Connector,
   type ConnectorOptions,

@@ -10,6 +10,10 @@ import type { MetricSource } from "./sample.ts";
 /** The content of the pages. */
 export interface HttpContent {
   readonly metrics: readonly MetricSource[];
+  /** Says why a request with this header may not read the metrics. @default all may */
+  readonly access?: {
+    metricsRefusal(authorization: string | undefined): string | undefined;
+  };
   /** The reason why the node cannot take records. Undefined if it is ready. */
   readonly unready: () => string | undefined;
   /** Answers requests for further paths. Resolves with undefined if it has no such path. */
@@ -88,9 +92,7 @@ function answer(request: Request, content: HttpContent): Response {
   const { pathname } = new URL(request.url);
   switch (pathname) {
     case "/metrics":
-      return new Response(exposition(content.metrics), {
-        headers: { "content-type": expositionType },
-      });
+      return metricsFor(request, content);
     case "/healthz":
       return text(200, "alive\n");
     case "/readyz": {
@@ -102,6 +104,20 @@ function answer(request: Request, content: HttpContent): Response {
     default:
       return text(404, "Not found. Available: /metrics, /healthz, /readyz\n");
   }
+}
+
+function metricsFor(request: Request, content: HttpContent): Response {
+  const authorization = request.headers.get("authorization") ?? undefined;
+  const refusal = content.access?.metricsRefusal(authorization);
+  if (refusal === undefined) {
+    return new Response(exposition(content.metrics), {
+      headers: { "content-type": expositionType },
+    });
+  }
+  const status = authorization === undefined ? 401 : 403;
+  const response = text(status, `Cannot read the metrics: ${refusal}\n`);
+  response.headers.set("www-authenticate", "Bearer");
+  return response;
 }
 
 function text(status: number, body: string): Response {

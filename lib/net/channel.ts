@@ -28,6 +28,7 @@ import {
 } from "./call.ts";
 import { requireCallOptions } from "./call_options.ts";
 import {
+  authorizationOf,
   type ConnectOptions,
   resolveConnectOptions,
   type ResolvedConnectOptions,
@@ -58,7 +59,7 @@ export class Channel implements Transport {
     return this.#lossesBefore + this.#connection.losses;
   }
 
-  /** Connects. Rejects with Unavailable and the reason if there is no answer in time. */
+  /** Connects. Rejects with Unavailable and the reason if TLS fails or the time is up. */
   static async connect(
     url: string,
     options?: ConnectOptions,
@@ -211,6 +212,8 @@ export class Channel implements Transport {
     } catch (reason) {
       throw this.#unreachable(reason);
     }
+    const { refusal } = this.#options.credentials;
+    if (refusal !== undefined) throw this.#unreachable(refusal);
     const reason = await this.#connection.failure();
     throw this.#unreachable(
       `no connection within ${connectTimeoutMs} ms${reason && `: ${reason}`}`,
@@ -245,6 +248,7 @@ export class Channel implements Transport {
       signals,
       metadata: metadataToGrpc({
         ...this.#options.metadata,
+        ...authorizationOf(this.#options.bearerToken),
         ...options.metadata,
       }),
       options: { deadline: systemClock.nowMs() + leftMs },

@@ -2,7 +2,6 @@
  * Resolves the options of a connection once: defaults, credentials, and the channel arguments of
  * grpc-js.
  */
-import { Buffer } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { Code, ConveyorError, invalidArgument } from "../base/errors.ts";
 import { systemReasonOf } from "../base/platform.ts";
@@ -25,13 +24,16 @@ import {
   requiredString,
   timeOption,
 } from "../base/options.ts";
-import { withoutIpServerName } from "./runtime/address_credentials.ts";
-import { grpc } from "./runtime/grpc.ts";
+import { ClientCredentials, type ClientPem } from "./tls/client_credentials.ts";
+import type { grpc } from "./runtime/grpc.ts";
 import { requireCertificates, requireKeyPair } from "./runtime/pem.ts";
 import type { Address } from "./address.ts";
 import { requireMetadata, requireSignal } from "./call_options.ts";
 
-/** TLS of a client. Each item is PEM text, or the path of a PEM file in its `…File` form. */
+/**
+ * TLS of a client. Each item is PEM text, or the path of a PEM file in its `…File` form. Files are
+ * read again for each new connection.
+ */
 export interface ClientTlsOptions {
   /** Certificates of trusted authorities. @default those of the runtime */
   readonly ca?: string;
@@ -75,8 +77,12 @@ export interface ConnectOptions {
    * @default the runtime's authorities, no certificate
    */
   readonly tls?: ClientTlsOptions;
-  /** Sent as `authorization: Bearer …` with every call. @default none */
-  readonly bearerToken?: string;
+  /**
+   * Sent as `authorization: Bearer …` with every call. A function is called each time, so the token
+   * can change.
+   * @default none
+   */
+  readonly bearerToken?: string | (() => string);
   /** Request metadata for every call. @default {} */
   readonly metadata?: Readonly<Record<string, string | Uint8Array>>;
   /** Largest message sent or received, in bytes. @default 67108864 (64 MiB) */
@@ -109,7 +115,8 @@ export interface ResolvedConnectOptions {
   readonly retry: Required<RetryPolicy>;
   readonly metadata: Readonly<Record<string, string | Uint8Array>>;
   readonly messageBytesMax: number;
-  readonly credentials: grpc.ChannelCredentials;
+  readonly bearerToken: ConnectOptions["bearerToken"];
+  readonly credentials: ClientCredentials;
   readonly channel: grpc.ChannelOptions;
 }
 
@@ -128,7 +135,8 @@ export async function resolveConnectOptions(
   requiredObject("tls", tls);
   requireSignal(signal);
   requireMetadata(metadata);
-  if (bearerToken !== undefined) requireToken(bearerToken);
+  if (typeof bearerToken !== "function") authorizationOf(bearerToken);
+  const readPem = () => pemOf(address, tls);
   const bytesMax = integerOption(
     "messageBytesMax",
     options.messageBytesMax,
@@ -145,11 +153,10 @@ export async function resolveConnectOptions(
     timeoutMs: timeOption("timeoutMs", options.timeoutMs, callTimeoutMs),
     signal,
     retry: resolveRetryPolicy(retry),
-    metadata: bearerToken === undefined
-      ? metadata
-      : { ...metadata, authorization: `Bearer ${bearerToken}` },
+    metadata,
+    bearerToken,
     messageBytesMax: bytesMax,
-    credentials: await credentialsFor(address, tls),
+    credentials: new ClientCredentials(await readPem(), readPem),
     channel: {
       "grpc.max_send_message_length": bytesMax,
       "grpc.max_receive_message_length": bytesMax,
@@ -186,23 +193,29 @@ export async function resolveConnectOptions(
   };
 }
 
+/** The metadata that carries a token. Throws InvalidArgument if the token cannot be sent. */
+export function authorizationOf(
+  token: ConnectOptions["bearerToken"],
+): { readonly authorization: string } | undefined {
+  if (token === undefined) return undefined;
+  const text = typeof token === "function" ? token() : token;
+  return { authorization: `Bearer ${requireToken(text, "bearerToken")}` };
+}
+
 /** The token is a secret, so errors contain only its length. */
-function requireToken(token: unknown): void {
-  if (typeof token === "string" && /^[\x21-\x7e]+$/.test(token)) return;
+export function requireToken(token: unknown, name: string): string {
+  if (typeof token === "string" && /^[\x21-\x7e]+$/.test(token)) return token;
   const found = typeof token === "string"
     ? `${token.length} characters`
     : typeof token;
-  throw invalidArgument(
-    "bearerToken",
-    "must be visible ASCII characters",
-    found,
-  );
+  throw invalidArgument(name, "must be visible ASCII characters", found);
 }
 
-async function credentialsFor(
+/** Reads and checks the certificates. Undefined for an address without TLS. */
+async function pemOf(
   address: Address,
   tls: ClientTlsOptions,
-): Promise<grpc.ChannelCredentials> {
+): Promise<ClientPem | undefined> {
   if (!address.tls) {
     if (Object.keys(tls).length > 0) {
       throw invalidArgument(
@@ -211,7 +224,7 @@ async function credentialsFor(
         address.url,
       );
     }
-    return grpc.credentials.createInsecure();
+    return undefined;
   }
   const ca = await pem("tls.ca", tls.ca, tls.caFile);
   const cert = await pem("tls.cert", tls.cert, tls.certFile);
@@ -228,13 +241,7 @@ async function credentialsFor(
   if (tls.serverName !== undefined) {
     requiredString("tls.serverName", tls.serverName);
   }
-  return withoutIpServerName(
-    grpc.credentials.createSsl(bufferOf(ca), bufferOf(key), bufferOf(cert)),
-  );
-}
-
-function bufferOf(text: string | undefined): Buffer | null {
-  return text === undefined ? null : Buffer.from(text);
+  return { ca, cert, key };
 }
 
 /** Reads PEM given as text or as the path of a file. Undefined if neither is given. */

@@ -3,7 +3,11 @@
  * stays open until the instance is removed. After a failed connection, the next call tries again.
  */
 import { Channel } from "./channel.ts";
-import { type ConnectOptions, quickPings } from "./channel_options.ts";
+import {
+  authorizationOf,
+  type ConnectOptions,
+  quickPings,
+} from "./channel_options.ts";
 import { optionsFor } from "./options_for.ts";
 import type { Method } from "../../proto/service.ts";
 import type { Endpoint } from "../../proto/messages/common.ts";
@@ -25,6 +29,9 @@ import { asOversized } from "./runtime/oversized.ts";
 const ownServices =
   /^\/conveyor\.(sidecar\.\w+|cluster\.\w+|source\.SourceRouter)\//;
 
+/** The method with which sidecars forward records. */
+const relayPath = "/conveyor.sidecar.SidecarDataPlane/ReceiveRecords";
+
 /** The connection to one address. */
 interface Connection {
   readonly channel: Promise<Channel>;
@@ -40,10 +47,19 @@ export class ChannelPool implements AsyncDisposable {
   readonly #connections: Map<string, Connection> = new Map();
   readonly #closing = new AbortController();
   #incarnations = 0;
+  /** Sent only with calls of `ownServices`. */
+  #nodeToken: ConnectOptions["bearerToken"];
 
   /** `options` apply to all connections. */
   constructor(options: ConnectOptions = {}) {
     this.#options = options;
+  }
+
+  /** A pool that calls services too. They never get the token, which would give them its role. */
+  static forServices({ bearerToken, ...options }: ConnectOptions): ChannelPool {
+    const pool = new ChannelPool(options);
+    pool.#nodeToken = bearerToken;
+    return pool;
   }
 
   /** Maximum size of a received message, in bytes. */
@@ -66,13 +82,21 @@ export class ChannelPool implements AsyncDisposable {
     },
   ): Promise<Uint8Array> {
     const channel = await this.#channel(url, method);
+    const isOwn = ownServices.test(method.path);
+    const metadata = isOwn ? authorizationOf(this.#nodeToken) : undefined;
     try {
       const { message } = await channel.unary(method, request, {
         signal,
         ...timeoutMs === undefined ? {} : { timeoutMs },
+        ...metadata ? { metadata } : {},
       });
       return message;
     } catch (error) {
+      // A missing role says nothing about the records, so they must not become dead letters.
+      const isDenied = asConveyorError(error).code === Code.PermissionDenied;
+      if (isDenied && method.path === relayPath) {
+        throw unreachable(url, error);
+      }
       throw asOversized(error, [request.length, this.messageBytesMax]);
     }
   }

@@ -25,10 +25,12 @@ const unknownMethod = "/conveyor.Connection/Answers";
 export class Connection {
   readonly client: grpc.Client;
   readonly #ended: AbortController = new AbortController();
+  readonly #credentials: ResolvedConnectOptions["credentials"];
   #losses = 0;
 
   constructor(address: Address, options: ResolvedConnectOptions) {
     const { credentials, channel } = options;
+    this.#credentials = credentials;
     this.client = new grpc.Client(address.target, credentials, channel);
     this.#watch();
   }
@@ -44,8 +46,8 @@ export class Connection {
   }
 
   /**
-   * True if the connection is up within `timeoutMs`. Rejects with the reason of `signal` if that
-   * aborts.
+   * True if the connection is up within `timeoutMs`. False at once if TLS fails. Rejects with the
+   * reason of `signal` if that aborts.
    */
   async connected(timeoutMs: number, signal?: AbortSignal): Promise<boolean> {
     signal?.throwIfAborted();
@@ -57,9 +59,16 @@ export class Connection {
       if (late || this.signal.aborted) return resolve(false);
       const state = channel.getConnectivityState(true);
       if (state === grpc.connectivityState.READY) return resolve(true);
+      const hasFailed = state === grpc.connectivityState.TRANSIENT_FAILURE;
+      if (hasFailed && this.#credentials.refusal) return resolve(false);
       channel.watchConnectivityState(state, deadline, look);
     };
     look();
+    // After a first failure, grpc-js reports no further ones.
+    this.#credentials.onRefusal = () => {
+      const state = channel.getConnectivityState(false);
+      if (state === grpc.connectivityState.TRANSIENT_FAILURE) resolve(false);
+    };
     const onAbort = (): void => reject(signal?.reason);
     signal?.addEventListener("abort", onAbort, { once: true });
     try {

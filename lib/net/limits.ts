@@ -141,3 +141,12 @@ export const answersReadTimeoutMs = 5_000;
  * it.
  */
 export const answerStalledMs = 5 * 60_000;
+
+/** Time between two checks of the files with certificates and tokens. */
+export const credentialCheckMs = 1_000;
+/** A certificate that expires within this time causes a warning. The warning is repeated daily. */
+export const expiryNoticeMs = 14 * 24 * 3_600_000;
+export const expiryReminderMs = 24 * 3_600_000;
+/** Different warnings about refused clients in one period. Further ones are not logged. */
+export const warningsMax = 100;
+export const warningsPeriodMs = 60_000;

@@ -2,7 +2,7 @@
  * Asks many sidecars the same question. Each sidecar knows only its own records, and a router knows
  * all sidecars.
  */
-import type { ConnectOptions } from "../net/channel_options.ts";
+import type { Dial } from "../net/rpc/dial.ts";
 import type { Sidecar } from "../../proto/messages/state.ts";
 import type { Method } from "../../proto/service.ts";
 import { asConveyorError, type ConveyorError } from "../base/errors.ts";
@@ -15,7 +15,7 @@ export interface SidecarQuestion {
   readonly request: Uint8Array;
   /** Timeout of each answer. */
   readonly timeoutMs: number;
-  readonly dial: Pick<ConnectOptions, "tls">;
+  readonly dial: Dial;
 }
 
 /** The answer of one sidecar: a serialized message, or the error. */

@@ -4,7 +4,7 @@
  * know the question.
  */
 import { inTime } from "../base/pause.ts";
-import type { ConnectOptions } from "../net/channel_options.ts";
+import type { Dial } from "../net/rpc/dial.ts";
 import { codecOf, type MessageInit } from "../../proto/codec.ts";
 import { StageType } from "../../proto/messages/router.ts";
 import type {
@@ -60,13 +60,13 @@ const requestCredits = rawMethod(pushServices[0]!.methods.requestCredits);
 export class DistantProducers implements ProducersPort, ClusterProducers {
   readonly #place: RouterPlace;
   readonly #channels: ChannelPool;
-  readonly #dial: Pick<ConnectOptions, "tls">;
+  readonly #dial: Dial;
 
   /** `channels` lead to the routers, and `dial` has the options for sidecars. */
   constructor(
     place: RouterPlace,
     channels: ChannelPool,
-    dial: Pick<ConnectOptions, "tls">,
+    dial: Dial,
   ) {
     this.#place = place;
     this.#channels = channels;

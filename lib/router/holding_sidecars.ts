@@ -2,7 +2,7 @@
  * Makes the sidecars of a cluster skip refused records. Sidecars commit what holds their offsets
  * back, so each must know, or it would commit the same hold again.
  */
-import type { ConnectOptions } from "../net/channel_options.ts";
+import type { Dial } from "../net/rpc/dial.ts";
 import { codecOf } from "../../proto/codec.ts";
 import type { SkipRefusedRecordsRequest } from "../../proto/messages/checkpoint.ts";
 import { schema } from "../../proto/schema.ts";
@@ -24,7 +24,7 @@ const codec = codecOf<SkipRefusedRecordsRequest>(
 /** The sidecars in the state. `dial` has the options to reach them. */
 export function holdingSidecars(
   state: Pick<State, "sidecars">,
-  dial: Pick<ConnectOptions, "tls">,
+  dial: Dial,
 ): HoldingSidecars {
   return {
     skipRefused: async (skipped) => {

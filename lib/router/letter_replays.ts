@@ -2,7 +2,7 @@
  * Replays dead letters where their services are: on this router, or on a sidecar. If a replay on a
  * sidecar fails again, the dead letter returns with the answer and is stored here under its id.
  */
-import type { ConnectOptions } from "../net/channel_options.ts";
+import type { Dial } from "../net/rpc/dial.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
 import type {
   Replay,
@@ -46,7 +46,7 @@ export interface LetterReplaysParts {
   readonly flow: ReplayPort;
   readonly letters: Pick<KvDeadLetters, "put">;
   /** Options to reach sidecars. */
-  readonly dial: Pick<ConnectOptions, "tls">;
+  readonly dial: Dial;
 }
 
 /** Runs the replays of one router. */

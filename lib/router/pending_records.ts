@@ -2,7 +2,7 @@
  * Counts the records in flight of a pipeline in the whole cluster. Each router and sidecar knows
  * only its own, so the called router asks all others.
  */
-import type { ConnectOptions } from "../net/channel_options.ts";
+import type { Dial } from "../net/rpc/dial.ts";
 import { codecOf } from "../../proto/codec.ts";
 import type {
   GetPipelineRequest,
@@ -60,7 +60,7 @@ const pipelineResponse = codecOf<GetPipelineResponse>(
 export interface PendingRecordsParts extends RouterPlace {
   readonly flow: Pick<Flow, "report" | "pipelineIds">;
   /** Options to reach routers and sidecars. */
-  readonly dial: Pick<ConnectOptions, "tls">;
+  readonly dial: Dial;
 }
 
 /** Timeout of an answer. */

@@ -14,8 +14,9 @@ import {
   joinUrls,
   membersOf,
 } from "./first_members.ts";
-import { Access, type AccessOptions } from "../net/access/access.ts";
-import { dialOf } from "../net/rpc/dial.ts";
+import type { Access, AccessOptions } from "../net/access/access.ts";
+import { Guard } from "../net/access/guard.ts";
+import type { Dial } from "../net/rpc/dial.ts";
 import type {
   ClientTlsOptions,
   ConnectOptions,
@@ -119,11 +120,12 @@ export interface ResolvedRouterOptions {
   readonly consensus: ConsensusSettings;
   readonly flow: FlowOptions;
   readonly grpc: RpcServerOptions;
+  readonly guard: Guard;
   readonly access: Access;
   readonly grants: Grants;
   /** Options to reach services and other nodes. */
   readonly dial:
-    & Pick<ConnectOptions, "tls">
+    & Dial
     & Required<Pick<ConnectOptions, "messageBytesMax">>;
   readonly drainTimeoutMs: number;
 }
@@ -141,19 +143,23 @@ export function resolveRouterOptions(
   // No pipeline can come in through the HTTP port.
   const isLocal = [addresses.grpcAddr, ...hasPeers ? [addresses.raftAddr] : []]
     .every(isLocalAddress);
+  const join = joinUrls(options);
+  const guard = new Guard(settings);
+  if (members.length > 1 || join.length > 0) guard.requireNodeRole();
   return {
     nodeId,
     ...addresses,
     grants: new Grants(isLocal, settings.connectors),
     members,
-    join: joinUrls(options),
+    join,
     dataDir: requiredString("dataDir", options.dataDir ?? "./data"),
     consensus: resolveConsensusOptions(settings.consensus),
     flow: checkedFlow(settings.flow),
     grpc: checkedGrpc(settings.grpc),
-    access: new Access(settings.access),
+    guard,
+    access: guard.access,
     dial: {
-      ...dialOf(settings.dialTls, settings.grpc?.tls),
+      ...guard.dial,
       messageBytesMax: settings.grpc?.messageBytesMax ?? messageBytesMax,
     },
     drainTimeoutMs: timeOption(

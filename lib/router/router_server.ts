@@ -3,6 +3,7 @@
  * parts and their order.
  */
 import { requireDeno } from "../base/platform.ts";
+import type { Renewal } from "../net/access/guard.ts";
 import {
   type ResolvedRouterOptions,
   resolveRouterOptions,
@@ -76,6 +77,14 @@ export class RouterServer implements AsyncDisposable {
    */
   close(): Promise<void> {
     return this.#closing ??= this.#close(true);
+  }
+
+  /**
+   * Replaces certificates and tokens without a restart. Open connections stay, and the streams of a
+   * revoked token end. Throws InvalidArgument for an invalid item, whose old value stays in use.
+   */
+  renew(renewal: Renewal): void {
+    this.#options.guard.renew(renewal);
   }
 
   /** Same as `close()`. */

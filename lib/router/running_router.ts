@@ -17,7 +17,7 @@ import { ProcessMetrics } from "../monitor/process_metrics.ts";
 import type { MetricSource } from "../monitor/sample.ts";
 import { systemRandom } from "../base/random.ts";
 import { releaseBytes } from "../net/runtime/release_bytes.ts";
-import { RpcServer } from "../net/rpc/server.ts";
+import type { RpcServer } from "../net/rpc/server.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { State } from "../metadata/state/state.ts";
 import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
@@ -153,7 +153,10 @@ export class RunningRouter {
     const replicated = new ReplicatedState(node.metadata, state);
     const leases = this.#startLeases(replicated, leader);
     const channels = this.#own(
-      new ChannelPool({ connectTimeoutMs: serviceConnectTimeoutMs, ...dial }),
+      ChannelPool.forServices({
+        connectTimeoutMs: serviceConnectTimeoutMs,
+        ...dial,
+      }),
     );
     const outlets = await PulledStages.open(nodeId, dataDir);
     const host = { nodeId, grants, cursors: replicatedCursors(replicated) };
@@ -264,12 +267,13 @@ export class RunningRouter {
     services.addPublic(server);
     const grpc = await server.listen(this.#options.grpcAddr, "grpcAddr");
     this.#addresses = { grpc, raft, http };
+    this.#own(this.#options.guard).start(this.#addresses);
     readiness.started();
     pulls.start(() => reachedAt(grpc, own.url));
   }
 
   #ownServer(): RpcServer {
-    const server = new RpcServer(this.#options.grpc, report);
+    const server = this.#options.guard.newServer();
     this.#started.push(() => server.close(0));
     return server;
   }
@@ -369,6 +373,7 @@ export class RunningRouter {
       () => metrics.metrics(),
       () => pulls.metrics(),
       () => this.#spans?.metrics() ?? [],
+      () => this.#options.guard.metrics(),
       ofNode,
     ]);
   }
@@ -384,12 +389,9 @@ export class RunningRouter {
     const server = await HttpServer.listen(httpAddr, {
       pages: (request) => dashboard.answer(request),
       metrics: activity.metricSources,
+      access: this.#options.access,
       unready: () => readiness.reason,
     }, "httpAddr");
     return this.#own(server).address;
   }
-}
-
-function report(path: string, error: unknown): void {
-  log.error("Call failed", { path, error });
 }

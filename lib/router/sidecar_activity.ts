@@ -3,7 +3,7 @@
  * own records, so the called router asks all. One round of questions serves all pipelines that are
  * requested within a moment.
  */
-import type { ConnectOptions } from "../net/channel_options.ts";
+import type { Dial } from "../net/rpc/dial.ts";
 import { codecOf } from "../../proto/codec.ts";
 import { type StageStatus, StageType } from "../../proto/messages/router.ts";
 import type { GetActivityResponse } from "../../proto/messages/sidecar.ts";
@@ -27,7 +27,7 @@ const everything = new Uint8Array(0);
 
 export interface SidecarActivityParts {
   readonly state: Pick<State, "assignments" | "pipelines" | "sidecars">;
-  readonly dial: Pick<ConnectOptions, "tls">;
+  readonly dial: Dial;
   readonly clock: Clock;
 }
 

@@ -35,7 +35,7 @@ import {
   reflectionHandlers,
   reflectionServices,
 } from "../net/rpc/reflection.ts";
-import { RpcServer } from "../net/rpc/server.ts";
+import type { RpcServer } from "../net/rpc/server.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { ChannelPool } from "../net/channel_pool.ts";
 import { checkpointService } from "../router/handlers/checkpoint_handler.ts";
@@ -118,8 +118,8 @@ export class RunningSidecar {
     const { sidecarId, drainTimeoutMs, heartbeatIntervalMs } = options;
     this.#options = options;
     this.#cluster = cluster;
-    this.#pool = new ChannelPool({
-      ...options.dial,
+    this.#pool = ChannelPool.forServices({
+      ...options.guard.dial,
       connectTimeoutMs: serviceConnectTimeoutMs,
       // No limit here: stages limit their calls. Records from other sidecars are answered when they
       // are settled.
@@ -213,9 +213,10 @@ export class RunningSidecar {
 
   /** Listens and registers. Resolves with the addresses to dial. */
   async start(): Promise<SidecarAddresses> {
-    const { grpcAddr, httpAddr, routers } = this.#options;
+    const { grpcAddr, httpAddr, routers, guard } = this.#options;
     this.#address = await this.#server.listen(grpcAddr, "grpcAddr");
     if (httpAddr !== "") this.#http = await this.#listenToReaders(httpAddr);
+    guard.start({ grpc: this.#address });
     await this.#services.look(this.#looking.signal);
     log.info("Registering with the cluster", {
       routers: routers.join(),
@@ -249,6 +250,7 @@ export class RunningSidecar {
     await this.#spans?.close();
     await this.#http?.close();
     this.#metrics.close();
+    this.#options.guard.close();
     await this.#pool.close();
     await this.#cluster.close();
   }
@@ -285,7 +287,9 @@ export class RunningSidecar {
         () => this.#pulls.metrics(),
         () => this.#spans?.metrics() ?? [],
         () => serviceMetrics(this.#services, this.#table),
+        () => this.#options.guard.metrics(),
       ],
+      access: this.#options.guard.access,
       unready: () => this.#unready,
     }, "httpAddr");
   }
@@ -308,7 +312,7 @@ export class RunningSidecar {
     checkpoints: CheckpointClient,
     deadLetters: ClusterLetters,
   ): RpcServer {
-    const server = new RpcServer(this.#options.grpc, report).add(
+    const server = this.#options.guard.newServer().add(
       dataPlaneService,
       new DataPlaneHandler({
         flow: this.#flow,
@@ -333,8 +337,4 @@ export class RunningSidecar {
     }
     return server;
   }
-}
-
-function report(path: string, error: unknown): void {
-  log.error("Call failed", { path, error });
 }

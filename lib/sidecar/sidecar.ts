@@ -3,6 +3,7 @@
  * their order.
  */
 import { requireDeno } from "../base/platform.ts";
+import type { Renewal } from "../net/access/guard.ts";
 import { optionsFor } from "../net/options_for.ts";
 import { RouterChannel } from "../../clients/router_channel.ts";
 import type { ConveyorError } from "../base/errors.ts";
@@ -75,13 +76,21 @@ export class Sidecar implements AsyncDisposable {
     return this.#closing ??= this.#close();
   }
 
+  /**
+   * Replaces certificates and tokens without a restart. Open connections stay, and the streams of a
+   * revoked token end. Throws InvalidArgument for an invalid item, whose old value stays in use.
+   */
+  renew(renewal: Renewal): void {
+    this.#options.guard.renew(renewal);
+  }
+
   /** Same as `close()`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
   async #start(): Promise<SidecarAddresses> {
-    const { routers, connect, dial } = this.#options;
+    const { routers, connect, guard: { dial } } = this.#options;
     const running = new RunningSidecar(
       this.#options,
       RouterChannel.open(

@@ -31,7 +31,8 @@ import {
   requiredString,
   timeOption,
 } from "../base/options.ts";
-import { dialOf } from "../net/rpc/dial.ts";
+import type { AccessOptions } from "../net/access/access.ts";
+import { Guard } from "../net/access/guard.ts";
 import {
   resolveRpcServerOptions,
   type RpcServerOptions,
@@ -114,6 +115,8 @@ export interface SidecarSettings {
    * @default the runtime's authorities, and the certificate of `grpc.tls`
    */
   readonly dialTls?: ClientTlsOptions;
+  /** Who may call this sidecar, and its own token. @default every caller may do everything */
+  readonly access?: AccessOptions;
 }
 
 /** Options with defaults filled in. */
@@ -132,8 +135,7 @@ export interface ResolvedSidecarOptions {
   readonly flow: FlowOptions;
   readonly grpc: RpcServerOptions;
   readonly connect: ConnectOptions;
-  /** Options for all connections. */
-  readonly dial: Pick<ConnectOptions, "tls">;
+  readonly guard: Guard;
 }
 
 /** Checks `options` and fills in the defaults. */
@@ -179,7 +181,7 @@ export function resolveSidecarOptions(
     flow: flowOf(settings.flow),
     grpc: grpcOf(settings.grpc),
     connect: settings.connect ?? {},
-    dial: dialOf(settings.dialTls, settings.grpc?.tls),
+    guard: new Guard(settings),
   };
 }
 

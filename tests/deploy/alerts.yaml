@@ -142,3 +142,15 @@ tests:
       - expr: count_over_time(ALERTS{alertstate="firing"}[30m]) or vector(0)
         eval_time: 30m
         exp_samples: [{ labels: "{}", value: 0 }]
+
+  - name: Certificates with 13 and with 15 days left
+    interval: 30s
+    input_series:
+      - series: conveyor_certificate_expiry_timestamp_seconds{use="server"}
+        values: 1123200x10
+      - series: conveyor_certificate_expiry_timestamp_seconds{use="ca"}
+        values: 1296000x10
+    promql_expr_test:
+      - expr: count by (use) (ALERTS{alertname="ConveyorCertificateExpires"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{use="server"}', value: 1 }]

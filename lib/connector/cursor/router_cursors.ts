@@ -1,7 +1,7 @@
 /** The cursors of a source that runs in a process of its own. */
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
 import { cursorTimeoutMs } from "../limits.ts";
-import type { RegisterOptions } from "../registration.ts";
+import type { RegisterOptions } from "../register_options.ts";
 import {
   checkpointOf,
   cursorIn,

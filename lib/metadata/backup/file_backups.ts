@@ -3,6 +3,7 @@
  * renamed. After a crash, the next start removes the temporary file, and there is never half a
  * backup.
  */
+import { privateFileMode, privateFolderMode } from "../store/private_files.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { backupPieceBytes } from "../limits.ts";
 import { log } from "../../base/log.ts";
@@ -43,7 +44,7 @@ export class FileBackups implements BackupStore {
   }
 
   static async #open(folder: string): Promise<FileBackups> {
-    await Deno.mkdir(folder, { recursive: true });
+    await Deno.mkdir(folder, { recursive: true, mode: privateFolderMode });
     const kept = new Map<string, BackupInfo>();
     for await (const { name, isFile } of Deno.readDir(folder)) {
       const path = `${folder}/${name}`;
@@ -146,7 +147,11 @@ async function written(
   path: string,
   bytes: AsyncIterable<Uint8Array>,
 ): Promise<BackupInfo> {
-  using file = await Deno.open(path, { write: true, createNew: true });
+  using file = await Deno.open(path, {
+    write: true,
+    createNew: true,
+    mode: privateFileMode,
+  });
   const reader = new BackupReader();
   let sizeBytes = 0;
   for await (const piece of bytes) {

@@ -3,7 +3,7 @@
  * a snapshot is sent. Peers open their own streams to this node, which
  * lib/router/handlers/raft_handler.ts serves.
  */
-import type { ClientTlsOptions } from "../../net/channel_options.ts";
+import type { Dial } from "../../net/rpc/dial.ts";
 import { peerDeadMs, snapshotBytesPerSecondMax } from "../limits.ts";
 import { invariant } from "../../base/invariant.ts";
 import { integerOption, timeOption } from "../../base/options.ts";
@@ -17,9 +17,7 @@ import { SnapshotSender } from "./snapshot_sender.ts";
 import type { RaftTransport, TransportEvents } from "./transport.ts";
 
 /** Options of the connections to the other nodes. */
-export interface GrpcTransportOptions {
-  /** TLS for peers with an https address. @default the runtime's authorities, no certificate */
-  readonly tls?: ClientTlsOptions;
+export interface GrpcTransportOptions extends Dial {
   /** Silence after which a peer counts as dead, in ms: the election timeout. @default 1000 */
   readonly peerDeadMs?: number;
   /** Largest number of bytes per second when a snapshot is sent. @default 67108864 (64 MiB) */
@@ -58,6 +56,7 @@ export class GrpcTransport implements RaftTransport {
     this.#onPeers = options.onPeers;
     this.#connect = {
       ...options.tls ? { tls: options.tls } : {},
+      ...options.bearerToken ? { bearerToken: options.bearerToken } : {},
       keepaliveTimeMs: deadMs / 3,
       keepaliveTimeoutMs: deadMs * 2 / 3,
       // A channel makes one attempt. `PeerLink` makes the pauses between attempts.

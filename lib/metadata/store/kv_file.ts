@@ -7,6 +7,7 @@ import { ConveyorError, messageOf } from "../../base/errors.ts";
 import { isCut } from "./cut_file.ts";
 import { FileLock } from "./file_lock.ts";
 import type { Kv } from "./kv.ts";
+import { makePrivate, privateFolderMode } from "./private_files.ts";
 import { StorageError } from "./storage_error.ts";
 import { StoreMark } from "./store_mark.ts";
 
@@ -41,6 +42,7 @@ export async function openKvFile(where: KvFile): Promise<MarkedKv> {
   );
   try {
     const kv = await openFile(where);
+    await makePrivate(directory);
     const mark = new StoreMark(`${directory}/${where.mark}`);
     return {
       mark,
@@ -84,7 +86,7 @@ function unusable(place: string, error: unknown): StorageError {
 
 async function makeDirectory(path: string): Promise<void> {
   try {
-    await Deno.mkdir(path, { recursive: true });
+    await Deno.mkdir(path, { recursive: true, mode: privateFolderMode });
   } catch (error) {
     if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
     throw new Error("it is a file", { cause: error });

@@ -2,6 +2,7 @@
  * Small files in the data directory that are replaced as a whole: after a crash there is either the
  * old one or the new one.
  */
+import { privateFileMode } from "./private_files.ts";
 
 /** Replaces the contents of a file with `text`. They are on the disk when this returns. */
 export function replaceFile(path: string, text: string): void {
@@ -11,6 +12,7 @@ export function replaceFile(path: string, text: string): void {
       write: true,
       create: true,
       truncate: true,
+      mode: privateFileMode,
     });
     const bytes = new TextEncoder().encode(text);
     for (let at = 0; at < bytes.length;) {

@@ -7,6 +7,7 @@
  * not ahead. It is not synced: the page cache survives a crash of the process, and after a power
  * failure an older mark is enough. A damaged mark counts as none.
  */
+import { privateFileMode } from "./private_files.ts";
 import { openRecord, RecordError, recordKind, seal, unseal } from "./record.ts";
 
 /** A commit of a store. */
@@ -56,7 +57,11 @@ export class StoreMark {
         .fixed32(incarnation).string(storeId).string(stamp),
     );
     try {
-      this.#file ??= Deno.openSync(this.#path, { write: true, create: true });
+      this.#file ??= Deno.openSync(this.#path, {
+        write: true,
+        create: true,
+        mode: privateFileMode,
+      });
       this.#file.seekSync(0, Deno.SeekMode.Start);
       this.#file.writeSync(sealed);
     } catch {

@@ -1,40 +1,58 @@
 /** Knows the callers of one router or sidecar, and whether a caller without a role is served. */
-import { invalidArgument } from "../../base/errors.ts";
+import { invalidArgument, notAccepted, quote } from "../../base/errors.ts";
 import { booleanOption, requiredObject } from "../../base/options.ts";
+import { readerRoles, type Role } from "./roles.ts";
 import {
   type Caller,
   type Callers,
+  certificateKey,
   parseTokensFile,
   tokenKey,
 } from "./tokens_file.ts";
 
-/** Who may call a router or a sidecar. */
+/** Who may call a router or a sidecar, and its own token. */
 export interface AccessOptions {
   /** The text of a tokens file. Without it, every caller may do everything. @default none */
   readonly tokens?: string;
   /**
-   * False while a cluster changes over to tokens: a caller without a token may still do everything.
+   * False while a cluster changes over to tokens: a call without its role is logged, and served.
    * @default true if `tokens` is set
    */
   readonly required?: boolean;
+  /** True if `/metrics` needs the token of a viewer. @default false */
+  readonly requiredForMetrics?: boolean;
+  /** A token with the role `node`, sent to routers and sidecars, never to services. @default none */
+  readonly nodeToken?: string;
+}
+
+/** What a caller has shown to prove its role. */
+export interface Shown {
+  /** The header `authorization`. */
+  readonly authorization: string | undefined;
+  /** The names in its verified certificate. */
+  readonly certificateNames?: () => readonly string[];
 }
 
 export class Access {
   /** True if a caller without a token or a known certificate is refused. */
   readonly isRequired: boolean;
+  readonly #isRequiredForMetrics: boolean;
   #callers: Callers | undefined;
 
   /** Checks the options. InvalidArgument names the invalid one. */
   constructor(options: AccessOptions = {}) {
-    const { tokens, required } = requiredObject("access", options);
-    const hasTokens = tokens !== undefined;
-    this.isRequired = booleanOption("access.required", required, hasTokens);
-    if (!hasTokens && !this.isRequired) return;
-    if (typeof tokens !== "string") {
-      const rule = "must be the text of a tokens file";
-      throw invalidArgument("access.tokens", rule, tokens);
-    }
-    this.#callers = parseTokensFile("access.tokens", tokens);
+    const { tokens } = requiredObject("access", options);
+    if (tokens !== undefined) this.setTokens(tokens);
+    const demand = (
+      name: "required" | "requiredForMetrics",
+      fallback: boolean,
+    ): boolean => {
+      const isSet = booleanOption(`access.${name}`, options[name], fallback);
+      if (!isSet || this.hasTokens) return isSet;
+      throw notAccepted(`access.${name}`, 'needs "access.tokens" too');
+    };
+    this.isRequired = demand("required", this.hasTokens);
+    this.#isRequiredForMetrics = demand("requiredForMetrics", false);
   }
 
   /** True if there is a tokens file. Without one, tokens are ignored. */
@@ -42,8 +60,51 @@ export class Access {
     return this.#callers !== undefined;
   }
 
+  /** Replaces all callers. If `tokens` is invalid, it throws and the old callers stay. */
+  setTokens(tokens: string): void {
+    if (typeof tokens !== "string") {
+      const rule = "must be the text of a tokens file";
+      throw invalidArgument("access.tokens", rule, tokens);
+    }
+    this.#callers = parseTokensFile("access.tokens", tokens);
+  }
+
   /** The owner of `token`, or undefined. Do not keep the answer: tokens can be revoked. */
   callerOfToken(token: string): Caller | undefined {
     return this.#callers?.get(tokenKey(token));
+  }
+
+  /** Says which role a caller needs and lacks. Undefined if it has one of `permitted`. */
+  missingRole(permitted: readonly Role[], shown: Shown): string | undefined {
+    const caller = this.#identify(shown);
+    const isKnown = typeof caller !== "string";
+    if (isKnown && permitted.includes(caller.role)) return undefined;
+    const needed = permitted.join(", ").replace(/, (\w+)$/, " or $1");
+    return `the call needs the role ${needed}, but ${
+      isKnown ? `${quote(caller.name)} has the role ${caller.role}` : caller
+    }`;
+  }
+
+  /** Why a request with this header may not read `/metrics`. Undefined if it may. */
+  metricsRefusal(authorization: string | undefined): string | undefined {
+    if (!this.#isRequiredForMetrics) return undefined;
+    return this.missingRole(readerRoles, { authorization });
+  }
+
+  /** The caller, or why it is unknown. If there is a token, the certificate does not count. */
+  #identify({ authorization, certificateNames }: Shown): Caller | string {
+    if (authorization !== undefined) {
+      const token = /^Bearer +(\S+)$/i.exec(authorization)?.[1];
+      if (token === undefined) return 'its authorization is not "Bearer TOKEN"';
+      return this.callerOfToken(token) ?? "its token is not in the tokens file";
+    }
+    const names = certificateNames?.() ?? [];
+    for (const name of names) {
+      const caller = this.#callers?.get(certificateKey(name));
+      if (caller !== undefined) return caller;
+    }
+    if (names.length === 0) return "it has no token";
+    const name = quote(names[0]);
+    return `it has no token, and its certificate ${name} is not in the tokens file`;
   }
 }

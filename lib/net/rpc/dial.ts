@@ -4,6 +4,12 @@ import { requiredObject } from "../../base/options.ts";
 import type { ServerTlsOptions } from "./server_options.ts";
 import { requireCertificates, requireKeyPair } from "../runtime/pem.ts";
 
+/**
+ * How a router or sidecar proves its role to other routers and sidecars. Services must not get the
+ * token: `ChannelPool.forServices` keeps it from them.
+ */
+export type Dial = Pick<ConnectOptions, "tls" | "bearerToken">;
+
 /** Checks `dialTls` and adds the server's own certificate, for peers that require one. */
 export function dialOf(
   dialTls: ClientTlsOptions | undefined,

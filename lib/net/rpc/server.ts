@@ -12,14 +12,17 @@ import { drainTimeoutMs } from "../limits.ts";
 import { grpc } from "../runtime/grpc.ts";
 import { warnAboutRelease } from "../runtime/deno_release.ts";
 import { bufferOf, bytesOf } from "../runtime/message_stream.ts";
+import { logRefusedHandshakes } from "../tls/refused_handshakes.ts";
 import type { Method, MethodTypes, Service } from "../../../proto/service.ts";
 import { type FaultReport, handleCalls } from "./call.ts";
 import type { Handlers } from "./handler.ts";
 import { OpenCalls } from "./open_calls.ts";
 import {
+  renewCredentials,
   type ResolvedRpcServerOptions,
   resolveRpcServerOptions,
   type RpcServerOptions,
+  type ServerTlsOptions,
 } from "./server_options.ts";
 
 /** A gRPC server. Add services, then listen. */
@@ -30,10 +33,24 @@ export class RpcServer implements AsyncDisposable {
   readonly #open = new OpenCalls();
   #closing: Promise<void> | undefined;
 
-  constructor(options: RpcServerOptions | undefined, report: FaultReport) {
+  /** `gate` sees each call before its handler, and can refuse it. */
+  constructor(
+    options: RpcServerOptions | undefined,
+    report: FaultReport,
+    gate?: grpc.ServerInterceptor,
+  ) {
     this.#options = resolveRpcServerOptions(options);
     this.#report = report;
-    this.#server = new grpc.Server(this.#options.server);
+    this.#server = new grpc.Server({
+      ...this.#options.server,
+      interceptors: gate ? [gate] : [],
+    });
+    if (options?.tls !== undefined) logRefusedHandshakes(this.#server);
+  }
+
+  /** Uses `tls` for new connections. Open connections stay. */
+  renewTls(tls: ServerTlsOptions): void {
+    renewCredentials(this.#options.credentials, tls);
   }
 
   /** Serves `service` with `handlers`. Methods without a handler answer Unimplemented. */

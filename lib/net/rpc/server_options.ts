@@ -91,13 +91,30 @@ export function resolveRpcServerOptions(
   };
 }
 
+/** Returns `tls`, or throws InvalidArgument with the invalid item. */
+export function requireServerTls(tls: ServerTlsOptions): ServerTlsOptions {
+  const { cert, key, clientCa } = requiredObject("tls", tls);
+  requireKeyPair("tls", cert, key);
+  if (clientCa !== undefined) requireCertificates("tls.clientCa", clientCa);
+  return tls;
+}
+
+/** Makes the listeners that use `credentials` use `tls` for new connections. */
+export function renewCredentials(
+  credentials: grpc.ServerCredentials,
+  tls: ServerTlsOptions,
+): void {
+  // The method is protected, so it is called by its name as a string.
+  credentials["updateSecureContextOptions"](
+    credentialsFor(tls)._getSecureContextOptions(),
+  );
+}
+
 function credentialsFor(
   tls: ServerTlsOptions | undefined,
 ): grpc.ServerCredentials {
   if (tls === undefined) return grpc.ServerCredentials.createInsecure();
-  const { cert, key, clientCa } = requiredObject("tls", tls);
-  requireKeyPair("tls", cert, key);
-  if (clientCa !== undefined) requireCertificates("tls.clientCa", clientCa);
+  const { cert, key, clientCa } = requireServerTls(tls);
   // Root certificates are always set. Otherwise the runtime adds all its authorities to the chain
   // that it sends, and handshakes fail.
   return grpc.ServerCredentials.createSsl(

@@ -3,7 +3,8 @@
  * that received them. The called node pulls them from the others for its consumer, and forwards
  * acks to the node named by their partition. A call between nodes is not forwarded again.
  */
-import { type ConnectOptions, quickPings } from "../../net/channel_options.ts";
+import type { Dial } from "../../net/rpc/dial.ts";
+import { quickPings } from "../../net/channel_options.ts";
 import { pause } from "../../base/pause.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import {
@@ -49,7 +50,7 @@ export interface PullRelayParts extends RouterPlace {
   readonly local: PulledStages;
   readonly scheduler: Scheduler;
   /** Options to reach the other nodes. */
-  readonly dial: Pick<ConnectOptions, "tls">;
+  readonly dial: Dial;
 }
 
 export class PullRelay implements PullSupplyPort, AsyncDisposable {

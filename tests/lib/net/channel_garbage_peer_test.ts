@@ -101,7 +101,10 @@ for (const { name, says, error, code = Code.Unavailable } of peers) {
         assertEquals(Code[plain.code], Code[code], plain.message);
         assert(error.test(plain.message), plain.message);
         assertEquals(Code[tls.code], "Unavailable", tls.message);
-        assert(/no connection within 300 ms/.test(tls.message), tls.message);
+        const reason = says === "goodbye" || says.length === 0
+          ? "no connection within 300 ms"
+          : "TLS failed: the server answered in plaintext";
+        assert(tls.message.includes(reason), tls.message);
         assert(!/Resolution note|Z\)/.test(tls.message), tls.message);
       } finally {
         peer.close();

@@ -1,0 +1,182 @@
+/**
+ * The certificates and tokens of one router or sidecar. Its servers and connections all get them
+ * from here, so one call renews them everywhere.
+ */
+import { systemClock } from "../../base/clock.ts";
+import { notAccepted } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { requiredObject } from "../../base/options.ts";
+import { type Metric, single } from "../../monitor/sample.ts";
+import { type ClientTlsOptions, requireToken } from "../channel_options.ts";
+import { expiryReminderMs } from "../limits.ts";
+import { type Dial, dialOf } from "../rpc/dial.ts";
+import { RpcServer } from "../rpc/server.ts";
+import {
+  requireServerTls,
+  type RpcServerOptions,
+  type ServerTlsOptions,
+} from "../rpc/server_options.ts";
+import {
+  expiriesOf,
+  type Expiry,
+  expiryMetric,
+  warnOfExpiries,
+} from "../tls/expiry.ts";
+import { Access, type AccessOptions } from "./access.ts";
+import { CallGate } from "./call_gate.ts";
+import { exposureWarning, type Listened } from "./exposure.ts";
+
+/** New certificates and tokens for a running router or sidecar. An absent item stays as it is. */
+export interface Renewal {
+  /** Replaces `settings.grpc.tls`. */
+  readonly tls?: ServerTlsOptions;
+  /** Replaces the given items of `settings.dialTls`. */
+  readonly dialTls?: ClientTlsOptions;
+  /** Replaces `settings.access.tokens`. */
+  readonly tokens?: string;
+  /** Replaces `settings.access.nodeToken`. */
+  readonly nodeToken?: string;
+}
+
+/** The settings that routers and sidecars share. */
+export interface GuardSettings {
+  readonly grpc?: RpcServerOptions;
+  readonly dialTls?: ClientTlsOptions;
+  readonly access?: AccessOptions;
+}
+
+export class Guard {
+  readonly access: Access;
+  /** Always has the current certificate and token, also in a shallow copy. */
+  readonly dial: Dial;
+  readonly #gate: CallGate | undefined;
+  readonly #servers: RpcServer[] = [];
+  #grpc: RpcServerOptions;
+  #dialTls: ClientTlsOptions | undefined;
+  #nodeToken: string | undefined;
+  #expiries: readonly Expiry[] = [];
+  #reminder: ReturnType<typeof setInterval> | undefined;
+
+  /** Checks the settings. InvalidArgument names the invalid one. */
+  constructor({ grpc = {}, dialTls, access }: GuardSettings) {
+    this.access = new Access(access);
+    if (this.access.hasTokens) this.#gate = new CallGate(this.access);
+    if (grpc.tls !== undefined) requireServerTls(grpc.tls);
+    if (access?.nodeToken !== undefined) this.#setNodeToken(access.nodeToken);
+    this.#grpc = grpc;
+    this.#dialTls = dialTls;
+    this.dial = {
+      ...dialOf(dialTls, grpc.tls),
+      ...this.#nodeToken ? { bearerToken: () => this.#nodeToken! } : {},
+    };
+  }
+
+  /** Throws InvalidArgument if routers with the same settings would refuse this one. */
+  requireNodeRole(): void {
+    if (!this.access.isRequired) return;
+    if (this.#nodeToken || this.#grpc.tls?.clientCa) return;
+    throw notAccepted(
+      "access.nodeToken",
+      "must be set in a cluster that requires tokens, or the routers refuse each other",
+    );
+  }
+
+  /** Creates a server that checks roles. The caller closes it. */
+  newServer(): RpcServer {
+    const server = new RpcServer(this.#grpc, report, this.#gate?.interceptor);
+    this.#servers.push(server);
+    return server;
+  }
+
+  /** Warns of unprotected addresses now, and of expiring certificates until `close`. */
+  start(addresses: Listened): void {
+    const { isRequired, hasTokens } = this.access;
+    const warning = exposureWarning(addresses, {
+      hasTls: this.#grpc.tls !== undefined,
+      tokens: isRequired ? "required" : hasTokens ? "optional" : "none",
+    });
+    if (warning !== undefined) log.warn(warning);
+    this.#checkExpiries();
+    if (this.#expiries.length === 0) return;
+    this.#reminder = setInterval(() => this.#checkExpiries(), expiryReminderMs);
+  }
+
+  /** Throws InvalidArgument at the first invalid item, whose old value stays in use. */
+  renew(renewal: Renewal): void {
+    const { tls, dialTls, tokens, nodeToken } = requiredObject(
+      "renewal",
+      renewal,
+    );
+    if (nodeToken !== undefined) {
+      requireStartedWith("access.nodeToken", this.#nodeToken);
+      this.#setNodeToken(nodeToken);
+    }
+    if (tokens !== undefined) {
+      const gate = requireStartedWith("access.tokens", this.#gate);
+      this.access.setTokens(tokens);
+      gate.checkStreams();
+    }
+    if (tls !== undefined) this.#renewServers(tls);
+    if (tls !== undefined || dialTls !== undefined) {
+      this.#renewDial({ ...this.#dialTls, ...dialTls });
+      this.#checkExpiries();
+    }
+  }
+
+  *metrics(): Iterable<Metric> {
+    yield expiryMetric(this.#expiries);
+    if (this.#gate === undefined) return;
+    yield single(
+      "conveyor_calls_without_role_total",
+      "counter",
+      "Calls that were refused for their role, or would be if tokens were required.",
+      this.#gate.callsWithoutRole,
+    );
+  }
+
+  close(): void {
+    clearInterval(this.#reminder);
+  }
+
+  #setNodeToken(token: string): void {
+    this.#nodeToken = requireToken(token, "access.nodeToken");
+  }
+
+  #renewServers(tls: ServerTlsOptions): void {
+    const { clientCa } = requireStartedWith("tls", this.#grpc.tls);
+    requireServerTls(tls);
+    if ((clientCa === undefined) !== (tls.clientCa === undefined)) {
+      throw notAccepted(
+        "tls.clientCa",
+        "can be added or removed only by a restart",
+      );
+    }
+    this.#grpc = { ...this.#grpc, tls };
+    for (const server of this.#servers) server.renewTls(tls);
+  }
+
+  /** Changes the options in place. Channels read them for each new connection. */
+  #renewDial(dialTls: ClientTlsOptions): void {
+    const inUse = requireStartedWith("dialTls", this.dial.tls);
+    Object.assign(inUse, dialOf(dialTls, this.#grpc.tls).tls);
+    this.#dialTls = dialTls;
+  }
+
+  #checkExpiries(): void {
+    const { tls } = this.#grpc;
+    this.#expiries = expiriesOf(
+      { server: tls?.cert, client: this.#dialTls?.cert },
+      { client_ca: tls?.clientCa, ca: this.#dialTls?.ca },
+    );
+    warnOfExpiries(this.#expiries, systemClock.nowMs());
+  }
+}
+
+function report(path: string, error: unknown): void {
+  log.error("Call failed", { path, error });
+}
+
+function requireStartedWith<T>(name: string, value: T | undefined): T {
+  if (value !== undefined) return value;
+  throw notAccepted(name, "can be renewed only if it was set at the start");
+}

@@ -1,0 +1,134 @@
+// Pure
+/**
+ * Who may call each method of routers and sidecars. An operator may call all of them, so the rows
+ * list only the other roles. A method without a row is for operators only.
+ *
+ * A new method needs a row here. Then `deno task roles` writes the table of docs/operations.md.
+ */
+import type { Role } from "./roles.ts";
+
+/** The roles that may call a method, or "anyone" if it needs no token. */
+export type Permitted = readonly Role[] | "anyone";
+
+const operators: Permitted = [];
+const nodes: Permitted = ["node"];
+const sources: Permitted = ["source", "node"];
+const services: Permitted = ["service", "node"];
+const viewers: Permitted = ["viewer", "node"];
+const workers: Permitted = ["source", "service", "node"];
+const allRoles: Permitted = ["source", "service", "viewer", "node"];
+
+/** The rows, by service and method. */
+export const methodRoles: Readonly<
+  Record<string, Readonly<Record<string, Permitted>>>
+> = {
+  "conveyor.source.SourceRouter": {
+    PushRecords: sources,
+    RequestCredits: sources,
+  },
+  "conveyor.source.SourceService": {
+    PushRecords: sources,
+    RequestCredits: sources,
+    PullRecords: services,
+    Acknowledge: services,
+    GetWatermark: allRoles,
+  },
+  "conveyor.registry.ServiceRegistry": {
+    Register: services,
+    Deregister: services,
+    Heartbeat: services,
+    JoinGroup: services,
+    LeaveGroup: services,
+    ListServices: allRoles,
+    WatchServices: allRoles,
+    GetServiceEndpoints: allRoles,
+  },
+  "conveyor.checkpoint.CheckpointService": {
+    CommitOffset: workers,
+    ReportWatermark: workers,
+    SaveCheckpoint: workers,
+    GetCheckpoint: workers,
+    CommitGroupOffset: services,
+    GetSourceOffset: allRoles,
+    GetWatermark: allRoles,
+    GetGroupOffsets: allRoles,
+    GetPipelineCheckpoints: workers,
+    HoldOffset: nodes,
+    SkipRefusedRecords: nodes,
+    ResetSourceOffset: operators,
+  },
+  "conveyor.router.RouterAdmin": {
+    GetPipeline: viewers,
+    ListPipelines: viewers,
+    GetClusterStatus: viewers,
+    GetMetrics: viewers,
+    CreatePipeline: operators,
+    UpdatePipeline: operators,
+    DeletePipeline: operators,
+    EnablePipeline: operators,
+    DisablePipeline: operators,
+  },
+  "conveyor.router.DeadLetters": {
+    Stats: viewers,
+    // The dashboard of one router shows and replays the dead letters of all.
+    List: nodes,
+    Get: nodes,
+    Replay: nodes,
+    Keep: nodes,
+    Discard: operators,
+  },
+  "conveyor.trace.RecordTraces": { TraceRecord: viewers },
+  "conveyor.backup.BackupService": {
+    ListSnapshots: viewers,
+    GetStateMetadata: viewers,
+    CreateSnapshot: operators,
+    StreamSnapshot: operators,
+    UploadSnapshot: operators,
+    RestoreSnapshot: operators,
+    DeleteSnapshot: operators,
+  },
+  "conveyor.cluster.ClusterService": {
+    ListNodes: viewers,
+    Status: viewers,
+    Propose: nodes,
+    ReadIndex: nodes,
+    RenewLeases: nodes,
+    AddNode: nodes,
+    PromoteLearner: nodes,
+    RemoveNode: operators,
+    TransferLeadership: operators,
+  },
+  "conveyor.cluster.RaftTransport": { Exchange: nodes, SendSnapshot: nodes },
+  "conveyor.sidecar.SidecarCoordinator": {
+    RegisterSidecar: nodes,
+    Heartbeat: nodes,
+    WatchPipelineAssignments: nodes,
+    DeregisterSidecar: nodes,
+  },
+  "conveyor.sidecar.SidecarDataPlane": {
+    PushRecords: sources,
+    ReceiveRecords: nodes,
+    GetPendingRecords: nodes,
+    GetHeldPartitions: nodes,
+    GetActivity: nodes,
+  },
+  "grpc.reflection.v1.ServerReflection": { ServerReflectionInfo: allRoles },
+  "grpc.reflection.v1alpha.ServerReflection": {
+    ServerReflectionInfo: allRoles,
+  },
+  "grpc.health.v1.Health": { Check: "anyone", List: "anyone", Watch: "anyone" },
+};
+
+const byPath: ReadonlyMap<string, Permitted> = new Map(
+  Object.entries(methodRoles).flatMap(([service, methods]) =>
+    Object.entries(methods).map(([method, roles]): [string, Permitted] => [
+      `/${service}/${method}`,
+      roles === "anyone" ? roles : [...roles, "operator"],
+    ])
+  ),
+);
+
+/** Who may call the method at `path`, operators included. */
+export function permittedAt(path: string): Permitted {
+  return byPath.get(path) ?? ["operator"];
+}

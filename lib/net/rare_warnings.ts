@@ -1,0 +1,28 @@
+/** Logs warnings that clients cause, without repeats, so that no client can fill the log. */
+import { type Clock, systemClock } from "../base/clock.ts";
+import { type Log, log } from "../base/log.ts";
+import { warningsMax, warningsPeriodMs } from "./limits.ts";
+
+export class RareWarnings {
+  readonly #clock: Clock;
+  readonly #log: Pick<Log, "warn">;
+  readonly #logged = new Set<string>();
+  #periodEndMs = -Infinity;
+
+  constructor(clock: Clock = systemClock, to: Pick<Log, "warn"> = log) {
+    this.#clock = clock;
+    this.#log = to;
+  }
+
+  warn(message: string, fields: Readonly<Record<string, string>>): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs >= this.#periodEndMs) {
+      this.#periodEndMs = nowMs + warningsPeriodMs;
+      this.#logged.clear();
+    }
+    const key = [message, ...Object.values(fields)].join("\n");
+    if (this.#logged.size >= warningsMax || this.#logged.has(key)) return;
+    this.#logged.add(key);
+    this.#log.warn(message, fields);
+  }
+}

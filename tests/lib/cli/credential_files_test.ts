@@ -1,0 +1,29 @@
+import { assertEquals } from "@std/assert";
+import { Configuration } from "../../../lib/cli/configuration.ts";
+import { CredentialFiles } from "../../../lib/cli/credential_files.ts";
+import { serverSettings } from "../../../lib/cli/server_settings.ts";
+import { inFolder } from "../../fixtures/in_folder.ts";
+
+Deno.test("CredentialFiles renews a changed file once it is stable, and outlives a missing one", () =>
+  inFolder(async (folder) => {
+    const [key, path] = ["access.tokens_file", `${folder}/tokens`];
+    const values = new Map([[key, { value: path, place: "--tokens-file" }]]);
+    const config = new Configuration(serverSettings, [values]);
+    using files = new CredentialFiles(config, () => Deno.readTextFile(path));
+    await Deno.writeTextFile(path, "first");
+    await files.readFirst(key);
+    const renewed: unknown[] = [];
+    const check = (isForced = false) =>
+      files.check(({ tokens }) => renewed.push(tokens), isForced);
+    for (
+      const text of ["first", "first", "", "sec", "second", "second", "second"]
+    ) {
+      await Deno.writeTextFile(path, text);
+      await check();
+    }
+    await Deno.remove(path);
+    await check(true);
+    await Deno.writeTextFile(path, "third");
+    await check(true);
+    assertEquals(renewed, ["second", "third"]);
+  }));

@@ -1,0 +1,33 @@
+import { assertEquals } from "@std/assert";
+import {
+  methodRoles,
+  permittedAt,
+} from "../../../../lib/net/access/method_roles.ts";
+import {
+  rolesPage,
+  roleTable,
+  roleTablePattern,
+} from "../../../fixtures/role_table.ts";
+import { servedPaths } from "../../../fixtures/role_tokens.ts";
+
+Deno.test("methodRoles has a row for each method of the wire contract, and for no other", () => {
+  const rows = Object.entries(methodRoles).flatMap(([service, methods]) =>
+    Object.keys(methods).map((method) => `/${service}/${method}`)
+  );
+  assertEquals(
+    [...new Set(rows).symmetricDifference(new Set(servedPaths()))],
+    [],
+    "add the row to lib/net/access/method_roles.ts, and run: deno task roles",
+  );
+});
+
+Deno.test("permittedAt() leaves a method without a row to operators", () => {
+  assertEquals(permittedAt("/conveyor.router.RouterAdmin/New"), ["operator"]);
+});
+
+Deno.test("the manual has the table of roles that the code has", () => {
+  const [table = ""] =
+    roleTablePattern.exec(Deno.readTextFileSync(rolesPage)) ?? [];
+  const cells = (text: string) => text.replaceAll(/([ -])\1+/g, "$1");
+  assertEquals(cells(table), roleTable(), "run: deno task roles");
+});
