@@ -101,3 +101,43 @@ export const cursorLagRecordsMax = 100_000;
 /** Unsettled records and bytes of a source with a port. Above them, senders must try again. */
 export const deliveredRecordsMax = 100_000;
 export const deliveredBytesMax = 64 * 1024 * 1024;
+
+/** Bytes of a line or a CSV row. A longer one becomes an unreadable record with its first bytes. */
+export const lineBytesMax = 8 * 1024 * 1024;
+/** Lines of a CSV row. If a quote is still open then, the first line is unreadable. */
+export const csvRowLinesMax = 1_000;
+/** Characters of a name in a CSV header, which each record repeats. A longer one is unreadable. */
+export const csvNameCharsMax = 1_024;
+/** Bytes of a file or an object that are split into records at a time. */
+export const readChunkBytes = 64 * 1024;
+/** Files that a `file` source keeps open. With more, the source waits and says why. */
+export const openFilesMax = 4_000;
+/** Time between checks for new files and lines. */
+export const filePollMs = 250;
+/** Time without a change after which a rotated or deleted file is closed. */
+export const fileQuietMs = 30_000;
+/** Bytes at the start of a file, and of the last line read, that show whether it was overwritten. */
+export const fileCheckBytes = 1_024;
+/** Timeout of a request to a server, if the stage's timeout does not apply. */
+export const httpRequestMs = 30_000;
+/** Bytes of an HTTP answer that are read. The rest is dropped. */
+export const httpAnswerBytesMax = 32 * 1024 * 1024;
+/** Characters of an HTTP answer in an error. The rest is cut. */
+export const httpErrorCharsMax = 1_000;
+/** Longest pause that a server can ask for. A longer one is cut. */
+export const retryAfterMsMax = 10 * 60_000;
+/** Bytes of one request to a source: the default, and the upper bound of the option. */
+export const requestBytes = 4 * 1024 * 1024;
+export const requestBytesMax = 32 * 1024 * 1024;
+/** Bytes of all open requests to an `http` source. Further requests get status 429. */
+export const openRequestBytesMax = 128 * 1024 * 1024;
+/** Time for the body of a request to arrive. Then the request gets status 408. */
+export const requestBodyMs = 30_000;
+/** Bytes of an object that are fetched at a time. */
+export const objectRangeBytes = 4 * 1024 * 1024;
+/** Unread objects that are kept from a listing. The next listing finds the newer ones. */
+export const objectsListedMax = 10_000;
+/** Objects that the cursor of an `s3` source names. All older ones count as read. */
+export const objectsRememberedMax = 2_000;
+/** Bytes of a document's id in Elasticsearch. A record with a longer one becomes a dead letter. */
+export const documentIdBytesMax = 512;

@@ -1,0 +1,138 @@
+/** The files that a `file` source reads: those that match its path, and those rotated away from it. */
+import { basename, dirname, join } from "node:path";
+import type { Log } from "../../../base/log.ts";
+import type { CursorRecord } from "../../cursor_record.ts";
+import { fileQuietMs, openFilesMax } from "../../limits.ts";
+import { ifFound } from "./disk.ts";
+import {
+  type Bookmark,
+  bookmarksOf,
+  bookmarkText,
+  cursorStart,
+  firstBookmark,
+  identityOf,
+} from "./file_cursor.ts";
+import { OpenFile } from "./open_file.ts";
+import type { FileSourceOptions } from "./spec.ts";
+
+export class FileSet implements Disposable {
+  readonly #options: FileSourceOptions;
+  readonly #log: Log;
+  /** By identity, the oldest file first. */
+  readonly #open = new Map<string, OpenFile>();
+  /** The bookmarks of the stored cursor, until the first scan. */
+  readonly #stored: Map<string, Bookmark>;
+  /** After an edit of `path`, the files of the old path must not count as rotated. */
+  readonly #isSamePath: boolean;
+
+  constructor(options: FileSourceOptions, cursor: string, log: Log) {
+    this.#options = options;
+    this.#log = log;
+    this.#stored = bookmarksOf(cursor);
+    this.#isSamePath = cursor.startsWith(cursorStart(options.path));
+  }
+
+  get isEmpty(): boolean {
+    return this.#open.size === 0;
+  }
+
+  /** Looks for new files, and yields the new records of all files. */
+  async *read(nowMs: number): AsyncGenerator<readonly CursorRecord[]> {
+    const { follow, last_line_after: lastLineMs } = this.#options;
+    const matching = this.#scan();
+    for (const [id, file] of this.#open) {
+      let cursor: string | undefined;
+      const others = (): string => cursor ??= this.#cursorWithout(file);
+      yield* file.read(nowMs, others);
+      const quietMs = file.quietMs(nowMs);
+      const isOver = !matching.has(id) && quietMs >= fileQuietMs;
+      if (!follow || isOver || quietMs >= lastLineMs) yield file.finish(others);
+      if (!isOver) continue;
+      this.#open.delete(id);
+      file.close();
+      yield [{ cursor: others(), skip: true }];
+    }
+  }
+
+  [Symbol.dispose](): void {
+    for (const file of this.#open.values()) file.close();
+    this.#open.clear();
+  }
+
+  /** Opens new files. Returns the identities of the files that match. */
+  #scan(): ReadonlySet<string> {
+    const { path } = this.#options;
+    const rotated = this.#isSamePath && this.#stored.size > 0
+      ? filesIn(dirname(path), () => true)
+        .filter(({ id }) => this.#stored.has(id))
+      : [];
+    const matching = matchingFiles(path);
+    for (const { id, path } of [...rotated, ...matching]) {
+      if (!this.#open.has(id)) this.#openFile(path);
+    }
+    if (this.#isSamePath && this.#stored.size > 0) {
+      this.#log.warn("Files removed since the last read: they are skipped", {
+        path,
+        count: this.#stored.size,
+      });
+    }
+    this.#stored.clear();
+    return new Set(matching.map(({ id }) => id));
+  }
+
+  #openFile(path: string): void {
+    const file = ifFound(() => Deno.openSync(path));
+    if (file === undefined) return;
+    // The name can belong to another file by now.
+    const id = identityOf(file.statSync());
+    if (this.#open.has(id)) return file.close();
+    const bookmark = this.#stored.get(id) ?? firstBookmark(id);
+    this.#stored.delete(id);
+    this.#open.set(
+      id,
+      new OpenFile(file, path, bookmark, this.#options, this.#log),
+    );
+  }
+
+  #cursorWithout(file: OpenFile): string {
+    return cursorStart(this.#options.path) +
+      [...this.#open.values()].filter((other) => other !== file)
+        .map(({ bookmark }) => bookmarkText(bookmark)).join("");
+  }
+}
+
+interface FoundFile {
+  readonly id: string;
+  readonly path: string;
+  readonly modifiedMs: number;
+}
+
+/** As in a shell, `*` does not match the dot of a hidden file. */
+export function matchingFiles(path: string): readonly FoundFile[] {
+  if (ifFound(() => Deno.statSync(path))?.isDirectory) {
+    throw new Error(`it is a folder; to read its files, write "${path}/*"`);
+  }
+  const parts = basename(path).split(/\*+/).map(RegExp.escape);
+  const visible = parts[0] === "" ? "(?!\\.)" : "";
+  const pattern = new RegExp(`^${visible}${parts.join(".*")}$`, "s");
+  const files = filesIn(dirname(path), (name) => pattern.test(name));
+  if (files.length <= openFilesMax) return files;
+  throw new Error(
+    `at most ${openFilesMax} files may match, found ${files.length}; move some away`,
+  );
+}
+
+/** The oldest file comes first. */
+function filesIn(
+  folder: string,
+  matches: (name: string) => boolean,
+): FoundFile[] {
+  return Array.from(Deno.readDirSync(folder), ({ name }) => name)
+    .filter(matches).sort().flatMap((name) => {
+      const path = join(folder, name);
+      const info = ifFound(() => Deno.statSync(path));
+      if (!info?.isFile) return [];
+      const modifiedMs = info.mtime?.getTime() ?? 0;
+      return [{ id: identityOf(info), path, modifiedMs }];
+    }).sort((a, b) => a.modifiedMs - b.modifiedMs);
+}

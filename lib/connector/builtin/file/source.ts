@@ -1,0 +1,50 @@
+/** Reads files once, or follows them. It polls, because network file systems report no changes. */
+import { systemClock } from "../../../base/clock.ts";
+import type { Log } from "../../../base/log.ts";
+import { pause } from "../../../base/pause.ts";
+import type { CursorRecord } from "../../cursor_record.ts";
+import type { ReadStart, SourceDriver } from "../../hosted/contract.ts";
+import { filePollMs } from "../../limits.ts";
+import { diskError } from "./disk.ts";
+import { FileSet, matchingFiles } from "./file_set.ts";
+import type { FileSourceOptions } from "./spec.ts";
+
+export const driver: SourceDriver<FileSourceOptions> = {
+  check({ path }) {
+    try {
+      const isEmpty = matchingFiles(path).length === 0;
+      return Promise.resolve(isEmpty ? [`No file matches "${path}" yet`] : []);
+    } catch (error) {
+      return Promise.reject(diskError(`read "${path}"`, error));
+    }
+  },
+  open: (options, { log }) => ({ read: (start) => read(options, start, log) }),
+};
+
+async function* read(
+  options: FileSourceOptions,
+  { cursor = "", signal }: ReadStart,
+  log: Log,
+): AsyncGenerator<readonly CursorRecord[]> {
+  const { path, follow } = options;
+  try {
+    using files = new FileSet(options, cursor, log);
+    do {
+      let isIdle = true;
+      for await (const records of files.read(systemClock.monotonicMs())) {
+        if (signal.aborted) return;
+        if (records.length === 0) continue;
+        isIdle = false;
+        yield records;
+      }
+      if (follow) await pause(isIdle ? filePollMs : 0, signal);
+      else if (files.isEmpty) throw new Error("no file matches");
+      else log.info("Files read to their end", { path });
+    } while (follow && !signal.aborted);
+  } catch (error) {
+    throw diskError(`read "${path}"`, error);
+  }
+  // If the reader ended, the host would start it again.
+  if (signal.aborted) return;
+  await new Promise((resolve) => signal.addEventListener("abort", resolve));
+}

@@ -1,0 +1,134 @@
+import { gzipSync } from "node:zlib";
+import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import { FileSet } from "../../../../../lib/connector/builtin/file/file_set.ts";
+import { fileSource } from "../../../../../lib/connector/builtin/file/spec.ts";
+import type { CursorRecord } from "../../../../../lib/connector/cursor_record.ts";
+import { fileQuietMs } from "../../../../../lib/connector/limits.ts";
+import {
+  optionsOf,
+  stageOf,
+  textOf,
+} from "../../../../connectors/direct_stage.ts";
+import { inFolder } from "../../../../fixtures/in_folder.ts";
+
+/** Follows a path, and keeps the records that it has read. */
+class Follower implements Disposable {
+  readonly stage = stageOf();
+  readonly records: CursorRecord[] = [];
+  readonly #files: FileSet;
+
+  constructor(path: string, cursor = "", given = {}) {
+    const options = optionsOf(fileSource, { path, follow: true, ...given });
+    this.#files = new FileSet(options, cursor, this.stage.log);
+  }
+
+  get cursor(): string {
+    return this.records.at(-1)!.cursor;
+  }
+
+  get keys(): string[] {
+    return this.records.map(({ id }) => textOf(id?.idempotencyKey));
+  }
+
+  async read(nowMs = 0): Promise<string[]> {
+    const records = (await Array.fromAsync(this.#files.read(nowMs))).flat();
+    this.records.push(...records);
+    return records.filter(({ skip }) => !skip)
+      .map(({ payload, metadata }) => metadata!["error"] ?? textOf(payload));
+  }
+
+  [Symbol.dispose](): void {
+    this.#files[Symbol.dispose]();
+  }
+}
+
+function append(path: string, text: string): void {
+  Deno.writeTextFileSync(path, text, { append: true });
+}
+
+Deno.test("FileSet continues from each cursor with the same keys", () =>
+  inFolder(async (folder) => {
+    append(`${folder}/a.csv`, "n\n1\n2");
+    Deno.writeFileSync(`${folder}/b.csv.gz`, gzipSync("m\n3\n"));
+    Deno.writeFileSync(`${folder}/b.csv.gz`, gzipSync("4\n"), { append: true });
+    append(`${folder}/.hidden`, "5\n");
+    using first = new Follower(`${folder}/*`, "generate:7", { follow: false });
+    const all = await first.read();
+    assertEquals(all, ['{"n":"1"}', '{"n":"2"}', '{"m":"3"}', '{"m":"4"}']);
+    for (const [at, { cursor }] of first.records.entries()) {
+      using next = new Follower(`${folder}/*`, cursor, { follow: false });
+      assertEquals(await next.read(), all.slice(at + 1));
+      assertEquals(next.keys, first.keys.slice(at + 1));
+    }
+  }));
+
+Deno.test("FileSet reads a rotated file to its end, also after a restart", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/app.log`;
+    append(path, "same\nha");
+    using running = new Follower(path);
+    assertEquals(await running.read(), ["same"]);
+    Deno.renameSync(path, `${path}.1`);
+    append(`${path}.1`, "lf\n");
+    append(path, "same\n");
+    using restarted = new Follower(path, running.cursor);
+    assertEquals(await restarted.read(), ["half", "same"]);
+    assertEquals(await running.read(), ["half", "same"]);
+    assertEquals(new Set(running.keys).size, 3);
+    append(`${path}.1`, "late\nlast");
+    Deno.removeSync(`${path}.1`);
+    assertEquals(await running.read(), ["late"]);
+    assertEquals(await running.read(fileQuietMs), ["last"]);
+    assertEquals(running.cursor.split(" ").length, 2);
+  }));
+
+Deno.test("FileSet starts again with new keys in a truncated or overwritten file", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a`;
+    const long = "x".repeat(2_000);
+    append(path, `${long}\nold\n`);
+    using running = new Follower(path);
+    await running.read();
+    Deno.truncateSync(path);
+    assertEquals(await running.read(), []);
+    append(path, `${long}\nold\n`);
+    assertEquals(await running.read(), [long, "old"]);
+    assertNotEquals(running.keys[0], running.keys[2]);
+    Deno.writeTextFileSync(path, `${long}\nnew\n`);
+    using restarted = new Follower(path, running.cursor);
+    assertEquals(await restarted.read(), [long, "new"]);
+    assertMatch(restarted.stage.logged[0]!, /truncated or overwritten/);
+  }));
+
+Deno.test("FileSet keeps only the positions of matching files after an edit of the path", () =>
+  inFolder(async (folder) => {
+    append(`${folder}/a`, "1\n");
+    append(`${folder}/b`, "2\n");
+    using first = new Follower(`${folder}/a`);
+    await first.read();
+    append(`${folder}/a`, "3\n");
+    using other = new Follower(`${folder}/b`, first.cursor);
+    assertEquals(await other.read(), ["2"]);
+    using wider = new Follower(`${folder}/*`, first.cursor);
+    assertEquals((await wider.read()).sort(), ["2", "3"]);
+  }));
+
+Deno.test("FileSet warns about a last line without an end, and takes it when told to", () =>
+  inFolder(async (folder) => {
+    append(`${folder}/a`, "1");
+    using files = new Follower(`${folder}/a`, "", { last_line_after: "60s" });
+    assertEquals([await files.read(), await files.read(fileQuietMs)], [[], []]);
+    assertMatch(files.stage.logged[0]!, /last_line_after/);
+    assertEquals(await files.read(60_000), ["1"]);
+  }));
+
+Deno.test("FileSet reports a damaged gzip file, and reads the next one", () =>
+  inFolder(async (folder) => {
+    Deno.writeFileSync(`${folder}/a.gz`, gzipSync("lost\n").subarray(0, 12));
+    append(`${folder}/b`, "1\n");
+    using files = new Follower(`${folder}/*`, "", { follow: false });
+    assertMatch(
+      (await files.read()).join(),
+      /a.gz": the gzip data is damaged.*,1$/,
+    );
+  }));

@@ -1,0 +1,59 @@
+import { gunzipSync } from "node:zlib";
+import { assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../../../../lib/base/errors.ts";
+import { digest } from "../../../../../lib/connector/builtin/digest.ts";
+import { driver } from "../../../../../lib/connector/builtin/file/sink.ts";
+import { fileSink } from "../../../../../lib/connector/builtin/file/spec.ts";
+import {
+  openSink,
+  optionsOf,
+  textOf,
+} from "../../../../connectors/direct_stage.ts";
+import { inFolder } from "../../../../fixtures/in_folder.ts";
+import { rejection } from "../../../../fixtures/rejection.ts";
+
+Deno.test("file sink writes a file for each batch, and removes the draft of a crash", () =>
+  inFolder(async (folder) => {
+    Deno.writeTextFileSync(
+      `${folder}/.${digest(["test", "stage", "1"])}-0.tmp`,
+      "{",
+    );
+    await using sink = await openSink(
+      driver,
+      optionsOf(fileSink, { folder, gzip: true }),
+    );
+    assertMatch(
+      (await sink.write(['{\n"a":1}', "no", "2"])).join(),
+      /^ok,.*must be JSON.*,ok$/,
+    );
+    await sink.write(["3"]);
+    assertEquals(
+      Array.from(Deno.readDirSync(folder), ({ name }) => `${folder}/${name}`)
+        .sort()
+        .map((path) => textOf(gunzipSync(Deno.readFileSync(path)))),
+      ['{"a":1}\n2\n', "3\n"],
+    );
+  }));
+
+Deno.test("file sink appends CSV in which text stays text, also after half a line", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/new/a.csv`;
+    await using sink = await openSink(
+      driver,
+      optionsOf(fileSink, { path, columns: ["a", "b.c"] }),
+    );
+    await sink.write(['{"a":"=1+1","b":{"c":-12345678901234567890}}']);
+    Deno.writeTextFileSync(path, "torn", { append: true });
+    const results = await sink.write(['{"a":"x,\\"y\\"\\n"}', "[]", '{"z":1}']);
+    assertMatch(results.join(), /^ok,.*JSON object.*none of the columns/);
+    assertEquals(
+      Deno.readTextFileSync(path),
+      `a,b.c\n'=1+1,-12345678901234567890\ntorn\n"x,""y""\n",\n`,
+    );
+  }));
+
+Deno.test("file sink blames no record if it cannot write", () =>
+  inFolder(async (path) => {
+    await using sink = await openSink(driver, optionsOf(fileSink, { path }));
+    await rejection(sink.write(["1"]), Code.FailedPrecondition);
+  }));
