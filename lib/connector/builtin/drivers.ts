@@ -6,19 +6,31 @@ type Loaders<Driver> = {
 };
 
 export const sourceDrivers: Loaders<SourceDriver<unknown>> = {
+  file: () => import("./file/source.ts"),
   generate: () => import("./generate/source.ts"),
-  nats: withLibrary("./nats/source.ts"),
-  redis: withLibrary("./redis/source.ts"),
+  http: () => import("./http/source.ts"),
   kafka: withLibrary("./kafka/source.ts"),
+  nats: withLibrary("./nats/source.ts"),
+  otlp: () => import("./otlp/source.ts"),
   postgres: withLibrary("./postgres/source.ts"),
+  redis: withLibrary("./redis/source.ts"),
+  s3: () => import("./s3/source.ts"),
 };
 
 export const sinkDrivers: Loaders<SinkDriver<unknown>> = {
+  clickhouse: () => import("./clickhouse/sink.ts"),
+  elasticsearch: () => import("./elasticsearch/sink.ts"),
+  file: () => import("./file/sink.ts"),
+  http: () => import("./http/sink.ts"),
   kafka: withLibrary("./kafka/sink.ts"),
   log: () => import("./log/sink.ts"),
   nats: withLibrary("./nats/sink.ts"),
+  opensearch: () => import("./elasticsearch/sink.ts"),
+  otlp: () => import("./otlp/sink.ts"),
   postgres: withLibrary("./postgres/sink.ts"),
   redis: withLibrary("./redis/sink.ts"),
+  s3: () => import("./s3/sink.ts"),
+  stdout: () => import("./stdout/sink.ts"),
 };
 
 /**

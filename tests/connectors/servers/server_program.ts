@@ -4,6 +4,10 @@ import { fileURLToPath } from "node:url";
 import { signalled } from "../../fixtures/signalled.ts";
 import { until } from "../../fixtures/until.ts";
 
+/** The folder into which the scripts in `.ci/servers` install. */
+export const serversFolder: string = Deno.env.get("CONVEYOR_TEST_SERVERS") ??
+  `${Deno.env.get("HOME")}/.cache/conveyor-test-servers`;
+
 /** The folder of the test certificates. */
 export const tlsFolder: string = fileURLToPath(
   new URL("../../fixtures/tls", import.meta.url),

@@ -1,0 +1,117 @@
+/** Runs queries about one table over the HTTP interface of ClickHouse. Names are parameters. */
+import { Code } from "../../../base/errors.ts";
+import { answerError, blamelessCode, textOf } from "../http/answer.ts";
+import { HttpClient, type HttpRequest } from "../http/client.ts";
+import type { ClickHouseOptions } from "./spec.ts";
+
+const defaults = {
+  // The server answers after the rows are stored, so the status tells the outcome.
+  wait_end_of_query: "1",
+  async_insert: "0",
+  wait_for_async_insert: "1",
+  insert_distributed_sync: "1",
+  // Otherwise the server drops a misspelt field without a word.
+  input_format_skip_unknown_fields: "0",
+  date_time_input_format: "best_effort",
+};
+
+const aboutRow = new Set([
+  "ARGUMENT_OUT_OF_BOUND",
+  "CANNOT_CONVERT_TYPE",
+  "CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN",
+  "DECIMAL_OVERFLOW",
+  "FUNCTION_THROW_IF_VALUE_IS_NON_ZERO",
+  "ILLEGAL_DIVISION",
+  "INCORRECT_DATA",
+  "SIZES_OF_ARRAYS_DONT_MATCH",
+  "TOO_LARGE_STRING_SIZE",
+  "TYPE_MISMATCH",
+  "UNEXPECTED_DATA_AFTER_PARSED_VALUE",
+  "UNKNOWN_ELEMENT_OF_ENUM",
+  "VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE",
+  "VIOLATED_CONSTRAINT",
+]);
+const aboutOptions = new Set([
+  "ACCESS_DENIED",
+  "AUTHENTICATION_FAILED",
+  "READONLY",
+  "UNKNOWN_DATABASE",
+  "UNKNOWN_SETTING",
+  "UNKNOWN_TABLE",
+  "UNKNOWN_USER",
+]);
+
+export class ClickHouse implements Disposable {
+  readonly #options: ClickHouseOptions;
+  readonly #client: HttpClient;
+
+  constructor(options: ClickHouseOptions) {
+    this.#options = options;
+    this.#client = new HttpClient(options);
+  }
+
+  /** Returns the rows of a query, which can use `{database:String}` and `{table:String}`. */
+  async select<Row>(query: string): Promise<readonly Row[]> {
+    const text = await this.#run({ query: `${query} FORMAT JSONEachRow` }, {
+      body: new Uint8Array(0),
+    });
+    return text.split("\n").filter(Boolean).map((line) => JSON.parse(line));
+  }
+
+  /** Inserts the JSON lines of `request`. A table that remembers `token` drops a repeat. */
+  async insert(token: string, request: HttpRequest): Promise<void> {
+    await this.#run({
+      query:
+        "INSERT INTO {database:Identifier}.{table:Identifier} FORMAT JSONEachRow",
+      insert_deduplication_token: token,
+    }, request);
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  async #run(
+    parameters: Readonly<Record<string, string>>,
+    request: HttpRequest,
+  ): Promise<string> {
+    const { database, table, settings } = this.#options;
+    const url = new URL(this.#options.url);
+    const all = {
+      ...defaults,
+      ...Object.fromEntries(settings),
+      ...parameters,
+      param_database: database,
+      param_table: table,
+    };
+    for (const [name, value] of Object.entries(all)) {
+      url.searchParams.set(name, value);
+    }
+    const answer = await this.#client.send(url, { method: "POST", ...request });
+    const text = textOf(answer);
+    // An insert has no answer. A text is a late error, or the page of another server.
+    const isInsert = request.body!.length > 0;
+    if (answer.ok && (text === "" || !isInsert && text.startsWith("{"))) {
+      return text;
+    }
+    const code = codeOfError(text) ?? blamelessCode(answer.status);
+    const isAboutSetting = code === Code.InvalidArgument && !isInsert;
+    throw answerError(answer, isAboutSetting ? Code.FailedPrecondition : code);
+  }
+}
+
+/** The status does not tell who is at fault, but the name of the error does. */
+function codeOfError(text: string): Code | undefined {
+  // The text quotes the bad row before the name.
+  const name = [...text.matchAll(/\(([A-Z][A-Z\d_]+)\)/g)].at(-1)?.[1] ?? "";
+  if (aboutOptions.has(name)) return Code.FailedPrecondition;
+  const needsHalving = text.includes("Too many partitions for single INSERT");
+  return needsHalving || aboutRow.has(name) ||
+      /^CANNOT_PARSE_|_FROM_TEXT$/.test(name)
+    ? Code.InvalidArgument
+    : undefined;
+}

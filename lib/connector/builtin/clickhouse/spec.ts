@@ -1,0 +1,48 @@
+/** The options of `clickhouse`. */
+import { durationOf } from "../../../base/wire_time.ts";
+import type { Spec } from "../../hosted/contract.ts";
+import {
+  group,
+  hostOf,
+  mapping,
+  optional,
+  parsed,
+  text,
+  type ValueOf,
+} from "../../hosted/option.ts";
+import { clientFields, loginConflict, loginFields } from "../http/options.ts";
+import { recordField } from "../record_field.ts";
+
+const setting = parsed(
+  "must be a text, a number, true or false",
+  (value) => typeof value === "object" ? undefined : String(value),
+);
+
+const options = group(
+  {
+    ...clientFields,
+    ...loginFields,
+    database: optional(text(), "default"),
+    table: text(),
+    columns: optional(mapping(recordField)),
+    id_column: optional(text()),
+    settings: optional(mapping(setting), new Map()),
+  },
+  (options) =>
+    options.columns?.size === 0
+      ? 'has "columns" without a column'
+      : loginConflict(options),
+);
+
+export type ClickHouseOptions = ValueOf<typeof options>;
+
+export const clickHouseSink: Spec<ClickHouseOptions> = {
+  options,
+  uses: ({ url }) => ({ hosts: [hostOf(url)] }),
+  // Each insert makes a part on the server's disk, so inserts must be few and large.
+  batch: () => ({
+    maxRecords: 10_000,
+    maxBytes: 16 * 1024 * 1024,
+    linger: durationOf(1_000),
+  }),
+};

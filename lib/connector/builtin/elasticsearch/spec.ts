@@ -1,0 +1,32 @@
+/** The options of `elasticsearch` and `opensearch`. */
+import type { Spec } from "../../hosted/contract.ts";
+import {
+  choice,
+  group,
+  hostOf,
+  optional,
+  text,
+  type ValueOf,
+} from "../../hosted/option.ts";
+import { datedName } from "../dated_name.ts";
+import { clientFields, loginConflict, loginFields } from "../http/options.ts";
+import { recordField } from "../record_field.ts";
+
+const options = group({
+  ...clientFields,
+  ...loginFields,
+  index: datedName(
+    'must be the name of an index in lower case, such as "orders"',
+    (name) => /^(?![-_+]|\.+$)[^\sA-Z\\/*?"<>|,#:]+$/.test(name),
+  ),
+  id: optional(recordField),
+  on_conflict: optional(choice("nothing", "replace")),
+  pipeline: optional(text()),
+}, (options) => loginConflict(options));
+
+export type ElasticsearchOptions = ValueOf<typeof options>;
+
+export const elasticsearchSink: Spec<ElasticsearchOptions> = {
+  options,
+  uses: ({ url }) => ({ hosts: [hostOf(url)] }),
+};

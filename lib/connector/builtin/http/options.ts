@@ -1,0 +1,64 @@
+/** The options that all connectors share which speak HTTP. */
+import {
+  address,
+  group,
+  integer,
+  mapping,
+  type Option,
+  optional,
+  text,
+  type ValueOf,
+} from "../../hosted/option.ts";
+import { requestBytes, requestBytesMax } from "../../limits.ts";
+import { pem, tls } from "../tls_option.ts";
+
+export const httpUrl = text(
+  "must be a URL that begins with http:// or https:// and has no user or password",
+  (text) => /^https?:\/\/[^/@?]+([/?]|$)/.test(text) && URL.canParse(text),
+);
+
+export const headerName = text(
+  "must be the name of a header",
+  (name) => /^[\w.-]+$/.test(name),
+);
+
+export const headerValue = text(
+  "must be one line of ASCII text",
+  (value) => /^[ -~]+$/.test(value),
+);
+
+const headers: Option<ReadonlyMap<string, string>> = (value, path, faults) => {
+  const found = mapping(headerValue)(value, path, faults);
+  for (const name of found.keys()) headerName(name, path, faults);
+  return found;
+};
+
+export const clientFields = {
+  url: httpUrl,
+  headers: optional(headers, new Map()),
+  tls: optional(tls),
+};
+
+export const loginFields = {
+  username: optional(text()),
+  password: optional(text("must be a text", () => true)),
+};
+
+export type ClientOptions = ValueOf<
+  ReturnType<typeof group<typeof clientFields & typeof loginFields>>
+>;
+
+export function loginConflict(
+  { username, password }: ClientOptions,
+): string | undefined {
+  return password !== undefined && username === undefined
+    ? 'has "password", which needs "username"'
+    : undefined;
+}
+
+export const listenFields = {
+  listen: address,
+  token: optional(headerValue),
+  tls: optional(group({ cert: pem, key: pem })),
+  max_bytes: optional(integer(1, requestBytesMax), requestBytes),
+};

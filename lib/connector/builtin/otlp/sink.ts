@@ -1,0 +1,136 @@
+/** Sends each record as one OTLP request over gRPC. */
+import type { Record } from "../../../../proto/messages/common.ts";
+import { systemClock } from "../../../base/clock.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  quote,
+  UnansweredError,
+} from "../../../base/errors.ts";
+import { Channel } from "../../../net/channel.ts";
+import type { SinkDriver } from "../../hosted/contract.ts";
+import { hostOf } from "../../hosted/option.ts";
+import { httpRequestMs } from "../../limits.ts";
+import { type Deadline, sendEach } from "../sink_requests.ts";
+import {
+  countItems,
+  exportMethod,
+  readAnswer,
+  recordTypeOf,
+} from "./protocol.ts";
+import { type OtlpSinkOptions, type Signal, signals } from "./spec.ts";
+
+export const driver: SinkDriver<OtlpSinkOptions> = {
+  async check(options) {
+    const channel = await channelTo(options);
+    const { url, signal = "traces" } = options;
+    try {
+      // An empty request stores nothing.
+      await channel.unary(exportMethod(signal), new Uint8Array(0), {
+        timeoutMs: httpRequestMs,
+      });
+    } catch (thrown) {
+      const { code } = asConveyorError(thrown);
+      const servesOthers = code === Code.Unimplemented && !options.signal;
+      if (code !== Code.InvalidArgument && !servesOthers) {
+        throw exportError(url, thrown);
+      }
+    } finally {
+      await channel.close();
+    }
+    return [];
+  },
+  async open(options, { log }) {
+    const { url, concurrency } = options;
+    const channel = await channelTo(options);
+    let lastWarning = "";
+    const send = async (record: Record, deadline: Deadline): Promise<void> => {
+      const signal = signalOf(record, options.signal);
+      // Many servers answer Internal to malformed bytes, which would look like an outage.
+      const items = countItems(signal, record.payload);
+      const leftMs = deadline.deadlineMs - systemClock.monotonicMs();
+      const { rejected, message } = await channel.unary(
+        exportMethod(signal),
+        record.payload,
+        { signal: deadline.signal, timeoutMs: Math.max(1, Math.ceil(leftMs)) },
+      ).then(({ message }) => readAnswer(message)).catch((error) => {
+        throw exportError(url, error);
+      });
+      // OTLP forbids a retry after a partial success, and does not say which items were rejected.
+      if (rejected > 0) {
+        throw new ConveyorError(
+          Code.InvalidArgument,
+          `${url} rejected ${rejected} of ${items} items: ${message}`,
+        );
+      }
+      if (message === "" || message === lastWarning) return;
+      lastWarning = message;
+      log.warn("Request accepted with a warning", { warning: message });
+    };
+    return {
+      writeBatch: (records, context) =>
+        sendEach(records, context, concurrency, send),
+      close: () => channel.close(),
+    };
+  },
+};
+
+function channelTo({ url, headers, tls }: OtlpSinkOptions): Promise<Channel> {
+  return Channel.open(`${new URL(url).protocol}//${hostOf(url)}`, {
+    metadata: Object.fromEntries(headers),
+    ...tls && {
+      tls: {
+        ...tls.ca && { ca: tls.ca },
+        ...tls.cert && tls.key && { cert: tls.cert, key: tls.key },
+      },
+    },
+  });
+}
+
+function signalOf(
+  { recordType }: Record,
+  fallback: Signal | undefined,
+): Signal {
+  const signal = signals.find((each) => recordTypeOf(each) === recordType) ??
+    fallback;
+  if (signal !== undefined) return signal;
+  const types = signals.map(recordTypeOf).join(", ");
+  throw new ConveyorError(
+    Code.InvalidArgument,
+    `Without "signal", the record type must be one of ${types}, found ${
+      quote(recordType)
+    }`,
+  );
+}
+
+function exportError(url: string, thrown: unknown): ConveyorError {
+  const error = asConveyorError(thrown);
+  return new ConveyorError(
+    codeOf(error),
+    `Cannot export to ${url}: ${error.message}`,
+    {
+      retryDelayMs: error.retryDelayMs,
+    },
+  );
+}
+
+function codeOf(error: ConveyorError): Code {
+  switch (error.code) {
+    case Code.InvalidArgument:
+      return error instanceof UnansweredError
+        ? Code.Unavailable
+        : Code.InvalidArgument;
+    case Code.ResourceExhausted:
+      // Servers use this code for a request that is too large, and for overload.
+      return /larger than max|exceeds maximum size/i.test(error.message)
+        ? Code.InvalidArgument
+        : Code.Unavailable;
+    case Code.Unauthenticated:
+    case Code.PermissionDenied:
+    case Code.Unimplemented:
+      return Code.FailedPrecondition;
+    default:
+      return Code.Unavailable;
+  }
+}

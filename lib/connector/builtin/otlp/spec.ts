@@ -1,0 +1,41 @@
+/** The options of `otlp`. */
+import type { Spec } from "../../hosted/contract.ts";
+import {
+  choice,
+  group,
+  hostOf,
+  integer,
+  optional,
+  text,
+  type ValueOf,
+} from "../../hosted/option.ts";
+import { clientFields, listenFields } from "../http/options.ts";
+
+export const signals = ["traces", "metrics", "logs"] as const;
+export type Signal = typeof signals[number];
+
+const sourceOptions = group(listenFields);
+
+export type OtlpSourceOptions = ValueOf<typeof sourceOptions>;
+
+export const otlpSource: Spec<OtlpSourceOptions> = {
+  options: sourceOptions,
+  uses: ({ listen }) => ({ hosts: [listen] }),
+};
+
+const sinkOptions = group({
+  ...clientFields,
+  url: text(
+    'must be the URL of a gRPC port without a path, such as "http://127.0.0.1:4317"',
+    (text) => /^https?:\/\/[^/@?#]+\/?$/.test(text) && URL.canParse(text),
+  ),
+  signal: optional(choice(...signals)),
+  concurrency: optional(integer(1, 256), 1),
+});
+
+export type OtlpSinkOptions = ValueOf<typeof sinkOptions>;
+
+export const otlpSink: Spec<OtlpSinkOptions> = {
+  options: sinkOptions,
+  uses: ({ url }) => ({ hosts: [hostOf(url)] }),
+};

@@ -1,0 +1,129 @@
+/** Sends signed requests to one bucket. */
+import { createHash } from "node:crypto";
+import { AwsV4Signer } from "aws4fetch";
+import { Code, type ConveyorError } from "../../../base/errors.ts";
+import {
+  type Answer,
+  answerError,
+  blamelessCode,
+  textOf,
+} from "../http/answer.ts";
+import { HttpClient, type HttpRequest } from "../http/client.ts";
+import { type BucketOptions, bucketUrl } from "./spec.ts";
+
+export interface ListedObject {
+  readonly key: string;
+  readonly etag: string;
+  readonly size: number;
+  readonly modifiedMs: number;
+}
+
+export class Bucket implements Disposable {
+  readonly #options: BucketOptions;
+  readonly #client: HttpClient;
+
+  constructor(options: BucketOptions) {
+    this.#options = options;
+    this.#client = new HttpClient(options);
+  }
+
+  send(key: string, request: HttpRequest): Promise<Answer> {
+    return this.#send(`/${key.split("/").map(escaped).join("/")}`, request);
+  }
+
+  /** Asks for one key, which shows whether the bucket exists and the credentials are right. */
+  probe(prefix: string): Promise<Answer> {
+    return this.#send(`?list-type=2&max-keys=1&prefix=${escaped(prefix)}`, {});
+  }
+
+  /** Yields all objects with this prefix, page by page. */
+  async *list(
+    prefix: string,
+    signal: AbortSignal,
+  ): AsyncGenerator<readonly ListedObject[]> {
+    const query = `?list-type=2&encoding-type=url&prefix=${escaped(prefix)}`;
+    let token = "";
+    do {
+      const from = token && `&continuation-token=${escaped(token)}`;
+      const answer = await this.#send(query + from, { signal });
+      const xml = textOf(answer);
+      if (!xml.includes("</ListBucketResult>")) throw s3Error(answer);
+      const isEncoded = element(xml, "EncodingType") === "url";
+      yield xml.split("<Contents>").slice(1).map((entry) => {
+        const key = element(entry, "Key");
+        return {
+          key: isEncoded ? decodeURIComponent(key.replaceAll("+", " ")) : key,
+          etag: element(entry, "ETag"),
+          size: Number(element(entry, "Size")),
+          modifiedMs: Date.parse(element(entry, "LastModified")),
+        };
+      });
+      token = element(xml, "NextContinuationToken");
+    } while (token !== "");
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  async #send(target: string, request: HttpRequest): Promise<Answer> {
+    const options = this.#options;
+    // With this hash the server refuses a body that was damaged on its way.
+    const hash = createHash("sha256").update(request.body ?? "").digest("hex");
+    const { url, headers } = await new AwsV4Signer({
+      url: bucketUrl(options) + target,
+      method: request.method ?? "GET",
+      headers: { ...request.headers, "x-amz-content-sha256": hash },
+      service: "s3",
+      region: options.region,
+      accessKeyId: options.access_key_id,
+      secretAccessKey: options.secret_access_key,
+      ...options.session_token && { sessionToken: options.session_token },
+    }).sign();
+    return this.#client.send(url, {
+      ...request,
+      headers: Object.fromEntries(headers),
+    });
+  }
+}
+
+/** The name that S3 gives the error of a request, such as `NoSuchBucket`. */
+export function errorName(answer: Answer): string {
+  return answer.ok ? "" : element(textOf(answer), "Code");
+}
+
+/** S3 does not read records, so none is ever at fault. The rest of its XML can repeat credentials. */
+export function s3Error(answer: Answer): ConveyorError {
+  const name = errorName(answer);
+  const xml = textOf(answer);
+  const isTemporary = answer.status === 409 || name === "RequestTimeout";
+  return answerError(
+    answer,
+    isTemporary ? Code.Unavailable : blamelessCode(answer.status),
+    name ? `${name}: ${element(xml, "Message")}` : xml,
+  );
+}
+
+/** Escapes as the signature does. */
+function escaped(text: string): string {
+  return encodeURIComponent(text).replace(
+    /[!'()*]/g,
+    (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`,
+  );
+}
+
+const entities = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
+
+/** The text of the first element with this name. The answers of S3 need no more of XML. */
+function element(xml: string, name: string): string {
+  const text = new RegExp(`<${name}>([^<]*)<`).exec(xml)?.[1] ?? "";
+  return text.replace(
+    /&(?:(amp|lt|gt|quot|apos)|#(\d+|x[\da-fA-F]+));/g,
+    (_, named: keyof typeof entities | undefined, number) =>
+      named ? entities[named] : String.fromCodePoint(Number(`0${number}`)),
+  );
+}

@@ -1,0 +1,70 @@
+/**
+ * The cursor of an `s3` source. Objects appear neither in the order of their keys nor in that of
+ * their times, because a long upload has the time of its start. So the cursor names the newest
+ * objects that were read, and has a time up to which all objects count as read.
+ *
+ * The cluster stores cursors, so later versions must read this form:
+ * `s3:SCOPE TIME VERSION,VERSION,… [VERSION BYTE LINE]`.
+ */
+import { objectsRememberedMax } from "../../limits.ts";
+import { digest } from "../digest.ts";
+import { beginning, type Position } from "../format/line_splitter.ts";
+import type { ListedObject } from "./bucket.ts";
+
+/** Names one content of one key. It begins with the object's time. */
+export function versionOf({ key, etag, modifiedMs }: ListedObject): string {
+  return `${modifiedMs.toString(36)}-${digest([key, etag]).slice(0, 14)}`;
+}
+
+export class ObjectCursor {
+  readonly #scope: string;
+  readonly #read: Set<string>;
+  #readUpToMs: number;
+  /** The object in which the stored cursor ends. */
+  readonly #begun: Position & { readonly version: string };
+  #text: string | undefined;
+
+  /** `scope` names the objects to read. A cursor of another scope is ignored. */
+  constructor(scope: readonly string[], cursor = "") {
+    this.#scope = `s3:${digest(scope)}`;
+    const [, time = "-1", read, version = "", byte, line] =
+      cursor.startsWith(this.#scope) ? cursor.split(" ") : [];
+    this.#readUpToMs = Number(time);
+    this.#read = new Set(read ? read.split(",") : []);
+    this.#begun = { version, byte: Number(byte), line: Number(line) };
+  }
+
+  /** The cursor between two objects. */
+  get text(): string {
+    return this.#text ??= `${this.#scope} ${this.#readUpToMs} ${
+      [...this.#read].join()
+    }`;
+  }
+
+  textAt(version: string, { byte, line }: Position): string {
+    return this.text + ` ${version} ${byte} ${line}`;
+  }
+
+  isUnread(object: ListedObject): boolean {
+    return object.modifiedMs > this.#readUpToMs &&
+      !this.#read.has(versionOf(object));
+  }
+
+  startOf(version: string): Position {
+    return version === this.#begun.version ? this.#begun : beginning;
+  }
+
+  /** Objects of one listing must be marked in the order of their times. */
+  markRead(object: ListedObject): void {
+    this.#text = undefined;
+    for (const version of this.#read.add(versionOf(object))) {
+      const ms = parseInt(version, 36);
+      // Unread objects can have the same time as this one.
+      if (this.#read.size <= objectsRememberedMax || ms >= object.modifiedMs) {
+        break;
+      }
+      this.#read.delete(version);
+      this.#readUpToMs = Math.max(this.#readUpToMs, ms);
+    }
+  }
+}

@@ -1,0 +1,124 @@
+/** Reads the objects of a bucket, the oldest first, and polls for new and overwritten ones. */
+import type { Log } from "../../../base/log.ts";
+import { pause } from "../../../base/pause.ts";
+import type { CursorRecord } from "../../cursor_record.ts";
+import type { SourceDriver } from "../../hosted/contract.ts";
+import { objectRangeBytes, objectsListedMax } from "../../limits.ts";
+import { FileRecords } from "../format/file_records.ts";
+import { formatOfName } from "../format/options.ts";
+import { RowReader } from "../format/row_reader.ts";
+import { DamagedFile, rowsOfWholeFile } from "../format/whole_file.ts";
+import { answerError } from "../http/answer.ts";
+import { Bucket, errorName, type ListedObject, s3Error } from "./bucket.ts";
+import { ObjectCursor, versionOf } from "./object_cursor.ts";
+import { bucketUrl, fitsUrl, type S3SourceOptions } from "./spec.ts";
+
+interface Reading {
+  readonly bucket: Bucket;
+  readonly options: S3SourceOptions;
+  readonly cursor: ObjectCursor;
+  readonly signal: AbortSignal;
+  readonly log: Log;
+}
+
+export const driver: SourceDriver<S3SourceOptions> = {
+  async check(options) {
+    using bucket = new Bucket(options);
+    const answer = await bucket.probe(options.prefix);
+    if (!answer.ok) throw s3Error(answer);
+    return [];
+  },
+  open: (options, { log }) => ({
+    async *read({ cursor: stored, signal }) {
+      using bucket = new Bucket(options);
+      const scope = [bucketUrl(options), options.prefix, options.suffix];
+      const cursor = new ObjectCursor(scope, stored);
+      const reading = { bucket, options, cursor, signal, log };
+      while (!signal.aborted) {
+        const objects = await unreadObjects(reading);
+        for (const object of objects) {
+          yield* recordsOf(reading, object);
+          cursor.markRead(object);
+          yield [{ cursor: cursor.text, skip: true }];
+        }
+        if (objects.length < objectsListedMax) {
+          await pause(options.poll, signal);
+        }
+      }
+    },
+  }),
+};
+
+async function unreadObjects(
+  { bucket, options: { prefix, suffix }, cursor, signal }: Reading,
+): Promise<readonly ListedObject[]> {
+  let oldest: ListedObject[] = [];
+  for await (const page of bucket.list(prefix, signal)) {
+    const unread = page.filter((object) =>
+      object.size > 0 && object.key.endsWith(suffix) && cursor.isUnread(object)
+    );
+    oldest = [...oldest, ...unread].sort((a, b) => a.modifiedMs - b.modifiedMs)
+      .slice(0, objectsListedMax);
+  }
+  return oldest;
+}
+
+async function* recordsOf(
+  reading: Reading,
+  object: ListedObject,
+): AsyncGenerator<readonly CursorRecord[]> {
+  const { options, cursor, log } = reading;
+  const { format = formatOfName(object.key) } = options;
+  const version = versionOf(object);
+  const name = `${options.bucket}:${version}`;
+  const records = new FileRecords(object.key, options.record_type, log);
+  const chunks = rowsOfWholeFile(
+    new RowReader(format, options, cursor.startOf(version)),
+    (byte) => rangeOf(reading, object, byte),
+  );
+  try {
+    for await (const rows of chunks) {
+      yield rows.map((row) =>
+        records.of(
+          row,
+          `${name}:${row.end.start}`,
+          cursor.textAt(version, row.end),
+        )
+      );
+    }
+  } catch (error) {
+    if (!(error instanceof DamagedFile)) throw error;
+    cursor.markRead(object);
+    yield [records.unreadable(error.message, name, cursor.text)];
+  }
+}
+
+const lostObjects = new Map([
+  ["NoSuchKey", "the object was deleted before its end was read"],
+  ["PreconditionFailed", "the object was overwritten before its end was read"],
+  ["InvalidObjectState", "the object is archived"],
+]);
+
+/** Each range is a request of its own, so backpressure keeps no download open. */
+async function rangeOf(
+  { bucket, signal }: Reading,
+  { key, etag, size }: ListedObject,
+  byte: number,
+): Promise<Uint8Array> {
+  if (!fitsUrl(key)) {
+    throw new DamagedFile('the key has the folder "." or ".."');
+  }
+  const length = Math.min(objectRangeBytes, size - byte);
+  if (length <= 0) return new Uint8Array(0);
+  const range = `bytes=${byte}-${byte + length - 1}`;
+  const answer = await bucket.send(key, {
+    headers: { range, "if-match": etag },
+    signal,
+  });
+  const loss = lostObjects.get(errorName(answer));
+  if (loss !== undefined) throw new DamagedFile(loss);
+  if (!answer.ok) throw s3Error(answer);
+  if (answer.body.length === length) return answer.body;
+  const words = `${answer.body.length} bytes for ${range} of "${key}"`;
+  throw answerError(answer, undefined, words);
+}

@@ -1,0 +1,45 @@
+/** Fits the requests of a sink into the time of its call. */
+import type { Record } from "../../../proto/messages/common.ts";
+import { systemClock } from "../../base/clock.ts";
+import { httpRequestMs } from "../limits.ts";
+import { notTried, workInOrder } from "../record_order.ts";
+import type { SinkContext } from "../serve_sink.ts";
+import { asRefusal } from "./write_encoded.ts";
+
+export interface Deadline {
+  readonly signal: AbortSignal;
+  /** On the monotonic clock. */
+  readonly deadlineMs: number;
+}
+
+/** Requests end before the call does, so that the router learns that the server is at fault. */
+export function deadlineOf({ signal, options }: SinkContext): Deadline {
+  const timeoutMs = options?.timeoutMs || httpRequestMs;
+  return { signal, deadlineMs: systemClock.monotonicMs() + timeoutMs * 0.8 };
+}
+
+/**
+ * Sends one request for each record. After an outage, or when time runs short, the remaining records
+ * are not tried. So the router does not repeat the requests that have succeeded.
+ */
+export async function sendEach(
+  records: readonly Record[],
+  context: SinkContext,
+  concurrency: number,
+  send: (record: Record, deadline: Deadline) => Promise<void>,
+): Promise<readonly (Error | typeof notTried | undefined)[]> {
+  const deadline = deadlineOf(context);
+  const timeLeftMs = deadline.deadlineMs - systemClock.monotonicMs();
+  const call = { signal: context.signal, timeLeftMs };
+  const results = await workInOrder<{ readonly refusal?: Error }>(
+    records,
+    { concurrency, order: "none", acceptsNotTried: true, call },
+    (record) =>
+      send(record, deadline).then(
+        () => ({}),
+        (error) => ({ refusal: asRefusal(error) }),
+      ),
+    () => false,
+  );
+  return results.map((result) => result ? result.refusal : notTried);
+}

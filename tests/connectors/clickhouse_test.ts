@@ -1,0 +1,142 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../lib/base/errors.ts";
+import { driver } from "../../lib/connector/builtin/clickhouse/sink.ts";
+import { clickHouseSink } from "../../lib/connector/builtin/clickhouse/spec.ts";
+import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { rejection } from "../fixtures/rejection.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { until } from "../fixtures/until.ts";
+import { openSink, optionsOf, stageOf } from "./direct_stage.ts";
+import { pageExample } from "./page_example.ts";
+import { pythonMissing, PythonServer } from "./servers/python_server.ts";
+
+testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
+  await using server = new PythonServer("clickhouse_server.py");
+  await server.restart();
+  const { url } = server;
+  const sql = async (body: string): Promise<string> =>
+    (await (await fetch(url, { method: "POST", body })).text()).trim();
+  const options = (table: string, given = {}) =>
+    optionsOf(clickHouseSink, { url, table, ...given });
+  await sql(
+    "CREATE TABLE `it's; odd` (id String, n UInt64) ENGINE ReplacingMergeTree ORDER BY id",
+  );
+  await sql(
+    `CREATE TABLE plain (n UInt64, at DateTime, kind Enum('a'), u UUID, d Decimal(4, 2),
+    list Array(Int8), ip IPv4, yes Bool, f FixedString(1), m Map(String, Int8), CONSTRAINT small CHECK n < 9)
+    ENGINE MergeTree ORDER BY n SETTINGS non_replicated_deduplication_window = 10`,
+  );
+
+  await step(
+    "the documented pipeline runs, and one refused row is one dead letter",
+    async () => {
+      await sql(pageExample("clickhouse", {}, "sql"));
+      await sql("ALTER TABLE ticks ADD CONSTRAINT lucky CHECK n != 13");
+      await using router = await HostedRouter.start();
+      await router.apply(pageExample("clickhouse", { 8123: server.port }));
+      await until(async () => await sql("SELECT count() FROM ticks") === "19");
+      await until(async () =>
+        (await router.ctl("letters", "list")).stdout.includes("lucky")
+      );
+    },
+  );
+
+  await step(
+    "check tells a missing table or column, and an engine that keeps repeats",
+    async () => {
+      const check = (table: string, given = {}) =>
+        driver.check!(options(table, given), stageOf());
+      assertEquals(await check("it's; odd", { id_column: "id" }), []);
+      assertMatch(
+        (await check("it's; odd", { id_column: "n" }))[0]!,
+        /ORDER BY/,
+      );
+      assertMatch((await check("plain"))[0]!, /ReplacingMergeTree/);
+      await rejection(check("none"), Code.FailedPrecondition);
+      await rejection(
+        check("plain", { settings: { nonsense: 1 } }),
+        Code.FailedPrecondition,
+      );
+      await rejection(
+        check("plain", { settings: { max_block_size: "x" } }),
+        Code.FailedPrecondition,
+      );
+      const { message } = await rejection(
+        check("plain", { columns: { kinds: "type" } }),
+        Code.FailedPrecondition,
+      );
+      assertMatch(message, /did you mean "kind"/);
+    },
+  );
+
+  await step("sink leaves one row for each id, with all digits", async () => {
+    await using sink = await openSink(
+      driver,
+      options("it's; odd", { id_column: "id", columns: { n: "json.a" } }),
+    );
+    await sink.write(['{"a":1}']);
+    await sink.write(['{"a":1}', '{"a":18446744073709551615}']);
+    assertEquals(
+      await sql("SELECT n FROM `it's; odd` FINAL ORDER BY n"),
+      "1\n18446744073709551615",
+    );
+  });
+
+  await step("sink blames a row that the server refuses", async () => {
+    await using sink = await openSink(driver, options("plain"));
+    const names = [
+      "n",
+      "at",
+      "kind",
+      "u",
+      "d",
+      "list",
+      "ip",
+      "yes",
+      "f",
+      "m",
+      "unknown",
+    ];
+    const values = ["(READONLY)", { a: "b" }, [[1]]];
+    const bad = names.flatMap((name) =>
+      values.map((value) => ({ [name]: value }))
+    );
+    for (
+      const row of [...bad, { n: 9 }, { n: -1 }, { n: 1.5 }, { d: 1e9 }, {
+        kind: 7,
+      }]
+    ) {
+      const text = JSON.stringify(row);
+      assertMatch((await sink.write([text]))[0]!, /DB::Exception/, text);
+    }
+    await rejection(sink.write(['{"n":1}', '{"n":9}']), Code.InvalidArgument);
+    const good = ['{"n":1,"at":"2026-01-02T03:04:05.678Z"}'];
+    assertEquals([await sink.write(good), await sink.write(good)], [["ok"], [
+      "ok",
+    ]]);
+    assertEquals(await sql("SELECT count() FROM plain"), "1");
+  });
+
+  await step(
+    "sink asks for halves of a batch with too many partitions",
+    async () => {
+      await sql(
+        "CREATE TABLE parts (n UInt8) ENGINE MergeTree PARTITION BY n ORDER BY n",
+      );
+      await using sink = await openSink(driver, options("parts"));
+      const rows = Array.from({ length: 101 }, (_, n) => `{"n":${n}}`);
+      await rejection(sink.write(rows), Code.InvalidArgument);
+    },
+  );
+
+  await step(
+    "sink blames no row for a dropped table or an outage",
+    async () => {
+      await using sink = await openSink(driver, options("plain"));
+      await sql("DROP TABLE plain");
+      await rejection(sink.write(["{}"]), Code.FailedPrecondition);
+      await server.kill();
+      await rejection(sink.write(["{}"]), Code.Unavailable);
+    },
+  );
+});

@@ -1,0 +1,90 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../lib/base/errors.ts";
+import { driver } from "../../lib/connector/builtin/elasticsearch/sink.ts";
+import { elasticsearchSink } from "../../lib/connector/builtin/elasticsearch/spec.ts";
+import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { rejection } from "../fixtures/rejection.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { until } from "../fixtures/until.ts";
+import { bytesOf, openSink, optionsOf, stageOf } from "./direct_stage.ts";
+import { pageExample } from "./page_example.ts";
+import { OpenSearch, openSearchMissing } from "./servers/opensearch.ts";
+
+testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
+  await using server = new OpenSearch();
+  await server.ready();
+  const options = (index: string, given = {}) =>
+    optionsOf(elasticsearchSink, { url: server.url, index, ...given });
+
+  await step("the documented pipeline runs under both names", async () => {
+    await using router = await HostedRouter.start();
+    const file = pageExample("elasticsearch", { 9200: server.port });
+    await router.apply(file);
+    await until(async () => (await server.documents("orders")).length === 20);
+    await router.apply(
+      file.replace("opensearch", "elasticsearch").replace(
+        "count: 20",
+        "count: 30",
+      ),
+    );
+    await until(async () => (await server.documents("orders")).length === 30);
+  });
+
+  await step(
+    "sink stores a repeat once, and refuses single documents",
+    async () => {
+      const check = () => driver.check!(options("a"), stageOf());
+      assertMatch((await check())[0]!, /"a" does not exist/);
+      await using sink = await openSink(driver, options("a"));
+      await sink.write(['{"n":1}']);
+      assertMatch(
+        (await sink.write([
+          '{"n":1}',
+          "[]",
+          '{"n":"x"}',
+          '{"n":1,"n":2}',
+          '{\n"n":2}',
+        ])).join(),
+        /^ok,.*JSON object.*mapper_parsing_exception.*Duplicate field.*,ok$/,
+      );
+      assertEquals(await server.documents("a"), ['{"n":1}', '{"n":2}']);
+      assertEquals(await check(), []);
+    },
+  );
+
+  await step(
+    "sink replaces by the user's id, in the index of the day",
+    async () => {
+      const dated = options("b-{{date}}", { id: "json.id" });
+      assertEquals(await driver.check!(dated, stageOf()), []);
+      await using sink = await openSink(driver, dated);
+      const eventTime = { seconds: 86_400n, nanos: 0 };
+      const results = await sink.write(
+        [{ id: '"\n', n: 1 }, {}, { id: "é".repeat(257) }, { id: '"\n', n: 2 }]
+          .map((json) => ({
+            eventTime,
+            payload: bytesOf(JSON.stringify(json)),
+          })),
+      );
+      assertMatch(results.join(), /^ok,.*512 bytes.*512 bytes.*,ok$/);
+      assertEquals(await server.documents("b-1970-01-02"), [
+        '{"id":"\\"\\n","n":2}',
+      ]);
+    },
+  );
+
+  await step("sink blames no document for the state of the index", async () => {
+    await using piped = await openSink(
+      driver,
+      options("a", { pipeline: "none" }),
+    );
+    await rejection(piped.write(["{}"]), Code.FailedPrecondition);
+    await using sink = await openSink(driver, options("a"));
+    const full = "index.blocks.read_only_allow_delete";
+    await server.ask("PUT", "a/_settings", { [full]: true });
+    await rejection(sink.write(["{}"]), Code.Unavailable);
+    await server.ask("PUT", "a/_settings", { [full]: null });
+    await server.ask("POST", "a/_close");
+    await rejection(sink.write(["{}"]), Code.FailedPrecondition);
+  });
+});

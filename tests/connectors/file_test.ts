@@ -1,0 +1,62 @@
+import { existsSync } from "node:fs";
+import { assertEquals, assertMatch } from "@std/assert";
+import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { until } from "../fixtures/until.ts";
+import { pageExample } from "./page_example.ts";
+
+function linesIn(folder: string): string[] {
+  if (!existsSync(folder)) return [];
+  return Array.from(Deno.readDirSync(folder), ({ name }) => name)
+    .filter((name) => !name.startsWith(".")).sort()
+    .flatMap((name) =>
+      Deno.readTextFileSync(`${folder}/${name}`).trim().split("\n")
+    );
+}
+
+Deno.test("file runs the documented pipeline, and loses nothing to a rotation and a kill", async () => {
+  await using router = await HostedRouter.start();
+  const { folder } = router;
+  const refused = await router.tryApply(pageExample("file"));
+  assertMatch(refused.stderr, /Cannot read "incoming\/\*.csv"/);
+  Deno.mkdirSync(`${folder}/incoming`);
+  assertMatch(await router.apply(pageExample("file")), /No file matches/);
+  const path = `${folder}/incoming/a.csv`;
+  const numbers = Array.from({ length: 50_000 }, (_, n) => n);
+  Deno.writeTextFileSync(path, `n\n${numbers.join("\n")}\n`);
+  const lines = (): string[] => linesIn(`${folder}/converted`);
+  await until(() => lines().length > 0);
+  Deno.renameSync(path, `${folder}/incoming/b.csv`);
+  await router.restart();
+  Deno.writeTextFileSync(path, "n\n1,2\nlast\n");
+  await until(async () =>
+    (await router.stage("import", "write"))?.recordsDeadLettered === 1n
+  );
+  assertEquals(
+    [...new Set(lines())],
+    [...numbers, "last"].map((n) => `{"n":"${n}"}`),
+  );
+  assertMatch((await router.ctl("letters", "list")).stdout, /a.csv": line 2/);
+});
+
+Deno.test("file makes a dead letter of a bad line with the documented edge", async () => {
+  await using router = await HostedRouter.start();
+  Deno.writeTextFileSync(`${router.folder}/a.jsonl`, "1\n{\n2");
+  await router.apply(`id: once
+enabled: true
+stages:
+  - { id: read, connector: { file: { path: a.jsonl } } }
+  - { id: write, connector: { file: { path: out/a.txt } } }
+${pageExample("formats")}`);
+  await until(() => linesIn(`${router.folder}/out`).join() === "1,2");
+  await until(async () =>
+    (await router.stage("once", "read"))?.recordsDeadLettered === 1n
+  );
+  await router.process.line("line 2 is not JSON");
+});
+
+Deno.test("stdout runs the documented pipeline", async () => {
+  await using router = await HostedRouter.start();
+  await router.apply(pageExample("stdout"));
+  await until(() => router.process.stdout.endsWith("3\n"));
+  assertEquals(router.process.stdout, "n\n1\n2\n3\n");
+});

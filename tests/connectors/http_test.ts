@@ -1,0 +1,241 @@
+import { createHmac } from "node:crypto";
+import { gzipSync } from "node:zlib";
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { Code, ConveyorError } from "../../lib/base/errors.ts";
+import { retryAfterMs } from "../../lib/connector/builtin/http/answer.ts";
+import { driver as sinkDriver } from "../../lib/connector/builtin/http/sink.ts";
+import { driver as sourceDriver } from "../../lib/connector/builtin/http/source.ts";
+import { httpSink, httpSource } from "../../lib/connector/builtin/http/spec.ts";
+import type { Deliver, Listener } from "../../lib/connector/hosted/contract.ts";
+import { freePort } from "../fixtures/free_ports.ts";
+import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { rejection } from "../fixtures/rejection.ts";
+import { TcpProxy } from "../fixtures/tcp_proxy.ts";
+import { until } from "../fixtures/until.ts";
+import { openSink, optionsOf, stageOf, textOf } from "./direct_stage.ts";
+import { pageExample } from "./page_example.ts";
+import { tlsFolder } from "./servers/server_program.ts";
+
+const sinkOf = (given: object) =>
+  openSink(sinkDriver, optionsOf(httpSink, given));
+
+/** A server that keeps the bodies of its requests. */
+function receiver(answer: (body: string, headers: Headers) => Response) {
+  const bodies: string[] = [];
+  const port = freePort();
+  const server = Deno.serve(
+    { hostname: "127.0.0.1", port, onListen: () => {} },
+    async (request) => {
+      const body = await request.text();
+      bodies.push(body);
+      return answer(body, request.headers);
+    },
+  );
+  const url = `http://127.0.0.1:${port}`;
+  return { port, url, bodies, [Symbol.asyncDispose]: () => server.shutdown() };
+}
+
+/** Resolves with the status and the body of the answer. */
+async function post(
+  url: string,
+  body: BodyInit,
+  headers = {},
+): Promise<string> {
+  const response = await fetch(url, { method: "POST", body, headers });
+  return `${response.status} ${await response.text()}`;
+}
+
+/** A source that keeps its records. */
+async function webhook(given: object, deliver?: Deliver) {
+  const port = freePort();
+  const options = optionsOf(httpSource, {
+    listen: `127.0.0.1:${port}`,
+    ...given,
+  });
+  const source = await sourceDriver.open(options, stageOf()) as Listener;
+  const records: Parameters<Deliver>[0][number][] = [];
+  await source.listen(
+    deliver ?? ((more) => {
+      records.push(...more);
+      return Promise.resolve([]);
+    }),
+  );
+  return {
+    port,
+    url: `http://127.0.0.1:${port}`,
+    records,
+    payloads: () => records.map(({ payload }) => textOf(payload)),
+    [Symbol.asyncDispose]: async () => await source.close(),
+  };
+}
+
+Deno.test("http sink blames the record, the options or the server by the status", async () => {
+  await using server = receiver((body) =>
+    new Response("the\nwords", { status: +body, headers: { location: "/b" } })
+  );
+  await using sink = await sinkOf({ url: server.url });
+  assertMatch(
+    (await sink.write(["200", "422", "201", "503", "200"])).join(),
+    /^ok,.*answered 422: the words,ok,Symbol\(not tried\),Symbol\(not tried\)$/,
+  );
+  for (const status of ["307", "401", "404"]) {
+    await rejection(sink.write([status]), Code.FailedPrecondition);
+  }
+  await rejection(sink.write(["500"]), Code.Unavailable);
+  assertEquals(server.bodies.join(), "200,422,201,503,307,401,404,500");
+  await using strict = await sinkOf({
+    url: server.url,
+    dead_letter_statuses: [500],
+  });
+  assertMatch((await strict.write(["500"]))[0]!, /answered 500/);
+});
+
+Deno.test("http sink sends nothing during the pause of Retry-After", async () => {
+  await using server = receiver(() =>
+    new Response("", { status: 429, headers: { "retry-after": "300" } })
+  );
+  await using sink = await sinkOf({ url: server.url });
+  await rejection(sink.write(["1"]), Code.Unavailable);
+  const { retryDelayMs } = await rejection(sink.write(["2"]), Code.Unavailable);
+  assert(retryDelayMs! > 200_000);
+  assertEquals(server.bodies, ["1"]);
+  assertEquals(
+    ["Thu, 01 Jan 1970 00:00:05 GMT", "soon", "99999"].map((value) =>
+      retryAfterMs(value, 1_000)
+    ),
+    [4_000, 0, 600_000],
+  );
+});
+
+Deno.test("http sink leaves a half-open connection, and keeps the path out of errors", async () => {
+  await using server = receiver((_, headers) =>
+    new Response("", {
+      status: headers.get("authorization") === `Basic ${btoa("a:b")}`
+        ? 200
+        : 401,
+    })
+  );
+  await using proxy = new TcpProxy(server.port);
+  await using sink = await sinkOf({
+    url: proxy.url,
+    username: "a",
+    password: "b",
+  });
+  assertEquals(await sink.write(["1"]), ["ok"]);
+  proxy.hold();
+  await rejection(sink.write(["2"], 100), Code.Unavailable);
+  proxy.freeze();
+  proxy.release();
+  assertEquals(await sink.write(["2"]), ["ok"]);
+  await using lost = await sinkOf({
+    url: `http://127.0.0.1:${freePort()}/secret`,
+  });
+  const { message } = await rejection(lost.write(["1"]), Code.Unavailable);
+  assertMatch(message, /^(?!.*secret).*refused/);
+});
+
+Deno.test("http sink and source agree on each format, over TLS", async () => {
+  const [ca, cert, key] = ["ca.pem", "server.pem", "server.key"]
+    .map((name) => Deno.readTextFileSync(`${tlsFolder}/${name}`));
+  const payloads = ['{"a":"é,\\n"}', '{"a":"2"}'];
+  for (const format of ["raw", "json", "jsonl", "csv", "text"]) {
+    await using source = await webhook({
+      format,
+      token: "t",
+      tls: { cert, key },
+    });
+    await using sink = await sinkOf({
+      url: `https://localhost:${source.port}`,
+      headers: { Authorization: "Bearer t" },
+      tls: { ca },
+      format,
+      ...format === "csv" && { columns: ["a"] },
+    });
+    await sink.write(payloads);
+    await sink.write(payloads);
+    assertEquals(source.payloads(), [...payloads, ...payloads]);
+    const keys = source.records.map(({ id }) => textOf(id!.idempotencyKey));
+    assertEquals(new Set(keys).size, 2);
+  }
+});
+
+Deno.test("http source says why it refuses a request, and takes no part of it", async () => {
+  await using source = await webhook({ path: "/", max_bytes: 30_000 });
+  const { url } = source;
+  const lines = { "content-type": "application/x-ndjson" };
+  const gzip = { ...lines, "content-encoding": "gzip" };
+  const large = "1".repeat(30_001);
+  assertMatch(await post(url, "1\n{\n", lines), /^400 .*line 2 is not JSON/);
+  assertMatch(await post(url, "1", gzip), /^400 .*not gzip/);
+  assertMatch(await post(url, "1", { origin: url }), /^403/);
+  assertMatch(await post(`${url}/other`, "1"), /^404/);
+  assertMatch(await post(url, gzipSync(large), gzip), /^413 .*max_bytes/);
+  assertMatch(await post(url, "1\n".repeat(10_001), lines), /^413 .*records/);
+  assertMatch(
+    await post(url, "a", { "content-type": "text/csv; charset=x" }),
+    /^415/,
+  );
+  assertEquals(await post(url, gzipSync("1\n2"), gzip), '200 {"accepted":2}');
+  assertMatch(await post(url, large), /^413 .*max_bytes/);
+  assertEquals(source.payloads(), ["1", "2"]);
+});
+
+Deno.test("http source needs its token and signature, and keeps only named headers", async () => {
+  const signature = { header: "X-Sign", secret: "s" };
+  await using source = await webhook({
+    token: "t",
+    signature,
+    keep_headers: ["X-Event"],
+  });
+  const headers = {
+    authorization: "Bearer t",
+    "x-sign": `sha256=${createHmac("sha256", "s").update("1").digest("hex")}`,
+    "x-event": "push",
+  };
+  assertMatch(
+    await post(source.url, "1", { ...headers, authorization: "Bearer u" }),
+    /^401/,
+  );
+  assertMatch(await post(source.url, "2", headers), /^401 .*X-Sign/);
+  assertMatch(await post(source.url, "1", headers), /^200/);
+  assertEquals(source.records.map(({ metadata }) => metadata), [{
+    "x-event": "push",
+    path: "/",
+  }]);
+});
+
+Deno.test("http source tells the sender whether to send again", async () => {
+  await using source = await webhook({}, ([record]) => {
+    const code = Number(textOf(record!.payload));
+    return code
+      ? Promise.reject(new ConveyorError(code, "later"))
+      : Promise.resolve(["never"]);
+  });
+  assertMatch(await post(source.url, `${Code.Unavailable}`), /^503/);
+  assertMatch(await post(source.url, `${Code.ResourceExhausted}`), /^429/);
+  assertMatch(await post(source.url, "0"), /^422 .*never/);
+});
+
+Deno.test("http runs the documented pipeline, and answers only for settled records", async () => {
+  let status = 503;
+  await using server = receiver(() => new Response("the words", { status }));
+  await using router = await HostedRouter.start();
+  const port = freePort();
+  const url = `http://127.0.0.1:${port}`;
+  await router.apply(pageExample("http", { 8080: port, 8081: server.port }));
+  await until(() =>
+    post(url, "", { "content-type": "text/csv" }).then(() => true, () => false)
+  );
+  const answer = post(url, "1");
+  await until(async () =>
+    /503: the words/.test(
+      (await router.stage("hooks", "forward"))?.trouble ?? "",
+    )
+  );
+  assertEquals(await Promise.race([answer, "open"]), "open");
+  status = 200;
+  assertEquals(await answer, '200 {"accepted":1}');
+  status = 422;
+  await post(url, "2");
+  assertMatch((await router.ctl("letters", "list")).stdout, /422: the words/);
+});

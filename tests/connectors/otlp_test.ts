@@ -1,0 +1,136 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { Code, ConveyorError } from "../../lib/base/errors.ts";
+import { driver as sinkDriver } from "../../lib/connector/builtin/otlp/sink.ts";
+import { driver as sourceDriver } from "../../lib/connector/builtin/otlp/source.ts";
+import { otlpSink, otlpSource } from "../../lib/connector/builtin/otlp/spec.ts";
+import type { Deliver, Listener } from "../../lib/connector/hosted/contract.ts";
+import type { Record } from "../../proto/messages/common.ts";
+import { freePort } from "../fixtures/free_ports.ts";
+import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { rejection } from "../fixtures/rejection.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { until } from "../fixtures/until.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  stageOf,
+  textOf,
+} from "./direct_stage.ts";
+import { pageExample } from "./page_example.ts";
+import {
+  python,
+  pythonMissing,
+  PythonServer,
+} from "./servers/python_server.ts";
+import { tlsFolder } from "./servers/server_program.ts";
+
+async function exported(port: number, ...names: string[]): Promise<void> {
+  const { stdout, stderr } = await new Deno.Command(python, {
+    args: [
+      `${import.meta.dirname}/otlp_exporter.py`,
+      `127.0.0.1:${port}`,
+      ...names,
+    ],
+  }).output();
+  assertEquals(textOf(stdout), "SUCCESS\n", textOf(stderr));
+}
+
+async function listening(given: object, deliver: Deliver) {
+  const port = freePort();
+  const options = optionsOf(otlpSource, {
+    listen: `127.0.0.1:${port}`,
+    ...given,
+  });
+  const source = await sourceDriver.open(options, stageOf()) as Listener;
+  await source.listen(deliver);
+  return { port, [Symbol.asyncDispose]: async () => await source.close() };
+}
+
+testOrSkip(
+  pythonMissing,
+  "otlp passes the SDK's requests on, and reads the server's answers",
+  async () => {
+    const records: Record[] = [];
+    await using source = await listening({}, ([record]) => {
+      records.push(record as Record);
+      return Promise.resolve([]);
+    });
+    for (
+      const names of [["a", "old"], ["x".repeat(10_000)], ["b"], ["metrics"]]
+    ) {
+      await exported(source.port, ...names);
+    }
+    const metrics = records.pop()!;
+    assertEquals([metrics.recordType, metrics.metadata], ["otlp.metrics", {
+      items: "3",
+    }]);
+    await using server = new PythonServer("otlp_server.py");
+    await server.restart();
+    await using sink = await openSink(
+      sinkDriver,
+      optionsOf(otlpSink, { url: server.url }),
+    );
+    const malformed = { recordType: "otlp.traces", payload: bytesOf("no") };
+    assertMatch(
+      (await sink.write(["no type", malformed, ...records])).join(),
+      /record type.*Cannot read.*rejected 1 of 2 items: too old.*larger than max.*,ok$/,
+    );
+    assertEquals(Deno.readTextFileSync(`${server.folder}/spans`), "a\nb\n");
+    await rejection(sink.write([metrics]), Code.FailedPrecondition);
+  },
+);
+
+Deno.test("otlp source needs its token, and answers with a partial success or a retry", async () => {
+  const [ca, cert, key] = ["ca.pem", "server.pem", "server.key"]
+    .map((name) => Deno.readTextFileSync(`${tlsFolder}/${name}`));
+  let calls = 0;
+  await using source = await listening(
+    { token: "t", tls: { cert, key } },
+    () =>
+      calls++ === 0
+        ? Promise.resolve(["never"])
+        : Promise.reject(new ConveyorError(Code.ResourceExhausted, "full")),
+  );
+  const given = {
+    url: `https://localhost:${source.port}`,
+    tls: { ca },
+    signal: "logs",
+  };
+  await rejection(
+    sinkDriver.check!(optionsOf(otlpSink, given), stageOf()),
+    Code.FailedPrecondition,
+  );
+  const options = optionsOf(otlpSink, {
+    ...given,
+    headers: { Authorization: "Bearer t" },
+  });
+  assertEquals(await sinkDriver.check!(options, stageOf()), []);
+  await using sink = await openSink(sinkDriver, options);
+  const twoLogs = { payload: Uint8Array.fromHex("0a06120412001200") };
+  assertMatch(
+    (await sink.write([twoLogs]))[0]!,
+    /rejected 2 of 2 items: never/,
+  );
+  await rejection(sink.write([twoLogs]), Code.Unavailable);
+});
+
+testOrSkip(
+  pythonMissing,
+  "otlp runs the documented pipeline, and waits for its server",
+  async () => {
+    await using server = new PythonServer("otlp_server.py");
+    await using router = await HostedRouter.start();
+    const port = freePort();
+    await router.apply(pageExample("otlp", { 4317: port, 5317: server.port }));
+    const answered = exported(port, "a", "b");
+    await until(async () =>
+      /Cannot export/.test(
+        (await router.stage("telemetry", "forward"))?.trouble ?? "",
+      )
+    );
+    await server.restart();
+    await answered;
+    assertEquals(Deno.readTextFileSync(`${server.folder}/spans`), "a\nb\n");
+  },
+);

@@ -1,0 +1,24 @@
+"""Receives traces with OpenTelemetry's own messages, and appends the names of spans to a file."""
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+from opentelemetry.proto.collector.trace.v1 import trace_service_pb2 as messages
+from opentelemetry.proto.collector.trace.v1 import trace_service_pb2_grpc as services
+
+
+class Traces(services.TraceServiceServicer):
+    def Export(self, request, context):
+        scopes = [scope for resource in request.resource_spans for scope in resource.scope_spans]
+        names = [span.name for scope in scopes for span in scope.spans]
+        with open("spans", "a") as file:
+            file.writelines(f"{name}\n" for name in names if name != "old")
+        rejected = {"rejected_spans": names.count("old"), "error_message": "too old"}
+        return messages.ExportTraceServiceResponse(partial_success=rejected if "old" in names else None)
+
+
+server = grpc.server(ThreadPoolExecutor(1), options=[("grpc.max_receive_message_length", 10_000)])
+services.add_TraceServiceServicer_to_server(Traces(), server)
+server.add_insecure_port(f"127.0.0.1:{sys.argv[1]}")
+server.start()
+server.wait_for_termination()

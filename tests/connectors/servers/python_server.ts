@@ -1,0 +1,31 @@
+/** A server of this folder that is written in Python. `.ci/servers/python` installs its packages. */
+import { existsSync } from "node:fs";
+import { freePort } from "../../fixtures/free_ports.ts";
+import { ServerProgram, serversFolder } from "./server_program.ts";
+
+export const python = `${serversFolder}/python/bin/python`;
+
+export const pythonMissing: string | undefined =
+  existsSync(`${serversFolder}/python/installed`)
+    ? undefined
+    : "the Python servers are not installed; run .ci/servers/python";
+
+export class PythonServer extends ServerProgram {
+  readonly port: number;
+  readonly url: string;
+
+  /** The script gets its port as the first argument. */
+  constructor(script: string) {
+    const port = freePort();
+    super([python, `${import.meta.dirname}/${script}`, `${port}`], "");
+    this.port = port;
+    this.url = `http://127.0.0.1:${port}`;
+  }
+
+  restart(): Promise<void> {
+    return this.launch(async () => {
+      (await Deno.connect({ hostname: "127.0.0.1", port: this.port })).close();
+      return true;
+    });
+  }
+}
