@@ -120,3 +120,12 @@ Deno.test("publish: users get the dependencies of package.json, and a connector'
     "add a package to package.json, or load its driver with withLibrary()",
   );
 });
+
+Deno.test("publish: a Worker may read all of its modules with the permissions of -P", async () => {
+  const { read } = manifest.permissions.default;
+  const paths = [...(await modulesOf(lateModules())).keys()];
+  assertEquals(
+    paths.filter((path) => !read.some((each) => `./${path}`.startsWith(each))),
+    [],
+  );
+});

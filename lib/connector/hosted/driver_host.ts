@@ -12,7 +12,6 @@ import type {
   StageContext,
 } from "./contract.ts";
 import type { Link } from "./link.ts";
-import { nameMissingLibrary } from "./missing_library.ts";
 import { secretHider } from "./secret_references.ts";
 import { ServedSink } from "./served_sink.ts";
 import { ServedSource } from "./served_source.ts";
@@ -53,7 +52,7 @@ export class DriverHost implements WorkerCalls {
     const { name, role, secrets, pipelineId, stageId, nodeId } = setup;
     const drivers = role === "sink" ? sinkDrivers : sourceDrivers;
     this.#loaded = {
-      driver: (await drivers[name]!().catch(nameMissingLibrary)).driver,
+      driver: (await drivers[name]!()).driver,
       options: resolvedOptions(setup, secrets),
       stage: { pipelineId, stageId, nodeId, log: logOf(this.#router) },
       hide: secretHider(secrets),

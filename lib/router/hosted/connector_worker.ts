@@ -24,6 +24,7 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { ConnectorSettings } from "../../records/pipeline/types.ts";
 import { connectorCloseMs } from "../limits.ts";
 import type { Grants } from "./grants.ts";
+import { nameMissingLibrary } from "./missing_library.ts";
 
 /** The router, as far as its connectors need it. */
 export interface ConnectorHost {
@@ -87,6 +88,7 @@ export class ConnectorWorker {
     });
     // A Worker remembers a failed import, so only a new one can try again.
     this.#loaded = this.#link.call("load", { ...stage, nodeId, secrets })
+      .catch(nameMissingLibrary)
       .catch((error) => crashed(`cannot load it: ${error.message}`));
   }
 
