@@ -5,12 +5,7 @@ import {
   isTransient,
   resolveRetryPolicy,
 } from "../lib/base/retry.ts";
-import {
-  asConveyorError,
-  Code,
-  ConveyorError,
-  messageOf,
-} from "../lib/base/errors.ts";
+import { asConveyorError, Code, ConveyorError } from "../lib/base/errors.ts";
 import { pushBatchRecords, pushLingerMs } from "./limits.ts";
 import { recordsInFlightMax } from "../lib/records/limits.ts";
 import { log } from "../lib/base/log.ts";
@@ -27,14 +22,15 @@ import { batched } from "./batched.ts";
 import { PushLedger, type RecordOutcome } from "./push_ledger.ts";
 import { PushStream } from "./push_stream.ts";
 import type { PushAnswer, PushWire } from "./push_wire.ts";
+import { RecordNumbers } from "./record_numbers.ts";
 import type { Records } from "./record_stream.ts";
-import { RouterChannel } from "./router_channel.ts";
 import { RouterPush } from "./router_push.ts";
 import { SidecarChannel } from "./sidecar_channel.ts";
 import { SidecarPush } from "./sidecar_push.ts";
 import { StallNotice } from "./stall_notice.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
-import { RouterNotice, waitForRouter } from "./wait_for_router.ts";
+import { connected, noticeOf } from "./source_connection.ts";
+import type { RouterNotice } from "./wait_for_router.ts";
 
 const checkpoints: Service<CheckpointServiceMethods> = serviceOf(
   "conveyor.checkpoint.CheckpointService",
@@ -75,8 +71,8 @@ export interface PushSummary {
  * A rejected record is no error: its outcome has the reason, and the caller still has the record. A
  * record over the message limit is rejected, and the others continue. A sidecar rejects only what
  * it can never accept. Other records are sent again until it accepts them, and `refusal` has the
- * reason meanwhile. Methods reject with a `ConveyorError`: `InvalidArgument` for a record without
- * sequence number (nothing is sent), the router's own status for an error that a retry cannot
+ * reason meanwhile. Methods reject with a `ConveyorError`: `InvalidArgument` if only some records
+ * have a number (nothing is sent), the router's own status for an error that a retry cannot
  * solve, and `Canceled` after the client is closed.
  *
  * @example
@@ -116,6 +112,8 @@ export class SourceClient implements AsyncDisposable {
   readonly #transport: Transport;
   readonly #wire: PushWire;
   readonly #ledger: PushLedger;
+  /** Undefined for a sidecar, whose acks do not tell a duplicate from a new record. */
+  readonly #numbers: RecordNumbers | undefined;
   readonly #notice: RouterNotice;
   readonly #stall: StallNotice;
   readonly #closing = new AbortController();
@@ -141,6 +139,15 @@ export class SourceClient implements AsyncDisposable {
       : new RouterPush(sourceId, producerId);
     this.#ledger = new PushLedger(sourceId);
     this.#notice = noticeOf(sidecar ? "sidecar" : "router");
+    this.#numbers = sidecar ? undefined : new RecordNumbers({
+      transport,
+      sourceId,
+      producerId,
+      notice: this.#notice,
+      signal: this.#closing.signal,
+      push: (records) => this.#add(records),
+      giveUp: (ids) => this.giveUp(ids),
+    });
     this.#stall = new StallNotice(() =>
       log.info("Waiting for acks", {
         source: sourceId,
@@ -192,12 +199,19 @@ export class SourceClient implements AsyncDisposable {
   /**
    * Pushes records. Resolves when each is settled or rejected, with one outcome per record in their
    * order. An identity may leave out the name of the source. Sequence numbers must rise within a
-   * partition.
+   * partition. If no record has one, they are numbered above all that the router has seen of their
+   * partitions. A sidecar needs numbers.
    */
   async push(
     records: readonly MessageInit<Record>[],
   ): Promise<readonly RecordOutcome[]> {
-    return await this.#pushed(() => this.#ledger.add(records));
+    return await (this.#numbers?.push(records) ?? this.#add(records));
+  }
+
+  #add(
+    records: readonly MessageInit<Record>[],
+  ): Promise<readonly RecordOutcome[]> {
+    return this.#pushed(() => this.#ledger.add(records));
   }
 
   /**
@@ -345,27 +359,6 @@ export class SourceClient implements AsyncDisposable {
 
 /** After this many failures in a row, the log says that the push waits. */
 const failuresUnsaid = 4;
-
-function noticeOf(name: "router" | "sidecar"): RouterNotice {
-  return new RouterNotice(
-    (error) =>
-      log.warn(`Waiting for the ${name}`, { reason: messageOf(error) }),
-    () => log.info(`The ${name} answers`),
-  );
-}
-
-/** Connects to `routers`, which may be sidecars. */
-function connected(
-  routers: string | readonly string[],
-  options: ConnectOptions,
-  name: "router" | "sidecar",
-): Promise<RouterChannel> {
-  return waitForRouter(
-    requiredObject("options", options),
-    noticeOf(name),
-    (options) => RouterChannel.connect(routers, options, `${name}s`),
-  );
-}
 
 function countOf(status: AckStatus): keyof PushSummary {
   switch (status) {

@@ -24,6 +24,8 @@ const long: ReadonlySet<string> = new Set([
   "dead_letters",
   "demo",
   "flow_kills",
+  "function_pipeline",
+  "function_sandbox",
   "grow",
   "killed_server",
   "met_stray",

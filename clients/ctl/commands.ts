@@ -7,9 +7,12 @@ import * as cluster from "./cluster.ts";
 import * as letters from "./letters.ts";
 import * as offsets from "./offsets.ts";
 import { disable, enable, get, list, remove } from "./pipelines.ts";
+import { pushCommand } from "./push.ts";
+import { runCommand } from "./run.ts";
 import { status } from "./status.ts";
 import { trace } from "./trace.ts";
 import { createToken } from "./tokens.ts";
+import { tailCommand } from "./tail.ts";
 
 /** Flags that select dead letters. */
 const letterFlags: readonly Flag[] = [
@@ -92,6 +95,9 @@ export const commands: readonly Command[] = [
     flags: [{ name: "rate", help: "measure records/s for one second" }],
     run: status,
   },
+  pushCommand,
+  tailCommand,
+  runCommand,
   {
     name: "trace",
     words: ["SOURCE", "NUMBER"],

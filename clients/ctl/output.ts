@@ -92,7 +92,7 @@ export function printable(text: string): string {
 }
 
 /** Control characters that JSON and YAML leave as they are, in quotes. */
-function escaped(text: string): string {
+export function escaped(text: string): string {
   return text.replace(
     /[\x7f-\x9f]/g,
     (each) => `\\u00${each.charCodeAt(0).toString(16)}`,

@@ -9,6 +9,8 @@ import type { CheckpointClient } from "../checkpoint_client.ts";
 import type { ClusterClient } from "../cluster_client.ts";
 import type { DeadLetterClient } from "../dead_letter_client.ts";
 import type { RegistryClient } from "../registry_client.ts";
+import type { SourceClient } from "../source_client.ts";
+import type { TailClient } from "../tail_client.ts";
 import { dialUrl } from "../../lib/base/address_forms.ts";
 import {
   asConveyorError,
@@ -79,6 +81,24 @@ export class Session {
     return this.#connected(async (options) => {
       const { CheckpointClient } = await import("../checkpoint_client.ts");
       return await CheckpointClient.connect(this.routers, options);
+    });
+  }
+
+  source(sourceId: string): Promise<SourceClient> {
+    return this.#connected(async (options) => {
+      const { RouterChannel } = await import("../router_channel.ts");
+      const { SourceClient } = await import("../source_client.ts");
+      return new SourceClient(
+        await RouterChannel.connect(this.routers, options),
+        sourceId,
+      );
+    });
+  }
+
+  tails(): Promise<TailClient> {
+    return this.#connected(async (options) => {
+      const { TailClient } = await import("../tail_client.ts");
+      return await TailClient.connect(this.routers, options);
     });
   }
 

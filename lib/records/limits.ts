@@ -104,6 +104,18 @@ export const batchRecordsWaiting = 2_000;
 /** Upper bounds for the attempts and the factor of a retry policy. */
 export const retryAttemptsMax = 1_000;
 export const retryMultiplierMax = 100;
+/** Open tails of a router. Further ones are refused. */
+export const tailsMax = 16;
+/** What one tail takes from a router: the default, and the upper bounds. The rest is only counted. */
+export const tailRecordsPerSecond = 100;
+export const tailRecordsPerSecondMax = 1_000;
+export const tailBytesPerSecondMax = 1024 * 1024;
+/** A tail shows only the start of a larger record. */
+export const tailRecordBytesMax = 64 * 1024;
+/** Time between two messages of a tail, and between two attempts to reach another router. */
+export const tailSendMs = 100;
+export const tailRetryMs = 2_000;
+
 /** Timeout of one attempt at a stage: the default, and the upper bound of the setting. */
 export const attemptTimeoutMs = 30_000;
 export const attemptTimeoutMsMax = 60 * 60_000;

@@ -49,6 +49,7 @@ import {
   SidecarCoordinatorImpl,
   sidecarService,
 } from "./handlers/sidecar_handler.ts";
+import { type TailHandler, tailService } from "./handlers/tail_handler.ts";
 import { systemClock } from "../base/clock.ts";
 import { Health } from "../net/rpc/health.ts";
 import {
@@ -87,6 +88,7 @@ export interface PublicServicesParts {
   /** Stages whose records consumers pull. */
   readonly supply: PullSupplyPort;
   readonly letters: KvDeadLetters;
+  readonly tails: TailHandler;
   readonly replays: ReplayPort;
   readonly activity: FlowActivity;
   /** Counts records in flight in the whole cluster. */
@@ -177,6 +179,7 @@ export class PublicServices {
       )
       .add(deadLetterService, this.#letters)
       .add(traceService, this.#parts.traces)
+      .add(tailService, this.#parts.tails)
       .add(backupService, new BackupHandler(replicated, backups, caughtUp))
       .add(clusterService, this.#cluster());
     this.health.addTo(server);
@@ -236,6 +239,7 @@ const names = [
   dataPlaneService,
   deadLetterService,
   traceService,
+  tailService,
   backupService,
   clusterService,
   ...reflectionServices,

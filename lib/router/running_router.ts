@@ -41,6 +41,7 @@ import { PendingRecords } from "./pending_records.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
 import { nodeMetrics } from "./node_metrics.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
+import { TailHandler } from "./handlers/tail_handler.ts";
 import { PublicServices } from "./public_services.ts";
 import { PullRelay } from "../records/pull/pull_relay.ts";
 import { PullSupervisor } from "../records/pull/pull_supervisor.ts";
@@ -236,6 +237,7 @@ export class RunningRouter {
         new LetterReplays({ nodeId, state, flow, letters, dial }),
       ),
       activity,
+      tails: new TailHandler(flow.taps, place, dial),
       pending: new PendingRecords({ ...place, flow, dial }),
       hosted: new HostedLifecycle(host),
       traces: new ClusterTraces({ ...place, flow, letters, dial }),

@@ -196,6 +196,11 @@ export interface CreditRequest {
   producerId: string;
   /** Partitions that the producer wants to push to. */
   partitions: number[];
+  /**
+   * Asks which sequence numbers of this partition are used, to number records
+   * that have none.
+   */
+  numberedPartition?: number | undefined;
 }
 
 /** Priority of a request while credit is scarce. */
@@ -222,6 +227,16 @@ export interface CreditResponse {
    * Requested partitions to which another producer pushes through this router.
    */
   heldPartitions: number[];
+  /**
+   * The highest number of numbered_partition in this router's memory, including
+   * records in flight.
+   */
+  lastNumber?: bigint | undefined;
+  /**
+   * From this number on, no other producer than producer_id has pushed to
+   * numbered_partition. Absent if the router does not know.
+   */
+  ownFrom?: bigint | undefined;
 }
 
 /** Starts a pull. */

@@ -42,6 +42,7 @@ const served = [
   "conveyor.source.SourceService",
   "conveyor.router.RouterAdmin",
   "conveyor.router.DeadLetters",
+  "conveyor.tail.RecordTail",
   "conveyor.trace.RecordTraces",
   "conveyor.registry.ServiceRegistry",
   "conveyor.checkpoint.CheckpointService",

@@ -78,6 +78,8 @@ export const methodRoles: Readonly<
     Discard: operators,
   },
   "conveyor.trace.RecordTraces": { TraceRecord: viewers },
+  // A router merges the tails of the others.
+  "conveyor.tail.RecordTail": { Tail: nodes },
   "conveyor.backup.BackupService": {
     ListSnapshots: viewers,
     GetStateMetadata: viewers,

@@ -25,6 +25,7 @@ import { type FlowOptions, resolveFlowOptions } from "./flow_options.ts";
 import { type PipelineReport, reportOf } from "./flow_report.ts";
 import { OffsetCommitter } from "./acks/offset_committer.ts";
 import { Pipelines } from "./pipelines/pipelines.ts";
+import { heldPartitions } from "./admission/held_partitions.ts";
 import { type Handover, Receiver } from "./admission/receiver.ts";
 import {
   type Replay,
@@ -37,7 +38,7 @@ import {
   type SourceListener,
   SourceSession,
 } from "./admission/source_session.ts";
-import { Sources } from "./admission/sources.ts";
+import { Sources, type UsedNumbers } from "./admission/sources.ts";
 import { StageEntry } from "./admission/stage_entry.ts";
 import { Views } from "./views.ts";
 import { type Places, placesOf } from "./admission/record_places.ts";
@@ -70,6 +71,7 @@ export interface SourceOpening {
 /** The flow of one router or sidecar. */
 export class Flow implements AsyncDisposable {
   readonly counters: FlowCounters = new FlowCounters();
+  readonly taps: FlowContext["taps"] = new Set();
   readonly #context: FlowContext;
   readonly #sources: Sources;
   readonly #pipelines: Pipelines;
@@ -98,6 +100,7 @@ export class Flow implements AsyncDisposable {
       tracker: new AckTracker(budget),
       tracer: ports.spans && new Tracer(ports.spans, ports),
       counters: this.counters,
+      taps: this.taps,
       views,
       releaseBatch: (view) => {
         ports.release(view.bytes);
@@ -164,29 +167,13 @@ export class Flow implements AsyncDisposable {
     return { granted, available, expiresInMs, level };
   }
 
-  /**
-   * Finds the given partitions to which another connected producer pushes here. If two producers start at two routers
-   * at the same time, the one with the lower name wins.
-   */
-  async heldPartitions(
+  /** Finds the given partitions to which another connected producer pushes here. */
+  heldPartitions(
     name: string,
     partitions: readonly number[],
     producerId: string,
   ): Promise<readonly number[]> {
-    const source = this.#sources.find(name);
-    if (source === undefined) return [];
-    const rivals = partitions.flatMap((partition) => {
-      const rival = this.#sources.known(source, partition)?.producer;
-      const isRival = rival instanceof SourceSession && rival.isThere &&
-        rival.producerId !== producerId &&
-        (rival.hasPushed || rival.producerId < producerId);
-      return isRival ? [{ partition, rival }] : [];
-    });
-    await Promise.all(
-      [...new Set(rivals.map(({ rival }) => rival))].map((each) => each.ping()),
-    );
-    return rivals.filter(({ rival }) => rival.isThere)
-      .map(({ partition }) => partition);
+    return heldPartitions(this.#sources, name, partitions, producerId);
   }
 
   /**
@@ -283,6 +270,11 @@ export class Flow implements AsyncDisposable {
   /** Notes the record at which the source resumes. From this record on, records are new. */
   resumesAt(sourceId: string, partition: number, next: bigint): void {
     this.#sources.resumesAt(sourceId, partition, next);
+  }
+
+  /** Says which sequence numbers of a partition are used. */
+  numbers(name: string, partition: number, producerId: string): UsedNumbers {
+    return this.#sources.numbers(name, partition, producerId);
   }
 
   /** Replays a dead letter and resolves with the outcome. Rejects with Unavailable while the flow drains. */

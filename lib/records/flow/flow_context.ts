@@ -13,6 +13,7 @@ import type { Log } from "../../base/log.ts";
 import type { DeadLetterLog } from "./dead_letter_log.ts";
 import type { FlowCounters } from "./counters.ts";
 import type { ResolvedFlowOptions } from "./flow_options.ts";
+import type { StageTap } from "./stage_tap.ts";
 import type { Views } from "./views.ts";
 import type { SpanPort, Tracer } from "./tracing/tracer.ts";
 
@@ -90,6 +91,8 @@ export interface FlowContext {
   /** Undefined if tracing is off. */
   readonly tracer: Tracer | undefined;
   readonly counters: FlowCounters;
+  /** The samples that operators read now. */
+  readonly taps: Set<StageTap>;
   readonly views: Views;
   readonly deadLetterLog: DeadLetterLog;
   /** Open calls of all stages. */

@@ -19,7 +19,7 @@ import { PushReceiver, type PushWire } from "./push_receiver.ts";
 
 export type RecordIntakePort = Pick<
   Flow,
-  "openSource" | "requestCredits" | "heldPartitions"
+  "openSource" | "requestCredits" | "heldPartitions" | "numbers"
 >;
 
 /** The methods for pushing. The messages of the stream stay bytes. */
@@ -97,6 +97,12 @@ export class SourceHandler implements Required<Handlers<PushMethods>> {
       expiresInMs: BigInt(Math.ceil(expiresInMs)),
       currentPressure: level,
       heldPartitions,
+      ...request.numberedPartition !== undefined &&
+        this.#intake.numbers(
+          progressName(sourceId, pipelineId),
+          request.numberedPartition,
+          request.producerId,
+        ),
     };
   }
 }

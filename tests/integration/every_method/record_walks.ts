@@ -16,6 +16,7 @@ import {
   type SourceRouterMethods,
   type SourceServiceMethods,
 } from "../../../proto/messages/source.ts";
+import type { RecordTailMethods } from "../../../proto/messages/tail.ts";
 import { type Method, serviceOf } from "../../../proto/service.ts";
 import { line } from "../../fixtures/router_setup.ts";
 import { until } from "../../fixtures/until.ts";
@@ -31,6 +32,8 @@ const { methods: source } = serviceOf<SourceServiceMethods>(
 const { methods: plane } = serviceOf<SidecarDataPlaneMethods>(
   dataPlaneService.name,
 );
+const { tail } =
+  serviceOf<RecordTailMethods>("conveyor.tail.RecordTail").methods;
 const { createPipeline, deletePipeline } = adminService.methods;
 
 /** A pipeline from this source to the service "store", or to consumers that pull. */
@@ -76,6 +79,20 @@ function statusOf(answers: readonly PushRecordsResponse[]): string {
 }
 
 export const recordWalks: readonly Walk[] = [
+  {
+    title: "a stage is tailed",
+    run: async (here, there, pipelineId) => {
+      const stage = { pipelineId, stageId: "store" };
+      await here.refuses(Code.NotFound, tail, stage);
+      await there.answers(createPipeline, { config: pipeline(pipelineId) });
+      await here.refuses(Code.InvalidArgument, tail, {
+        ...stage,
+        recordsPerSecond: 1001,
+      });
+      await here.answers(tail, stage, { error: "" });
+      await there.answers(deletePipeline, { pipelineId, force: true });
+    },
+  },
   {
     title: "records are pushed without a pipeline, and with one",
     run: async (here, there, sourceId) => {

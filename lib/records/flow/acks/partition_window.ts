@@ -43,6 +43,8 @@ export class PartitionWindow {
   raised = false;
   /** The producer of the partition, if it has a name. */
   producer: Producer | undefined;
+  /** From this number on, all records are those of `producer`. */
+  ownFrom = 0n;
   /** True while a commit of the offset is in flight. */
   committing = false;
   /** The sequence number at which the source resumes. All earlier records are settled, for every producer. */
@@ -101,10 +103,7 @@ export class PartitionWindow {
     return this.#tail - this.#head;
   }
 
-  /**
-   * Adds a record. Returns `newRecord`, `settledRecord`, or the slot of the same record if it is in flight. A new
-   * record gets `slot`.
-   */
+  /** Adds a record, in `slot` if it is new. Returns `newRecord`, `settledRecord`, or the slot of its copy in flight. */
   admit(low: number, high: number, slot: number): number {
     const tail = this.#tail;
     const last = tail - 1 & this.#mask;
@@ -161,7 +160,7 @@ export class PartitionWindow {
   /** Notes that the source will not send these records again. Returns true if `raised` became true. */
   giveUp(records: SequenceRange): boolean {
     const before = this.raised;
-    this.#givenUpAt = this.#last;
+    this.#givenUpAt = this.last;
     this.refused?.giveUp(records);
     this.raised ||= this.refused !== undefined;
     this.#advance();
@@ -171,21 +170,22 @@ export class PartitionWindow {
   /** Notes where the source resumes. From this number on, it may use the numbers of settled records for new ones. */
   resumeAt(next: bigint): void {
     this.resumesAt = next;
-    if (this.#last < next) return;
+    if (this.last < next) return;
     this.refused ??= new RefusedRecords();
-    this.refused.reopen({ first: next, last: this.#last });
+    this.refused.reopen({ first: next, last: this.last });
   }
 
   /** Applies the commit of another router, except for holds on records that arrived here. Result as for `reject`. */
   follow({ offset, hold }: PartitionPosition): boolean {
     const before = this.raised;
     if (offset !== undefined && this.#reachNumber(offset)) {
+      if (offset >= this.ownFrom) this.ownFrom = offset + 1n;
       this.refused?.drop({ first: 0n, last: offset });
       this.#advance();
     }
-    if (hold && hold.last > this.#last) {
+    if (hold && hold.last > this.last) {
       this.refused ??= new RefusedRecords();
-      this.refused.append(hold, this.#last);
+      this.refused.append(hold, this.last);
       // The commit in flight does not contain the hold yet.
       this.raised ||= this.committing;
     }
@@ -193,7 +193,7 @@ export class PartitionWindow {
   }
 
   /** The highest sequence number that is known, or -1. */
-  get #last(): bigint {
+  get last(): bigint {
     const last = this.#tail - 1 & this.#mask;
     const taken = this.#head === this.#tail
       ? this.offset ?? -1n

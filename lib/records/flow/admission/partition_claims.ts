@@ -33,6 +33,7 @@ export function claim(
     window.producer = producer;
     if (isSame) continue;
     taken.push(window);
+    window.ownFrom = window.last + 1n;
     // The producer may use numbers above the offset, even if settled records of the previous one had them.
     window.resumeAt((window.offset ?? -1n) + 1n);
   }

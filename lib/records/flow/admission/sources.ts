@@ -9,6 +9,7 @@ import type { PartitionPosition } from "../ports.ts";
 import { RefusedRecords, type SequenceRange } from "../acks/refused_records.ts";
 import { progressName } from "./progress_name.ts";
 import { housekeepingMs } from "../../limits.ts";
+import type { CreditResponse } from "../../../../proto/messages/source.ts";
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { FlowContext, Producer } from "../flow_context.ts";
 import type { SourceEntry, TakenSource } from "../pipelines/pipelines.ts";
@@ -40,6 +41,8 @@ export class Source implements TakenSource {
     yield* this.sparse.values();
   }
 }
+
+export type UsedNumbers = Pick<CreditResponse, "lastNumber" | "ownFrom">;
 
 export class Sources {
   readonly #context: FlowContext;
@@ -176,6 +179,15 @@ export class Sources {
   /** Notes the record at which the source resumes. From this record on, records are new. */
   resumesAt(name: string, partition: number, next: bigint): void {
     this.#find(name, partition)?.resumeAt(next);
+  }
+
+  /** Says which numbers of a partition are used, as CreditResponse does. */
+  numbers(name: string, partition: number, producerId: string): UsedNumbers {
+    const window = this.#find(name, partition);
+    if (window === undefined || window.last < 0n) return {};
+    const { last: lastNumber, ownFrom, producer } = window;
+    const isOwn = producer?.producerId === producerId && ownFrom <= lastNumber;
+    return isOwn ? { lastNumber, ownFrom } : { lastNumber };
   }
 
   #find(name: string, partition: number): PartitionWindow | undefined {

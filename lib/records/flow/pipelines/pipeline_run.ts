@@ -138,10 +138,12 @@ export class PipelineRun implements PipelineScope {
     const run = this.stages[stage]!;
     if (run.settings.kind === "source") return this.enter(stage, buffer, "all");
     this.#branches += buffer.view.count;
+    if (run.settings.kind === "sink") this.#tap(stage, buffer, "all");
     run.add(buffer, "all");
   }
 
   forward(stage: number, buffer: RecordBuffer, records: Records): void {
+    this.#tap(stage, buffer, records);
     const { targets, unrouted, failures, failure } = this.#router.route(
       stage,
       buffer.view,
@@ -156,6 +158,9 @@ export class PipelineRun implements PipelineScope {
     for (const target of targets) {
       const next = this.stages[target.stage]!;
       counters.countSent(next.settings.id, buffer.countOf(target.records));
+      if (next.settings.kind === "sink") {
+        this.#tap(target.stage, buffer, target.records);
+      }
       next.add(buffer, target.records);
     }
     if (loose > 0) this.#endUnrouted(stage, buffer, unrouted);
@@ -242,6 +247,15 @@ export class PipelineRun implements PipelineScope {
   /** Looks for services again after a change. */
   servicesChanged(): void {
     for (const stage of this.stages) stage.servicesChanged();
+  }
+
+  #tap(stage: number, { view }: RecordBuffer, records: Records): void {
+    const { context: { taps }, pipeline: { id, stages } } = this;
+    if (taps.size === 0) return;
+    for (const tap of taps) {
+      if (tap.pipelineId !== id || tap.stageId !== stages[stage]!.id) continue;
+      tap.offer(view, records);
+    }
   }
 
   #empty(): void {

@@ -1,0 +1,114 @@
+/** `push`: sends the lines of a file as records of a source, and waits until they are settled. */
+import { abortable } from "../../lib/base/abortable.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  quote,
+} from "../../lib/base/errors.ts";
+import { hostedName } from "../../lib/metadata/state/pipeline_outline.ts";
+import { sourceIdLabel } from "../../lib/metadata/state/pull_shares.ts";
+import { AckStatus } from "../../proto/messages/source.ts";
+import { pushChunksInFlightMax } from "../limits.ts";
+import type { Call, Command } from "./command.ts";
+import { partitionOf } from "./offsets.ts";
+import { inputFlags, type InputRecord, readRecords } from "./record_input.ts";
+import type { Session } from "./session.ts";
+
+export const pushCommand: Command = {
+  name: "push",
+  words: ["SOURCE"],
+  help: "push each line of standard input or a file as a record",
+  flags: [
+    {
+      name: "file",
+      short: "f",
+      value: "FILE",
+      help: "file with records (default: standard input)",
+    },
+    ...inputFlags,
+    {
+      name: "partition",
+      value: "P",
+      help: "partition of the source (default: 0)",
+    },
+  ],
+  run: push,
+};
+
+/** Stops reading at the first line that is unreadable or rejected. */
+async function push({ words, flags, session, say, fail }: Call): Promise<void> {
+  const id = { partition: partitionOf(flags) };
+  const input = readRecords(flags.text("file") ?? "-", flags);
+  if (id.partition === undefined && await hasProducer(session, words[0]!)) {
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      `Cannot push to ${
+        quote(words[0])
+      }: the source numbers its own records, and its next ` +
+        "ones would count as duplicates; add a source stage, or name an unused --partition",
+    );
+  }
+  await using source = await session.source(words[0]!);
+  const failed = new AbortController();
+  const stop = (error: unknown): void => failed.abort(asConveyorError(error));
+  let settled = 0;
+  let rejected = 0;
+  const send = async (chunk: readonly InputRecord[]): Promise<void> => {
+    const outcomes = await source.push(
+      chunk.map(({ record }) => ({ ...record, id })),
+    );
+    for (const [at, { status, error }] of outcomes.entries()) {
+      if (status !== AckStatus.Rejected) settled++;
+      else if (rejected++ === 0) {
+        stop(
+          new ConveyorError(
+            Code.FailedPrecondition,
+            `Cannot push line ${chunk[at]!.line}: ${error}`,
+          ),
+        );
+      }
+    }
+  };
+  const inFlight: Promise<void>[] = [];
+  try {
+    for (;;) {
+      const { done, value } = await abortable(input.next(), failed.signal);
+      if (done) break;
+      inFlight.push(send(value).catch(stop));
+      if (inFlight.length >= pushChunksInFlightMax) await inFlight.shift();
+    }
+  } catch (error) {
+    if (error !== failed.signal.reason) fail(error);
+  }
+  await Promise.all(inFlight);
+  if (failed.signal.aborted) fail(failed.signal.reason);
+  say(
+    `${settled} ${settled === 1 ? "record" : "records"} settled${
+      rejected > 0 ? `, ${rejected} rejected` : ""
+    }`,
+  );
+}
+
+/** True if a registered service or a connector has this source id, as far as the caller may know. */
+async function hasProducer(
+  session: Session,
+  sourceId: string,
+): Promise<boolean> {
+  await using registry = await session.registry();
+  try {
+    const services = await registry.listServices({ includeUnhealthy: true });
+    const ids = services.map(({ identity, metadata }) =>
+      metadata?.labels[sourceIdLabel] ?? identity?.serviceId
+    );
+    if (ids.includes(sourceId)) return true;
+    if (!sourceId.includes("/")) return false;
+    await using admin = await session.admin();
+    return (await admin.listPipelines(true)).some(({ id, stages }) =>
+      stages.some((it) => it.connector && hostedName(id, it.id) === sourceId)
+    );
+  } catch (error) {
+    if (asConveyorError(error).code === Code.PermissionDenied) return false;
+    throw error;
+  }
+}

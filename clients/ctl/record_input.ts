@@ -1,0 +1,211 @@
+/** Reads the records of `push` and `run` from a file or from standard input. */
+import { Buffer } from "node:buffer";
+import {
+  Code,
+  ConveyorError,
+  invalidArgument,
+  messageOf,
+} from "../../lib/base/errors.ts";
+import { standardInput } from "../../lib/base/platform.ts";
+import type { Flag, Flags } from "../../lib/cli/flags.ts";
+import {
+  type Format,
+  formatOfName,
+  formats,
+  isEncoding,
+  type ReadOptions,
+} from "../../lib/connector/builtin/format/options.ts";
+import { RowReader } from "../../lib/connector/builtin/format/row_reader.ts";
+import { rowsOfWholeFile } from "../../lib/connector/builtin/format/whole_file.ts";
+import {
+  fieldNamed,
+  fieldText,
+} from "../../lib/connector/builtin/record_field.ts";
+import { messageBytesMax } from "../../lib/net/limits.ts";
+import type { Record } from "../../proto/messages/common.ts";
+import { readBytes } from "./files.ts";
+import { integerFlag } from "./integer_flag.ts";
+
+export const inputFlags: readonly Flag[] = [
+  {
+    name: "format",
+    value: "FORMAT",
+    help: "text, jsonl, csv, or whole (default: by the file's name)",
+  },
+  { name: "encoding", value: "NAME", help: "encoding, if not UTF-8 or UTF-16" },
+  {
+    name: "delimiter",
+    value: "CHAR",
+    help: "delimiter of csv (default: by the header)",
+  },
+  { name: "skip-lines", value: "N", help: "ignore the first N lines" },
+  { name: "type", value: "TYPE", help: "type of the records" },
+  {
+    name: "key",
+    value: "FIELD",
+    help: "key of each record: json.PATH or text",
+  },
+  {
+    name: "metadata",
+    value: "NAME=VALUE",
+    repeated: true,
+    help: "metadata of the records",
+  },
+];
+
+export interface InputRecord {
+  readonly line: number;
+  /** It has no id. */
+  readonly record: Record;
+}
+
+interface InputRow {
+  readonly end: { readonly line: number };
+  readonly payload: Uint8Array;
+  readonly fault?: string;
+}
+
+/**
+ * Checks the flags at once, and yields records as their bytes arrive. At a line that cannot be
+ * read, it yields all records before that line, and then throws InvalidArgument.
+ */
+export function readRecords(
+  path: string,
+  flags: Flags,
+): AsyncGenerator<readonly InputRecord[]> {
+  const format = flags.text("format") ?? formatOfName(path);
+  if (![...formats, "whole"].includes(format)) {
+    throw invalidArgument(
+      "--format",
+      "must be text, jsonl, csv or whole",
+      format,
+    );
+  }
+  const options = readOptions(flags);
+  const chunks = path === "-" ? standardInput() : readBytes(path);
+  return recordsOf(
+    format === "whole"
+      ? oneRow(chunks)
+      : rowsOf(chunks, new RowReader(format as Format, options)),
+    recordMaker(flags),
+    path === "-" ? "standard input" : `"${path}"`,
+  );
+}
+
+async function* recordsOf(
+  batches: AsyncIterable<readonly InputRow[]>,
+  make: (row: InputRow) => Record,
+  name: string,
+): AsyncGenerator<readonly InputRecord[]> {
+  const records: InputRecord[] = [];
+  try {
+    for await (const rows of batches) {
+      for (const row of rows) {
+        if (row.fault !== undefined) throw new Error(withFlagNames(row.fault));
+        if (row.payload.length === 0) continue;
+        records.push({ line: row.end.line, record: make(row) });
+      }
+      if (records.length > 0) yield records.splice(0);
+    }
+  } catch (cause) {
+    if (records.length > 0) yield records;
+    if (cause instanceof ConveyorError) throw cause;
+    throw new ConveyorError(
+      Code.InvalidArgument,
+      `Cannot read ${name}: ${messageOf(cause)}`,
+      { cause },
+    );
+  }
+}
+
+/** The readers name the options of a connector. */
+function withFlagNames(fault: string): string {
+  return fault.replaceAll(
+    /"(encoding|delimiter|skip_lines)"/g,
+    (_, name: string) => `--${name.replace("_", "-")}`,
+  );
+}
+
+function rowsOf(
+  chunks: AsyncIterable<Uint8Array>,
+  reader: RowReader,
+): AsyncIterable<readonly InputRow[]> {
+  const iterator = chunks[Symbol.asyncIterator]();
+  return rowsOfWholeFile(
+    reader,
+    async () => (await iterator.next()).value ?? new Uint8Array(0),
+  );
+}
+
+async function* oneRow(
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<readonly InputRow[]> {
+  const parts: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    if (bytes > messageBytesMax) {
+      throw new Error(`a record must have at most ${messageBytesMax} bytes`);
+    }
+    parts.push(chunk);
+  }
+  yield [{ end: { line: 1 }, payload: Buffer.concat(parts) }];
+}
+
+function readOptions(flags: Flags): ReadOptions {
+  const encoding = flags.text("encoding");
+  if (encoding !== undefined && !isEncoding(encoding)) {
+    throw invalidArgument(
+      "--encoding",
+      'must be an encoding such as "windows-1252"',
+      encoding,
+    );
+  }
+  const delimiter = flags.text("delimiter");
+  if (delimiter !== undefined && !/^[^"\r\n]$/.test(delimiter)) {
+    throw invalidArgument(
+      "--delimiter",
+      "must be one character other than a quote",
+      delimiter,
+    );
+  }
+  return {
+    encoding,
+    delimiter,
+    skip_lines: integerFlag(flags, "skip-lines", 0) ?? 0,
+    columns: undefined,
+    record_type: "",
+  };
+}
+
+function recordMaker(flags: Flags): (row: InputRow) => Record {
+  const recordType = flags.text("type") ?? "";
+  const metadata = Object.fromEntries(
+    flags.texts("metadata").map((entry) => {
+      const at = entry.indexOf("=");
+      if (at < 1) {
+        throw invalidArgument("--metadata", "must be NAME=VALUE", entry);
+      }
+      return [entry.slice(0, at), entry.slice(at + 1)];
+    }),
+  );
+  const keyName = flags.text("key");
+  if (keyName !== undefined && !/^(json\..+|text)$/.test(keyName)) {
+    throw invalidArgument("--key", "must be json.PATH or text", keyName);
+  }
+  const keyOf = keyName && fieldNamed(keyName);
+  const none = new Uint8Array(0);
+  return ({ payload, end }) => {
+    const record = { recordType, key: none, payload, metadata };
+    if (!keyOf) return record;
+    try {
+      const key = fieldText(keyOf(record));
+      if (key === undefined) throw new Error(`${keyName} is missing`);
+      return { ...record, key: Buffer.from(key) };
+    } catch (cause) {
+      throw new Error(`line ${end.line} has no --key: ${messageOf(cause)}`, {
+        cause,
+      });
+    }
+  };
+}

@@ -1,0 +1,203 @@
+/**
+ * Pushes records that have no sequence number. The router says where free numbers begin. A record
+ * gets its number before it is first sent, so a resend after a lost connection is a duplicate.
+ *
+ * Another client can use the same numbers while this one is not connected. So "duplicate" counts
+ * only if the router confirms that no other producer had the number. Otherwise the record is sent
+ * under a new one. Its idempotency key is random, and does not change with the number.
+ */
+import { asConveyorError, Code, invalidArgument } from "../lib/base/errors.ts";
+import { pause } from "../lib/base/pause.ts";
+import { systemRandom } from "../lib/base/random.ts";
+import {
+  backoffMs,
+  isTransient,
+  resolveRetryPolicy,
+} from "../lib/base/retry.ts";
+import type { Transport } from "../lib/net/transport.ts";
+import type { MessageInit } from "../proto/codec.ts";
+import type { CheckpointServiceMethods } from "../proto/messages/checkpoint.ts";
+import type { Record, RecordId } from "../proto/messages/common.ts";
+import {
+  AckStatus,
+  type SourceRouterMethods,
+} from "../proto/messages/source.ts";
+import { serviceOf } from "../proto/service.ts";
+import type { RecordOutcome } from "./push_ledger.ts";
+import type { RouterNotice } from "./wait_for_router.ts";
+
+const { getSourceOffset } = serviceOf<CheckpointServiceMethods>(
+  "conveyor.checkpoint.CheckpointService",
+).methods;
+const { requestCredits } = serviceOf<SourceRouterMethods>(
+  "conveyor.source.SourceRouter",
+).methods;
+const retries = resolveRetryPolicy();
+const keyBytes = 16;
+
+type Batch = readonly MessageInit<Record>[];
+
+/** The client that pushes records with numbers. */
+export interface NumberedPush {
+  readonly transport: Transport;
+  readonly sourceId: string;
+  readonly producerId: string;
+  readonly notice: RouterNotice;
+  /** Aborts when the client closes. */
+  readonly signal: AbortSignal;
+  push(records: Batch): Promise<readonly RecordOutcome[]>;
+  giveUp(ids: readonly MessageInit<RecordId>[]): Promise<void>;
+}
+
+export class RecordNumbers {
+  readonly #client: NumberedPush;
+  /** The highest used number of each partition, as far as this client knows. */
+  readonly #last = new Map<number, bigint>();
+  /** Partitions for which `#last` includes the answer of the router. */
+  readonly #asked = new Set<number>();
+  /** Keeps pushes in the order of their calls while the router is asked. */
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(client: NumberedPush) {
+    this.#client = client;
+  }
+
+  /** Pushes records, and numbers them if none has a number. */
+  push(records: Batch): Promise<readonly RecordOutcome[]> {
+    if (records.length > 0 && records.every(lacksNumber)) {
+      return this.#settle(withKeys(records));
+    }
+    const outcomes = this.#client.push(records);
+    for (const { id } of records) {
+      this.#use(id!.partition ?? 0, id!.sequenceNumber!);
+    }
+    return outcomes;
+  }
+
+  async #settle(records: Batch): Promise<readonly RecordOutcome[]> {
+    const sending = this.#turn.then(() => this.#send(records));
+    this.#turn = sending.then(() => {}, () => {});
+    const outcomes = [...await (await sending).outcomes];
+    const rejected = outcomes.filter(({ status }) =>
+      status === AckStatus.Rejected
+    );
+    if (rejected.length > 0) {
+      for (const partition of partitionsOf(rejected)) {
+        this.#asked.delete(partition);
+      }
+      // If the caller pushes them again, they get new numbers. The offset must not wait for the old.
+      await this.#client.giveUp(rejected.map(({ id }) => id));
+    }
+    const doubtful = await this.#doubtful(outcomes);
+    if (doubtful.length === 0) return outcomes;
+    const again = await this.#settle(doubtful.map((at) => records[at]!));
+    doubtful.forEach((at, n) => outcomes[at] = again[n]!);
+    return outcomes;
+  }
+
+  /** Resolves when the records are queued. */
+  async #send(
+    records: Batch,
+  ): Promise<{ outcomes: Promise<readonly RecordOutcome[]> }> {
+    const unknown = partitionsOf(records).filter((it) => !this.#asked.has(it));
+    for (const partition of unknown) await this.#ask(partition);
+    const numbered = records.map((record) => {
+      const partition = record.id?.partition ?? 0;
+      const sequenceNumber = (this.#last.get(partition) ?? 0n) + 1n;
+      if (sequenceNumber >= 2n ** 64n) {
+        throw invalidArgument(
+          "id.partition",
+          "must have sequence numbers left",
+          partition,
+        );
+      }
+      this.#last.set(partition, sequenceNumber);
+      return { ...record, id: { ...record.id, sequenceNumber } };
+    });
+    return { outcomes: this.#client.push(numbered) };
+  }
+
+  /** The indexes of duplicates whose numbers another producer may have used. */
+  async #doubtful(outcomes: readonly RecordOutcome[]): Promise<number[]> {
+    const ownFrom = new Map<number, bigint | undefined>();
+    const doubtful: number[] = [];
+    for (const [at, { id, status }] of outcomes.entries()) {
+      if (status !== AckStatus.Duplicate) continue;
+      const { partition = 0, sequenceNumber } = id;
+      if (!ownFrom.has(partition)) {
+        ownFrom.set(partition, await this.#ask(partition));
+      }
+      if (sequenceNumber! < (ownFrom.get(partition) ?? Infinity)) {
+        doubtful.push(at);
+      }
+    }
+    return doubtful;
+  }
+
+  /** Learns which numbers are used, and resolves with CreditResponse.own_from. Waits for a router. */
+  async #ask(partition: number): Promise<bigint | undefined> {
+    const { signal, notice } = this.#client;
+    for (let attempts = 1;; attempts++) {
+      try {
+        return await this.#askOnce(partition);
+      } catch (thrown) {
+        signal.throwIfAborted();
+        const error = asConveyorError(thrown);
+        if (!isTransient(error.code) && error.code !== Code.Canceled) {
+          throw error;
+        }
+        notice.failed(error);
+      }
+      await pause(backoffMs(retries, attempts, systemRandom), signal);
+    }
+  }
+
+  async #askOnce(partition: number): Promise<bigint | undefined> {
+    const { transport, sourceId, producerId, signal } = this.#client;
+    const { message: { offsets, holds } } = await transport.unary(
+      getSourceOffset,
+      { sourceId, partition },
+      { signal },
+    );
+    // This adds the records in flight. A router of an earlier version leaves both fields out.
+    const { message: { lastNumber, ownFrom } } = await transport.unary(
+      requestCredits,
+      { sourceId, producerId, numberedPartition: partition },
+      { signal },
+    );
+    this.#use(partition, (offsets[partition] ?? 0n) - 1n);
+    this.#use(partition, holds[partition]?.last ?? 0n);
+    this.#use(partition, lastNumber ?? 0n);
+    this.#asked.add(partition);
+    return ownFrom;
+  }
+
+  #use(partition: number, number: bigint): void {
+    if (number > (this.#last.get(partition) ?? 0n)) {
+      this.#last.set(partition, number);
+    }
+  }
+}
+
+function lacksNumber(record: MessageInit<Record>): boolean {
+  // A string or bytes in the place of a record must be refused, not sent as an empty record.
+  return Object.prototype.toString.call(record) === "[object Object]" &&
+    record.id?.sequenceNumber === undefined;
+}
+
+function partitionsOf(records: Batch): number[] {
+  return [...new Set(records.map(({ id }) => id?.partition ?? 0))];
+}
+
+/** Gives each record without an idempotency key 12 random bytes, followed by its index. */
+function withKeys(records: Batch): Batch {
+  const random = crypto.getRandomValues(new Uint8Array(keyBytes - 4));
+  const keys = new DataView(new ArrayBuffer(keyBytes * records.length));
+  return records.map((record, at) => {
+    if (record.id?.idempotencyKey?.length) return record;
+    const idempotencyKey = new Uint8Array(keys.buffer, at * keyBytes, keyBytes);
+    idempotencyKey.set(random);
+    keys.setUint32(at * keyBytes + random.length, at);
+    return { ...record, id: { ...record.id, idempotencyKey } };
+  });
+}

@@ -1,0 +1,29 @@
+/** Reads a live sample of the records that pass a stage. */
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import type { MessageInit } from "../proto/codec.ts";
+import type {
+  RecordTailMethods,
+  TailRequest,
+  TailResponse,
+} from "../proto/messages/tail.ts";
+import { serviceOf } from "../proto/service.ts";
+import { Client } from "./client.ts";
+import { onlyItem } from "./only_item.ts";
+import { RouterChannel } from "./router_channel.ts";
+
+const { methods } = serviceOf<RecordTailMethods>("conveyor.tail.RecordTail");
+
+export class TailClient extends Client {
+  /** Connects to the first router that answers. */
+  static async connect(
+    routers: string | readonly string[],
+    options?: ConnectOptions,
+  ): Promise<TailClient> {
+    return new TailClient(await RouterChannel.connect(routers, options));
+  }
+
+  /** Yields the samples of all routers until the loop is left. */
+  tail(request: MessageInit<TailRequest>): AsyncIterable<TailResponse> {
+    return this.transport.stream(methods.tail, onlyItem(request));
+  }
+}

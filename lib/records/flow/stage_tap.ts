@@ -1,0 +1,72 @@
+// Pure: no I/O, no clock, no randomness.
+/** Copies a bounded sample of the records that pass a stage. A stage never waits for a tap. */
+import { codecOf, type MessageInit } from "../../../proto/codec.ts";
+import type { Record } from "../../../proto/messages/common.ts";
+import type { TailedRecord } from "../../../proto/messages/tail.ts";
+import type { RecordView } from "../../../proto/record_view.ts";
+import { schema } from "../../../proto/schema.ts";
+import { tailBytesPerSecondMax, tailRecordBytesMax } from "../limits.ts";
+import type { Records } from "./record_buffer.ts";
+
+const codec = codecOf<Record>(schema.lookupType("conveyor.common.Record"));
+
+/** The sample of one reader. */
+export class StageTap {
+  readonly pipelineId: string;
+  readonly stageId: string;
+  readonly #perSecond: number;
+  #records: MessageInit<TailedRecord>[] = [];
+  #skipped = 0;
+  #recordsLeft: number;
+  #bytesLeft = tailBytesPerSecondMax;
+
+  constructor(pipelineId: string, stageId: string, perSecond: number) {
+    this.pipelineId = pipelineId;
+    this.stageId = stageId;
+    this.#perSecond = this.#recordsLeft = perSecond;
+  }
+
+  offer(view: RecordView, records: Records): void {
+    const count = records === "all" ? view.count : records.length;
+    let n = 0;
+    for (; n < count && this.#recordsLeft >= 1 && this.#bytesLeft > 0; n++) {
+      const i = records === "all" ? n : records[n]!;
+      const bytes = view.ends[i]! - view.starts[i]!;
+      this.#records.push(
+        bytes > tailRecordBytesMax
+          ? { record: startOf(view, i), wholeBytes: bytes }
+          : { record: codec.decode(view.record(i)) },
+      );
+      this.#recordsLeft--;
+      this.#bytesLeft -= Math.min(bytes, tailRecordBytesMax);
+    }
+    this.#skipped += count - n;
+  }
+
+  /** Returns the sample, and makes room for `seconds` more. So nothing piles up for a slow reader. */
+  take(
+    seconds: number,
+  ): { records: MessageInit<TailedRecord>[]; skipped: bigint } {
+    const sample = { records: this.#records, skipped: BigInt(this.#skipped) };
+    const refilled = (left: number, rate: number): number =>
+      Math.min(rate, left + rate * seconds);
+    this.#records = [];
+    this.#skipped = 0;
+    this.#recordsLeft = refilled(this.#recordsLeft, this.#perSecond);
+    this.#bytesLeft = refilled(this.#bytesLeft, tailBytesPerSecondMax);
+    return sample;
+  }
+}
+
+function startOf(view: RecordView, i: number): MessageInit<Record> {
+  const { ids } = view;
+  return {
+    id: {
+      sourceId: ids.sourceIds[i],
+      partition: ids.partitions[i],
+      sequenceNumber: ids.sequence(i),
+    },
+    recordType: view.recordTypes[i]!.slice(0, tailRecordBytesMax),
+    payload: new Uint8Array(view.payload(i).subarray(0, tailRecordBytesMax)),
+  };
+}

@@ -1,0 +1,226 @@
+/** Goal: functions, `ctl push`, `ctl tail` and `ctl run` work for an operator. Method: real processes. */
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { AdminClient, DeadLetterClient, SourceClient } from "@conveyor/grpc";
+import { serveSink } from "@conveyor/grpc/connector";
+import { TailClient } from "../../clients/tail_client.ts";
+import { assertSays, ctl } from "../fixtures/ctl.ts";
+import { HostedRouter, onLoopback } from "../fixtures/hosted_router.ts";
+import { inFolder } from "../fixtures/in_folder.ts";
+import { registered } from "../fixtures/registered.ts";
+import { line, numberOf, numbers } from "../fixtures/router_setup.ts";
+import { RoutersInProcess } from "../fixtures/routers_in_process.ts";
+import { until } from "../fixtures/until.ts";
+
+const root = new URL("../../", import.meta.url).pathname;
+
+/** A pipeline that runs each payload as code. */
+const evaluating = (timeout: string): string => `
+id: p
+enabled: true
+stages:
+  - { id: in, source: in }
+  - id: code
+    function: { code: "export default (r) => eval(r.text)", timeout: ${timeout}, memory_mib: 64 }
+  - { id: out, connector: { log: {} } }
+edges: [in -> code -> out]`;
+
+async function push(
+  router: HostedRouter,
+  lines: readonly string[],
+  ...args: string[]
+) {
+  await Deno.writeTextFile(`${router.folder}/in.txt`, lines.join("\n"));
+  return await router.ctl("push", "in", "-f", "in.txt", ...args);
+}
+
+Deno.test("the example of the manual works as written", async () => {
+  const page = await Deno.readTextFile(`${root}docs/functions.md`);
+  const [yaml, script, printed] = Array.from(
+    page.matchAll(/```\w+\n(.*?)```/gs),
+    ([, text]) => text!,
+  );
+  await using router = await HostedRouter.start();
+  await Deno.writeTextFile(`${router.folder}/orders.yaml`, yaml!);
+  const { stdout } = await new Deno.Command("bash", {
+    args: ["-ec", script!.replace("clients/", `${root}clients/`)],
+    cwd: router.folder,
+    env: { CONVEYOR_ROUTER: router.url },
+  }).output();
+  assertEquals(
+    new TextDecoder().decode(stdout),
+    `${printed}pipeline "orders" created\n2 records settled\n`,
+  );
+  await router.process.line('payload={"id":1,"total":9}');
+});
+
+Deno.test("a long run of bad records becomes dead letters, and the stage goes on", async () => {
+  await using router = await HostedRouter.start();
+  await router.apply(evaluating("1s"));
+  const bad = [
+    ...Array(1500).fill("console.log('bad'); throw 1"),
+    "for (;;);",
+    "for (const a = [];;) a.push([1])",
+    "5",
+  ];
+  assertSays(
+    await push(router, ["1, r", ...bad, "2, r"]),
+    "1505 records settled\n",
+  );
+  assertSays(await push(router, ["3, r"]), "1 record settled\n");
+  await router.process.line("id=in:0:1506");
+  assertEquals(router.logged, ["1, r", "2, r", "3, r"]);
+  await using letters = await DeadLetterClient.connect(router.url);
+  assertEquals((await letters.stats()).count, 1503n);
+  await router.process.line("Function printed function=p/code text=bad");
+  await router.process.line("Function prints too much");
+});
+
+Deno.test("a killed function costs no record, and a looping one ends with its killed router", async () => {
+  await using router = await HostedRouter.start();
+  await router.apply(evaluating("600s"));
+  const pidAfter = async (word: string): Promise<number> =>
+    Number((await router.process.line(word)).split(word)[1]);
+  await push(router, ["({ text: 'first ' + Deno.pid })"]);
+  Deno.kill(await pidAfter("payload=first "), "SIGKILL");
+  await push(router, ["'next', r"]);
+  await router.process.line("payload='next', r");
+
+  await using source = await SourceClient.connect(router.url, "in");
+  const payload = new TextEncoder().encode(
+    "console.log('loop', Deno.pid); for (;;);",
+  );
+  source.push([{ payload }]).catch(() => {});
+  const pid = await pidAfter("text=loop ");
+  router.process.signal("SIGKILL");
+  await until(() => {
+    try {
+      Deno.kill(pid, "SIGCONT");
+      // In a container, nothing may collect an ended process.
+      return Deno.build.os === "linux" &&
+        Deno.readTextFileSync(`/proc/${pid}/stat`).includes(") Z ");
+    } catch {
+      return true;
+    }
+  });
+});
+
+Deno.test("a router without the permission names the flag, and works with it", async () => {
+  const deno = onLoopback.filter((flag) => flag !== "--allow-run");
+  await using without = await HostedRouter.start({ deno });
+  const { code, stderr } = await without.tryApply(evaluating("5s"));
+  assert(code !== 0);
+  await using router = await HostedRouter.start({
+    deno: [...deno, /--allow-run=\S+/.exec(stderr)![0]],
+  });
+  await router.apply(evaluating("5s"));
+});
+
+Deno.test("ctl push says what it could not push, and ctl tail prints what passes", async () => {
+  await using router = await HostedRouter.start();
+  const early = await push(router, ["r"]);
+  assertEquals([early.code, early.stdout], [
+    78,
+    "0 records settled, 1 rejected\n",
+  ]);
+  assertStringIncludes(early.stderr, "Cannot push line 1: no enabled pipeline");
+  await router.apply(`
+id: p
+enabled: true
+stages:
+  - { id: in, source: in }
+  - { id: made, connector: { generate: { rate: 20 } } }
+  - { id: big, function: "export default () => ({ json: [2n ** 64n] })" }
+  - { id: out, connector: { log: {} } }
+edges: [in -> out, made -> big -> out]`);
+  const cut = await push(router, ["1", "", "{", "2"], "--format", "jsonl");
+  assertEquals([cut.code, cut.stdout], [64, "1 record settled\n"]);
+  assertStringIncludes(cut.stderr, 'Cannot read "in.txt": line 3 is not JSON');
+  assertStringIncludes(
+    (await router.ctl("push", "p/made")).stderr,
+    "numbers its own records",
+  );
+  const { stdout } = await router.ctl("tail", "big", "--json", "--limit", "1");
+  assertEquals(JSON.parse(stdout).source_id, "p/made");
+  assertStringIncludes(stdout, '"json":[18446744073709551616]');
+  assertStringIncludes(
+    (await router.ctl("tail", "p/bog")).stderr,
+    'did you mean "p/big"?',
+  );
+});
+
+Deno.test("a tail at one router shows the records of all", async () => {
+  await using cluster = await RoutersInProcess.start();
+  const first = cluster.urls[0]!;
+  await using _sink = await serveSink(() => {}, registered(first, "store"));
+  await using admin = await AdminClient.connect(first);
+  await admin.createPipeline(line("store"));
+  await using client = await TailClient.connect(first);
+  const pushToEach = async (): Promise<void> => {
+    for (const [at, url] of cluster.urls.entries()) {
+      await using source = await SourceClient.connect(url, "numbers");
+      await source.push([{ ...numbers(1, at + 1)[0], id: { partition: at } }]);
+    }
+  };
+  const seen = new Set<string>();
+  for await (
+    const { nodeId, records } of client.tail({
+      pipelineId: "line",
+      stageId: "store",
+    })
+  ) {
+    for (const { record } of records) {
+      seen.add(`${numberOf(record!)} at ${nodeId}`);
+    }
+    if (seen.size === 3) break;
+    // A router that has just started joins the tail a moment later.
+    await pushToEach();
+  }
+  assertEquals([...seen].sort(), ["1 at 1", "2 at 2", "3 at 3"]);
+});
+
+Deno.test("ctl run follows conditions, and names the line of a failed record", () =>
+  inFolder(async (cwd) => {
+    await Deno.writeTextFile(
+      `${cwd}/f.ts`,
+      `export default (r) => {
+      if (r.json.kind === "bad") throw new Error("no");
+      return { ...r, recordType: r.json.kind };
+    }`,
+    );
+    await Deno.writeTextFile(
+      `${cwd}/p.yaml`,
+      `
+id: p
+stages:
+  - { id: in, source: in }
+  - { id: far, transform: far }
+  - { id: f, function: { file: f.ts } }
+  - { id: out, sink: out }
+edges:
+  - in -> far -> f
+  - { from_stage: f, to_stage: out, condition: { record_type: a } }`,
+    );
+    await Deno.writeTextFile(
+      `${cwd}/in.csv`,
+      "\ufeffid;kind\r\nx;a\r\ny;bad\r\nz;b\r\n",
+    );
+    assertEquals(
+      await ctl([
+        "run",
+        "p.yaml",
+        "-i",
+        "in.csv",
+        "--key",
+        "json.id",
+        "--metadata",
+        "m=1",
+      ], { cwd }),
+      {
+        code: 1,
+        stdout: 'out  in:0:2  type=a  key=x  m=1  {"id":"x","kind":"a"}\n',
+        stderr: 'Stage "far" needs a service, so records pass it unchanged\n' +
+          'Line 3 failed at "f": no (line 2 of the function)\n' +
+          "3 read, 1 at sinks, 1 filtered, 1 failed\n",
+      },
+    );
+  }));
