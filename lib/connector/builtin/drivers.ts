@@ -14,7 +14,7 @@ export const sourceDrivers: Loaders<SourceDriver<unknown>> = {
   otlp: () => import("./otlp/source.ts"),
   postgres: withLibrary("./postgres/source.ts"),
   redis: withLibrary("./redis/source.ts"),
-  s3: () => import("./s3/source.ts"),
+  s3: withLibrary("./s3/source.ts"),
 };
 
 export const sinkDrivers: Loaders<SinkDriver<unknown>> = {
@@ -29,7 +29,7 @@ export const sinkDrivers: Loaders<SinkDriver<unknown>> = {
   otlp: () => import("./otlp/sink.ts"),
   postgres: withLibrary("./postgres/sink.ts"),
   redis: withLibrary("./redis/sink.ts"),
-  s3: () => import("./s3/sink.ts"),
+  s3: withLibrary("./s3/sink.ts"),
   stdout: () => import("./stdout/sink.ts"),
 };
 
