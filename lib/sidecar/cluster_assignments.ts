@@ -138,7 +138,12 @@ export class ClusterAssignments {
       } catch (error) {
         if (signal.aborted) return;
         failures++;
-        log.warn("No router answers, trying again", {
+        const isRefused = error instanceof ConveyorError &&
+          error.code === Code.PermissionDenied;
+        const event = isRefused
+          ? "The router refuses this sidecar: check --node-token-file"
+          : "No router answers, trying again";
+        log.warn(event, {
           reason: messageOf(error),
         });
       }

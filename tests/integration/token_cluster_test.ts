@@ -54,7 +54,7 @@ Deno.test(
               "--raft-addr",
               addresses[at + 4]!,
             ],
-            ...["--http-addr", "off", ...flags],
+            ...["--http-addr", "127.0.0.1:0", ...flags],
           ]),
         );
       const routers = [0, 1, 2].map((at) => start(at, ...peers));
@@ -102,6 +102,21 @@ Deno.test(
       await push(
         SourceClient.connect(await joined.url(), "numbers", as("source")),
       );
+
+      // The dashboard asks the other routers with the node token.
+      const origin = `http://${
+        /http=(\S+)/.exec(await joined.line("grpc="))![1]
+      }`;
+      const authorization = `Bearer ${as("operator").bearerToken}`;
+      const login = await fetch(`${origin}/api/login`, {
+        method: "POST",
+        headers: { origin, authorization },
+      });
+      const cookie = login.headers.get("set-cookie")!.split(";")[0]!;
+      const letters = await fetch(`${origin}/api/letters`, {
+        headers: { cookie },
+      });
+      assertEquals(letters.status, 200, await letters.text());
 
       const pod = (id: string, services: string, ...flags: string[]) =>
         stack.use(
@@ -176,6 +191,7 @@ Deno.test(
         refused.stderr,
         'needs the role operator, but "my-viewer" has the role viewer',
       );
+      await pod("stranger", "numbers=source").line("check --node-token-file");
       await store.close();
     }),
 );

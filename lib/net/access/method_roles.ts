@@ -72,9 +72,9 @@ export const methodRoles: Readonly<
     Stats: viewers,
     // The dashboard of one router shows and replays the dead letters of all.
     List: nodes,
-    Get: nodes,
     Replay: nodes,
     Keep: nodes,
+    Get: operators,
     Discard: operators,
   },
   "conveyor.trace.RecordTraces": { TraceRecord: viewers },
