@@ -5,6 +5,7 @@
  */
 import { pause } from "../../lib/base/pause.ts";
 import { systemClock } from "../../lib/base/clock.ts";
+import { withBufferStages } from "../../lib/records/pipeline/buffer_stages.ts";
 import { idleStatus, sumOf } from "../../lib/router/handlers/stage_status.ts";
 import { type StageStatus, StageType } from "../../proto/messages/router.ts";
 import { schema } from "../../proto/schema.ts";
@@ -95,27 +96,29 @@ export async function status(call: Call): Promise<void> {
         for (const { router, statusesOf } of places) {
           const statuses = statusesOf(each);
           if (statuses === undefined) continue;
-          forms.push(...each.config.stages.map((stage) => ({
-            router,
-            pipeline_id: each.config.id,
-            enabled: each.status.enabled,
-            stage_id: stage.id,
-            stage_type: typeNameOf(stage.stageType),
-            ...writeForm(
-              stageType,
-              statuses[stage.id] ?? idleStatus,
-              true,
-            ) as object,
-            ...before &&
-              {
-                records_per_second: rateOf(
-                  before,
-                  now,
-                  each.config.id,
-                  (pipeline) => statusesOf(pipeline)?.[stage.id],
-                ),
-              },
-          })));
+          forms.push(
+            ...withBufferStages(each.config).stages.map((stage) => ({
+              router,
+              pipeline_id: each.config.id,
+              enabled: each.status.enabled,
+              stage_id: stage.id,
+              stage_type: typeNameOf(stage.stageType),
+              ...writeForm(
+                stageType,
+                statuses[stage.id] ?? idleStatus,
+                true,
+              ) as object,
+              ...before &&
+                {
+                  records_per_second: rateOf(
+                    before,
+                    now,
+                    each.config.id,
+                    (pipeline) => statusesOf(pipeline)?.[stage.id],
+                  ),
+                },
+            })),
+          );
         }
       }
     },
@@ -195,8 +198,10 @@ function sidecarStatuses(
 
 function allStatuses(pipeline: PipelineDescription): Statuses {
   const { status, config } = pipeline;
-  return Object.fromEntries(config.stages.map(({ id }) => [
-    id,
-    sumOf(status.stageStatuses[id], status.sidecarStatuses[id]) ?? idleStatus,
-  ]));
+  return Object.fromEntries(
+    withBufferStages(config).stages.map(({ id }) => [
+      id,
+      sumOf(status.stageStatuses[id], status.sidecarStatuses[id]) ?? idleStatus,
+    ]),
+  );
 }

@@ -138,6 +138,8 @@ export const bufferBytesMax = 512 * 1024 * 1024;
 /** The same for one source. */
 export const sourceRecordsMax = 100_000;
 export const sourceBytesMax = 128 * 1024 * 1024;
+/** The part by which the readers of durable buffers together may exceed the limits for all sources. */
+export const readerReserve = 0.25;
 /** Parts of a source's limit at which the pressure level rises. */
 export const pressureThresholds: readonly number[] = [0.6, 0.8, 0.9, 0.95];
 /** How far the use must fall below a level before it ends. */

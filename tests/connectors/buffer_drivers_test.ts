@@ -5,7 +5,7 @@ import { driver as writerDriver } from "../../lib/connector/builtin/jetstream/si
 import { driver as readerDriver } from "../../lib/connector/builtin/jetstream/source.ts";
 import {
   type BufferOptions,
-  jetstreamBuffer,
+  bufferWriter,
 } from "../../lib/connector/builtin/jetstream/spec.ts";
 import type { CursorRecord } from "../../lib/connector/cursor_record.ts";
 import { rejection } from "../fixtures/rejection.ts";
@@ -32,7 +32,7 @@ function test(
       stream: "orders",
       partitions: 1,
     };
-    await body(server, optionsOf(jetstreamBuffer, given));
+    await body(server, optionsOf(bufferWriter, given));
   });
 }
 
@@ -158,7 +158,7 @@ test(
     await until(async () => (await server.state("orders")).messages === 1);
     assertEquals(await writer.write([large]), ["ok"]);
 
-    await using _smaller = await openSink(writerDriver, {
+    await using _smaller = await openReader(readerDriver, {
       ...options,
       max_bytes: 1_000,
     });
@@ -203,7 +203,7 @@ test(
       );
       return (await rejection(check, Code.FailedPrecondition)).message;
     };
-    await using _writer = await openSink(writerDriver, options);
+    await using _reader = await openReader(readerDriver, options);
     await server.use(({ manager }) => manager.streams.add({ name: "theirs" }));
     assertMatch(await refusal({}, "other"), /belongs to pipeline "test"/);
     assertMatch(await refusal({ stream: "theirs" }), /another program/);
@@ -234,5 +234,18 @@ test(
     await lazy.kill();
     assertMatch(await warnings(lazy.monitoring), /cannot be checked/);
     assertEquals(await server.streams(), []);
+  },
+);
+
+test(
+  "buffer deletes the settled messages that a killed router has left",
+  async (server, options) => {
+    await using writer = await openSink(writerDriver, options);
+    await writer.write(["settled"]);
+    await writer.write(["open"]);
+    await using reader = await openReader(readerDriver, options);
+    const [settled] = await readAfter(reader, undefined, 1);
+    assertEquals(payloadsOf(await readAfter(reader, settled, 1)), ["open"]);
+    await until(async () => (await server.state("orders")).messages === 1);
   },
 );

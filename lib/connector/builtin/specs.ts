@@ -5,6 +5,7 @@ import { elasticsearchSink } from "./elasticsearch/spec.ts";
 import { fileSink, fileSource } from "./file/spec.ts";
 import { generateSource } from "./generate/spec.ts";
 import { httpSink, httpSource } from "./http/spec.ts";
+import { bufferReader, bufferWriter } from "./jetstream/spec.ts";
 import { kafkaSink, kafkaSource } from "./kafka/spec.ts";
 import { logSink } from "./log/spec.ts";
 import { natsSink, natsSource } from "./nats/spec.ts";
@@ -22,6 +23,7 @@ export const specs: {
   file: { source: fileSource, sink: fileSink },
   generate: { source: generateSource },
   http: { source: httpSource, sink: httpSink },
+  jetstream: { source: bufferReader, sink: bufferWriter },
   kafka: { source: kafkaSource, sink: kafkaSink },
   log: { sink: logSink },
   nats: { source: natsSource, sink: natsSink },

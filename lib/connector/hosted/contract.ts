@@ -105,6 +105,7 @@ export interface Reader {
 export interface ReadStart {
   readonly partition: number;
   /**
+   * A cursor that the cluster has stored.
    * Undefined at the first start. The cursor can belong to a topic that no longer exists, to other
    * options, or to another connector. The reader must notice that, and start at the beginning.
    */

@@ -7,10 +7,12 @@ import type {
 } from "../../../proto/messages/router.ts";
 import { schema } from "../../../proto/schema.ts";
 import type { FieldViolation } from "../../base/errors.ts";
+import { withBufferStages } from "../../records/pipeline/buffer_stages.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
 import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
 import { longForm } from "../../records/pipeline/long_form.ts";
 import { compilePipeline } from "../../records/pipeline/pipeline.ts";
+import { bufferFaults } from "./buffer_checks.ts";
 import { readOptions, resolvedOptions, specOf } from "./connector_options.ts";
 
 const batchCodec = codecOf<BatchPolicy>(
@@ -24,29 +26,28 @@ export function checkPipeline(written: PipelineConfig): {
 } {
   const { config, faults, writtenAt } = longForm(written);
   const compiled = compilePipeline(config);
-  const others = compiled.kind === "invalid" ? compiled.faults : [];
+  const others = [
+    ...compiled.kind === "invalid" ? compiled.faults : [],
+    ...bufferFaults(config, compiled.kind === "valid"),
+  ];
   return {
     config,
     faults: [...faults, ...others.map(writtenAt), ...hostedFaults(config)],
   };
 }
 
-function hostedFaults(
-  { stages, buffer }: PipelineConfig,
-): readonly FieldViolation[] {
+function hostedFaults({ stages }: PipelineConfig): readonly FieldViolation[] {
   const faults = new Faults();
   stages.forEach((stage, at) => {
     const connector = connectorOf(stage);
     if (connector) readOptions(connector, `stages[${at}].connector`, faults);
   });
-  if (buffer) {
-    faults.addDescription("buffer", "is not supported by this version");
-  }
   return faults.list();
 }
 
 /** The pipeline that a router runs for a stored one. Throws if a connector is not valid here. */
-export function runnableConfig(config: PipelineConfig): PipelineConfig {
+export function runnableConfig(stored: PipelineConfig): PipelineConfig {
+  const config = withBufferStages(stored);
   return { ...config, stages: config.stages.map(withBatch) };
 }
 

@@ -12,6 +12,7 @@ import {
 } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { HostedFunction } from "../../connector/function/hosted_function.ts";
+import { bufferUpdateFaults } from "../../connector/hosted/buffer_checks.ts";
 import {
   resolvedOptions,
   specOf,
@@ -61,12 +62,15 @@ export class HostedLifecycle {
     const found = await Promise.all(
       stagesOf(config).map((stage) => this.#check(config, stage)),
     );
+    const stranding = before
+      ? await bufferUpdateFaults(before, config, () => this.holds(before))
+      : [];
     const kept = createdBy(config);
     const left = before
       ? createdBy(before).filter((each) => !kept.includes(each))
       : [];
     return {
-      faults: found.flatMap(({ faults }) => faults),
+      faults: [...found.flatMap(({ faults }) => faults), ...stranding],
       warnings: [
         ...found.flatMap(({ warnings }) => warnings),
         ...left.map((each) =>

@@ -34,22 +34,14 @@ export const driver: SinkDriver<BufferOptions> = {
         : undefined,
     ].filter((warning) => warning !== undefined);
   },
-  open: async (options, stage) => {
-    {
-      await using connection = natsConnection(options);
-      await connection.use((nats) => prepareStream(nats, options, stage));
-    }
-    const warning = await syncWarning(options);
-    if (warning) stage.log.warn(warning);
-    return new BufferWriter(options, stage);
-  },
+  open: (options, stage) => new BufferWriter(options, stage),
   holds: async (options, stage) => {
     await using connection = natsConnection(options);
     const info = await connection.use((nats) =>
       ownStream(nats, options, stage)
     );
     return info?.state.messages
-      ? `${info.state.bytes} bytes of records in stream "${options.stream}"`
+      ? `stream "${options.stream}" holds ${info.state.bytes} bytes of records`
       : undefined;
   },
   remove: async (options, stage) => {
@@ -69,8 +61,8 @@ class BufferWriter implements OpenSink {
   readonly #stage: StageName;
   readonly #connection: Redialer<Nats>;
   readonly #publishing = new KeyedMutex();
-  /** After a failure the stream may be gone. */
-  #hasFailed = false;
+  /** False again after a failure, because the stream may be gone. */
+  #isPrepared = false;
 
   constructor(options: BufferOptions, stage: StageName) {
     this.#options = options;
@@ -90,7 +82,7 @@ class BufferWriter implements OpenSink {
           'The buffer takes no records while "drain" is set',
         );
       }
-      if (this.#hasFailed) {
+      if (!this.#isPrepared) {
         await prepareStream(nats, this.#options, this.#stage);
       }
       const results: Results = new Map();
@@ -108,7 +100,7 @@ class BufferWriter implements OpenSink {
         }),
       );
       const failure = outcomes.find((each) => each.status === "rejected");
-      this.#hasFailed = failure !== undefined;
+      this.#isPrepared = failure === undefined;
       if (failure && results.size === 0) {
         throw this.#explainFull(failure.reason);
       }

@@ -30,10 +30,17 @@ import type { Redialer } from "../redialer.ts";
 import { subjectOf, unpack } from "./messages.ts";
 import { RecentKeys } from "./recent_keys.ts";
 import type { BufferOptions } from "./spec.ts";
-import { ownStream } from "./stream.ts";
+import { ownStream, prepareStream } from "./stream.ts";
+import { syncWarning } from "./sync_interval.ts";
 
 export const driver: SourceDriver<BufferOptions> = {
-  open: (options, stage) => new BufferReader(options, stage),
+  open: async (options, stage) => {
+    await using connection = natsConnection(options);
+    await connection.use((nats) => prepareStream(nats, options, stage));
+    const warning = await syncWarning(options);
+    if (warning) stage.log.warn(warning);
+    return new BufferReader(options, stage);
+  },
 };
 
 interface Cursor extends Position {
@@ -70,11 +77,13 @@ class BufferReader implements Reader {
     const info = await this.#connection.use((nats) =>
       ownStream(nats, this.#options, this.#stage)
     );
-    // The writing side creates the stream, or reports why it cannot.
+    // The pipeline was deleted, or the next write creates the stream again.
     if (info === undefined) return;
     const createdNs = nanosOf(info.created);
     let last = parseCursor(cursor);
     if (last?.createdNs !== createdNs) last = undefined;
+    // A router can be killed after it has stored the cursor, and before it has deleted the messages.
+    if (last) this.#untrimmed.set(partition, last);
     const recent = new RecentKeys(bufferRepeatKeys / partitions);
     const subject = subjectOf(stream, this.#stage.stageId, partition);
     const selection = { stream, subject, firstSequence: 1 };

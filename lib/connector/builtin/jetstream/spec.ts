@@ -34,17 +34,18 @@ const options = group({
 
 export type BufferOptions = ValueOf<typeof options>;
 
-export const jetstreamBuffer: Spec<BufferOptions> = {
+export const bufferReader: Spec<BufferOptions> = {
   options,
   uses: ({ servers, monitoring }) => ({
     hosts: [...servers, ...monitoring.map((each) => hostOf(each))],
   }),
+};
+
+export const bufferWriter: Spec<BufferOptions> = {
+  ...bufferReader,
+  creates: ({ stream }) => `stream "${stream}"`,
   batch: () => ({
     maxRecords: 4 * bufferMessageRecords,
     maxBytes: 4 * bufferMessageBytes,
   }),
 };
-
-/** The two stages that buffer a source stage have its id with these endings. */
-export const writerSuffix = ".to-buffer";
-export const readerSuffix = ".from-buffer";

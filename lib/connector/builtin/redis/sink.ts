@@ -11,12 +11,12 @@ import {
   ConveyorError,
   quote,
 } from "../../../base/errors.ts";
-import type { SinkDriver, StageName } from "../../hosted/contract.ts";
+import type { SinkDriver } from "../../hosted/contract.ts";
 import { redisEntryFieldsMax } from "../../limits.ts";
 import { fieldText } from "../record_field.ts";
 import { hasStream, redisConnection } from "./connection.ts";
 import { bufferOf, entryOf } from "./entry.ts";
-import type { RedisSinkOptions } from "./spec.ts";
+import { keysName, type RedisSinkOptions } from "./spec.ts";
 
 /**
  * ARGV has the number of keys to remember, the length of the stream or 0, and then `argumentsOf`
@@ -105,11 +105,6 @@ export const driver: SinkDriver<RedisSinkOptions> = {
     );
   },
 };
-
-/** The sorted set of the latest idempotency keys. */
-function keysName(stream: string, { pipelineId, stageId }: StageName): string {
-  return `${stream}:conveyor:${pipelineId}/${stageId}`;
-}
 
 /** The key, the id, the length of the entry, and the entry. An error if the record has no entry. */
 function argumentsOf(

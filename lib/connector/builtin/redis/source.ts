@@ -19,7 +19,7 @@ import {
 } from "../../limits.ts";
 import { hasStream, redisConnection } from "./connection.ts";
 import { recordOf } from "./entry.ts";
-import type { RedisOptions } from "./spec.ts";
+import { groupPrefix, type RedisOptions } from "./spec.ts";
 
 type Entry = readonly [id: Buffer, fields: readonly Buffer[]];
 
@@ -131,12 +131,6 @@ async function marksOf(
   const groups = await redis.xinfo("GROUPS", stream) as ["name", string][];
   return groups.filter(([, name]) => name.startsWith(prefix))
     .map(([, name]) => name.slice(prefix.length));
-}
-
-function groupPrefix({ pipelineId, stageId }: StageName): string {
-  return `conveyor:${encodeURIComponent(pipelineId)}:${
-    encodeURIComponent(stageId)
-  }:`;
 }
 
 function missing(stream: string): string {

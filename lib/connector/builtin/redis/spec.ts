@@ -1,5 +1,5 @@
 /** The options of `redis`. */
-import type { Spec, Uses } from "../../hosted/contract.ts";
+import type { Spec, StageName, Uses } from "../../hosted/contract.ts";
 import {
   group,
   hostOf,
@@ -43,9 +43,34 @@ const sinkOptions = group(
 export type RedisOptions = ValueOf<typeof sourceOptions>;
 export type RedisSinkOptions = ValueOf<typeof sinkOptions>;
 
-export const redisSource: Spec<RedisOptions> = { options: sourceOptions, uses };
-export const redisSink: Spec<RedisSinkOptions> = { options: sinkOptions, uses };
+export const redisSource: Spec<RedisOptions> = {
+  options: sourceOptions,
+  uses,
+  creates: ({ stream }, stage) =>
+    `consumer group "${groupPrefix(stage)}…" of Redis stream "${stream}"`,
+};
+
+export const redisSink: Spec<RedisSinkOptions> = {
+  options: sinkOptions,
+  uses,
+  creates: ({ stream }, stage) => `Redis key "${keysName(stream, stage)}"`,
+};
 
 function uses({ url }: RedisOptions): Uses {
   return { hosts: [hostOf(url, redisPort)] };
+}
+
+/** The start of the name of the consumer group with which a source marks its stream. */
+export function groupPrefix({ pipelineId, stageId }: StageName): string {
+  return `conveyor:${encodeURIComponent(pipelineId)}:${
+    encodeURIComponent(stageId)
+  }:`;
+}
+
+/** The sorted set in which a sink keeps the latest idempotency keys. */
+export function keysName(
+  stream: string,
+  { pipelineId, stageId }: StageName,
+): string {
+  return `${stream}:conveyor:${pipelineId}/${stageId}`;
 }

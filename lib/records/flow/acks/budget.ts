@@ -10,7 +10,9 @@ import {
   creditRecordsMin,
   pressureHysteresis,
   pressureThresholds,
+  readerReserve,
 } from "../../limits.ts";
+import { readerSuffix } from "../../pipeline/buffer_stages.ts";
 
 /** The value of BackpressureLevel at which sources pause. The enum itself belongs to the wire contract. */
 const critical: BackpressureLevel = 4;
@@ -28,6 +30,11 @@ export interface BudgetLimits {
 /** What one source has in flight. Only Budget changes it. */
 export class SourceAccount {
   readonly sourceId: string;
+  /**
+   * True for the reader of a durable buffer, which may use a reserve above the limits for all. Sources that wait for a
+   * full buffer can hold all other room, and only the reader can end their wait.
+   */
+  readonly hasReserve: boolean;
   /** Unsettled records. */
   records = 0;
   /** Bytes of batches that the router still needs. */
@@ -35,6 +42,7 @@ export class SourceAccount {
 
   constructor(sourceId: string) {
     this.sourceId = sourceId;
+    this.hasReserve = sourceId.endsWith(readerSuffix);
   }
 }
 
@@ -71,7 +79,7 @@ export class Budget {
   fits(account: SourceAccount, bytes: number): boolean {
     if (bytes <= this.byteRoom(account)) return true;
     return account.records === 0 && account.bytes === 0 &&
-      bytes <= this.bounds.bytesMax - this.bytes;
+      bytes <= limitFor(account, this.bounds.bytesMax) - this.bytes;
   }
 
   /**
@@ -80,7 +88,7 @@ export class Budget {
    */
   recordsNow(account: SourceAccount): number {
     return account.records === 0
-      ? Math.max(0, this.bounds.recordsMax - this.records)
+      ? Math.max(0, limitFor(account, this.bounds.recordsMax) - this.records)
       : this.recordRoom(account);
   }
 
@@ -149,17 +157,22 @@ export class Budget {
     invariant(this.derivedBytes >= 0, "the number of bytes is negative");
   }
 
-  #recordsMax({ records }: SourceAccount): number {
+  #recordsMax(account: SourceAccount): number {
     const { recordsMax, sourceRecordsMax } = this.bounds;
-    const free = recordsMax - (this.records - records);
+    const free = limitFor(account, recordsMax) -
+      (this.records - account.records);
     return Math.min(sourceRecordsMax, Math.floor(free / 2));
   }
 
-  #bytesMax({ bytes }: SourceAccount): number {
+  #bytesMax(account: SourceAccount): number {
     const { bytesMax, sourceBytesMax } = this.bounds;
-    const free = bytesMax - (this.bytes - bytes);
+    const free = limitFor(account, bytesMax) - (this.bytes - account.bytes);
     return Math.min(sourceBytesMax, Math.floor(free / 2));
   }
+}
+
+function limitFor({ hasReserve }: SourceAccount, limit: number): number {
+  return hasReserve ? Math.ceil(limit * (1 + readerReserve)) : limit;
 }
 
 function fractionOf(used: number, bound: number): number {

@@ -2,6 +2,7 @@
  * Replays dead letters, at the stage where they failed or from the start of their pipeline. A dead letter that fails
  * again keeps its id and history.
  */
+import { readerSuffix } from "../../pipeline/buffer_stages.ts";
 import { SourceAccount } from "../acks/budget.ts";
 import { type InboundBatch, Outcome } from "../acks/inbound_batch.ts";
 import type { Failure } from "../failure.ts";
@@ -116,7 +117,12 @@ function entryOf(
   { pipeline }: PipelineRun,
   { stageId }: Replay,
 ): number | undefined {
-  if (stageId === undefined) return pipeline.sources[0]?.index;
+  if (stageId === undefined) {
+    // A durable buffer would drop the record as a repeat, so the record starts behind it.
+    const { sources } = pipeline;
+    return (sources.find(({ id }) => id.endsWith(readerSuffix)) ?? sources[0])
+      ?.index;
+  }
   // A stage of another sidecar is skipped. If both sidecars believed that the other one runs the stage, the record
   // would never arrive.
   return pipeline.stages.find(({ id, kind }) =>

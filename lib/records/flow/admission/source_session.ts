@@ -368,7 +368,8 @@ export class SourceSession implements BatchSender, Producer {
     if (this.#source === undefined) return budget.mayRead;
     const { account } = this.#source;
     const records = account.records === 0 ? 1 : this.#largestRecords;
-    return budget.mayRead && budget.recordRoom(account) >= records &&
+    return (budget.mayRead || account.hasReserve) &&
+      budget.recordRoom(account) >= records &&
       budget.fits(account, this.#largestBytes);
   }
 }

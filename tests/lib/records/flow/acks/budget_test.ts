@@ -107,3 +107,20 @@ Deno.test("pauses() is true only for the highest level", () => {
     true,
   ]);
 });
+
+Deno.test("Budget keeps a bounded reserve for the readers of durable buffers", () => {
+  const budget = new Budget(bounds);
+  const waiting = new SourceAccount("shop");
+  budget.addRecords(waiting, 100);
+  budget.addBytes(waiting, 1_000);
+  const roomOf = (sourceId: string) => {
+    const account = new SourceAccount(sourceId);
+    return [budget.recordsNow(account), budget.fits(account, 250)];
+  };
+  assertEquals(roomOf("other"), [0, false]);
+  assertEquals(roomOf("orders/shop.from-buffer"), [25, true]);
+  const reader = new SourceAccount("orders/shop.from-buffer");
+  budget.addRecords(reader, 25);
+  budget.addBytes(reader, 250);
+  assertEquals(roomOf("returns/shop.from-buffer"), [0, false]);
+});
