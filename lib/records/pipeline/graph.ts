@@ -81,3 +81,18 @@ export function cycles(next: readonly (readonly number[])[]): number[][] {
   }
   return found;
 }
+
+/** The nodes to which more than one path leads from `start`. */
+export function reachableTwice(
+  next: readonly (readonly number[])[],
+  start: number,
+): ReadonlySet<number> {
+  const entered = new Set<number>();
+  const joins = new Set<number>();
+  for (const node of reachable(next, [start])) {
+    for (const target of new Set(next[node])) {
+      (entered.has(target) ? joins : entered).add(target);
+    }
+  }
+  return reachable(next, [...joins]);
+}

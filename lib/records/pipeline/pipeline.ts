@@ -11,7 +11,13 @@ import {
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { ConditionCompiler } from "./condition.ts";
 import { Faults } from "./faults.ts";
-import { cycles, reachable, reversed, topologicalOrder } from "./graph.ts";
+import {
+  cycles,
+  reachable,
+  reachableTwice,
+  reversed,
+  topologicalOrder,
+} from "./graph.ts";
 import { SettingReader } from "./setting_reader.ts";
 import { RouteCompiler } from "./stage_routes.ts";
 import { stageSettings, type UnroutedStage } from "./stage_settings.ts";
@@ -66,8 +72,16 @@ export function compilePipeline(
   }
   if (!faults.none) return invalid(faults);
 
+  const joins = new Set(
+    settings.flatMap((stage, i) =>
+      stage!.kind === "source" && stage!.selector.hosted
+        ? [...reachableTwice(compiler.targets, i)]
+        : []
+    ),
+  );
   const stages = settings.map((stage, i) => ({
     ...stage!,
+    ...stage!.kind === "sink" && joins.has(i) && { joinsPaths: true },
     routes: routes[i]!,
   })) as readonly CompiledStage[];
   return {

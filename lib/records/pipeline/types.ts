@@ -65,6 +65,11 @@ export interface SinkStage extends StageSettings {
   readonly kind: "sink";
   /** "push" if the router writes to a service, and "pull" if consumers request the records. */
   readonly delivery: "push" | "pull";
+  /**
+   * True if several paths lead here from one hosted source. The router gives its records an
+   * idempotency key, so the copies on these paths have the same one.
+   */
+  readonly joinsPaths?: boolean;
 }
 
 /** A stage that forwards records to another process, which runs this stage and all later ones. */

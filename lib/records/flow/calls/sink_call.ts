@@ -5,7 +5,7 @@
  */
 import { idempotencyKeyField } from "./idempotency_key.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
-import { childLineage } from "../lineage.ts";
+import { childLineage, sharesKey } from "../lineage.ts";
 import type { ServiceInstance } from "../ports.ts";
 import { ResultMatch, SentRecordIds } from "./result_match.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
@@ -127,7 +127,9 @@ export class SinkCall implements StageCall {
     for (const position of this.positions) {
       const buffer = batch.buffer(position);
       const i = batch.indexes[position]!;
-      const lineage = childLineage(buffer.lineageOf(i), this.#stageHash, 0);
+      const parent = buffer.lineageOf(i);
+      const sharing = this.#settings.joinsPaths || sharesKey(parent);
+      const lineage = childLineage(parent, this.#stageHash, 0, sharing);
       keyed.add(buffer.view, i, idempotencyKeyField(buffer.view, i, lineage));
     }
     join.clear();

@@ -2,6 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import {
   cycles,
   reachable,
+  reachableTwice,
   reversed,
   topologicalOrder,
 } from "../../../../lib/records/pipeline/graph.ts";
@@ -64,4 +65,10 @@ Deno.test("cycles() finds a cycle exactly if there is no topological order", () 
     if (found.length > 0) cyclic++;
   }
   assert(cyclic > 50 && cyclic < 450, `${cyclic} of 500 graphs had a cycle`);
+});
+
+Deno.test("reachableTwice() finds the nodes behind paths that join", () => {
+  const graph = [[1, 2, 2], [3], [3], [4], [], [1]];
+  assertEquals(reachableTwice(graph, 0), new Set([3, 4]));
+  assertEquals(reachableTwice(graph, 5), new Set());
 });
