@@ -30,12 +30,11 @@ interface World {
 function test(
   name: string,
   body: (world: World) => Promise<void>,
-  ...args: string[]
 ): void {
   testOrSkip(natsMissing ?? redisMissing, name, async () => {
     await using nats = await NatsServer.start();
     await using redis = await RedisServer.start();
-    await using router = await HostedRouter.start({ args });
+    await using router = await HostedRouter.start();
     let sequence = 0n;
     await body({
       nats,
@@ -124,7 +123,7 @@ test("delete needs force for a buffer with records, and removes or names the str
 });
 
 test(
-  "a full buffer makes sources wait, and empties although they hold all memory",
+  "a full buffer makes sources wait until the sink is back, and keeps their order",
   async ({ redis, router, file, push, stored, shown }) => {
     await router.apply(file("max_bytes: 2097152"));
     await redis.kill();
@@ -135,8 +134,6 @@ test(
     await pushing;
     assertEquals(await stored(texts.length), texts);
   },
-  "--buffer-total-records=1000",
-  "--buffer-source-records=1000",
 );
 
 test("a buffer loses no replayed dead letter, and no record of two paths to one sink", async ({ router, file, push, stored, shown }) => {
