@@ -6,6 +6,7 @@
 import { StageType } from "../../proto/messages/router.ts";
 import { quote } from "../base/errors.ts";
 import {
+  hostedName,
   outlineOf,
   type StageOutline,
 } from "../metadata/state/pipeline_outline.ts";
@@ -42,7 +43,11 @@ export function replayPlace(
   // The flow refuses pipelines that are not enabled here.
   if (!pipeline?.enabled || !entry) return { kind: "router" };
   const served = servedFrom(entry, stages);
-  const unregistered = served.filter((stage) => !isRegistered(state, stage));
+  // Each router hosts connectors and functions, which are not in the registry.
+  const unregistered = served.filter((stage) =>
+    stage.service !== hostedName(pipelineId, stage.id) &&
+    !isRegistered(state, stage)
+  );
   if (unregistered.length === 0) return { kind: "router" };
   let inNoPod = served;
   for (

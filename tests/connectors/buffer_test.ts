@@ -162,7 +162,8 @@ test("a buffer loses no replayed dead letter, and no record of two paths to one 
       marking("b"),
     ),
   );
-  await router.ctl("letters", "replay", "--stage", "a", "--from-source");
+  const replay = ["letters", "replay", "--stage", "a", "--from-source"];
+  assertMatch((await router.ctl(...replay)).stdout, /1 settled/);
   await push(["2"]);
   assertEquals((await stored(4)).sort(), [
     "a shop1",
