@@ -11,7 +11,7 @@ import { onLoopback } from "../fixtures/hosted_router.ts";
 import { RouterCluster, type RouterNode } from "../fixtures/router_cluster.ts";
 import { until } from "../fixtures/until.ts";
 import { bytesOf } from "./direct_stage.ts";
-import { pageBlock } from "./page_block.ts";
+import { pageExample } from "./page_example.ts";
 import { leaderOf, natsMissing, NatsServer } from "./servers/nats.ts";
 import { postgresMissing, PostgresServer } from "./servers/postgres.ts";
 
@@ -24,7 +24,7 @@ if (missing) throw new Error(missing);
 await using stack = new AsyncDisposableStack();
 const nats = await NatsServer.cluster(stack);
 await using database = await PostgresServer.start();
-await database.sql.unsafe(pageBlock("buffer.md", "sql"));
+await database.sql.unsafe(pageExample("../buffer", {}, "sql"));
 await database.sql`alter table orders add arrival bigserial`;
 const routerOptions = { deno: onLoopback, env: { PG_URL: database.url } };
 await using routers = await RouterCluster.start(3, routerOptions);
@@ -94,7 +94,7 @@ async function apply(): Promise<void> {
   const file = `${routers.folder}/orders.yaml`;
   await Deno.writeTextFile(
     file,
-    pageBlock("buffer.md")
+    pageExample("../buffer", { 4222: 4222, 8222: 8222 })
       .replace(
         '["127.0.0.1:4222"]',
         JSON.stringify(nats.map((each) => each.address)),

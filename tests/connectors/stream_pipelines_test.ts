@@ -4,7 +4,7 @@ import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
 import { numbers } from "./open_reader.ts";
-import { pageBlock } from "./page_block.ts";
+import { pageExample } from "./page_example.ts";
 import { natsMissing, NatsServer } from "./servers/nats.ts";
 import { redisMissing, RedisServer } from "./servers/redis.ts";
 
@@ -16,10 +16,7 @@ testOrSkip(
   async () => {
     await using server = await NatsServer.start("", "2m");
     await using router = await HostedRouter.start();
-    const file = pageBlock("connectors/nats.md").replaceAll(
-      "4222",
-      `${server.port}`,
-    );
+    const file = pageExample("nats", { 4222: server.port });
     assertMatch(
       (await router.tryApply(file)).stderr,
       /"orders": it does not exist/,
@@ -63,10 +60,7 @@ testOrSkip(
   async () => {
     await using server = await RedisServer.start();
     await using router = await HostedRouter.start();
-    const file = pageBlock("connectors/redis.md").replaceAll(
-      "6379",
-      `${server.port}`,
-    );
+    const file = pageExample("redis", { 6379: server.port });
     assertMatch(await router.apply(file), /no stream "orders"/);
     const add = (texts: readonly string[]) =>
       server.use((redis) =>
