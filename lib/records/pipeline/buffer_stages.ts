@@ -4,6 +4,7 @@
  */
 import {
   type ConnectorConfig,
+  type Edge,
   type PipelineConfig,
   type Stage,
   StageType,
@@ -46,6 +47,14 @@ export function withBufferStages(config: PipelineConfig): PipelineConfig {
       ),
     ],
   };
+}
+
+/** The ways through the stream, for a drawing of the pipeline. The flow has no such edges. */
+export function bufferEdges(config: PipelineConfig): readonly Edge[] {
+  return Array.from(
+    config.buffer ? sourceIdsOf(config) : [],
+    (id) => ({ fromStage: id + writerSuffix, toStage: id + readerSuffix }),
+  );
 }
 
 /** The ids of the source stages. */

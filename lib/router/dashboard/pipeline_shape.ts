@@ -4,6 +4,10 @@
  */
 import { type Stage, StageType } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
+import {
+  bufferEdges,
+  withBufferStages,
+} from "../../records/pipeline/buffer_stages.ts";
 import { configOf } from "../handlers/admin_handler.ts";
 import { layoutOf } from "./graph_layout.ts";
 import type { EdgeRow, PipelineGraph, StageRow } from "./types.ts";
@@ -32,21 +36,22 @@ async function readShape(
   pipeline: Readonly<Pipeline>,
   isNarrow: boolean,
 ): Promise<PipelineShape> {
-  const { stages, name, description, buffer, ...config } = configOf(pipeline);
+  const stored = configOf(pipeline);
+  const { stages, name, description, ...config } = withBufferStages(stored);
   const withRules = new Set(
     stages.filter((each) => each.routingRules.length > 0).map(({ id }) => id),
   );
-  const edges = config.edges.map((
+  const edges = [...config.edges, ...bufferEdges(stored)].map((
     { fromStage: from, toStage: to, condition },
   ) => ({
     from,
     to,
     isConditional: condition !== undefined || withRules.has(from),
   }));
-  const targets = new Set(edges.map(({ to }) => to));
+  const targets = new Set(config.edges.map(({ toStage }) => toStage));
   return {
     description: description || name,
-    buffer: buffer?.name ?? "",
+    buffer: stored.buffer?.name ?? "",
     stages: stages.map((stage) => ({
       id: stage.id,
       type: typeOf(stage, targets.has(stage.id)),

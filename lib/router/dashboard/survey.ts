@@ -7,6 +7,10 @@ import type { Clock } from "../../base/clock.ts";
 import { asConveyorError, Code } from "../../base/errors.ts";
 import { outlineOf } from "../../metadata/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
+import {
+  readerSuffix,
+  writerSuffix,
+} from "../../records/pipeline/buffer_stages.ts";
 import { sidecarsAskedAtOnce } from "../limits.ts";
 import { pointMs, surveyMsMax } from "./limits.ts";
 import type { Place } from "./places.ts";
@@ -70,7 +74,13 @@ export class Survey {
     if (pipeline === undefined) return undefined;
     const { stages } = outlineOf(pipeline);
     const targets = new Set(stages.flatMap(({ next }) => next));
-    return new Map(stages.map(({ id }) => [id, !targets.has(id)]));
+    const found = new Map(stages.map(({ id }) => [id, !targets.has(id)]));
+    // A durable buffer adds these stages. Its reader is no source here, or records would count twice.
+    for (const { id } of stages) {
+      if (targets.has(id)) continue;
+      found.set(id + writerSuffix, false).set(id + readerSuffix, false);
+    }
+    return found;
   }
 }
 

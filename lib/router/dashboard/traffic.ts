@@ -4,6 +4,10 @@
  * its own last report, so a process that joins, leaves or restarts makes no spike.
  */
 import type { StageActivities } from "../../../proto/messages/sidecar.ts";
+import {
+  readerSuffix,
+  writerSuffix,
+} from "../../records/pipeline/buffer_stages.ts";
 import { historiesMax, pointMs, reasonsMax } from "./limits.ts";
 import { Series } from "./series.ts";
 
@@ -109,7 +113,7 @@ export class Traffic {
           series.addFinished(records, seconds, latencies);
         }
       }
-      for (const [to, count] of sent) {
+      for (const [to, count] of [...sent, ...intoBuffer(stageId, records)]) {
         stage.edgeRates.set(
           to,
           (stage.edgeRates.get(to) ?? 0) + count / seconds,
@@ -178,4 +182,11 @@ function entry<T>(
   id: string,
 ): T | undefined {
   return values && Object.hasOwn(values, id) ? values[id] : undefined;
+}
+
+/** The records that the writer of a durable buffer has finished are on their way to its reader. */
+function intoBuffer(stageId: string, records: number): [string, number][] {
+  return stageId.endsWith(writerSuffix)
+    ? [[stageId.slice(0, -writerSuffix.length) + readerSuffix, records]]
+    : [];
 }

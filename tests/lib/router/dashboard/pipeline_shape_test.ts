@@ -4,7 +4,7 @@ import { shapeOf } from "../../../../lib/router/dashboard/pipeline_shape.ts";
 import { codecOf, type MessageInit } from "../../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../../proto/messages/router.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { edge } from "../../../fixtures/pipelines.ts";
+import { edge, pipelineConfig } from "../../../fixtures/pipelines.ts";
 
 const codec = codecOf<PipelineConfig>(
   schema.lookupType("conveyor.router.PipelineConfig"),
@@ -56,4 +56,19 @@ Deno.test("shapeOf() lists the stages of a pipeline that is too large to draw", 
     edges: stages.slice(1).map(({ id }) => edge("0", id)),
   });
   assertEquals([found.stages.length, found.layout], [stages.length, undefined]);
+});
+
+Deno.test("shapeOf() draws the stages of a buffer between a source and its targets", async () => {
+  const { stages, layout } = await shape(
+    pipelineConfig({ buffer: { name: "jetstream", options: "" } }),
+  );
+  assertEquals(stages.map(({ id }) => id), [
+    "in",
+    "in.to-buffer",
+    "in.from-buffer",
+    "out",
+  ]);
+  assert(
+    layout!.boxes.every(({ x }, at, all) => at === 0 || all[at - 1]!.x < x),
+  );
 });
