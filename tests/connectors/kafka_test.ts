@@ -332,6 +332,11 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
     assertEquals(valuesOf(await take(readerOf("parts", valid), 1)), ["v"]);
     await check({ sasl: { ...sasl, mechanism: "SCRAM-SHA-512" } });
     await check({ brokers: [dead, server.secureAddress] });
+    const noLogin = await rejection(
+      check({ sasl: undefined }),
+      Code.Unavailable,
+    );
+    assertStringIncludes(noLogin.message, 'may need "sasl"');
     assertStringIncludes(
       (await rejection(check({ brokers: [dead] }), Code.Unavailable)).message,
       dead,

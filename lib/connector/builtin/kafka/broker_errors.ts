@@ -9,16 +9,21 @@ const permanent =
 
 /** Converts an error for which no record is to blame. */
 export function brokerFault(
-  { topic }: TopicOptions,
+  { topic, sasl }: TopicOptions,
   error: unknown,
 ): ConveyorError {
   if (error instanceof ConveyorError) return error;
   const isPermanent = causesOf(error).some(({ apiId, code = "" }) =>
     permanent.test(apiId ?? code)
   );
+  const words = wordsOf(error);
+  // A broker that needs a login closes the connection without a reason.
+  const hint = !sasl && words === "Connection closed"
+    ? '. If this lasts, the broker may need "sasl"'
+    : "";
   return new ConveyorError(
     isPermanent ? Code.FailedPrecondition : Code.Unavailable,
-    `Cannot use Kafka topic ${quote(topic)}: ${wordsOf(error)}`,
+    `Cannot use Kafka topic ${quote(topic)}: ${words}${hint}`,
     { cause: error },
   );
 }
