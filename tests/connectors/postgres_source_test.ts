@@ -158,6 +158,32 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
     },
   );
 
+  await t.step(
+    "makes the server wait under backpressure, also with TLS",
+    async () => {
+      await sql`create table wide (id int primary key, body text)`;
+      await using source = await open({
+        url: url.replace("127.0.0.1", "localhost"),
+        tls: { ca: await Deno.readTextFile("tests/fixtures/tls/ca.pem") },
+        tables: ["wide"],
+      });
+      await sql`insert into wide select generate_series(1, 1000), repeat('x', 100000)`;
+      await using reading = await source.read();
+      const [first] = await reading.take(1);
+      const replies = new Set<string>();
+      await until(async () => {
+        const [sender] = await sql`select reply_time::text,
+        sent_lsn > ${first!
+          .metadata![
+            "postgres.lsn"
+          ]!}::pg_lsn as sent_all from pg_stat_replication`;
+        assert(!sender!.sent_all);
+        return replies.add(sender!.reply_time).size > 3;
+      });
+      assertEquals(idsOf(await reading.take(999)).at(-1), 1_000);
+    },
+  );
+
   await t.step("releases WAL while its tables are idle", async () => {
     await using source = await open({ tables: ["events"] });
     await using reading = await source.read();

@@ -6,6 +6,7 @@ import {
   postgresSetupTimeoutMs,
 } from "../../limits.ts";
 import { answerOf } from "../session_sink.ts";
+import type { PausableSocket } from "./pausable_socket.ts";
 import { addressOf, type ServerOptions } from "./spec.ts";
 
 export type Sql = postgres.Sql;
@@ -15,12 +16,15 @@ type Settings = { readonly [name: string]: string };
 export function connect(
   { url, tls }: ServerOptions,
   settings: Settings = {},
+  socket?: PausableSocket,
 ): Sql {
   const { username, searchParams } = new URL(url);
   const hasSslMode = searchParams.has("sslmode") || searchParams.has("ssl");
   return postgres(url, {
-    user: username ? "" : searchParams.get("user") ?? "postgres",
+    // The library would ask the system for the name of the router's user.
+    ...!username && !searchParams.has("user") && { user: "postgres" },
     ...tls ? { ssl: tls } : !hasSslMode && { ssl: "prefer" },
+    socket: socket && ((_, host, port) => socket.dial(host, port)),
     max: 1,
     max_lifetime: null,
     connect_timeout: postgresConnectTimeoutMs / 1_000,

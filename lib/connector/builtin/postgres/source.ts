@@ -20,6 +20,7 @@ import {
   type Sql,
   withDatabase,
 } from "./database.ts";
+import { PausableSocket } from "./pausable_socket.ts";
 import { between, lsnOf, lsnText, positionOf } from "./position.ts";
 import { inspect, prepareSlot, removeSlot } from "./slot.ts";
 import { slotOf, type SourceOptions } from "./spec.ts";
@@ -63,12 +64,16 @@ class SlotReader implements Reader {
   }
 
   async *read(start: ReadStart): AsyncGenerator<readonly CursorRecord[]> {
-    const sql = connect(this.#options, replication);
-    const close = (): Promise<void> => disconnect(sql);
+    const socket = new PausableSocket();
+    const sql = connect(this.#options, replication, socket);
+    const close = (): Promise<void> => {
+      socket.close();
+      return disconnect(sql);
+    };
     // The slot is free at once, also if the reader waits under backpressure.
     start.signal.addEventListener("abort", close);
     try {
-      yield* this.#changes(sql, start);
+      yield* this.#changes(sql, socket, start);
     } catch (error) {
       if (!start.signal.aborted) throw serverFault(this.#options, error);
     } finally {
@@ -84,6 +89,7 @@ class SlotReader implements Reader {
 
   async *#changes(
     sql: Sql,
+    socket: PausableSocket,
     { cursor, signal }: ReadStart,
   ): AsyncGenerator<readonly CursorRecord[]> {
     const options = this.#options;
@@ -108,6 +114,7 @@ class SlotReader implements Reader {
       await answer(
         replicate(sql, slot, options.publication ?? slot, start.commitLsn),
       ),
+      socket,
       start.commitLsn,
     );
     this.#latest = { origin, wal };

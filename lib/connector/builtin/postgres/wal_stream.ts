@@ -6,6 +6,7 @@ import { Buffer } from "node:buffer";
 import type { Duplex } from "node:stream";
 import { systemClock } from "../../../base/clock.ts";
 import { postgresReadAheadBytes, postgresStatusMs } from "../../limits.ts";
+import type { PausableSocket } from "./pausable_socket.ts";
 import { epochMicros } from "./pgoutput.ts";
 
 /** A message of pgoutput. Without `data` it says that the server has read the WAL up to `lsn`. */
@@ -19,6 +20,7 @@ const walDataHeaderBytes = 25;
 
 export class WalStream {
   readonly #stream: Duplex;
+  readonly #socket: PausableSocket;
   readonly #timer = setInterval(() => this.#sendStatus(), postgresStatusMs);
   #received: WalMessage[] = [];
   #receivedBytes = 0;
@@ -27,7 +29,8 @@ export class WalStream {
   #wake = (): void => {};
 
   /** Each chunk of `stream` is one message. */
-  constructor(stream: Duplex, confirmedLsn: bigint) {
+  constructor(stream: Duplex, socket: PausableSocket, confirmedLsn: bigint) {
+    this.#socket = socket;
     this.#stream = stream;
     this.#confirmedLsn = confirmedLsn;
     const end = (
@@ -46,7 +49,7 @@ export class WalStream {
           : undefined,
       });
       this.#receivedBytes += bytes.length;
-      if (this.#receivedBytes >= postgresReadAheadBytes) stream.pause();
+      if (this.#receivedBytes >= postgresReadAheadBytes) socket.pause();
       this.#wake();
     });
   }
@@ -58,7 +61,7 @@ export class WalStream {
     }
     if (this.#failure) throw this.#failure;
     this.#receivedBytes = 0;
-    this.#stream.resume();
+    this.#socket.resume();
     return this.#received.splice(0);
   }
 
@@ -81,7 +84,7 @@ export class WalStream {
     }
     const micros = BigInt(Math.floor(systemClock.nowMs())) * 1_000n;
     status.writeBigInt64BE(micros - epochMicros, 25);
-    const wantsAnswer = !this.#stream.isPaused();
+    const wantsAnswer = this.#receivedBytes < postgresReadAheadBytes;
     status[33] = Number(wantsAnswer);
     this.#stream.write(status);
   }
