@@ -80,6 +80,9 @@ export class PullAcks {
 
   async #send(): Promise<void> {
     this.#sending = true;
+    // One answer of a sink can settle many batches. If their acks go together, the source stores a
+    // position at the end of the sink's batch, and the sink can recognise a repeat.
+    await Promise.resolve();
     while (this.#chunks.length > 0 && !this.#closing.signal.aborted) {
       const { request, records } = this.#next();
       try {

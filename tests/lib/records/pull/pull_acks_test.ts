@@ -49,6 +49,7 @@ class SlowSource {
 
   /** Answers the oldest call, and returns its request. */
   async answer(error?: Error): Promise<AckRequest> {
+    await Promise.resolve();
     const { request, end } = this.#calls.shift()!;
     if (error) end.reject(error);
     else end.resolve();
@@ -75,9 +76,11 @@ function sequencesIn({ recordAcks }: AckRequest): bigint[] {
   return recordAcks.map(({ recordId }) => recordId!.sequenceNumber);
 }
 
-Deno.test("PullAcks.add() sends at once, and combines the acks that arrive meanwhile", async () => {
+Deno.test("PullAcks.add() sends the acks of one turn together, and combines those that arrive meanwhile", async () => {
   const source = new SlowSource();
-  source.acks.add(settled(1, 2));
+  source.acks.add(settled(1));
+  source.acks.add(settled(2));
+  await Promise.resolve();
   source.acks.add(settled(3));
   source.acks.add(settled(4, 5));
   assertEquals([source.calls, source.acks.waiting], [1, 5]);
@@ -115,6 +118,7 @@ Deno.test("PullAcks reports acks that fail permanently", async () => {
 Deno.test("PullAcks sends nothing more to a source without acks", async () => {
   const source = new SlowSource();
   source.acks.add(settled(1));
+  await Promise.resolve();
   source.acks.add(settled(2));
   await source.answer(new ConveyorError(Code.Unimplemented, "none"));
   source.acks.add(settled(3));
@@ -125,6 +129,7 @@ Deno.test("PullAcks sends nothing more to a source without acks", async () => {
 Deno.test("PullAcks.close() stops sending", async () => {
   const source = new SlowSource();
   source.acks.add(settled(1));
+  await Promise.resolve();
   source.acks.add(settled(2));
   source.acks.close();
   await source.answer();
