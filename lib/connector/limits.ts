@@ -112,8 +112,9 @@ export const csvNameCharsMax = 1_024;
 export const readChunkBytes = 64 * 1024;
 /** Files that a `file` source keeps open. With more, the source waits and says why. */
 export const openFilesMax = 4_000;
-/** Time between checks for new files and lines. */
+/** Time between checks for new files and lines. It grows with the files, as the work does. */
 export const filePollMs = 250;
+export const pollMsPerFile = 0.5;
 /** Time without a change after which a rotated or deleted file is closed. */
 export const fileQuietMs = 30_000;
 /** Bytes at the start of a file, and of the last line read, that show whether it was overwritten. */
@@ -133,11 +134,14 @@ export const requestBytesMax = 32 * 1024 * 1024;
 export const openRequestBytesMax = 128 * 1024 * 1024;
 /** Time for the body of a request to arrive. Then the request gets status 408. */
 export const requestBodyMs = 30_000;
+/** Time for the last answers of an `http` source that stops. Then its connections are cut. */
+export const lastAnswersMs = 1_000;
 /** Bytes of an object that are fetched at a time. */
 export const objectRangeBytes = 4 * 1024 * 1024;
 /** Unread objects that are kept from a listing. The next listing finds the newer ones. */
 export const objectsListedMax = 10_000;
-/** Objects that the cursor of an `s3` source names. All older ones count as read. */
-export const objectsRememberedMax = 2_000;
+/** Objects that the cursor of an `s3` source names. Above the maximum, the oldest count as read. */
+export const objectsRemembered = 2_000;
+export const objectsRememberedMax = 2_500;
 /** Bytes of a document's id in Elasticsearch. A record with a longer one becomes a dead letter. */
 export const documentIdBytesMax = 512;

@@ -88,3 +88,14 @@ testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
     await rejection(sink.write(["{}"]), Code.FailedPrecondition);
   });
 });
+
+Deno.test("elasticsearch check refuses wrong credentials", async () => {
+  await using server = Deno.serve({
+    hostname: "127.0.0.1",
+    port: 0,
+    onListen: () => {},
+  }, () => new Response("Unauthorized", { status: 401 }));
+  const url = `http://127.0.0.1:${server.addr.port}`;
+  const options = optionsOf(elasticsearchSink, { url, index: "a" });
+  await rejection(driver.check!(options, stageOf()), Code.FailedPrecondition);
+});

@@ -12,7 +12,13 @@ import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { TcpProxy } from "../fixtures/tcp_proxy.ts";
 import { until } from "../fixtures/until.ts";
-import { openSink, optionsOf, stageOf, textOf } from "./direct_stage.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  stageOf,
+  textOf,
+} from "./direct_stage.ts";
 import { pageExample } from "./page_example.ts";
 import { tlsFolder } from "./servers/server_program.ts";
 
@@ -238,4 +244,24 @@ Deno.test("http runs the documented pipeline, and answers only for settled recor
   status = 422;
   await post(url, "2");
   assertMatch((await router.ctl("letters", "list")).stdout, /422: the words/);
+});
+
+Deno.test("http source stops without waiting for a stalled upload", async () => {
+  const source = await webhook({});
+  using sender = await Deno.connect({
+    hostname: "127.0.0.1",
+    port: source.port,
+  });
+  const bytes = new Uint8Array(1_000);
+  await sender.write(
+    bytesOf(
+      "POST / HTTP/1.1\r\nhost: a\r\ncontent-length: 9\r\nexpect: 100-continue\r\n\r\n",
+    ),
+  );
+  await sender.read(bytes);
+  const closed = source[Symbol.asyncDispose]();
+  await sender.read(bytes);
+  assertMatch(textOf(bytes), /^HTTP.1.1 503/);
+  await sender.closeWrite();
+  await closed;
 });

@@ -32,25 +32,32 @@ export class FileSet implements Disposable {
     this.#isSamePath = cursor.startsWith(cursorStart(options.path));
   }
 
-  get isEmpty(): boolean {
-    return this.#open.size === 0;
+  get size(): number {
+    return this.#open.size;
   }
 
   /** Looks for new files, and yields the new records of all files. */
   async *read(nowMs: number): AsyncGenerator<readonly CursorRecord[]> {
     const { follow, last_line_after: lastLineMs } = this.#options;
     const matching = this.#scan();
+    // Each record has a cursor that names all files. Sliced and added texts share their memory.
+    let before = cursorStart(this.#options.path);
+    let after = Array.from(
+      this.#open.values(),
+      ({ bookmark }) => bookmarkText(bookmark),
+    ).join("");
     for (const [id, file] of this.#open) {
-      let cursor: string | undefined;
-      const others = (): string => cursor ??= this.#cursorWithout(file);
+      after = after.slice(bookmarkText(file.bookmark).length);
+      const others = before + after;
       yield* file.read(nowMs, others);
       const quietMs = file.quietMs(nowMs);
       const isOver = !matching.has(id) && quietMs >= fileQuietMs;
       if (!follow || isOver || quietMs >= lastLineMs) yield file.finish(others);
-      if (!isOver) continue;
-      this.#open.delete(id);
-      file.close();
-      yield [{ cursor: others(), skip: true }];
+      if (isOver) {
+        this.#open.delete(id);
+        file.close();
+        yield [{ cursor: others, skip: true }];
+      } else before += bookmarkText(file.bookmark);
     }
   }
 
@@ -92,12 +99,6 @@ export class FileSet implements Disposable {
       id,
       new OpenFile(file, path, bookmark, this.#options, this.#log),
     );
-  }
-
-  #cursorWithout(file: OpenFile): string {
-    return cursorStart(this.#options.path) +
-      [...this.#open.values()].filter((other) => other !== file)
-        .map(({ bookmark }) => bookmarkText(bookmark)).join("");
   }
 }
 

@@ -16,8 +16,8 @@ import { readAt } from "./disk.ts";
 import { type Bookmark, bookmarkText, firstBookmark } from "./file_cursor.ts";
 import type { FileSourceOptions } from "./spec.ts";
 
-/** Returns the source's cursor without the bookmark of this file. */
-type OtherBookmarks = () => string;
+/** The source's cursor without the bookmark of this file. */
+type OtherBookmarks = string;
 
 export class OpenFile {
   readonly #file: Deno.FsFile;
@@ -107,19 +107,18 @@ export class OpenFile {
     if (this.#bookmark.byte > 0 && this.#bookmark.checksum !== checksum) {
       this.#restart();
     }
-    const start = others();
     const chunks = rowsOfWholeFile(
       this.#newReader(),
       (byte) => readAt(this.#file, byte, readChunkBytes),
     );
     try {
       for await (const rows of chunks) {
-        yield rows.map((row) => this.#recordOf(row, checksum, 0, start));
+        yield rows.map((row) => this.#recordOf(row, checksum, 0, others));
       }
     } catch (error) {
       if (!(error instanceof DamagedFile)) throw error;
       const key = `${this.#bookmark.id}:${checksum}`;
-      const cursor = start + bookmarkText(this.#bookmark);
+      const cursor = others + bookmarkText(this.#bookmark);
       yield [this.#records.unreadable(error.message, key, cursor)];
     }
   }
@@ -146,14 +145,13 @@ export class OpenFile {
 
   #recordsOf(rows: readonly Row[], others: OtherBookmarks): CursorRecord[] {
     if (rows.length === 0) return [];
-    const start = others();
     const head = this.#head;
     const ofHead = crc32c(head);
     return rows.map((row) => {
       const { byte, bytes } = row.end;
       const last = bytes.subarray(0, fileCheckBytes);
       const seed = byte < head.length ? crc32c(head.subarray(0, byte)) : ofHead;
-      return this.#recordOf(row, crc32c(last, seed), last.length, start);
+      return this.#recordOf(row, crc32c(last, seed), last.length, others);
     });
   }
 
@@ -161,7 +159,7 @@ export class OpenFile {
     row: Row,
     checksum: number,
     checked: number,
-    cursorStart: string,
+    others: OtherBookmarks,
   ): CursorRecord {
     const { id, generation } = this.#bookmark;
     const { byte, line, start } = row.end;
@@ -169,7 +167,7 @@ export class OpenFile {
     return this.#records.of(
       row,
       `${id}:${generation}:${start}:${checksum}`,
-      cursorStart + bookmarkText(this.#bookmark),
+      others + bookmarkText(this.#bookmark),
     );
   }
 

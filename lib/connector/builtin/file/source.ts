@@ -4,7 +4,7 @@ import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
 import type { CursorRecord } from "../../cursor_record.ts";
 import type { ReadStart, SourceDriver } from "../../hosted/contract.ts";
-import { filePollMs } from "../../limits.ts";
+import { filePollMs, pollMsPerFile } from "../../limits.ts";
 import { diskError } from "./disk.ts";
 import { FileSet, matchingFiles } from "./file_set.ts";
 import type { FileSourceOptions } from "./spec.ts";
@@ -37,8 +37,9 @@ async function* read(
         isIdle = false;
         yield records;
       }
-      if (follow) await pause(isIdle ? filePollMs : 0, signal);
-      else if (files.isEmpty) throw new Error("no file matches");
+      const pauseMs = (isIdle ? filePollMs : 0) + files.size * pollMsPerFile;
+      if (follow) await pause(pauseMs, signal);
+      else if (files.size === 0) throw new Error("no file matches");
       else log.info("Files read to their end", { path });
     } while (follow && !signal.aborted);
   } catch (error) {

@@ -2,8 +2,13 @@
 import { bareHost } from "../../../base/address_forms.ts";
 import { bindError } from "../../../base/bind_error.ts";
 import { asConveyorError, Code, quote } from "../../../base/errors.ts";
+import { inTime } from "../../../base/pause.ts";
 import type { Deliver, Listener, SourceDriver } from "../../hosted/contract.ts";
-import { openRequestBytesMax, requestBodyMs } from "../../limits.ts";
+import {
+  lastAnswersMs,
+  openRequestBytesMax,
+  requestBodyMs,
+} from "../../limits.ts";
 import { joined } from "../format/line_splitter.ts";
 import { hasToken, isSigned } from "./credentials.ts";
 import {
@@ -28,6 +33,7 @@ class Webhook implements Listener {
   readonly #options: HttpSourceOptions;
   #server: Deno.HttpServer | undefined;
   #openBytes = 0;
+  readonly #closing = new AbortController();
 
   constructor(options: HttpSourceOptions) {
     this.#options = options;
@@ -49,7 +55,8 @@ class Webhook implements Listener {
   }
 
   async close(): Promise<void> {
-    await this.#server?.shutdown();
+    this.#closing.abort();
+    if (this.#server) await inTime(lastAnswersMs, this.#server.shutdown());
   }
 
   async #accept(request: Request, deliver: Deliver): Promise<Response> {
@@ -57,7 +64,7 @@ class Webhook implements Listener {
     requireAllowed(request, options);
     let bytes = 0;
     try {
-      const body = await bodyOf(request, (length) => {
+      const body = await bodyOf(request, this.#closing.signal, (length) => {
         bytes += length;
         this.#openBytes += length;
         if (bytes > options.max_bytes) throw tooLarge(options.max_bytes);
@@ -115,17 +122,22 @@ function requireSigned(
 /** `reserve` gets the length of each chunk, and throws if there is no room for it. */
 async function bodyOf(
   { body }: Request,
+  closing: AbortSignal,
   reserve: (length: number) => void,
 ): Promise<Uint8Array> {
   if (body === null) return new Uint8Array(0);
   const reader = body.getReader();
   const chunks: Uint8Array[] = [];
   // Releasing the lock rejects the open read.
-  const timer = setTimeout(() => reader.releaseLock(), requestBodyMs);
+  const giveUp = (): void => reader.releaseLock();
+  const timer = setTimeout(giveUp, requestBodyMs);
+  closing.addEventListener("abort", giveUp);
   try {
     for (;;) {
       const { done, value } = await reader.read().catch(() => {
-        throw new RefusedRequest(408, "The body did not arrive in time");
+        throw closing.aborted
+          ? new RefusedRequest(503, "The source is stopping")
+          : new RefusedRequest(408, "The body did not arrive in time");
       });
       if (done) return joined(chunks);
       reserve(value.length);
@@ -133,6 +145,7 @@ async function bodyOf(
     }
   } finally {
     clearTimeout(timer);
+    closing.removeEventListener("abort", giveUp);
   }
 }
 

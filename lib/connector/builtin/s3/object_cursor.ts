@@ -6,7 +6,7 @@
  * The cluster stores cursors, so later versions must read this form:
  * `s3:SCOPE TIME VERSION,VERSION,… [VERSION BYTE LINE]`.
  */
-import { objectsRememberedMax } from "../../limits.ts";
+import { objectsRemembered, objectsRememberedMax } from "../../limits.ts";
 import { digest } from "../digest.ts";
 import { beginning, type Position } from "../format/line_splitter.ts";
 import type { ListedObject } from "./bucket.ts";
@@ -56,13 +56,18 @@ export class ObjectCursor {
 
   /** Objects of one listing must be marked in the order of their times. */
   markRead(object: ListedObject): void {
-    this.#text = undefined;
-    for (const version of this.#read.add(versionOf(object))) {
+    const newest = versionOf(object);
+    if (this.#read.has(newest)) return;
+    // Each record in flight has a cursor. Texts that only grow share their memory.
+    this.#text = this.text + (this.#read.size > 0 ? "," : "") + newest;
+    if (this.#read.add(newest).size <= objectsRememberedMax) return;
+    for (const version of this.#read) {
       const ms = parseInt(version, 36);
       // Unread objects can have the same time as this one.
-      if (this.#read.size <= objectsRememberedMax || ms >= object.modifiedMs) {
+      if (this.#read.size <= objectsRemembered || ms >= object.modifiedMs) {
         break;
       }
+      this.#text = undefined;
       this.#read.delete(version);
       this.#readUpToMs = Math.max(this.#readUpToMs, ms);
     }

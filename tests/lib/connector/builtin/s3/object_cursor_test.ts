@@ -1,6 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { ObjectCursor } from "../../../../../lib/connector/builtin/s3/object_cursor.ts";
-import { objectsRememberedMax } from "../../../../../lib/connector/limits.ts";
+import {
+  objectsRemembered,
+  objectsRememberedMax,
+} from "../../../../../lib/connector/limits.ts";
 
 Deno.test("ObjectCursor stays small, and finds late objects and those of the same time", () => {
   const object = (key: unknown, modifiedMs: number) => ({
@@ -19,7 +22,7 @@ Deno.test("ObjectCursor stays small, and finds late objects and those of the sam
     assert(cursor.isUnread(each));
     cursor.markRead(each);
   }
-  assertEquals(cursor.text.split(",").length, objectsRememberedMax);
+  assertEquals(cursor.text.split(",").length, objectsRemembered);
   const restored = new ObjectCursor(["a"], cursor.text);
   assertEquals(objects.filter((each) => restored.isUnread(each)), []);
   assert(restored.isUnread(object("late", 2_000)));
