@@ -60,5 +60,5 @@ export const routerAttemptTimeoutMs = 10_000;
 /** Timeout of a client for creating or restoring a snapshot. */
 export const backupTimeoutMs = 10 * 60_000;
 
-/** Pieces of its input that `ctl push` has sent and that are not settled. It then stops reading. */
+/** Batches that `ctl push` has sent and that are not settled. It then stops reading. */
 export const pushChunksInFlightMax = 16;

@@ -23,6 +23,7 @@ import {
 } from "../../lib/connector/builtin/record_field.ts";
 import { messageBytesMax } from "../../lib/net/limits.ts";
 import type { Record } from "../../proto/messages/common.ts";
+import { pushBatchRecords } from "../limits.ts";
 import { readBytes } from "./files.ts";
 import { integerFlag } from "./integer_flag.ts";
 
@@ -104,6 +105,7 @@ async function* recordsOf(
         if (row.fault !== undefined) throw new Error(withFlagNames(row.fault));
         if (row.payload.length === 0) continue;
         records.push({ line: row.end.line, record: make(row) });
+        if (records.length === pushBatchRecords) yield records.splice(0);
       }
       if (records.length > 0) yield records.splice(0);
     }

@@ -76,6 +76,10 @@ async function tail(call: Call): Promise<void> {
     skipped = 0n;
     notedMs = systemClock.monotonicMs();
   }
+  throw new ConveyorError(
+    Code.Unavailable,
+    "Cannot tail any longer: the router has stopped",
+  );
 }
 
 interface FoundStage {

@@ -9,6 +9,7 @@ import { inFolder } from "../fixtures/in_folder.ts";
 import { registered } from "../fixtures/registered.ts";
 import { line, numberOf, numbers } from "../fixtures/router_setup.ts";
 import { RoutersInProcess } from "../fixtures/routers_in_process.ts";
+import { ServerProcess } from "../fixtures/server_process.ts";
 import { until } from "../fixtures/until.ts";
 
 const root = new URL("../../", import.meta.url).pathname;
@@ -146,6 +147,12 @@ edges: [in -> out, made -> big -> out]`);
     (await router.ctl("tail", "p/bog")).stderr,
     'did you mean "p/big"?',
   );
+  await using tail = new ServerProcess(["tail", "in", "--router", router.url], {
+    script: "clients/ctl/main.ts",
+  });
+  await tail.line("Tailing p/in");
+  router.process.signal("SIGTERM");
+  assertEquals(await tail.ended(), 69);
 });
 
 Deno.test("a tail at one router shows the records of all", async () => {

@@ -136,3 +136,19 @@ Deno.test("calls at the same time get their own answers, and close() blames no r
   await it.close();
   await open;
 });
+
+Deno.test("a function starts after Deno was updated under the running program", () =>
+  inFolder(async (folder) => {
+    const [deno, update] = [`${folder}/deno`, `${folder}/update`];
+    await Deno.copyFile(Deno.execPath(), deno);
+    await Deno.symlink(Deno.execPath(), update);
+    const program = `
+      import { hosted } from "./tests/fixtures/function_calls.ts";
+      Deno.renameSync("${update}", "${deno}");
+      await hosted("export default (r) => r").check();`;
+    const { code, stderr } = await new Deno.Command(deno, {
+      args: ["eval", program],
+      cwd: new URL("../../", import.meta.url),
+    }).output();
+    assertEquals(code, 0, new TextDecoder().decode(stderr));
+  }));

@@ -130,9 +130,15 @@ export class FunctionProcess {
   }
 }
 
-function spawn({ timeoutMs, memoryMib }: FunctionSettings): Deno.ChildProcess {
+function denoCommand(): string {
   // A compiled binary can run no other program than its own.
-  const command = Deno.build.standalone ? "deno" : Deno.execPath();
+  if (Deno.build.standalone) return "deno";
+  // Linux adds this word if Deno was updated while the router runs.
+  return Deno.execPath().replace(/ \(deleted\)$/, "");
+}
+
+function spawn({ timeoutMs, memoryMib }: FunctionSettings): Deno.ChildProcess {
+  const command = denoCommand();
   if (!processPermits.query({ name: "run", command })) {
     throw new ConveyorError(
       Code.FailedPrecondition,
