@@ -23,9 +23,18 @@ export function parsed<T>(
     const found = value === undefined ? undefined : parse(value);
     if (value === undefined) {
       faults.addDescription(path, `is missing: it ${rule}`);
-    } else if (found === undefined) faults.add(path, rule, value);
+    } else if (found === undefined) {
+      faults.add(path, rule, withoutPassword(value));
+    }
     return found as T;
   };
+}
+
+/** Errors end up in the logs of build servers. */
+function withoutPassword(value: unknown): unknown {
+  return typeof value === "string"
+    ? value.replace(/(:\/\/[^:/]*:).*@/, "$1…@")
+    : value;
 }
 
 /** A text. If it refers to a secret, the rule is checked after the router has resolved it. */
@@ -156,6 +165,7 @@ export function group<F extends Fields>(
 ): Option<Group<F>> {
   const known = Object.keys(fields);
   return (value, path, faults) => {
+    const before = faults.count;
     const given = anyMapping(value, path, faults);
     if (given === undefined) return given;
     for (const name of given.keys()) {
@@ -167,7 +177,9 @@ export function group<F extends Fields>(
       name,
       fields[name]!(given.get(name) ?? undefined, `${path}.${name}`, faults),
     ])) as Group<F>;
-    const description = faults.none ? conflict?.(options) : undefined;
+    const description = faults.count === before
+      ? conflict?.(options)
+      : undefined;
     if (description !== undefined) faults.addDescription(path, description);
     return options;
   };

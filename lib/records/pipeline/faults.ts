@@ -22,6 +22,11 @@ export class Faults {
     return this.#count === 0;
   }
 
+  /** The number of errors so far. */
+  get count(): number {
+    return this.#count;
+  }
+
   /** Adds an error: the value `found` in this field breaks `rule`. */
   add(field: string, rule: string, found: unknown): void {
     this.addDescription(field, `${rule}, found ${quote(found)}`);
