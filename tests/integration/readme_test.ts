@@ -79,7 +79,7 @@ Deno.test("the walkthrough of the README works as written, and its source contin
 
 Deno.test("a project can use the package as the manual says", async () => {
   const manifest = JSON.parse(
-    await blockUnder("docs/connectors.md", "A project of your own", "json"),
+    await blockUnder("docs/services.md", "A project of your own", "json"),
   );
   assertEquals(manifest.links, ["../conveyor"]);
   // With these packages, and with versions from the lock, no registry is asked: it may not answer.
@@ -109,7 +109,7 @@ Deno.test("a project can use the package as the manual says", async () => {
   await Deno.writeTextFile(
     `${folder}/main.ts`,
     await blockUnder(
-      "docs/connectors.md",
+      "docs/services.md",
       "A client of a service",
       "ts",
     ),
@@ -258,7 +258,7 @@ Deno.test({
   fn: async () => {
     await using setup = await RouterSetup.start();
     const script =
-      (await blockUnder("docs/connectors.md", "In another language", "python"))
+      (await blockUnder("docs/services.md", "In another language", "python"))
         .replace("127.0.0.1:50051", setup.url.replace("http://", ""));
     await using sink = await runBesideStubs(script);
     await (await setup.admin()).createPipeline(line("wall"));
