@@ -7,6 +7,7 @@ import { freePorts } from "../fixtures/free_ports.ts";
 import { HostedRouter, onLoopback } from "../fixtures/hosted_router.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
 import { until } from "../fixtures/until.ts";
+import { pageExample } from "./page_example.ts";
 
 function ticks(options: string): string {
   return `id: ticks
@@ -240,4 +241,11 @@ Deno.test("a router with scoped permissions names the one that connectors need, 
   await router.restart();
   assertEquals(await router.apply(ticks("count: 1")), "");
   await until(() => router.logged.length === 1);
+});
+
+Deno.test("the file with generate and log in the manual runs as it stands", async () => {
+  await using router = await HostedRouter.start();
+  await router.apply(pageExample("../connectors"));
+  await until(() => router.logged.length === 3);
+  assertEquals(router.logged, ["tick 1", "tick 2", "tick 3"]);
 });

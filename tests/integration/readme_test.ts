@@ -15,6 +15,7 @@ import { resolveRouterOptions } from "../../lib/router/router_options.ts";
 import { freePorts } from "../fixtures/free_ports.ts";
 import { runBesideStubs, stubsMissing } from "../fixtures/python.ts";
 import { line, numbers, RouterSetup } from "../fixtures/router_setup.ts";
+import type { Ended } from "../fixtures/server_process.ts";
 import { signalled } from "../fixtures/signalled.ts";
 
 const root = new URL("../../", import.meta.url).pathname;
@@ -45,15 +46,21 @@ async function clone(): Promise<string> {
   return folder;
 }
 
-Deno.test("the walkthrough of the README works as written, and its source continues when it runs again", async () => {
+/** Runs the commands under a heading in a clone, then `more`. Returns what they print. */
+async function walkThrough(
+  page: string,
+  heading: string,
+  more: string,
+): Promise<Ended> {
   const [grpc, http] = freePorts(2);
-  const commands = (await blockUnder("README.md", "Your first pipeline"))
-    .replaceAll("127.0.0.1:50051", `127.0.0.1:${grpc}`);
+  const commands = (await blockUnder(page, heading))
+    .replaceAll("127.0.0.1:50051", `127.0.0.1:${grpc}`)
+    .replaceAll("127.0.0.1:9464", `127.0.0.1:${http}`);
   const folder = await clone();
-  const shell = new Deno.Command("bash", {
+  const output = await new Deno.Command("bash", {
     args: [
       "-ec",
-      `trap 'kill $(jobs -p); wait || true' EXIT\n${commands}\ndeno run -A push.ts`,
+      `trap 'kill $(jobs -p); wait || true' EXIT\n${commands}\n${more}`,
     ],
     cwd: folder,
     env: {
@@ -62,19 +69,37 @@ Deno.test("the walkthrough of the README works as written, and its source contin
       CONVEYOR_ROUTER: `http://127.0.0.1:${grpc}`,
       NO_COLOR: "1",
     },
-    stdout: "piped",
-    stderr: "piped",
-  });
-  const { code, stdout, stderr } = await shell.output();
-  const lines = new TextDecoder().decode(stdout).trim().split("\n");
-  assertEquals(code, 0, new TextDecoder().decode(stderr));
-  assertEquals(lines.sort(), [
+  }).output();
+  await Deno.remove(folder, { recursive: true });
+  const stderr = new TextDecoder().decode(output.stderr);
+  assertEquals(output.code, 0, stderr);
+  return { code: 0, stdout: new TextDecoder().decode(output.stdout), stderr };
+}
+
+Deno.test("the first pipeline of the README works as written, without a warning", async () => {
+  const { stderr } = await walkThrough(
+    "README.md",
+    "Your first pipeline",
+    "echo again | ctl push people",
+  );
+  assertEquals(stderr.match(/payload=.*|.*warn.*/gi), [
+    "payload=HELLO",
+    "payload=AGAIN",
+  ]);
+});
+
+Deno.test("the pipeline with services works as written, and its source continues when it runs again", async () => {
+  const { stdout } = await walkThrough(
+    "docs/services.md",
+    "A pipeline with services",
+    "deno run -A push.ts",
+  );
+  assertEquals(stdout.trim().split("\n").sort(), [
     ...Array(4).fill("Accepted"),
     ...Array(2).fill("on the wall: GOOD BYE"),
     ...Array(2).fill("on the wall: HELLO"),
     'pipeline "greetings" created',
   ]);
-  await Deno.remove(folder, { recursive: true });
 });
 
 Deno.test("a project can use the package as the manual says", async () => {
