@@ -2,6 +2,7 @@
  * Makes the npm package. `deno task pack [FOLDER]` writes its tarball. With `--prepare` it only
  * writes `dist/` into the checkout: npm runs that when it installs from git.
  */
+import { rmSync } from "node:fs";
 import { resolve } from "node:path";
 import packageJson from "../../package.json" with { type: "json" };
 import { compile } from "./javascript.ts";
@@ -16,6 +17,7 @@ import { runStaged } from "./run_staged.ts";
 
 function writeDist(folder: string): void {
   const dist = resolve(folder, "dist");
+  rmSync(dist, { recursive: true, force: true });
   const { modules = [], others = [] } = Object.groupBy(
     sourceFiles(),
     (path) => path.endsWith(".ts") ? "modules" : "others",

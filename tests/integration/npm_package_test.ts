@@ -38,7 +38,7 @@ testOrSkip(
           () => flow(user, name, runtime),
         );
       }
-      await t.step("a router hosts connectors and functions", () =>
+      await t.step("a router has its connectors, functions and dashboard", () =>
         host(user, runtimes.node20));
       await t.step("a router ends if its launcher is killed", async () => {
         await using router = await serve(user, runtimes.node20);
@@ -108,6 +108,7 @@ END`);
     " right\n",
   );
   assertStringIncludes(await user.output(`${ctl} status ${name}`), "2000");
+  await user.output(`echo hello | ${ctl} push ${name} --partition 1`);
   assertEquals(await program.end("SIGTERM"), {
     code: 0,
     output: "2000 acked, 2000 right\n",
@@ -136,6 +137,16 @@ END
   await using router = await serve(user, runtime);
   await apply("logged", "log");
   await until(() => router.output().includes("TICK"));
+  assertStringIncludes(
+    await user.output(`${ctl} tail logged/shout --limit 1`),
+    "TICK",
+  );
+  assertStringIncludes(
+    await user.output(`echo tock | ${ctl} run logged.yaml`),
+    "TOCK",
+  );
+  const [, http] = / http=(\S+)/.exec(router.output())!;
+  assertStringIncludes(await (await fetch(`http://${http}/`)).text(), "<html");
 
   // The connector dials its server as soon as its library is there.
   using server = Deno.listen({ hostname: "127.0.0.1", port: 0 });
