@@ -53,7 +53,6 @@ async function browsers(): Promise<void> {
     await pause(10_000);
     return (cpuMsOf(node.process.pid) - beforeMs) / 100;
   };
-  const alone = await leastOf(percent);
   await using browser = await launchBrowser();
   for (
     const view of [
@@ -70,7 +69,11 @@ async function browsers(): Promise<void> {
     );
     await page.getByText("live · router").waitFor();
   }
-  const more = await leastOf(percent) - alone;
+  const watched = await leastOf(percent);
+  await browser.close();
+  // A router gets cheaper as its code is compiled. In this order, that cannot hide the browsers.
+  const alone = await leastOf(percent);
+  const more = watched - alone;
   report(
     `five browsers, on top of ${alone} % without them`,
     more,
