@@ -85,7 +85,7 @@ export const serverSettings: readonly Setting[] = [
     option: "httpAddr",
     rule: { kind: "text", form: httpOrOff },
     fallback: "0.0.0.0:9464",
-    help: "address for metrics and health checks by HTTP, or off",
+    help: "HTTP address for dashboard, metrics and health, or off",
   },
   {
     key: "cluster.peers",

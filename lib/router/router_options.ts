@@ -60,7 +60,7 @@ export interface RouterServerOptions {
    */
   readonly raftAddr?: string;
   /**
-   * Address for metrics and health checks by HTTP: `host:port`; empty means off.
+   * Address for the dashboard, metrics and health checks by HTTP: `host:port`; empty means off.
    * @default "0.0.0.0:9464"
    */
   readonly httpAddr?: string;

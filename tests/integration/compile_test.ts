@@ -13,9 +13,10 @@ Deno.test("the binary has the router and the connectors, and nothing of the test
     const listed = await shell.output(
       `deno task compile --output ${folder}/conveyor 2>&1`,
     );
-    const needed = ["sorted-btree", "@grpc", "ioredis"];
+    const needed = ["sorted-btree", "dagre", "@grpc", "ioredis"];
     const needless = [
       "vega-datasets",
+      "playwright",
       "reflection-client",
       "typescript",
       "core-js",
@@ -25,6 +26,7 @@ Deno.test("the binary has the router and the connectors, and nothing of the test
       [...needed, ...needless].filter((name) => listed.includes(name)),
       needed,
     );
+    await shell.output(`grep -q "<title>Conveyor" ${folder}/conveyor`);
     for (const name of ["RunningRouter", "RunningSidecar", "DriverHost"]) {
       await shell.output(`grep -q "class ${name} " ${folder}/conveyor`);
     }

@@ -3,7 +3,7 @@
  * opens a follower of three routers that may read no file of the package. Records go to the other two.
  */
 import { assert, assertEquals } from "@std/assert";
-import { AdminClient } from "@conveyor/grpc";
+import { AdminClient, SourceClient, UnavailablePolicy } from "@conveyor/grpc";
 import type { Page } from "playwright-core";
 import { tmpdir } from "node:os";
 import {
@@ -11,6 +11,10 @@ import {
   launchBrowser,
   openPage,
 } from "../fixtures/browser.ts";
+import { newToken, tokenLine } from "../../lib/net/access/tokens_file.ts";
+import { inFolder } from "../fixtures/in_folder.ts";
+import { edge } from "../fixtures/pipelines.ts";
+import { numbers } from "../fixtures/router_setup.ts";
 import { RouterCluster } from "../fixtures/router_cluster.ts";
 import { markup, Shop } from "../fixtures/shop.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
@@ -22,7 +26,12 @@ function shows(
   selector: string,
   hasText: string | RegExp,
 ): Promise<void> {
-  return page.locator(selector, { hasText }).first().waitFor();
+  return page.locator(selector, { hasText }).first().waitFor().catch(
+    async (cause) => {
+      const text = await page.innerText("body");
+      throw new Error(`no ${selector} has ${hasText} in:\n${text}`, { cause });
+    },
+  );
 }
 
 function click(page: Page, name: string): Promise<void> {
@@ -74,6 +83,92 @@ testOrSkip(
     assertEquals(faults, []);
   },
 );
+
+testOrSkip(
+  browserMissing,
+  "The dashboard of a cluster with tokens shows records to operators only",
+  () =>
+    inFolder(async (folder) => {
+      const tokens = {
+        node: newToken(),
+        viewer: newToken(),
+        operator: newToken(),
+      };
+      const allow = (...roles: (keyof typeof tokens)[]) =>
+        Deno.writeTextFile(
+          `${folder}/tokens`,
+          roles.map((role) => tokenLine(tokens[role], { role, name: role }))
+            .join(""),
+        );
+      await allow("node", "viewer", "operator");
+      await Deno.writeTextFile(`${folder}/node`, tokens.node);
+      await using cluster = await RouterCluster.start(2, { deno }, [
+        ...["--http-addr", "127.0.0.1:0"],
+        ...["--tokens-file", `${folder}/tokens`],
+        ...["--node-token-file", `${folder}/node`],
+      ]);
+      await makeDeadLetter(cluster.urls[1]!, tokens.operator);
+      await using browser = await launchBrowser();
+      const { page, faults } = await openPage(
+        browser,
+        await cluster.nodes[0]!.dashboard(),
+      );
+      const logIn = async (token: string): Promise<void> => {
+        await page.getByLabel("Token").fill(token);
+        await page.keyboard.press("Enter");
+      };
+      const statuses = () =>
+        page.evaluate(() =>
+          Promise.all(
+            [
+              fetch("api/live"),
+              fetch("api/letters"),
+              fetch("api/replay?pipeline=p", { method: "POST" }),
+            ].map(async (answer) => (await answer).status),
+          )
+        );
+      await logIn("wrong");
+      await shows(page, ".notice", "does not know this token");
+      assertEquals(await statuses(), [401, 401, 401]);
+
+      await logIn(tokens.viewer);
+      await shows(page, "h2", markup);
+      await page.getByRole("link", { name: "1 dead letter", exact: true })
+        .click();
+      await shows(page, ".notice", "log in as an operator");
+      assertEquals(await statuses(), [200, 403, 403]);
+
+      await click(page, "Log out viewer");
+      await logIn(tokens.operator);
+      await shows(page, "article", "router 2");
+      await page.reload();
+      await click(page, "Replay");
+      await shows(page, ".toast", /1 failed.* reaches service "absent"/);
+
+      await allow("node");
+      await shows(page, "h1", "Log in");
+      assertEquals([await page.locator("article").count(), faults], [0, []]);
+    }),
+);
+
+/** The id of the pipeline is markup, and its sink does not exist. */
+async function makeDeadLetter(url: string, bearerToken: string): Promise<void> {
+  await using admin = await AdminClient.connect(url, { bearerToken });
+  await admin.createPipeline({
+    id: markup,
+    enabled: true,
+    stages: [{ id: "in", source: "numbers" }, {
+      id: "out",
+      sink: "absent",
+      onUnavailable: UnavailablePolicy.DeadLetter,
+    }],
+    edges: [edge("in", "out")],
+  });
+  await using source = await SourceClient.connect(url, "numbers", {
+    bearerToken,
+  });
+  await source.push(numbers(1));
+}
 
 async function seesFlow(page: Page, shop: Shop, router: number): Promise<void> {
   const widthTo = async (to: string) =>

@@ -5,6 +5,7 @@
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { checkout } from "../../lib/pack/package_files.ts";
+import { pageFiles } from "../../lib/router/dashboard/page_files.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { freePorts } from "../fixtures/free_ports.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
@@ -40,6 +41,17 @@ testOrSkip(
       }
       await t.step("a router has its connectors, functions and dashboard", () =>
         host(user, runtimes.node20));
+      await t.step("a router serves its dashboard", async () => {
+        await using router = await serve(user, runtimes.node24);
+        const address = (await user.output("echo $CONVEYOR_HTTP_ADDR")).trim();
+        for (const [path, { text }] of Object.entries(pageFiles)) {
+          assertEquals(
+            await (await fetch(`http://${address}${path}`)).text(),
+            text,
+          );
+        }
+        await router.end("SIGTERM");
+      });
       await t.step("a router ends if its launcher is killed", async () => {
         await using router = await serve(user, runtimes.node20);
         assertStringIncludes(

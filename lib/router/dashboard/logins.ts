@@ -12,7 +12,10 @@ import type { Session } from "./types.ts";
 
 export interface LoginsParts {
   readonly nodeId: number;
-  readonly access: Pick<Access, "callerOfToken" | "hasTokens" | "isRequired">;
+  readonly access: Pick<
+    Access,
+    "callerOfToken" | "hasTokens" | "isRequired" | "metricsRefusal"
+  >;
   /** The address on which the dashboard listens: `host:port`. */
   readonly httpAddr: string;
   /** The options of the gRPC port. */
@@ -50,8 +53,9 @@ export class Logins {
     const isLocal = isLoopbackAddress(httpAddr);
     // Any web site can point its own name at 127.0.0.1. The Host header then has that name.
     const isRebound = isLocal && !isLoopbackAddress(headers.get("host") ?? "");
-    // The dashboard must not show to everybody what the gRPC port shows only for a certificate.
-    const isGuarded = !isLocal && grpc.tls?.clientCa !== undefined;
+    // The dashboard must not show to everybody what needs a token or a certificate elsewhere.
+    const isGuarded = access.metricsRefusal(undefined) !== undefined ||
+      !isLocal && grpc.tls?.clientCa !== undefined;
     const mayRead = !isRequired && !isRebound && !isGuarded;
     return {
       name: undefined,

@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import type { Caller } from "../../../../lib/net/access/tokens_file.ts";
+import { Access } from "../../../../lib/net/access/access.ts";
 import { roles } from "../../../../lib/net/access/roles.ts";
 import { loginMs, loginsMax } from "../../../../lib/router/dashboard/limits.ts";
 import {
@@ -20,6 +21,7 @@ function setup(isRequired: boolean, parts: Partial<LoginsParts> = {}) {
     access: {
       isRequired,
       hasTokens: true,
+      metricsRefusal: () => undefined,
       callerOfToken: (token) => tokens.get(token),
     },
     clock: { nowMs: () => time.ms, monotonicMs: () => time.ms },
@@ -48,6 +50,12 @@ Deno.test("Logins lets a browser without a token operate on loopback only", () =
     "none",
   );
   assertEquals(setup(true).rights(), "none");
+  const access = new Access({
+    tokens: "",
+    required: false,
+    requiredForMetrics: true,
+  });
+  assertEquals(setup(false, { access }).rights(), "none");
 });
 
 Deno.test("Logins gives each token the rights of its role", () => {
