@@ -1,38 +1,48 @@
 /** Starts a node's part in the replicated state, and its connections to the other nodes. */
+import { systemClock } from "../base/clock.ts";
+import { systemScheduler } from "../base/scheduler.ts";
 import { GrpcTransport } from "../metadata/consensus/grpc_transport.ts";
 import { LeaderClient } from "../metadata/consensus/leader_client.ts";
+import { LeaseKeeper } from "../metadata/consensus/lease_keeper.ts";
 import { MetadataNode } from "../metadata/consensus/metadata_node.ts";
+import type { RouterPlace } from "../metadata/consensus/other_routers.ts";
 import { PeerGate } from "../metadata/consensus/peer_gate.ts";
-import type { State } from "../metadata/state/state.ts";
-import type { StateEvent } from "../metadata/state/types.ts";
+import { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
+import type { RaftPeerPort } from "../metadata/consensus/transport.ts";
+import { State } from "../metadata/state/state.ts";
 import { KnownPeers } from "../metadata/store/known_peers.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
 import type { Membership } from "./membership.ts";
 import type { ResolvedRouterOptions } from "./router_options.ts";
+import type { StartedParts } from "./started_parts.ts";
 
 export interface NodeParts {
   readonly store: RaftStore;
-  readonly state: State;
   readonly membership: Membership;
   /** Called when there are other nodes. */
   readonly onPeers: () => void;
+  /** Called if the node must stop. */
+  readonly fail: (reason: Error) => void;
 }
 
 /** A started node. */
-export interface StartedNode {
-  readonly node: MetadataNode<StateEvent>;
+export interface StartedNode extends RouterPlace {
+  readonly replicated: ReplicatedState;
+  readonly store: RaftStore;
+  readonly leases: LeaseKeeper;
+  readonly peer: RaftPeerPort;
   readonly gate: PeerGate;
   readonly leader: LeaderClient;
 }
 
-/** `own` registers each part that must be closed, in the order of the start. */
 export async function startNode(
-  { consensus, dataDir, dial }: ResolvedRouterOptions,
-  { store, state, membership: { members, stores }, onPeers }: NodeParts,
-  own: <T extends { close(): Promise<void> }>(part: T) => T,
+  { nodeId, consensus, dataDir, dial, grpc }: ResolvedRouterOptions,
+  { store, membership: { members, stores }, onPeers, fail }: NodeParts,
+  started: StartedParts,
 ): Promise<StartedNode> {
   const met = await KnownPeers.open(dataDir, stores);
-  const leader = own(new LeaderClient(dial));
+  const leader = started.add(new LeaderClient(dial));
+  const state = new State();
   let gate: PeerGate | undefined;
   const node = await MetadataNode.start({
     store,
@@ -49,5 +59,23 @@ export async function startNode(
       });
     },
   });
-  return { node: own(node), gate: gate!, leader };
+  started.add(node).failed.then(fail);
+  const replicated = new ReplicatedState(node.metadata, state);
+  const leases = new LeaseKeeper(
+    replicated,
+    leader,
+    systemClock,
+    systemScheduler,
+  );
+  started.add(leases).start();
+  return {
+    nodeId,
+    useTls: grpc.tls !== undefined,
+    replicated,
+    store,
+    leases,
+    peer: node.peer,
+    gate: gate!,
+    leader,
+  };
 }

@@ -1,0 +1,149 @@
+/** Starts the parts of a router that move records, on top of its node. */
+import { systemClock } from "../base/clock.ts";
+import { systemRandom } from "../base/random.ts";
+import { systemScheduler } from "../base/scheduler.ts";
+import { ProcessMetrics } from "../monitor/process_metrics.ts";
+import { ChannelPool } from "../net/channel_pool.ts";
+import { releaseBytes } from "../net/runtime/release_bytes.ts";
+import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
+import { openKvDeadLetters } from "../records/dead_letters/open_kv_dead_letters.ts";
+import { SinkLetters } from "../records/dead_letters/sink_letters.ts";
+import { Flow } from "../records/flow/flow.ts";
+import { serviceConnectTimeoutMs } from "../records/limits.ts";
+import { PullRelay } from "../records/pull/pull_relay.ts";
+import { PullSupervisor } from "../records/pull/pull_supervisor.ts";
+import { PulledStages } from "../records/pull/pulled_stages.ts";
+import { exporterOf } from "../records/traces/span_exporter.ts";
+import { DistantProducers } from "./distant_producers.ts";
+import { FlowActivity } from "./flow_activity.ts";
+import { TroubleLog } from "./handlers/trouble_log.ts";
+import { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
+import { HostedStages } from "./hosted/hosted_stages.ts";
+import { replicatedCursors } from "./hosted/replicated_cursors.ts";
+import { nodeMetrics } from "./node_metrics.ts";
+import { PipelineSupervisor } from "./pipeline_supervisor.ts";
+import { pipelinesPort } from "./pipelines_port.ts";
+import type { ResolvedRouterOptions } from "./router_options.ts";
+import { StateDirectory } from "./service_directory.ts";
+import { SidecarActivity } from "./sidecar_activity.ts";
+import type { StartedNode } from "./start_node.ts";
+import type { StartedParts } from "./started_parts.ts";
+
+export interface StartedRecords {
+  readonly flow: Flow;
+  readonly pulls: PullSupervisor;
+  readonly supply: PullRelay;
+  readonly letters: KvDeadLetters;
+  readonly producers: DistantProducers;
+  readonly hosted: HostedLifecycle;
+  readonly activity: FlowActivity;
+  /** Not started yet: the node must be a member of its cluster first. */
+  readonly supervisor: PipelineSupervisor;
+}
+
+const time = { clock: systemClock, scheduler: systemScheduler };
+
+export async function startRecords(
+  options: ResolvedRouterOptions,
+  node: StartedNode,
+  started: StartedParts,
+): Promise<StartedRecords> {
+  const { nodeId, dial, guard } = options;
+  const { replicated, store: { identity } } = node;
+  const { state, metadata } = replicated;
+  const targets = await openTargets(
+    options,
+    node,
+    started,
+    () => pulls.changed(),
+  );
+  const { channels, directory, letters } = targets;
+  const producers = new DistantProducers(node, channels, dial);
+  const spans = exporterOf("router", nodeId);
+  const flow: Flow = new Flow({
+    ...time,
+    services: directory,
+    deadLetters: letters,
+    producers,
+    offsets: {
+      committed: (...partition) => state.position(...partition),
+      commit: (positions) => pulls.commit(positions),
+    },
+    random: systemRandom,
+    release: releaseBytes,
+    spans: spans && started.add(spans),
+  }, options.flow);
+  started.add(new TroubleLog(flow, systemScheduler));
+  started.add(flow);
+  const pulls: PullSupervisor = started.add(
+    new PullSupervisor({
+      ...time,
+      ...node,
+      clusterId: identity.clusterId,
+      flow: options.flow,
+      intake: flow,
+      localSources: () => targets.hosted.sources(),
+      channels,
+    }),
+  );
+  const supply = started.add(
+    new PullRelay({ ...time, ...node, dial, local: targets.outlets }),
+  );
+  const process = started.add(new ProcessMetrics(systemScheduler, systemClock));
+  const sidecars = new SidecarActivity({ state, dial, clock: systemClock });
+  return {
+    flow,
+    pulls,
+    supply,
+    letters,
+    producers,
+    hosted: targets.lifecycle,
+    activity: new FlowActivity(flow, directory.calls, pulls, sidecars, [
+      () => process.metrics(),
+      () => pulls.metrics(),
+      () => spans?.metrics() ?? [],
+      () => guard.metrics(),
+      () => nodeMetrics(nodeId, metadata, letters),
+    ]),
+    supervisor: new PipelineSupervisor(
+      replicated,
+      pipelinesPort({ ...targets, flow, pulls }),
+      systemClock,
+      systemScheduler,
+    ),
+  };
+}
+
+/** Opens the places to which the flow sends records: services, consumers, hosted stages and dead letters. */
+async function openTargets(
+  { nodeId, dataDir, dial, grants }: ResolvedRouterOptions,
+  { replicated, store: { identity } }: StartedNode,
+  started: StartedParts,
+  pullsChanged: () => void,
+) {
+  const channels = started.add(
+    ChannelPool.forServices({
+      connectTimeoutMs: serviceConnectTimeoutMs,
+      ...dial,
+    }),
+  );
+  const outlets = await PulledStages.open(nodeId, dataDir);
+  const host = { nodeId, grants, cursors: replicatedCursors(replicated) };
+  const { messageBytesMax } = dial;
+  const hosted = started.add(
+    new HostedStages({ ...host, messageBytesMax, pullsChanged }),
+  );
+  const directory = new StateDirectory(
+    replicated.state,
+    channels,
+    outlets,
+    hosted,
+    systemRandom,
+  );
+  const sinks = new SinkLetters(directory);
+  const letters = started.add(
+    await openKvDeadLetters({ directory: dataDir, identity, sinks }),
+  );
+  const lifecycle = new HostedLifecycle(host);
+  return { channels, outlets, hosted, lifecycle, directory, letters };
+}
