@@ -196,12 +196,11 @@ Deno.test("architecture clients, ctl and the kit reach Deno through one file, so
         )
     ),
   );
-  // Code that needs Deno is loaded with `import()`, which this walk does not follow. Node.js keeps
-  // its own HTTP/2.
+  // Code that needs Deno is loaded with `import()`, which this walk does not follow.
   for (const path of portable) {
     const imports = sources.find((source) => source.path === path)?.imports;
     for (const { target, typeOnly } of imports ?? []) {
-      if (!typeOnly && !target.startsWith("lib/net/http2/")) {
+      if (!typeOnly) {
         portable.add(target);
       }
     }

@@ -34,6 +34,20 @@ const builtins = [
   "es/set/index",
 ];
 
+/**
+ * These keep long numbers in the input of `conveyor push` exact. They make all JSON of a process
+ * slower, so the programs of users do not get them.
+ */
+const exactJson = ["parse", "raw-json", "is-raw-json", "stringify"].map((
+  name,
+) => `modules/es.json.${name}`);
+
+/** hpack/latin1.ts calls `toString` of Buffer on plain arrays. Node.js 20 looks this method up on them. */
+const latin1Slice =
+  `Object.defineProperty(Uint8Array.prototype, "latin1Slice", {
+  value: Buffer.prototype.latin1Slice, writable: true, configurable: true });
+`;
+
 const entries = Object.values(manifest.exports).map(posix.normalize);
 
 /** `deno check` checks the types, so the compiler only writes. */
@@ -55,10 +69,8 @@ export function compile(modules: readonly string[]): Map<string, string> {
   const files = new Map([
     ["manifest.js", `export default ${JSON.stringify(manifest)};\n`],
     ["no_builtins.js", ""],
-    [
-      "node_builtins.js",
-      builtins.map((each) => `import "core-js/${each}.js";\n`).join(""),
-    ],
+    ["node_builtins.js", importsOf(builtins) + latin1Slice],
+    ["node_json.js", importsOf(exactJson)],
   ]);
   const roots = [...modules, ...standIns.values()].map((path) =>
     resolve(checkout, path)
@@ -78,16 +90,21 @@ export function compile(modules: readonly string[]): Map<string, string> {
   return files;
 }
 
-/** The first lines of an export. package.json says what "#builtins" is under each runtime. */
+function importsOf(parts: readonly string[]): string {
+  return parts.map((part) => `import "core-js/${part}.js";\n`).join("");
+}
+
+/** The first lines of an export. package.json says what the names with "#" are under each runtime. */
 function headOf(path: string): string {
   const source = path.replace(/\.(js|d\.ts)$/, ".ts");
   if (!entries.includes(source)) return "";
   if (path.endsWith(".d.ts")) {
     return '/// <reference lib="esnext.disposable" />\n';
   }
-  return `${
-    source === program ? "#!/usr/bin/env node\n" : ""
-  }import "#builtins";\n`;
+  const head = 'import "#builtins";\n';
+  return source === program
+    ? `#!/usr/bin/env node\n${head}import "#json";\n`
+    : head;
 }
 
 /**

@@ -29,8 +29,8 @@ testOrSkip(
       };
       await t.step("a program compiles with its types", async () => {
         await user.output(
-          `cp ${checkout}/tests/fixtures/packaged_flow.ts flow.ts
-          node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node flow.ts`,
+          `cp ${checkout}/tests/fixtures/{packaged_flow,destroyed_session}.ts .
+          node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node *.ts`,
         );
       });
       for (const [name, runtime] of Object.entries(runtimes)) {
@@ -39,7 +39,7 @@ testOrSkip(
           () => flow(user, name, runtime),
         );
       }
-      await t.step("a router has its connectors, functions and dashboard", () =>
+      await t.step("a router hosts connectors and functions", () =>
         host(user, runtimes.node20));
       await t.step("a router serves its dashboard", async () => {
         await using router = await serve(user, runtimes.node24);
@@ -59,6 +59,14 @@ testOrSkip(
           "is draining",
         );
       });
+      await t.step(
+        "Node.js survives a request to a destroyed session",
+        async () => {
+          await user.output(
+            `CONVEYOR_HTTP2=node ${runtimes.node20} destroyed_session.js`,
+          );
+        },
+      );
       await t.step("a router in a Node.js program is refused", async () => {
         const { stderr } = await user.run(
           `${runtimes.node20} -e 'new (require("@conveyor/grpc").RouterServer)()'`,
@@ -116,14 +124,16 @@ edges:
   - { from_stage: shout, to_stage: wall }
 END`);
   await using program = await user.start(
-    `${runtime} flow.js $CONVEYOR_ROUTER ${name}`,
+    `${runtime} packaged_flow.js $CONVEYOR_ROUTER ${name}`,
     " right\n",
   );
   assertStringIncludes(await user.output(`${ctl} status ${name}`), "2000");
-  await user.output(`echo hello | ${ctl} push ${name} --partition 1`);
+  await user.output(
+    `echo '{"id":9007199254740993}' | ${ctl} push ${name} --partition 1 --key json.id`,
+  );
   assertEquals(await program.end("SIGTERM"), {
     code: 0,
-    output: "2000 acked, 2000 right\n",
+    output: "2000 acked, 2000 right\nkey 9007199254740993\n",
   });
   assertEquals(await user.run(`${ctl} apply -f absent.yaml`), {
     code: 64,
@@ -157,8 +167,6 @@ END
     await user.output(`echo tock | ${ctl} run logged.yaml`),
     "TOCK",
   );
-  const [, http] = / http=(\S+)/.exec(router.output())!;
-  assertStringIncludes(await (await fetch(`http://${http}/`)).text(), "<html");
 
   // The connector dials its server as soon as its library is there.
   using server = Deno.listen({ hostname: "127.0.0.1", port: 0 });

@@ -26,8 +26,11 @@ const unfitRanges: readonly UnfitRange[] = [
   },
 ];
 
-/** A log message if Deno `version` is known to be unfit. Undefined for all others. */
-export function releaseWarning(version: string): string | undefined {
+/** A log message if Deno `version` is known to be unfit. Undefined for all others, and for Node.js. */
+export function releaseWarning(
+  version: string | undefined,
+): string | undefined {
+  if (version === undefined) return undefined;
   const unfit = unfitRanges.find(({ from, before }) =>
     !isOlder(version, from) && isOlder(version, before)
   );
@@ -42,7 +45,7 @@ let isLogged = false;
 export function warnAboutRelease(
   version: string | undefined = denoVersion,
 ): void {
-  if (isLogged || version === undefined) return;
+  if (isLogged) return;
   const warning = releaseWarning(version);
   if (warning === undefined) return;
   isLogged = true;

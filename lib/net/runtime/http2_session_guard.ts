@@ -13,6 +13,7 @@
  * fails on such a release.
  */
 import { inTime } from "../../base/pause.ts";
+import { denoVersion } from "../../base/platform.ts";
 import type { Http2Session } from "node:http2";
 import { hookHttp2 } from "./http2_hooks.ts";
 
@@ -20,7 +21,8 @@ import { hookHttp2 } from "./http2_hooks.ts";
 export function installHttp2SessionGuard(): void {
   hookHttp2("session guard", {
     session: (session, side) => {
-      deferEnd(session);
+      // Node.js aborts if a request arrives on a session that only says it is destroyed.
+      if (denoVersion !== undefined) deferEnd(session);
       if (side === "client") trackEnd(session);
     },
   });

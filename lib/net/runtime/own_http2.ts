@@ -1,11 +1,9 @@
 /**
  * Selects the HTTP/2 of grpc-js. By default that is the one of this package. If the variable
  * CONVEYOR_HTTP2 is `node`, it is node:http2 with the guards in this folder. Other users of
- * node:http2 in this process are not affected. Under Node.js, grpc-js keeps node:http2, which works
- * there.
+ * node:http2 in this process are not affected. The same holds under Node.js.
  */
 import http2 from "node:http2";
-import process from "node:process";
 import { connect, type ConnectOptions } from "../http2/client.ts";
 import {
   createSecureServer,
@@ -35,13 +33,9 @@ interface ReplacedHttp2 {
   createSecureServer: Make;
 }
 
-/**
- * True if grpc-js uses the HTTP/2 of this package: always under Deno, unless the variable is
- * `node`.
- */
+/** True if grpc-js uses the HTTP/2 of this package. */
 export function isOwnHttp2Chosen(): boolean {
-  return "Deno" in globalThis && process.versions.deno !== undefined &&
-    permittedVariable(http2Variable) !== "node";
+  return permittedVariable(http2Variable) !== "node";
 }
 
 /** Makes grpc-js use the HTTP/2 of this package from now on. Idempotent. */
