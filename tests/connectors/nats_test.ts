@@ -102,6 +102,20 @@ test("nats sink refuses only the bad records, and sends no commands in headers",
   assertEquals(records[0]!.metadata!.city, "Zürich");
 });
 
+test("nats sink refuses a subject outside its stream, but waits for a missing stream", async (server) => {
+  await using sink = await openSink(
+    sinkDriver,
+    sinkOptions(server, { subject_suffix: "text" }),
+  );
+  await rejection(sink.write(["a"]), Code.FailedPrecondition);
+  await addStream(server, { subjects: ["orders.new.*"] });
+  assertMatch(
+    `${await sink.write(["a.b"])}`,
+    /no stream has the subject "orders.new.a.b"/,
+  );
+  assertEquals(await sink.write(["a"]), ["ok"]);
+});
+
 test("nats source misses nothing in a stream that is recreated or restored", async (server) => {
   await addStream(server);
   await publish(server, ["old"]);

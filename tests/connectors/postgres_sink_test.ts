@@ -99,6 +99,21 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
     },
   );
 
+  await t.step(
+    "blames a row for its syntax errors, but not for those of a trigger",
+    async () => {
+      await sql`create table words (v tsvector, n numeric)`;
+      await using sink = await open({ table: "words" });
+      const [bad, good] = await sink.write([`{"v":"'a"}`, '{"n":1e400}']);
+      assertStringIncludes(bad!, "syntax error in tsvector");
+      assertEquals(good, "ok");
+      assertEquals(await rows("words"), [`(,1${"0".repeat(400)})`]);
+      await sql`create function broken() returns trigger language plpgsql as $$ begin execute 'no sql'; end $$`;
+      await sql`create trigger broken before insert on words for each row execute function broken()`;
+      await rejection(sink.write(['{"n":1}']), Code.FailedPrecondition);
+    },
+  );
+
   await t.step("warns if on_conflict has no unique key", async () => {
     await sql`create table loose (id int generated always as identity primary key, n int)`;
     const [warning] = await check({ table: "loose", on_conflict: "nothing" });

@@ -70,7 +70,8 @@ export function payloadJson(record: Record): unknown {
   }
 }
 
-const longNumber = /[\d.]{16}/;
+/** Too many digits for a double, or an exponent that could make it zero or infinite. */
+const longNumber = /[\d.]{16}|\d[eE][+-]?\d{3,}(?![\w"-])/;
 
 function exact(
   _name: string,

@@ -1,8 +1,9 @@
 /** Writes the records of a batch that can be encoded, and refuses the others one by one. */
 import type { Record } from "../../../proto/messages/common.ts";
-import { Code, ConveyorError } from "../../base/errors.ts";
+import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import type { notTried } from "../record_order.ts";
 
-type Results = readonly (Error | undefined)[];
+type Results = readonly (Error | typeof notTried | undefined)[];
 
 /**
  * `write` gets the items with their records, and may return a result for each. If it throws
@@ -22,7 +23,7 @@ export async function writeEncoded<Item>(
       items.push(encode(record));
       return undefined;
     } catch (error) {
-      return asRefusal(error);
+      return encodingFault(error);
     }
   });
   if (items.length === 0) return refusals;
@@ -35,6 +36,14 @@ export async function writeEncoded<Item>(
   }
   let next = 0;
   return refusals.map((refusal) => refusal ?? results?.[next++]);
+}
+
+/** Encoding needs no server, so any error blames the record, even a stack overflow in deep JSON. */
+export function encodingFault(error: unknown): ConveyorError {
+  return error instanceof ConveyorError ? error : new ConveyorError(
+    Code.InvalidArgument,
+    `Cannot encode the record: ${messageOf(error)}`,
+  );
 }
 
 /** Returns an error that blames the record, and throws any other. */

@@ -14,10 +14,11 @@ import {
   ProtocolError,
 } from "@platformatic/kafka";
 import { systemClock } from "../../../base/clock.ts";
-import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import { kafkaRequestTimeoutMs, kafkaRetryMs } from "../../limits.ts";
 import type { Session, SessionBatch } from "../session_sink.ts";
+import { encodingFault } from "../write_encoded.ts";
 import { brokerFault, withErrorCodes, wordsOf } from "./broker_errors.ts";
 import { type OutgoingMessage, outgoingMessage } from "./outgoing_message.ts";
 import type { SinkOptions } from "./spec.ts";
@@ -105,7 +106,7 @@ export class IdempotentProducer implements Session {
       try {
         return outgoingMessage(record, at, leaders.length, this.#options);
       } catch (error) {
-        settle(at, new ConveyorError(Code.InvalidArgument, messageOf(error)));
+        settle(at, encodingFault(error));
         return [];
       }
     });

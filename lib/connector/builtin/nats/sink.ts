@@ -1,10 +1,11 @@
 /** Publishes each record to JetStream. Its message id lets the stream drop repeats. */
-import { headers } from "@nats-io/transport-node";
+import { headers, type MsgHdrs } from "@nats-io/transport-node";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import type { SinkDriver } from "../../hosted/contract.ts";
 import { notTried } from "../../record_order.ts";
 import { fieldText } from "../record_field.ts";
+import { writeEncoded } from "../write_encoded.ts";
 import {
   hasCode,
   type Nats,
@@ -16,6 +17,13 @@ import { isSubject, type NatsSinkOptions, subjectRule } from "./spec.ts";
 /** The error codes of JetStream for a message, and for headers, that are too large. */
 const tooLarge = [10054, 10097];
 
+interface Message {
+  readonly subject: string;
+  readonly payload: Uint8Array;
+  readonly msgID: string;
+  readonly headers: MsgHdrs;
+}
+
 export const driver: SinkDriver<NatsSinkOptions> = {
   check: async (options) => {
     await using connection = natsConnection(options);
@@ -26,20 +34,12 @@ export const driver: SinkDriver<NatsSinkOptions> = {
     const connection = natsConnection(options);
     return {
       writeBatch: (records) =>
-        connection.use(async (nats) => {
-          const outcomes = await Promise.allSettled(
-            records.map((record) => publish(nats, record, options)),
-          );
-          const failures = outcomes.filter((each) =>
-            each.status === "rejected"
-          );
-          if (
-            failures[0] && failures.length === records.length
-          ) throw failures[0].reason;
-          return outcomes.map((each) =>
-            each.status === "fulfilled" ? each.value : notTried
-          );
-        }),
+        writeEncoded(
+          records,
+          (record) => messageFor(record, options),
+          (messages) =>
+            connection.use((nats) => publishAll(nats, messages, options)),
+        ),
       close: () => connection.close(),
     };
   },
@@ -51,38 +51,74 @@ async function requireStream(
 ): Promise<void> {
   requireJetStream(nats);
   const filter = suffix ? `${subject}.>` : subject;
-  const names = await nats.manager.streams.names(filter).next();
-  if (names.length > 0) return;
+  if (await hasStream(nats, filter)) return;
   throw new ConveyorError(
     Code.FailedPrecondition,
     `Cannot publish to "${filter}": no stream has this subject`,
   );
 }
 
+async function hasStream({ manager }: Nats, subject: string): Promise<boolean> {
+  return (await manager.streams.names(subject).next()).length > 0;
+}
+
+async function publishAll(
+  nats: Nats,
+  messages: readonly Message[],
+  options: NatsSinkOptions,
+): Promise<(Error | typeof notTried | undefined)[]> {
+  const outcomes = await Promise.allSettled(
+    messages.map((message) => publish(nats, message)),
+  );
+  if (outcomes.some(({ status }) => status === "fulfilled")) {
+    return outcomes.map((each) =>
+      each.status === "fulfilled" ? each.value : notTried
+    );
+  }
+  // A subject that no stream has looks like an outage, but no retry would help.
+  const { subject: first } = messages[0]!;
+  if (options.subject_suffix && await isOutsideStreams(nats, first, options)) {
+    const error = refusal(`no stream has the subject ${quote(first)}`);
+    return messages.map(({ subject }) => subject === first ? error : notTried);
+  }
+  throw (outcomes[0] as PromiseRejectedResult).reason;
+}
+
+/** Throws if the sink has no stream at all, before or after the question. Then records wait. */
+async function isOutsideStreams(
+  nats: Nats,
+  subject: string,
+  options: NatsSinkOptions,
+): Promise<boolean> {
+  await requireStream(nats, options);
+  if (await hasStream(nats, subject)) return false;
+  await requireStream(nats, options);
+  return true;
+}
+
 /** Resolves with an error if the record is at fault. Rejects if the server is. */
 async function publish(
   { client }: Nats,
-  record: Record,
-  options: NatsSinkOptions,
+  { subject, payload, ...rest }: Message,
 ): Promise<Error | undefined> {
   try {
-    const subject = subjectOf(record, options);
-    const sent = headers();
-    for (const [name, value] of Object.entries(record.metadata)) {
-      // Such headers are commands to the server. "Nats-Rollup" would empty the stream.
-      if (!/^nats-/i.test(name)) sent.append(name, value);
-    }
-    // A stream compares the ids of all its subjects, and two sinks can get the same record.
-    const msgID = `${subject}:${record.id!.idempotencyKey.toBase64()}`;
-    await client.publish(subject, record.payload, { msgID, headers: sent });
+    await client.publish(subject, payload, rest);
   } catch (error) {
-    if (error instanceof ConveyorError) return error;
     if (!isRecordFault(error)) throw error;
-    return new ConveyorError(
-      Code.InvalidArgument,
-      `Cannot publish the record: ${messageOf(error)}`,
-    );
+    return refusal(messageOf(error));
   }
+}
+
+function messageFor(record: Record, options: NatsSinkOptions): Message {
+  const subject = subjectOf(record, options);
+  const sent = headers();
+  for (const [name, value] of Object.entries(record.metadata)) {
+    // Such headers are commands to the server. "Nats-Rollup" would empty the stream.
+    if (!/^nats-/i.test(name)) sent.append(name, value);
+  }
+  // A stream compares the ids of all its subjects, and two sinks can get the same record.
+  const msgID = `${subject}:${record.id!.idempotencyKey.toBase64()}`;
+  return { subject, payload: record.payload, msgID, headers: sent };
 }
 
 function isRecordFault(error: unknown): boolean {
@@ -97,10 +133,14 @@ function subjectOf(
   if (!suffix) return subject;
   const whole = `${subject}.${fieldText(suffix(record)) ?? ""}`;
   if (isSubject(whole)) return whole;
-  throw new ConveyorError(
+  throw refusal(
+    `"subject" with "subject_suffix" ${subjectRule}, found ${quote(whole)}`,
+  );
+}
+
+function refusal(reason: string): ConveyorError {
+  return new ConveyorError(
     Code.InvalidArgument,
-    `Cannot publish the record: "subject" with "subject_suffix" ${subjectRule}, found ${
-      quote(whole)
-    }`,
+    `Cannot publish the record: ${reason}`,
   );
 }

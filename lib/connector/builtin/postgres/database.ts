@@ -65,6 +65,8 @@ export function serverOf(options: ServerOptions): string {
 const temporary = /^(08|25|40|53|57|58|55006|55P03)/;
 /** SQLSTATEs that a row causes: its values, constraints, sizes, and errors raised by triggers. */
 const ofRow = /^(21|22|23|44|54|P0)/;
+/** SQLSTATEs that a value can cause, but also a broken trigger or server. */
+const maybeOfValue = /^(0A000|4260[12]|XX000)/;
 /** Codes of the library and the runtime for a failed login or TLS handshake. */
 const ofHandshake = /CERT|SIGNATURE|^(SSL|SASL|AUTH)_/;
 
@@ -85,11 +87,21 @@ export function serverFault(
   );
 }
 
-/** The reason for a dead letter, if a row caused the error. */
-export function rowFault(error: unknown): ConveyorError | undefined {
+/**
+ * The reason for a dead letter, if a row caused the error. Types such as tsvector report a bad value
+ * as a syntax error or an internal error. So `convert` tries the values without the table.
+ */
+export async function rowFault(
+  error: unknown,
+  convert: () => Promise<unknown>,
+): Promise<ConveyorError | undefined> {
   if (!(error instanceof postgres.PostgresError)) return undefined;
   // Row security has the same SQLSTATE as a missing grant.
-  return ofRow.test(error.code) || error.routine === "ExecWithCheckOptions"
+  const isOfRow = ofRow.test(error.code) ||
+    error.routine === "ExecWithCheckOptions" ||
+    maybeOfValue.test(error.code) &&
+      await convert().then(() => false, ({ code }) => code === error.code);
+  return isOfRow
     ? new ConveyorError(
       Code.InvalidArgument,
       `PostgreSQL refused the row: ${wordsOf(error)}`,

@@ -22,6 +22,8 @@ export interface Row {
 
 export interface Insert {
   readonly text: string;
+  /** The query within `text` that converts the values. */
+  readonly conversion: string;
   readonly parameter: string;
 }
 
@@ -88,9 +90,12 @@ export function insertsOf(
     const typed = columns.map(({ name, type }) =>
       `${identifier(name)} ${type}`
     );
+    const conversion =
+      `select * from json_to_recordset($1::text::json) as r(${typed})`;
     return {
-      text: `insert into ${table.name} (${names.map(identifier)}) ` +
-        `select * from json_to_recordset($1::text::json) as r(${typed}) ` +
+      conversion,
+      text:
+        `insert into ${table.name} (${names.map(identifier)}) ${conversion} ` +
         conflictClause(names, table, options),
       parameter: `[${run.map(({ json }) => json)}]`,
     };

@@ -2,9 +2,10 @@
  * Writes each batch to a table in one transaction. If the server refuses a row, the sink writes the
  * batch in halves until that row fails alone.
  */
-import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
+import { quote } from "../../../base/errors.ts";
 import type { SinkDriver } from "../../hosted/contract.ts";
 import { type SessionBatch, sessionSink } from "../session_sink.ts";
+import { encodingFault } from "../write_encoded.ts";
 import {
   connect,
   disconnect,
@@ -52,11 +53,12 @@ async function write(
   // A cached description would lose the values of a column that was just added.
   const table = await readTable(sql, options);
   const writeRows = async (rows: (Row & { at: number })[]): Promise<void> => {
+    const inserts = insertsOf(rows, table, options);
     try {
-      await commit(sql, insertsOf(rows, table, options), timeoutMs);
+      await commit(sql, inserts, timeoutMs);
       for (const { at } of rows) settle(at);
     } catch (error) {
-      const refusal = rowFault(error);
+      const refusal = await rowFault(error, () => convert(sql, inserts));
       if (!refusal) throw error;
       if (rows.length === 1) return settle(rows[0]!.at, refusal);
       await writeRows(rows.slice(0, rows.length >> 1));
@@ -67,11 +69,19 @@ async function write(
     try {
       return { at, ...rowOf(record, table, options) };
     } catch (error) {
-      settle(at, new ConveyorError(Code.InvalidArgument, messageOf(error)));
+      settle(at, encodingFault(error));
       return [];
     }
   });
   if (rows.length > 0) await writeRows(rows);
+}
+
+async function convert(sql: Sql, inserts: readonly Insert[]): Promise<void> {
+  for (const { conversion, parameter } of inserts) {
+    await sql.unsafe(`select count(*) from (${conversion}) as converted`, [
+      parameter,
+    ]);
+  }
 }
 
 /** The timeouts make the server release the locks of a sink that has lost its connection. */

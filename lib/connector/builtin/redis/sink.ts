@@ -5,15 +5,11 @@
  */
 import type { Buffer } from "node:buffer";
 import type { Record } from "../../../../proto/messages/common.ts";
-import {
-  asConveyorError,
-  Code,
-  ConveyorError,
-  quote,
-} from "../../../base/errors.ts";
+import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { SinkDriver } from "../../hosted/contract.ts";
 import { redisEntryFieldsMax } from "../../limits.ts";
 import { fieldText } from "../record_field.ts";
+import { writeEncoded } from "../write_encoded.ts";
 import { hasStream, redisConnection } from "./connection.ts";
 import { bufferOf, entryOf } from "./entry.ts";
 import { keysName, type RedisSinkOptions } from "./spec.ts";
@@ -79,22 +75,15 @@ export const driver: SinkDriver<RedisSinkOptions> = {
       length,
     ];
     const connection = redisConnection(options);
+    const encode = (record: Record): Arguments => argumentsOf(record, options);
     return {
-      writeBatch: async (records) => {
-        const prepared = records.map((record) => argumentsOf(record, options));
-        const valid = prepared.flatMap((each) =>
-          each instanceof Error ? [] : each
-        );
-        const answers = await connection.use((redis) =>
-          redis.call("EVAL", [...head, ...valid])
-        ) as string[];
-        let next = 0;
-        return prepared.map((each) => {
-          if (each instanceof Error) return each;
-          const answer = answers[next++]!;
-          return answer === "" ? undefined : refusal(answer);
-        });
-      },
+      writeBatch: (records) =>
+        writeEncoded(records, encode, async (entries) => {
+          const answers = await connection.use((redis) =>
+            redis.call("EVAL", [...head, ...entries.flat()])
+          ) as string[];
+          return answers.map((answer) => answer ? refusal(answer) : undefined);
+        }),
       close: () => connection.close(),
     };
   },
@@ -106,33 +95,29 @@ export const driver: SinkDriver<RedisSinkOptions> = {
   },
 };
 
-/** The key, the id, the length of the entry, and the entry. An error if the record has no entry. */
+/** The key, the id, the length of the entry, and the entry. */
+type Arguments = (string | number | Buffer)[];
+
 function argumentsOf(
   record: Record,
   { fields, id: idField }: RedisSinkOptions,
-): (string | number | Buffer)[] | Error {
-  try {
-    const entry = entryOf(record, fields);
-    if (entry.length === 0 || entry.length > 2 * redisEntryFieldsMax) {
-      return refusal(
-        `it must have 1 to ${redisEntryFieldsMax} fields, found ${
-          entry.length / 2
-        }`,
-      );
-    }
-    const id = idField ? fieldText(idField(record)) ?? "" : "*";
-    // XADD would read a word in this place as one of its options.
-    if (idField && !/^\d+(-\d+)?$/.test(id)) {
-      return refusal(
-        `"id" must be a number, or two numbers as in "17-0", found ${
-          quote(id)
-        }`,
-      );
-    }
-    return [bufferOf(record.id!.idempotencyKey), id, entry.length, ...entry];
-  } catch (error) {
-    return asConveyorError(error);
+): Arguments {
+  const entry = entryOf(record, fields);
+  if (entry.length === 0 || entry.length > 2 * redisEntryFieldsMax) {
+    throw refusal(
+      `it must have 1 to ${redisEntryFieldsMax} fields, found ${
+        entry.length / 2
+      }`,
+    );
   }
+  const id = idField ? fieldText(idField(record)) ?? "" : "*";
+  // XADD would read a word in this place as one of its options.
+  if (idField && !/^\d+(-\d+)?$/.test(id)) {
+    throw refusal(
+      `"id" must be a number, or two numbers as in "17-0", found ${quote(id)}`,
+    );
+  }
+  return [bufferOf(record.id!.idempotencyKey), id, entry.length, ...entry];
 }
 
 function refusal(reason: string): ConveyorError {

@@ -57,3 +57,16 @@ Deno.test("file sink blames no record if it cannot write", () =>
     await using sink = await openSink(driver, optionsOf(fileSink, { path }));
     await rejection(sink.write(["1"]), Code.FailedPrecondition);
   }));
+
+Deno.test("file sink refuses only the record whose JSON is too deep", () =>
+  inFolder(async (folder) => {
+    await using sink = await openSink(
+      driver,
+      optionsOf(fileSink, { path: `${folder}/a.csv`, columns: ["1"] }),
+    );
+    const deep = `${'{"1":'.repeat(50_000)}0${"}".repeat(50_000)}`;
+    assertMatch(
+      (await sink.write([deep, '{"1":0}'])).join(),
+      /Cannot encode the record.*,ok$/,
+    );
+  }));
