@@ -173,3 +173,28 @@ testOrSkip(pythonMissing, "s3", async ({ step }) => {
     await rejection(sink.write(["1"]), Code.Unavailable);
   });
 });
+
+Deno.test("s3 sink reports the folders that it has stored before a failure", async () => {
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    ({ url }) =>
+      new Response(null, { status: url.includes("/00/") ? 200 : 503 }),
+  );
+  await using sink = await openSink(
+    sinkDriver,
+    optionsOf(s3Sink, {
+      endpoint: `http://127.0.0.1:${server.addr.port}`,
+      bucket: "shop",
+      access_key_id: "a",
+      secret_access_key: "b",
+      prefix: "{{hour}}/",
+    }),
+  );
+  const results = await sink.write(
+    [0n, 3_600n, 1n].map((seconds) => ({
+      payload: bytesOf("1"),
+      eventTime: { seconds, nanos: 0 },
+    })),
+  );
+  assertEquals(results, ["ok", "Symbol(not tried)", "ok"]);
+});

@@ -6,6 +6,7 @@
  */
 import { gzipSync } from "node:zlib";
 import type { SinkDriver, StageName } from "../../hosted/contract.ts";
+import { notTried } from "../../record_order.ts";
 import { nameFor } from "../dated_name.ts";
 import { digest } from "../digest.ts";
 import { extensionOf, mediaTypes } from "../format/options.ts";
@@ -47,21 +48,40 @@ export const driver: SinkDriver<S3SinkOptions> = {
     const { head, row } = rowWriter(options.format, options);
     return {
       writeBatch: (records, context) => {
-        const deadline = deadlineOf(context);
+        const target = {
+          bucket,
+          options,
+          stage,
+          head,
+          deadline: deadlineOf(context),
+        };
         return writeEncoded(records, (record): Entry => ({
           prefix: nameFor(options.prefix, record),
           id: record.id!.idempotencyKey,
           row: row(record),
-        }), async (entries) => {
-          for (const [, group] of Map.groupBy(entries, (each) => each.prefix)) {
-            await store({ bucket, options, stage, head, deadline }, group);
-          }
-        });
+        }), (entries) => storeByPrefix(target, entries));
       },
       close: () => bucket.close(),
     };
   },
 };
+
+/** Old events can need more objects than one call has time for. The next call stores the rest. */
+async function storeByPrefix(
+  target: Target,
+  entries: readonly Entry[],
+): Promise<(typeof notTried | undefined)[]> {
+  const stored = new Set<string>();
+  try {
+    for (const [prefix, group] of Map.groupBy(entries, (each) => each.prefix)) {
+      await store(target, group);
+      stored.add(prefix);
+    }
+  } catch (error) {
+    if (stored.size === 0) throw error;
+  }
+  return entries.map(({ prefix }) => stored.has(prefix) ? undefined : notTried);
+}
 
 async function store(target: Target, entries: readonly Entry[]): Promise<void> {
   const { bucket, options, stage: { pipelineId, stageId }, deadline } = target;
