@@ -60,3 +60,22 @@ Deno.test("stdout runs the documented pipeline", async () => {
   await until(() => router.process.stdout.endsWith("3\n"));
   assertEquals(router.process.stdout, "n\n1\n2\n3\n");
 });
+
+Deno.test("file needs a grant for the target of a link", async () => {
+  await using router = await HostedRouter.start({
+    args: ["--connector-dirs=in"],
+  });
+  Deno.mkdirSync(`${router.folder}/in`);
+  Deno.writeTextFileSync(`${router.folder}/outside`, "1\n");
+  Deno.symlinkSync("../outside", `${router.folder}/in/link`);
+  const copy = (from: string, to: string) =>
+    `id: copy
+stages:
+  - { id: read, connector: { file: { path: "in/${from}" } } }
+  - { id: write, connector: { file: { path: "in/${to}" } } }
+edges: [read -> write]`;
+  for (const file of [copy("link", "a"), copy("a", "link")]) {
+    assertMatch((await router.tryApply(file)).stderr, /may not use "in\/link"/);
+  }
+  await router.apply(copy("*.log", "a"));
+});

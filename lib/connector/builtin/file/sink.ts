@@ -65,9 +65,15 @@ function newFiles(
   let lastMs = 0;
   return (rows) => {
     const bytes = joinRows(rows, head);
-    using file = Deno.createSync(draft);
-    writeAll(file, options.gzip ? gzipSync(bytes) : bytes);
-    file.syncSync();
+    try {
+      using file = Deno.createSync(draft);
+      writeAll(file, options.gzip ? gzipSync(bytes) : bytes);
+      file.syncSync();
+    } catch (error) {
+      // The draft would keep the last free bytes of a full disk.
+      ifFound(() => Deno.removeSync(draft));
+      throw error;
+    }
     lastMs = Math.max(lastMs + 1, systemClock.nowMs());
     const time = new Date(lastMs).toISOString().replace(/[-:.]/g, "");
     Deno.renameSync(draft, join(folder, `${time}-${writer}${extension}`));

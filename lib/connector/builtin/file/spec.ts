@@ -35,8 +35,8 @@ export type FileSourceOptions = ValueOf<typeof sourceOptions>;
 
 export const fileSource: Spec<FileSourceOptions> = {
   options: sourceOptions,
-  // A rotated file has another name in the same folder.
-  uses: ({ path }) => ({ paths: [dirname(path)] }),
+  // A rotated file has another name in the same folder. The file can be a link to another one.
+  uses: ({ path }) => ({ paths: [dirname(path), path] }),
 };
 
 const sinkOptions = group({
@@ -57,7 +57,9 @@ export type FileSinkOptions = ValueOf<typeof sinkOptions>;
 
 export const fileSink: Spec<FileSinkOptions> = {
   options: sinkOptions,
-  uses: (options) => ({ paths: [sinkFolder(options)] }),
+  uses: (options) => ({
+    paths: [sinkFolder(options), ...options.path ? [options.path] : []],
+  }),
   batch: ({ folder }) =>
     folder === undefined ? {} : {
       maxRecords: 10_000,

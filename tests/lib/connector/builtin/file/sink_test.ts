@@ -70,3 +70,23 @@ Deno.test("file sink refuses only the record whose JSON is too deep", () =>
       /Cannot encode the record.*,ok$/,
     );
   }));
+
+Deno.test("file sink leaves no part of a batch on a full disk", () =>
+  inFolder(async (folder) => {
+    const { prototype } = Deno.FsFile;
+    const { writeSync } = prototype;
+    using stack = new DisposableStack();
+    stack.defer(() => void (prototype.writeSync = writeSync));
+    prototype.writeSync = function (bytes): never {
+      writeSync.call(this, bytes.subarray(0, 1));
+      throw new Error("No space left on device");
+    };
+    for (const given of [{ folder }, { path: `${folder}/a` }]) {
+      await using sink = await openSink(driver, optionsOf(fileSink, given));
+      await rejection(sink.write(["1"]), Code.FailedPrecondition);
+    }
+    assertEquals(Array.from(Deno.readDirSync(folder), ({ name }) => name), [
+      "a",
+    ]);
+    assertEquals(Deno.readTextFileSync(`${folder}/a`), "");
+  }));
