@@ -91,3 +91,33 @@ testOrSkip(
     });
   },
 );
+
+testOrSkip(
+  natsMissing,
+  "a sink keeps the records of two stages that read the same file or stream",
+  async () => {
+    await using server = await NatsServer.start("", "2m");
+    await using router = await HostedRouter.start();
+    await server.use(async ({ manager, client }) => {
+      for (const name of ["in", "out"]) {
+        await manager.streams.add({ name, subjects: [name] });
+      }
+      await client.publish("in", "message");
+    });
+    Deno.writeTextFileSync(`${router.folder}/in`, "line\n");
+    const servers = `servers: ["${server.address}"]`;
+    await router.apply(`id: twice
+enabled: true
+stages:
+  - { id: a, connector: { file: { path: in } } }
+  - { id: b, connector: { file: { path: in } } }
+  - { id: c, connector: { nats: { ${servers}, stream: in } } }
+  - { id: d, connector: { nats: { ${servers}, stream: in } } }
+  - { id: out, connector: { nats: { ${servers}, subject: out } } }
+edges: [a -> out, b -> out, c -> out, d -> out]`);
+    await until(async () =>
+      (await router.stage("twice", "out"))?.recordsProcessed === 4n
+    );
+    assertEquals((await server.state("out")).messages, 4);
+  },
+);

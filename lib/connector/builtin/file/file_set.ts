@@ -1,7 +1,7 @@
 /** The files that a `file` source reads: those that match its path, and those rotated away from it. */
 import { basename, dirname, join } from "node:path";
-import type { Log } from "../../../base/log.ts";
 import type { CursorRecord } from "../../cursor_record.ts";
+import type { StageContext } from "../../hosted/contract.ts";
 import { fileQuietMs, openFilesMax } from "../../limits.ts";
 import { ifFound } from "./disk.ts";
 import {
@@ -17,7 +17,7 @@ import type { FileSourceOptions } from "./spec.ts";
 
 export class FileSet implements Disposable {
   readonly #options: FileSourceOptions;
-  readonly #log: Log;
+  readonly #stage: StageContext;
   /** By identity, the oldest file first. */
   readonly #open = new Map<string, OpenFile>();
   /** The bookmarks of the stored cursor, until the first scan. */
@@ -25,9 +25,9 @@ export class FileSet implements Disposable {
   /** After an edit of `path`, the files of the old path must not count as rotated. */
   readonly #isSamePath: boolean;
 
-  constructor(options: FileSourceOptions, cursor: string, log: Log) {
+  constructor(options: FileSourceOptions, cursor: string, stage: StageContext) {
     this.#options = options;
-    this.#log = log;
+    this.#stage = stage;
     this.#stored = bookmarksOf(cursor);
     this.#isSamePath = cursor.startsWith(cursorStart(options.path));
   }
@@ -78,10 +78,13 @@ export class FileSet implements Disposable {
       if (!this.#open.has(id)) this.#openFile(path);
     }
     if (this.#isSamePath && this.#stored.size > 0) {
-      this.#log.warn("Files removed since the last read: they are skipped", {
-        path,
-        count: this.#stored.size,
-      });
+      this.#stage.log.warn(
+        "Files removed since the last read: they are skipped",
+        {
+          path,
+          count: this.#stored.size,
+        },
+      );
     }
     this.#stored.clear();
     return new Set(matching.map(({ id }) => id));
@@ -97,7 +100,7 @@ export class FileSet implements Disposable {
     this.#stored.delete(id);
     this.#open.set(
       id,
-      new OpenFile(file, path, bookmark, this.#options, this.#log),
+      new OpenFile(file, path, bookmark, this.#options, this.#stage),
     );
   }
 }

@@ -3,9 +3,9 @@
  * deleted. If it is truncated or overwritten, it is read again from the start, with new keys.
  */
 import { crc32c } from "../../../base/crc32c.ts";
-import type { Log } from "../../../base/log.ts";
 import { sameBytes } from "../../../base/same_bytes.ts";
 import type { CursorRecord } from "../../cursor_record.ts";
+import type { StageContext } from "../../hosted/contract.ts";
 import { fileCheckBytes, fileQuietMs, readChunkBytes } from "../../limits.ts";
 import { FileRecords } from "../format/file_records.ts";
 import { formatOfName } from "../format/options.ts";
@@ -23,7 +23,7 @@ export class OpenFile {
   readonly #file: Deno.FsFile;
   readonly #path: string;
   readonly #options: FileSourceOptions;
-  readonly #log: Log;
+  readonly #stage: StageContext;
   readonly #records: FileRecords;
   #bookmark: Bookmark;
   #reader: RowReader;
@@ -39,13 +39,13 @@ export class OpenFile {
     path: string,
     bookmark: Bookmark,
     options: FileSourceOptions,
-    log: Log,
+    stage: StageContext,
   ) {
     this.#file = file;
     this.#path = path;
     this.#options = options;
-    this.#log = log;
-    this.#records = new FileRecords(path, options.record_type, log);
+    this.#stage = stage;
+    this.#records = new FileRecords(path, options.record_type, stage);
     this.#bookmark = bookmark;
     this.#reader = this.#newReader();
   }
@@ -135,10 +135,13 @@ export class OpenFile {
 
   #restart(): void {
     const { id, generation, byte } = this.#bookmark;
-    this.#log.warn("File truncated or overwritten: reading it from the start", {
-      file: this.#path,
-      bytesRead: byte,
-    });
+    this.#stage.log.warn(
+      "File truncated or overwritten: reading it from the start",
+      {
+        file: this.#path,
+        bytesRead: byte,
+      },
+    );
     this.#bookmark = firstBookmark(id, generation + 1);
     this.#reader = this.#newReader();
   }
@@ -177,7 +180,7 @@ export class OpenFile {
   }
 
   #warn(message: string): void {
-    if (!this.#hasWarned) this.#log.warn(message, { file: this.#path });
+    if (!this.#hasWarned) this.#stage.log.warn(message, { file: this.#path });
     this.#hasWarned = true;
   }
 }

@@ -1,9 +1,12 @@
 /** Reads files once, or follows them. It polls, because network file systems report no changes. */
 import { systemClock } from "../../../base/clock.ts";
-import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
 import type { CursorRecord } from "../../cursor_record.ts";
-import type { ReadStart, SourceDriver } from "../../hosted/contract.ts";
+import type {
+  ReadStart,
+  SourceDriver,
+  StageContext,
+} from "../../hosted/contract.ts";
 import { filePollMs, pollMsPerFile } from "../../limits.ts";
 import { diskError } from "./disk.ts";
 import { FileSet, matchingFiles } from "./file_set.ts";
@@ -18,17 +21,17 @@ export const driver: SourceDriver<FileSourceOptions> = {
       return Promise.reject(diskError(`read "${path}"`, error));
     }
   },
-  open: (options, { log }) => ({ read: (start) => read(options, start, log) }),
+  open: (options, stage) => ({ read: (start) => read(options, start, stage) }),
 };
 
 async function* read(
   options: FileSourceOptions,
   { cursor = "", signal }: ReadStart,
-  log: Log,
+  stage: StageContext,
 ): AsyncGenerator<readonly CursorRecord[]> {
   const { path, follow } = options;
   try {
-    using files = new FileSet(options, cursor, log);
+    using files = new FileSet(options, cursor, stage);
     do {
       let isIdle = true;
       for await (const records of files.read(systemClock.monotonicMs())) {
@@ -40,7 +43,7 @@ async function* read(
       const pauseMs = (isIdle ? filePollMs : 0) + files.size * pollMsPerFile;
       if (follow) await pause(pauseMs, signal);
       else if (files.size === 0) throw new Error("no file matches");
-      else log.info("Files read to their end", { path });
+      else stage.log.info("Files read to their end", { path });
     } while (follow && !signal.aborted);
   } catch (error) {
     throw diskError(`read "${path}"`, error);

@@ -2,10 +2,14 @@
 import { RetentionPolicy, type StreamInfo } from "@nats-io/jetstream";
 import type { Msg } from "@nats-io/transport-node";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
-import type { Log } from "../../../base/log.ts";
 import type { CursorRecord } from "../../cursor_record.ts";
-import type { ReadStart, SourceDriver } from "../../hosted/contract.ts";
+import type {
+  ReadStart,
+  SourceDriver,
+  StageContext,
+} from "../../hosted/contract.ts";
 import type { Redialer } from "../redialer.ts";
+import { sourceKey } from "../source_key.ts";
 import {
   type Nats,
   natsConnection,
@@ -16,7 +20,6 @@ import { orderedMessages } from "./ordered_consumer.ts";
 import { covers, hasMessage, nanosOf, type Position } from "./position.ts";
 import type { NatsSourceOptions } from "./spec.ts";
 
-const encoder = new TextEncoder();
 const nanosPerSecond = 1_000_000_000n;
 
 export const driver: SourceDriver<NatsSourceOptions> = {
@@ -25,10 +28,10 @@ export const driver: SourceDriver<NatsSourceOptions> = {
     await connection.use((nats) => readableStream(nats, options.stream));
     return [];
   },
-  open: (options, { log }) => {
+  open: (options, stage) => {
     const connection = natsConnection(options);
     return {
-      read: (start) => read(connection, options, start, log),
+      read: (start) => read(connection, options, start, stage),
       close: () => connection.close(),
     };
   },
@@ -51,7 +54,7 @@ async function* read(
   connection: Redialer<Nats>,
   { stream, subject }: NatsSourceOptions,
   { cursor, signal }: ReadStart,
-  log: Log,
+  stage: StageContext,
 ): AsyncGenerator<readonly CursorRecord[]> {
   const { created, state } = await connection.use((nats) =>
     readableStream(nats, stream)
@@ -59,10 +62,13 @@ async function* read(
   const identity = `nats ${stream} ${nanosOf(created)} ${subject}`;
   const last = positionIn(identity, cursor);
   if (last && subject === ">" && state.first_seq > last.sequence + 1) {
-    log.warn("Messages were deleted from the stream before they were read", {
-      stream,
-      messages: state.first_seq - last.sequence - 1,
-    });
+    stage.log.warn(
+      "Messages were deleted from the stream before they were read",
+      {
+        stream,
+        messages: state.first_seq - last.sequence - 1,
+      },
+    );
   }
   // If the last message is gone, the server may have used the numbers below it again.
   const continues = last &&
@@ -78,7 +84,7 @@ async function* read(
         cursor: `${identity} ${sequence} ${timeNs}`,
         // Unlike the cursor, the key stays the same if the option "subject" changes.
         id: {
-          idempotencyKey: encoder.encode(`${stream}:${sequence}:${timeNs}`),
+          idempotencyKey: sourceKey(stage, `${stream}:${sequence}:${timeNs}`),
         },
         recordType: message.subject,
         payload: message.data,

@@ -1,8 +1,7 @@
 /** Reads the objects of a bucket, the oldest first, and polls for new and overwritten ones. */
-import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
 import type { CursorRecord } from "../../cursor_record.ts";
-import type { SourceDriver } from "../../hosted/contract.ts";
+import type { SourceDriver, StageContext } from "../../hosted/contract.ts";
 import { objectRangeBytes, objectsListedMax } from "../../limits.ts";
 import { FileRecords } from "../format/file_records.ts";
 import { formatOfName } from "../format/options.ts";
@@ -18,7 +17,7 @@ interface Reading {
   readonly options: S3SourceOptions;
   readonly cursor: ObjectCursor;
   readonly signal: AbortSignal;
-  readonly log: Log;
+  readonly stage: StageContext;
 }
 
 export const driver: SourceDriver<S3SourceOptions> = {
@@ -28,12 +27,12 @@ export const driver: SourceDriver<S3SourceOptions> = {
     if (!answer.ok) throw s3Error(answer);
     return [];
   },
-  open: (options, { log }) => ({
+  open: (options, stage) => ({
     async *read({ cursor: stored, signal }) {
       using bucket = new Bucket(options);
       const scope = [bucketUrl(options), options.prefix, options.suffix];
       const cursor = new ObjectCursor(scope, stored);
-      const reading = { bucket, options, cursor, signal, log };
+      const reading = { bucket, options, cursor, signal, stage };
       while (!signal.aborted) {
         const objects = await unreadObjects(reading);
         for (const object of objects) {
@@ -67,11 +66,11 @@ async function* recordsOf(
   reading: Reading,
   object: ListedObject,
 ): AsyncGenerator<readonly CursorRecord[]> {
-  const { options, cursor, log } = reading;
+  const { options, cursor, stage } = reading;
   const { format = formatOfName(object.key) } = options;
   const version = versionOf(object);
   const name = `${options.bucket}:${version}`;
-  const records = new FileRecords(object.key, options.record_type, log);
+  const records = new FileRecords(object.key, options.record_type, stage);
   const chunks = rowsOfWholeFile(
     new RowReader(format, options, cursor.startOf(version)),
     (byte) => rangeOf(reading, object, byte),

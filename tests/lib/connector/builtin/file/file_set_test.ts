@@ -19,7 +19,7 @@ class Follower implements Disposable {
 
   constructor(path: string, cursor = "", given = {}) {
     const options = optionsOf(fileSource, { path, follow: true, ...given });
-    this.#files = new FileSet(options, cursor, this.stage.log);
+    this.#files = new FileSet(options, cursor, this.stage);
   }
 
   get cursor(): string {
