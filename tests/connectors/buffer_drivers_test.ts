@@ -249,3 +249,9 @@ test(
     await until(async () => (await server.state("orders")).messages === 1);
   },
 );
+
+test("buffer shows that it works while it is idle", async (_, options) => {
+  await using reader = await openReader(readerDriver, options);
+  await using reading = new Reading(reader);
+  await reading.idle();
+});

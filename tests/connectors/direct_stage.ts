@@ -1,5 +1,6 @@
 /** Calls the driver of a connector as the host does, without a router. */
 import { assertEquals } from "@std/assert";
+import { inTime } from "../../lib/base/pause.ts";
 import type { CursorRecord } from "../../lib/connector/cursor_record.ts";
 import type {
   Reader,
@@ -101,6 +102,14 @@ export class Reading implements AsyncDisposable {
       this.#rest = value.toReversed();
     }
     return this.#rest.pop()!;
+  }
+
+  /** Resolves at the empty array by which an idle source clears its error from the status. */
+  async idle(): Promise<void> {
+    assertEquals(await inTime(20_000, this.#batches.next()), {
+      done: false,
+      value: [],
+    });
   }
 
   async take(count: number): Promise<CursorRecord[]> {

@@ -79,3 +79,16 @@ edges: [read -> write]`;
   }
   await router.apply(copy("*.log", "a"));
 });
+
+Deno.test("file clears its error from the status without a new record", async () => {
+  await using router = await HostedRouter.start();
+  const hasError = async () =>
+    (await router.ctl("status")).stdout.includes("Cannot read");
+  const incoming = `${router.folder}/incoming`;
+  Deno.mkdirSync(incoming);
+  await router.apply(pageExample("file"));
+  Deno.removeSync(incoming);
+  await until(hasError);
+  Deno.mkdirSync(incoming);
+  await until(async () => !await hasError());
+});

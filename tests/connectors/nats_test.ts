@@ -250,3 +250,10 @@ testOrSkip(
     assertEquals(next, [b]);
   },
 );
+
+test("nats source shows that it works while it is idle", async (server) => {
+  await addStream(server);
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  await using reading = new Reading(reader);
+  await reading.idle();
+});

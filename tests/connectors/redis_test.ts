@@ -204,3 +204,10 @@ testOrSkip(
     }
   },
 );
+
+test("redis source shows that it works while it is idle", async (server) => {
+  await server.use((redis) => redis.xadd("orders", "MAXLEN", 0, "*", "a", "1"));
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  await using reading = new Reading(reader);
+  await reading.idle();
+});

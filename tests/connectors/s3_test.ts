@@ -167,6 +167,11 @@ testOrSkip(pythonMissing, "s3", async ({ step }) => {
     },
   );
 
+  await step("source shows that it works while it is idle", async () => {
+    await using source = await reading("empty/");
+    await source.idle();
+  });
+
   await step("sink blames no record for an outage", async () => {
     await using sink = await sinkOf("late/");
     await server.kill();

@@ -40,9 +40,10 @@ async function* read(
         isIdle = false;
         yield records;
       }
+      if (!follow && files.size === 0) throw new Error("no file matches");
+      if (isIdle) yield [];
       const pauseMs = (isIdle ? filePollMs : 0) + files.size * pollMsPerFile;
       if (follow) await pause(pauseMs, signal);
-      else if (files.size === 0) throw new Error("no file matches");
       else stage.log.info("Files read to their end", { path });
     } while (follow && !signal.aborted);
   } catch (error) {

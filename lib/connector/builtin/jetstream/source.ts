@@ -90,6 +90,7 @@ class BufferReader implements Reader {
     for await (
       const messages of orderedMessages(this.#connection, selection, signal)
     ) {
+      if (messages.length === 0) yield [];
       for (const each of messages) {
         const { message, sequence, timeNs } = each;
         if (last && !covers(last, each)) last = undefined;

@@ -26,7 +26,7 @@ export interface Selection {
   readonly firstSequence: number;
 }
 
-/** Yields messages as soon as they arrive, until `signal` aborts. */
+/** Yields messages as soon as they arrive, and empty arrays while the stream is idle. */
 export async function* orderedMessages(
   connection: Redialer<Nats>,
   selection: Selection,
@@ -39,8 +39,7 @@ export async function* orderedMessages(
   signal.addEventListener("abort", stop);
   try {
     while (!signal.aborted) {
-      const messages = await connection.use(() => consumer.next(signal));
-      if (messages.length > 0) yield messages;
+      yield await connection.use(() => consumer.next(signal));
     }
   } finally {
     signal.removeEventListener("abort", stop);

@@ -80,8 +80,7 @@ async function* read(
       // The stream was recreated. The next read starts at its beginning.
       if (!marksNow.includes(mark)) return;
       const entries: readonly Entry[] = answer?.[0]?.[1] ?? [];
-      if (entries.length === 0) continue;
-      count = nextCount(entries);
+      if (entries.length > 0) count = nextCount(entries);
       yield entries.map(([id, fields]) => {
         after = id.toString();
         return { ...recordOf(after, fields), cursor: `redis ${mark} ${after}` };

@@ -35,6 +35,7 @@ export const driver: SourceDriver<S3SourceOptions> = {
       const reading = { bucket, options, cursor, signal, stage };
       while (!signal.aborted) {
         const objects = await unreadObjects(reading);
+        if (objects.length === 0) yield [];
         for (const object of objects) {
           yield* recordsOf(reading, object);
           cursor.markRead(object);
