@@ -6,7 +6,6 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 import { assert, assertEquals } from "@std/assert";
 import { SourceClient } from "../../clients/source_client.ts";
-import { ctl } from "../fixtures/ctl.ts";
 import { onLoopback } from "../fixtures/hosted_router.ts";
 import { RouterCluster, type RouterNode } from "../fixtures/router_cluster.ts";
 import { until } from "../fixtures/until.ts";
@@ -91,9 +90,7 @@ console.log(
 );
 
 async function apply(): Promise<void> {
-  const file = `${routers.folder}/orders.yaml`;
-  await Deno.writeTextFile(
-    file,
+  await routers.apply(
     pageExample("../buffer", { 4222: 4222, 8222: 8222 })
       .replace(
         '["127.0.0.1:4222"]',
@@ -104,14 +101,6 @@ async function apply(): Promise<void> {
         JSON.stringify(nats.map((each) => each.monitoring)),
       ),
   );
-  const { code, stderr } = await ctl([
-    "apply",
-    "-f",
-    file,
-    "--router",
-    routers.urls.join(),
-  ]);
-  assertEquals(code, 0, stderr);
 }
 
 async function push(length: number, onOutcome: () => void): Promise<void> {
@@ -135,10 +124,8 @@ async function strand(acked: Promise<void>): Promise<void> {
   assert((await nats[0]!.state("orders")).messages > 0);
 }
 
-async function restartRouters(nodes: readonly RouterNode[]): Promise<void> {
-  await Promise.all(nodes.map((node) => node.kill()));
-  for (const node of nodes) node.start(routerOptions);
-  for (const node of nodes) await node.ready();
+function restartRouters(nodes: readonly RouterNode[]): Promise<void> {
+  return routers.restart(nodes, routerOptions);
 }
 
 async function restartNats(): Promise<void> {

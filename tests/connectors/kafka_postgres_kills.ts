@@ -1,14 +1,15 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
- * `deno task connectors:kills`: 100,000 orders in Kafka become exactly 100,000 rows, with the file of
- * the manual, while each part is killed in turn. An open transaction holds the id of one order, so
- * each fault hits while the sink is in the middle of a batch.
+ * `deno task connectors:kills [ROUTERS]`: 100,000 orders in Kafka become exactly 100,000 rows, with
+ * the file of the manual on three routers, while each part is killed in turn. An open transaction
+ * holds the id of one order, so each fault hits while the sink is in the middle of a batch.
  *
  * A second pipeline copies the changes of that table, and only the idempotency key drops its repeats.
  */
 import { assertEquals } from "@std/assert";
 import postgres from "postgres";
-import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { onLoopback } from "../fixtures/hosted_router.ts";
+import { RouterCluster } from "../fixtures/router_cluster.ts";
 import { until } from "../fixtures/until.ts";
 import { example, order } from "./kafka_postgres.ts";
 import { kafkaMissing, KafkaServer } from "./servers/kafka.ts";
@@ -36,10 +37,22 @@ if (missing) throw new Error(missing);
 await using kafka = await KafkaServer.start();
 await using database = await PostgresServer.start();
 const { sql, url } = database;
-await using router = await HostedRouter.start({ env: { PG_URL: url } });
+const routerOptions = { deno: onLoopback, env: { PG_URL: url } };
+await using routers = await RouterCluster.start(
+  Number(Deno.args[0] ?? 3),
+  routerOptions,
+  [
+    `--connector-hosts=${kafka.proxiedAddress},127.0.0.1:${database.port}`,
+  ],
+);
 
 const faults = Object.entries({
-  "the router": () => router.restart("SIGKILL"),
+  "all routers": () => routers.restart(routers.nodes, routerOptions),
+  // This router stays down during the next faults, so the others must take its partitions.
+  "one router": (round: number) =>
+    routers.nodes.length < 3
+      ? routers.restart(routers.nodes, routerOptions)
+      : routers.nodes[round % 3]!.kill(),
   "the connections to the broker": () => kafka.proxy.cut(),
   "the database": () => database.restart(),
   "the broker": () => kafka.restart(),
@@ -55,14 +68,16 @@ try {
       console.log(
         `Killing ${victim} at ${await database.count("orders")} rows`,
       );
-      await kill();
+      await kill(round);
     });
   }
   await verify();
   console.log(`${total} orders became ${total} rows and ${total} changes`);
 } catch (error) {
-  console.error(router.process.lines.join("\n"));
-  console.error((await router.ctl("status")).stdout);
+  for (const { runs, process } of routers.nodes) {
+    if (runs) console.error(process.lines.join("\n"));
+  }
+  console.error((await routers.ctl("status")).stdout);
   throw error;
 }
 
@@ -71,8 +86,8 @@ async function applyPipelines(): Promise<void> {
   await kafka.createTopic("orders", 4);
   await sql.unsafe(orders.sql);
   await sql`create table audit (once text primary key, id bigint)`;
-  await router.apply(audit);
-  await router.apply(orders.yaml);
+  await routers.apply(audit);
+  await routers.apply(orders.yaml);
   await until(async () =>
     (await sql`select from pg_stat_replication where state = 'streaming'`)
       .length > 0
@@ -113,6 +128,6 @@ async function verify(): Promise<void> {
     changes: total,
     changed: total,
   });
-  const { stdout } = await router.ctl("letters", "list", "-o", "json");
+  const { stdout } = await routers.ctl("letters", "list", "-o", "json");
   assertEquals(JSON.parse(stdout), []);
 }
