@@ -3,6 +3,7 @@
  * all routers named by `--router` are asked. The first one also reports the sidecars: their share
  * is added to that of a single router, and has its own line if there are several.
  */
+import { ownEntry } from "../../lib/base/own_entry.ts";
 import { pause } from "../../lib/base/pause.ts";
 import { systemClock } from "../../lib/base/clock.ts";
 import { withBufferStages } from "../../lib/records/pipeline/buffer_stages.ts";
@@ -105,7 +106,7 @@ export async function status(call: Call): Promise<void> {
               stage_type: typeNameOf(stage.stageType),
               ...writeForm(
                 stageType,
-                statuses[stage.id] ?? idleStatus,
+                ownEntry(statuses, stage.id) ?? idleStatus,
                 true,
               ) as object,
               ...before &&
@@ -114,7 +115,7 @@ export async function status(call: Call): Promise<void> {
                     before,
                     now,
                     each.config.id,
-                    (pipeline) => statusesOf(pipeline)?.[stage.id],
+                    (pipeline) => ownEntry(statusesOf(pipeline), stage.id),
                   ),
                 },
             })),
@@ -201,7 +202,10 @@ function allStatuses(pipeline: PipelineDescription): Statuses {
   return Object.fromEntries(
     withBufferStages(config).stages.map(({ id }) => [
       id,
-      sumOf(status.stageStatuses[id], status.sidecarStatuses[id]) ?? idleStatus,
+      sumOf(
+        ownEntry(status.stageStatuses, id),
+        ownEntry(status.sidecarStatuses, id),
+      ) ?? idleStatus,
     ]),
   );
 }

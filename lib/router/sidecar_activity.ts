@@ -11,6 +11,7 @@ import { schema } from "../../proto/schema.ts";
 import { rawMethod } from "../../proto/service.ts";
 import type { Clock } from "../base/clock.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
+import { ownEntry } from "../base/own_entry.ts";
 import { dataPlaneService } from "./handlers/data_plane_handler.ts";
 import { idleStatus, sumOf } from "./handlers/stage_status.ts";
 import { activityKeptMs, activityTimeoutMs } from "./limits.ts";
@@ -70,28 +71,28 @@ export class SidecarActivity {
     const held = state.assignments.ofPipeline(pipelineId);
     const assigned = new Set(held.map(({ sidecarId }) => sidecarId));
     // A stage on a sidecar is listed even before its first record.
-    const sums: Statuses = Object.fromEntries(
+    const sums = new Map<string, StageStatus>(
       held.flatMap(({ assignment: { stages } }) =>
         stages.filter(({ localEndpoint }) => localEndpoint !== undefined)
-          .map(({ stageId }) => [stageId, idleStatus])
+          .map(({ stageId }) => [stageId, idleStatus] as const)
       ),
     );
     const add = (stageId: string, sidecarId: string, stage: StageStatus) => {
       const trouble = stage.trouble && `sidecar ${sidecarId}: ${stage.trouble}`;
-      sums[stageId] = sumOf(sums[stageId], { ...stage, trouble })!;
+      sums.set(stageId, sumOf(sums.get(stageId), { ...stage, trouble })!);
     };
     for (const { sidecarId, activity, error } of answers) {
-      const stages = activity?.pipelines[pipelineId]?.stages ?? {};
+      const stages = ownEntry(activity?.pipelines, pipelineId)?.stages ?? {};
       for (const [id, stage] of Object.entries(stages)) {
         add(id, sidecarId, stage);
       }
       for (const { id, service } of sources) {
-        const trouble = activity?.refusedSources[service] ??
+        const trouble = ownEntry(activity?.refusedSources, service) ??
           (assigned.has(sidecarId) ? error : undefined);
         if (trouble) add(id, sidecarId, { ...idleStatus, trouble });
       }
     }
-    return sums;
+    return Object.fromEntries(sums);
   }
 
   async #askAll(): Promise<readonly Answer[]> {

@@ -4,6 +4,7 @@
  * its own last report, so a process that joins, leaves or restarts makes no spike.
  */
 import type { StageActivities } from "../../../proto/messages/sidecar.ts";
+import { ownEntry } from "../../base/own_entry.ts";
 import {
   readerSuffix,
   writerSuffix,
@@ -102,7 +103,7 @@ export class Traffic {
     const pipeline = this.#seriesIn(this.pipelines, id, PipelineTraffic);
     const last = this.#reports.get(place);
     // The first report of a process is only the start from which it counts.
-    const before = last === undefined ? now : entry(last, id);
+    const before = last === undefined ? now : ownEntry(last, id);
     for (const [stageId, status] of Object.entries(now.stages)) {
       if (!stages.has(stageId)) continue;
       const stage = this.#seriesIn(pipeline.stages, stageId, StageTraffic);
@@ -161,27 +162,19 @@ function growthOf(
   now: StageActivities,
 ) {
   const [was, is] = [before, now].map((report) =>
-    Number(entry(report?.stages, stageId)?.recordsProcessed ?? 0)
+    Number(ownEntry(report?.stages, stageId)?.recordsProcessed ?? 0)
   );
   const hasRestarted = is! < was!;
-  const old = hasRestarted ? undefined : entry(before?.counts, stageId);
-  const { latencies = [], sent = {} } = entry(now.counts, stageId) ?? {};
+  const old = hasRestarted ? undefined : ownEntry(before?.counts, stageId);
+  const { latencies = [], sent = {} } = ownEntry(now.counts, stageId) ?? {};
   const grown = (count: number, from = 0) => Math.max(0, count - from);
   return {
     records: hasRestarted ? is! : is! - was!,
     latencies: latencies.map((count, at) => grown(count, old?.latencies[at])),
     sent: Object.entries(sent).map(([to, count]) =>
-      [to, grown(count, entry(old?.sent, to))] as const
+      [to, grown(count, ownEntry(old?.sent, to))] as const
     ),
   };
-}
-
-/** Users choose the ids, so an id can be "constructor". */
-function entry<T>(
-  values: Readonly<Record<string, T>> | undefined,
-  id: string,
-): T | undefined {
-  return values && Object.hasOwn(values, id) ? values[id] : undefined;
 }
 
 /** The records that the writer of a durable buffer has finished are on their way to its reader. */
