@@ -71,6 +71,7 @@ testOrSkip(
       await replaysLetters(page, shop, [one, other, here.id]);
       await seesDeadSink(page, shop, [one, other]);
       await fitsPhone(page);
+      await fitsTablet(page);
     }
     await page.keyboard.press("4");
     await shows(page, "tr", /leaderup/);
@@ -265,4 +266,16 @@ async function fitsPhone(page: Page): Promise<void> {
   assert(await background() !== light);
   await page.keyboard.press("t");
   assertEquals(await background(), light);
+}
+
+/** The last stage, at which records usually wait, is visible without scrolling. */
+async function fitsTablet(page: Page): Promise<void> {
+  const width = 720;
+  await page.setViewportSize({ width, height: 900 });
+  await page.keyboard.press("1");
+  await until(async () => {
+    const box = await page.locator(".stage", { hasText: "archive" }).first()
+      .boundingBox();
+    return box !== null && box.x > 0.6 * width && box.x + box.width < width;
+  });
 }

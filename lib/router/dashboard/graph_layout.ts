@@ -4,32 +4,43 @@
  */
 import { Graph, layout } from "@dagrejs/dagre";
 import { nextTurn } from "../../base/pause.ts";
-import { drawnEdgesMax } from "./limits.ts";
+import { drawnEdgesMax, graphPixelsMax } from "./limits.ts";
 import type { EdgeRow, Layout, Position } from "./types.ts";
 
 const box = { width: 204, height: 112 };
 const label = { width: 52, height: 20, labelpos: "c" };
 
-/** Records flow from left to right, or downwards on a narrow screen. Undefined if the graph is too large. */
+/** Records flow from left to right, or downwards if there is no room. Undefined if the graph is too large. */
 export async function layoutOf(
   stageIds: readonly string[],
   edges: readonly Pick<EdgeRow, "from" | "to">[],
   isNarrow: boolean,
 ): Promise<Layout | undefined> {
   if (edges.length > drawnEdgesMax) return undefined;
+  const across = isNarrow ? undefined : await arrange(stageIds, edges, false);
+  if (across && across.width <= graphPixelsMax) return across;
+  const downwards = await arrange(stageIds, edges, true);
+  return across && across.width < downwards.width ? across : downwards;
+}
+
+async function arrange(
+  stageIds: readonly string[],
+  edges: readonly Pick<EdgeRow, "from" | "to">[],
+  isDownwards: boolean,
+): Promise<Layout> {
   // Other work runs between the layouts of an overview.
   await nextTurn();
   const graph = new Graph();
   graph.setGraph({
-    rankdir: isNarrow ? "TB" : "LR",
-    nodesep: isNarrow ? 8 : 22,
+    rankdir: isDownwards ? "TB" : "LR",
+    nodesep: isDownwards ? 8 : 22,
     ranksep: 48,
     marginx: 2,
     marginy: 4,
   });
   // The library keeps nodes in plain objects, in which an id like "constructor" is taken.
   const nodeOf = (id: string): string => `${stageIds.indexOf(id)}`;
-  const size = isNarrow ? { ...box, width: 168 } : box;
+  const size = isDownwards ? { ...box, width: 168 } : box;
   for (const id of stageIds) graph.setNode(nodeOf(id), { ...size });
   for (const { from, to } of edges) {
     graph.setEdge(nodeOf(from), nodeOf(to), { ...label });

@@ -21,6 +21,8 @@ export const reasonsMax = 5;
 export const overviewGraphsMax = 4;
 /** A pipeline with more edges is shown as a table only, as its layout would hold the event loop. */
 export const drawnEdgesMax = 64;
+/** A wider graph is drawn downwards, if that makes it narrower. Six stages in a row fit. */
+export const graphPixelsMax = 1_750;
 /** With more services, a router does not ask the leader for their heartbeats. */
 export const heartbeatsAskedMax = 500;
 

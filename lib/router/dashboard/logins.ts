@@ -11,7 +11,6 @@ import { loginMs, loginsMax } from "./limits.ts";
 import type { Session } from "./types.ts";
 
 export interface LoginsParts {
-  readonly nodeId: number;
   readonly access: Pick<
     Access,
     "callerOfToken" | "hasTokens" | "isRequired" | "metricsRefusal"
@@ -25,13 +24,10 @@ export interface LoginsParts {
 
 export class Logins {
   readonly #parts: LoginsParts;
-  /** Routers on the same host must not replace each other's cookie. */
-  readonly #cookieName: string;
   readonly #logins = new Map<string, { token: string; endsMs: number }>();
 
   constructor(parts: LoginsParts) {
     this.#parts = parts;
-    this.#cookieName = `conveyor_${parts.nodeId}`;
   }
 
   /** What the sender of these headers may do now. A login ends when its token is revoked. */
@@ -96,7 +92,7 @@ export class Logins {
   }
 
   #idIn(headers: Headers): string {
-    const start = `${this.#cookieName}=`;
+    const start = `${cookieNameOf(headers)}=`;
     return headers.get("cookie")?.split(/;\s*/).find((cookie) =>
       cookie.startsWith(start)
     )?.slice(start.length) ?? "";
@@ -104,7 +100,7 @@ export class Logins {
 
   #cookie(headers: Headers, id: string, lastsMs: number): string {
     return [
-      `${this.#cookieName}=${id}`,
+      `${cookieNameOf(headers)}=${id}`,
       `Max-Age=${lastsMs / 1_000}`,
       "HttpOnly",
       "SameSite=Strict",
@@ -123,6 +119,11 @@ export function requireOwnOrigin(headers: Headers): void {
       quote(origin)
     }`,
   );
+}
+
+/** The name has the port, so that routers or tunnels on one host do not replace each other's cookie. */
+function cookieNameOf(headers: Headers): string {
+  return `conveyor_${/:(\d+)$/.exec(headers.get("host") ?? "")?.[1] ?? ""}`;
 }
 
 function isLoopbackAddress(address: string): boolean {

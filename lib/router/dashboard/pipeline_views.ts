@@ -1,8 +1,10 @@
 /** Makes the overview and the view of one pipeline, from the state and the last survey. */
 import type { Pipeline } from "../../../proto/messages/state.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
+import { readerSuffix } from "../../records/pipeline/buffer_stages.ts";
 import { overviewGraphsMax, rowsMax } from "./limits.ts";
 import { shapeOf } from "./pipeline_shape.ts";
 import type { Query } from "./query.ts";
@@ -66,7 +68,12 @@ export async function pipelineView(
   const traffic = survey.traffic.pipelines.get(id) ?? idlePipeline;
   const stageId = query.text("stage");
   const series = stageId === "" ? traffic : traffic.stages.get(stageId);
-  const sources = state.sourceIdsOf(pipeline).slice(0, rowsMax).flatMap(
+  const graph = await graphOf(pipeline, survey, query);
+  const readers = graph.stages.filter((stage) =>
+    graph.buffer && stage.id.endsWith(readerSuffix)
+  ).map((stage) => hostedName(id, stage.id));
+  const sourceIds = [...state.sourceIdsOf(pipeline), ...readers];
+  const sources = sourceIds.slice(0, rowsMax).flatMap(
     (sourceId) => {
       const own = progressName(sourceId, id);
       const isUsed = state.offsets.list(own, { first: 0, count: 1 }).length > 0;
@@ -75,7 +82,7 @@ export async function pipelineView(
   );
   return {
     kind: "pipeline",
-    graph: await graphOf(pipeline, survey, query),
+    graph,
     trend: (series ?? idleStage).trend,
     sources,
   };

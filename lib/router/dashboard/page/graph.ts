@@ -12,6 +12,8 @@ import { hrefOf } from "./route.ts";
 
 const edgeWidthMin = 1.5;
 const edgeWidthMax = 14;
+/** A graph shrinks to fit its card. If it is wider than this many windows, it scrolls and stays readable. */
+const shrunkWindowsMax = 1.4;
 
 export function graph(
   { id, stages, edges, layout }: PipelineGraph,
@@ -30,8 +32,14 @@ export function graph(
     "div.graph.scrolls",
     {},
     svg(
-      "svg",
-      { width, height, role: "group", "aria-label": `Graph of ${id}` },
+      width <= shrunkWindowsMax * innerWidth ? "svg.fits" : "svg",
+      {
+        width,
+        height,
+        viewBox: `0 0 ${width} ${height}`,
+        role: "group",
+        "aria-label": `Graph of ${id}`,
+      },
       edges.map((each, at) => edge(each, lines[at]!, peak)),
       stages.map((stage, at) =>
         svg(

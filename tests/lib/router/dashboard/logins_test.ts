@@ -15,7 +15,6 @@ function setup(isRequired: boolean, parts: Partial<LoginsParts> = {}) {
   );
   const time = { ms: 0 };
   const logins = new Logins({
-    nodeId: 1,
     httpAddr: "127.0.0.1:1",
     grpc: {},
     access: {
@@ -31,8 +30,8 @@ function setup(isRequired: boolean, parts: Partial<LoginsParts> = {}) {
     const session = logins.sessionOf(new Headers({ cookie, host }));
     return session.mayOperate ? "operate" : session.mayRead ? "read" : "none";
   };
-  const logIn = (token: string) =>
-    logins.logIn(new Headers({ authorization: `Bearer ${token}` }));
+  const logIn = (token: string, host = "localhost:1") =>
+    logins.logIn(new Headers({ authorization: `Bearer ${token}`, host }));
   return { tokens, time, logins, rights, logIn };
 }
 
@@ -77,7 +76,8 @@ Deno.test("Logins gives each token the rights of its role", () => {
 Deno.test("Logins ends a login by logout, revocation, age, and the limit", () => {
   const ends: ((world: ReturnType<typeof setup>, cookie: string) => unknown)[] =
     [
-      ({ logins }, cookie) => logins.logOut(new Headers({ cookie })),
+      ({ logins }, cookie) =>
+        logins.logOut(new Headers({ cookie, host: "localhost:1" })),
       ({ tokens }) => tokens.delete("operator"),
       ({ time }) => time.ms += loginMs,
       ({ logIn }) => Array.from({ length: loginsMax }, () => logIn("viewer")),
@@ -88,4 +88,14 @@ Deno.test("Logins ends a login by logout, revocation, age, and the limit", () =>
     end(world, cookie);
     assertEquals(world.rights(cookie), "none");
   }
+});
+
+Deno.test("Logins keeps the cookies of routers on one host apart", () => {
+  const hosts = ["localhost:1", "localhost:2"];
+  const routers = hosts.map((host) => ({ host, ...setup(true) }));
+  const cookies = routers.map(({ host, logIn }) => logIn("viewer", host));
+  assertEquals(
+    routers.map(({ host, rights }) => rights(cookies.join("; "), host)),
+    ["read", "read"],
+  );
 });

@@ -72,3 +72,10 @@ Deno.test("shapeOf() draws the stages of a buffer between a source and its targe
     layout!.boxes.every(({ x }, at, all) => at === 0 || all[at - 1]!.x < x),
   );
 });
+
+Deno.test("shapeOf() draws a long pipeline downwards", async () => {
+  const stages = Array.from({ length: 7 }, (_, n) => ({ id: `${n}` }));
+  const edges = stages.slice(1).map(({ id }, n) => edge(`${n}`, id));
+  const { layout } = await shape({ stages, edges });
+  assertEquals(new Set(layout!.boxes.map(({ x }) => x)).size, 1);
+});

@@ -1,0 +1,31 @@
+import { assertEquals } from "@std/assert";
+import { systemClock } from "../../../../lib/base/clock.ts";
+import { pipelineView } from "../../../../lib/router/dashboard/pipeline_views.ts";
+import { Query } from "../../../../lib/router/dashboard/query.ts";
+import { Survey } from "../../../../lib/router/dashboard/survey.ts";
+import { codecOf } from "../../../../proto/codec.ts";
+import type { PipelineConfig } from "../../../../proto/messages/router.ts";
+import { schema } from "../../../../proto/schema.ts";
+import { pipelineConfig } from "../../../fixtures/pipelines.ts";
+import { StateCluster } from "../../../fixtures/state_cluster.ts";
+
+Deno.test("pipelineView() links the offsets of a buffer's reader", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { replicated } = cluster.node(1);
+  const config = codecOf<PipelineConfig>(
+    schema.lookupType("conveyor.router.PipelineConfig"),
+  ).encode(
+    pipelineConfig({ id: "p", buffer: { name: "jetstream", options: "" } }),
+  );
+  await replicated.change("create", {
+    createPipeline: { pipelineId: "p", config },
+  }, new AbortController().signal);
+  const { state } = replicated;
+  const survey = new Survey({ state, clock: systemClock, places: () => [] });
+  const { sources } = await pipelineView(
+    state,
+    survey,
+    new Query("pipeline=p"),
+  );
+  assertEquals(sources.at(-1), "p/in.from-buffer");
+});
