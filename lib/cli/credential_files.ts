@@ -7,36 +7,38 @@ import { pause } from "../base/pause.ts";
 import { log } from "../base/log.ts";
 import type { Renewal } from "../net/access/guard.ts";
 import { credentialCheckMs } from "../net/limits.ts";
-import { accessOf, accessSettings } from "./access_settings.ts";
 import type { Configuration } from "./configuration.ts";
 import { omitUndefined } from "./omit_undefined.ts";
-import type { Setting } from "./setting.ts";
 import { tlsOf, tlsSettings } from "./tls_settings.ts";
 
 /** Reads the file that a setting names. */
 type Read = (key: string) => Promise<string>;
 
-/** Files that are renewed together. A bad certificate must not delay the revocation of a token. */
+/** Files that are renewed together. A bad file of another group must not delay the revocation of a token. */
 interface Group {
   readonly name: string;
-  readonly settings: readonly Setting[];
+  /** The keys of the settings that name the files. */
+  readonly keys: readonly string[];
   readonly renewalOf: (config: Configuration, read: Read) => Promise<Renewal>;
 }
 
 const groups: readonly Group[] = [{
   name: "Certificates",
-  settings: tlsSettings,
+  keys: tlsSettings.map(({ key }) => key),
   renewalOf: async (config, read) => {
     const { server, dial } = await tlsOf(config, read);
     return omitUndefined({ tls: server, dialTls: dial });
   },
 }, {
   name: "Tokens",
-  settings: accessSettings,
-  renewalOf: async (config, read) => {
-    const { tokens, nodeToken } = await accessOf(config, read) ?? {};
-    return omitUndefined({ tokens, nodeToken });
-  },
+  keys: ["access.tokens_file"],
+  renewalOf: async (_, read) => ({ tokens: await read("access.tokens_file") }),
+}, {
+  name: "Node token",
+  keys: ["access.node_token_file"],
+  renewalOf: async (_, read) => ({
+    nodeToken: (await read("access.node_token_file")).trim(),
+  }),
 }];
 
 const hasHangup = Deno.build.os !== "windows";
@@ -95,7 +97,7 @@ export class CredentialFiles implements Disposable {
   ): Promise<void> {
     const config = this.#config;
     for (const group of groups) {
-      if (!group.settings.some(({ key }) => this.#first.has(key))) continue;
+      if (!group.keys.some((key) => this.#first.has(key))) continue;
       const renewal = group.renewalOf(config, (key) => this.#readAgain(key));
       const contents = await renewal.then(JSON.stringify, messageOf);
       const tried = this.#tried.get(group) ??
@@ -108,7 +110,7 @@ export class CredentialFiles implements Disposable {
         renew(await renewal);
         log.info(`${group.name} reloaded`);
       } catch (error) {
-        log.error(`${group.name} not reloaded: the old ones stay in use`, {
+        log.error(`${group.name} not reloaded: the old contents stay in use`, {
           reason: messageOf(config.inOperatorsWords(error)),
         });
       }

@@ -27,3 +27,25 @@ Deno.test("CredentialFiles renews a changed file once it is stable, and outlives
     await check(true);
     assertEquals(renewed, ["second", "third"]);
   }));
+
+Deno.test("CredentialFiles revokes tokens while the node token is missing", () =>
+  inFolder(async (folder) => {
+    const keys = ["access.tokens_file", "access.node_token_file"] as const;
+    const pathOf = (key: string) => `${folder}/${key}`;
+    const config = new Configuration(serverSettings, [
+      new Map(keys.map((key) => [key, { value: pathOf(key), place: key }])),
+    ]);
+    using files = new CredentialFiles(
+      config,
+      (key) => Deno.readTextFile(pathOf(key)),
+    );
+    for (const key of keys) {
+      await Deno.writeTextFile(pathOf(key), "first");
+      await files.readFirst(key);
+    }
+    await Deno.writeTextFile(pathOf(keys[0]), "");
+    await Deno.remove(pathOf(keys[1]));
+    const renewed: unknown[] = [];
+    await files.check((renewal) => renewed.push(renewal), true);
+    assertEquals(renewed, [{ tokens: "" }]);
+  }));
