@@ -27,6 +27,7 @@ import {
 } from "../../proto/messages/trace.ts";
 import { rawMethod } from "../../proto/service.ts";
 import { askSidecars, type SidecarQuestion } from "./ask_sidecars.ts";
+import { configOf } from "./handlers/admin_handler.ts";
 import { traceTimeoutMs as timeoutMs } from "./limits.ts";
 
 const { traceRecord } = traceService.methods;
@@ -70,7 +71,16 @@ export class ClusterTraces implements Handlers<RecordTracesMethods> {
           : answer.message;
       } else places.push(...traceRecord.response.decode(answer).places);
     }
-    return { places: mergedPlaces(places), unanswered };
+    const buffered = this.#bufferedPipelines(name.sourceId);
+    return { places: mergedPlaces(places, buffered), unanswered };
+  }
+
+  #bufferedPipelines(sourceId: string): readonly string[] {
+    const { state } = this.#parts.replicated;
+    return state.pipelines.list().filter((pipeline) =>
+      state.sourceIdsOf(pipeline).includes(sourceId) &&
+      configOf(pipeline).buffer
+    ).map(({ pipelineId }) => pipelineId);
   }
 
   #committed(

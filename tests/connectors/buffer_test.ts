@@ -75,6 +75,10 @@ test("a buffer acks while the sink is down, and changes its layout only when dra
   assertMatch(await router.apply(file()), /sync_interval: always/);
   await redis.kill();
   await push(["a", "b"]);
+  assertMatch(
+    (await router.ctl("trace", "shop", "1")).stdout,
+    /settled +orders +the durable buffer/,
+  );
   await router.restart();
   await until(() =>
     router.process.lines.some((line) =>

@@ -8,7 +8,34 @@ import type { Places } from "../flow/admission/record_places.ts";
 
 const { Settled, Refused } = RecordState;
 
-export function mergedPlaces(all: Places): Places {
+const behindBuffer =
+  "the durable buffer gave the record a new number; it may still wait, or be a dead letter";
+
+/** `buffered` has the ids of the source's pipelines with a durable buffer. There, settled does not mean delivered. */
+export function mergedPlaces(
+  all: Places,
+  buffered: readonly string[] = [],
+): Places {
+  const inBuffers = buffered.filter((id) => {
+    const own = all.filter(({ pipelineId }) =>
+      !pipelineId || pipelineId === id
+    );
+    return merged(own).some(({ state }) => state === Settled);
+  });
+  const isReplaced = ({ state, pipelineId }: Places[number]) =>
+    state === Settled &&
+    inBuffers.some((id) => !pipelineId || pipelineId === id);
+  return [
+    ...merged(all).filter((place) => !isReplaced(place)),
+    ...inBuffers.map((pipelineId) => ({
+      state: Settled,
+      pipelineId,
+      reason: behindBuffer,
+    })),
+  ];
+}
+
+function merged(all: Places): Places {
   const { ofNumber = [], ofRecord = [] } = Object.groupBy(
     all,
     ({ state }) =>

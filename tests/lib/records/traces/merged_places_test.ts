@@ -21,3 +21,14 @@ Deno.test("mergedPlaces() calls a record with a dead letter settled only for oth
     [letter, other],
   );
 });
+
+Deno.test("mergedPlaces() names the buffers that took a settled record", () => {
+  const letter = { state: RecordState.DeadLetter, pipelineId: "a" };
+  assertEquals(mergedPlaces([refused], ["a"]), [refused]);
+  assertEquals(
+    mergedPlaces([settled, letter], ["a", "b"]).map((
+      { pipelineId, reason },
+    ) => [pipelineId, reason?.includes("buffer")]),
+    [["a", undefined], ["b", true]],
+  );
+});
