@@ -73,7 +73,7 @@ Deno.test("waitForRouter() ends on a permanent error, at its connect timeout, an
 
 Deno.test(
   "SourceClient.connect() waits for a router that starts later",
-  // grpc-js leaves the backoff timer of an address that it could not reach.
+  // grpc-js may still be dialling an address that it could not reach.
   { sanitizeOps: false, sanitizeResources: false },
   async () => {
     const address = `127.0.0.1:${freePort()}`;

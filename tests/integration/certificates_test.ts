@@ -1,7 +1,7 @@
 /**
  * Goal: certificates give roles, are renewed while the router runs, and each refusal has its reason
  * on both sides. Method: `server.ts` in its own process, with certificates of openssl for an IP
- * address. No leak checks: grpc-js leaves the backoff timers of refused connections.
+ * address. No leak checks: grpc-js may still be dialling after a refusal.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { existsSync } from "node:fs";

@@ -1,7 +1,7 @@
 /**
  * Goal: removing nodes never costs the cluster its majority, whichever node is removed and whatever state
  * the others are in. Method: `server.ts` in three processes, killed with SIGKILL, and the admin API over
- * gRPC. No leak checks: grpc-js leaves the backoff timer of a node that is gone.
+ * gRPC. No leak checks: grpc-js may still be dialling a node that is gone.
  */
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient, ClusterClient } from "@conveyor/grpc";

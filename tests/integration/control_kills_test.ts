@@ -4,7 +4,7 @@ import { runControlKills } from "./control_kills.ts";
 Deno.test({
   name:
     "writes of every kind of metadata are linearizable while routers are killed",
-  // grpc-js leaves the backoff timer of a router that is gone.
+  // grpc-js may still be dialling a router that is gone.
   sanitizeOps: false,
   sanitizeResources: false,
   fn: async () => {

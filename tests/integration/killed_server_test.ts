@@ -2,7 +2,7 @@
  * Goal: a client survives repeated deaths of its server. Method: the server runs in its own process and is
  * killed during calls and a stream, every other time without a GOAWAY. Calls in flight fail with a status
  * that says so, or are retried by policy. The same client then finds the next server on the same port. No
- * leak checks: grpc-js leaves the backoff timer of an address that it could not reach.
+ * leak checks: grpc-js may still be dialling an address that it could not reach.
  */
 import { assert, assertEquals } from "@std/assert";
 import { TransformClient } from "../../clients/transform_client.ts";

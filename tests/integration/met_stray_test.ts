@@ -2,7 +2,7 @@
  * Goal: a node never mistakes a stray for a node of its cluster. A joining node knows the disks of the
  * others. A node that met a stray first names the line to remove, and then accepts the right node. Method:
  * `server.ts` in processes. The note of a stray is put into a data directory between two runs. No leak
- * checks: grpc-js leaves the backoff timer of a node that is gone.
+ * checks: grpc-js may still be dialling a node that is gone.
  */
 import { assert, assertEquals } from "@std/assert";
 import { ClusterClient } from "@conveyor/grpc";

@@ -3,7 +3,7 @@
  * partitions within its lease and an election, and no acknowledged record is lost. When it returns, it gets
  * a share again, and no record is written twice. Method: `server.ts` in three processes, and the leader is
  * killed with SIGKILL. The source in this process counts the pulls and forgets acknowledged records. No
- * leak checks: grpc-js leaves the backoff timer of a node that is gone.
+ * leak checks: grpc-js may still be dialling a node that is gone.
  */
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient, ClusterClient, SourceClient } from "@conveyor/grpc";

@@ -1,7 +1,7 @@
 /**
  * Goal: replicas of a pulled source with one source id deliver each record once. One is active, and another
  * takes over where it stopped. Method: a router in this process, and sources made with the connector kit
- * over loopback. No leak checks: grpc-js leaves the backoff timer of a source that closes before its
+ * over loopback. No leak checks: grpc-js may still be dialling a source that closes before its
  * router.
  */
 import { assertEquals } from "@std/assert";

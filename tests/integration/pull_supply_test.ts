@@ -2,7 +2,7 @@
  * Goal: records at a stage with the label conveyor/delivery=pull wait for consumers. Each goes to one
  * consumer, and to another if the first leaves or returns it. It is settled once a consumer acknowledges
  * it. A router can be the consumer of another router. Method: routers in this process, and consumers that
- * speak SourceService over loopback. No leak checks: grpc-js leaves the backoff timer of a source that
+ * speak SourceService over loopback. No leak checks: grpc-js may still be dialling a source that
  * closes before its router.
  */
 import { assert, assertEquals } from "@std/assert";

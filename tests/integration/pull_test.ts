@@ -2,7 +2,7 @@
  * Goal: a router pulls from the sources that its pipelines name. It starts at the committed offset, never
  * has more records in flight than allowed, and acknowledges a record only when the sink has it. Method: a
  * router in this process, sources and sinks made with the connector kit over loopback, and sources that
- * break the rules. No leak checks: grpc-js leaves the backoff timer of a source that closes before its
+ * break the rules. No leak checks: grpc-js may still be dialling a source that closes before its
  * router.
  */
 import { assert, assertEquals } from "@std/assert";
@@ -375,7 +375,7 @@ async function aborted(signal: AbortSignal): Promise<void> {
 
 Deno.test({
   name: "a source that is gone, or refuses acks, does not stop other sources",
-  // grpc-js leaves the backoff timer of an address that nobody answers at.
+  // grpc-js may still be dialling an address that nobody answers at.
   sanitizeOps: false,
   sanitizeResources: false,
   fn: goneAndSilent,
@@ -423,7 +423,7 @@ test("the status of a source stage says why it cannot be pulled, until it can", 
 Deno.test({
   name:
     "a router that stops leaves none of the records that it pulled unacknowledged",
-  // grpc-js leaves the backoff timer of an address that is gone.
+  // grpc-js may still be dialling an address that is gone.
   sanitizeOps: false,
   sanitizeResources: false,
   fn: async () => {

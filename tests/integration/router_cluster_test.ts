@@ -2,7 +2,7 @@
  * Goal: three routers act as one. Any of them accepts any call and any record, and nothing confirmed is
  * lost when one dies. A fourth one can join, and one can be removed. Method: `server.ts` in three
  * processes, killed with SIGKILL, with connectors and clients in this process. No leak checks: grpc-js
- * leaves the backoff timer of a node that is gone.
+ * may still be dialling a node that is gone.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import {

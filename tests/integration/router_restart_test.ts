@@ -16,7 +16,7 @@ import {
 
 Deno.test({
   name: "a router has its pipelines and offsets after a restart",
-  // grpc-js leaves the backoff timer of an address that is gone.
+  // grpc-js may still be dialling an address that is gone.
   sanitizeOps: false,
   sanitizeResources: false,
   fn: async () => {

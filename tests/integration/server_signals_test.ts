@@ -1,6 +1,6 @@
 /**
  * Goal: `server.ts` stops gracefully, and continues after a restart. Method: the real process and real
- * signals. No leak checks: grpc-js leaves the backoff timer of a server that is gone.
+ * signals. No leak checks: grpc-js may still be dialling a server that is gone.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { AdminClient, SourceClient } from "@conveyor/grpc";

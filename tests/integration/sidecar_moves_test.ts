@@ -1,7 +1,7 @@
 /**
  * Goal: a sidecar survives dead routers, a lost registration and a broken service in its pod, and stops
  * without losing or repeating a record. Method: routers and pods in real processes, or sidecars in this
- * process with real services. No leak checks: grpc-js leaves the backoff timer of an address that is gone.
+ * process with real services. No leak checks: grpc-js may still be dialling an address that is gone.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import {

@@ -1,8 +1,8 @@
 /**
  * Goal: a sidecar offers its pod what a router offers its services: idempotency keys for sinks, stages that
  * consumers pull from, metrics and health. It also reports its load. Method: a router and a sidecar in this
- * process, real services, and a coordinator that records heartbeats. No leak checks: grpc-js leaves the
- * backoff timer of an address that is gone.
+ * process, real services, and a coordinator that records heartbeats. No leak checks: grpc-js may still
+ * be dialling an address that is gone.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { AckStatus, Sidecar, SourceClient } from "@conveyor/grpc";

@@ -24,7 +24,7 @@ import {
 } from "../fixtures/router_setup.ts";
 import { until } from "../fixtures/until.ts";
 
-/** No leak checks: grpc-js leaves the backoff timer of a service that is gone. */
+/** No leak checks: grpc-js may still be dialling a service that is gone. */
 function test(name: string, fn: () => Promise<void>): void {
   Deno.test({ name, sanitizeOps: false, sanitizeResources: false, fn });
 }

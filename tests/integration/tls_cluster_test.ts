@@ -2,7 +2,7 @@
  * Goal: a cluster works if every connection uses TLS with certificates on both sides: nodes, joining nodes,
  * services, a sidecar and clients. Connections without a certificate are refused. Method: `server.ts` and
  * the sidecar in their own processes, with a certificate authority that the runtime does not know. No leak
- * checks: grpc-js leaves the backoff timer of a node that is gone.
+ * checks: grpc-js may still be dialling a node that is gone.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import {

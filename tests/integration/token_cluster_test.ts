@@ -1,7 +1,7 @@
 /**
  * Goal: a running cluster changes over to tokens as the manual says, and then routers, a joining
  * router, sidecars, services and `ctl` all work with them. Method: `server.ts` and the sidecar in
- * their own processes. No leak checks: grpc-js leaves the backoff timer of a node that is gone.
+ * their own processes. No leak checks: grpc-js may still be dialling a node that is gone.
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { AdminClient, SourceClient } from "@conveyor/grpc";

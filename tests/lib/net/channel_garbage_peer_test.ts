@@ -1,6 +1,6 @@
 /**
  * Goal: if a peer is not a gRPC server, `connect` or the first call fails in time with an error that says
- * so. Method: TCP servers that send arbitrary bytes. No leak checks: grpc-js leaves the backoff timer of an
+ * so. Method: TCP servers that send arbitrary bytes. No leak checks: grpc-js may still be dialling an
  * address that it could not reach.
  */
 import { assert, assertEquals } from "@std/assert";

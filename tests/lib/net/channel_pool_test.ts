@@ -1,4 +1,4 @@
-/** No leak checks: grpc-js leaves the backoff timer of an address that is gone. */
+/** No leak checks: grpc-js may still be dialling an address that is gone. */
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { timeoutMsMax } from "../../../lib/base/limits.ts";

@@ -1,5 +1,5 @@
 /**
- * Failing connections. No leak checks in this file: grpc-js leaves the backoff timer of an address that it
+ * Failing connections. No leak checks in this file: grpc-js may still be dialling an address that it
  * could not reach. The timer does not keep the process alive.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";

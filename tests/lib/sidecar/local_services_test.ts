@@ -68,7 +68,7 @@ Deno.test("LocalServices reports a service with two instances as healthy while e
 
 Deno.test({
   name: "LocalServices notices if another service uses the port of a known one",
-  // grpc-js leaves the backoff timer of an address that is gone.
+  // grpc-js may still be dialling an address that is gone.
   sanitizeOps: false,
   sanitizeResources: false,
   fn: lookTwice,

@@ -1,6 +1,7 @@
 /** The leak checks of the test fail if a closed channel connects again. */
 import { assertRejects } from "@std/assert";
 import { Channel } from "../../../../lib/net/channel.ts";
+import { freePorts } from "../../../fixtures/free_ports.ts";
 import {
   identityHandlers,
   startTransform,
@@ -17,4 +18,16 @@ Deno.test("installClosedChannels() keeps a channel closed if a call was waiting 
     await channel.close();
     await call;
   }
+});
+
+Deno.test("installClosedChannels() stops the backoff timer of a refused dial", async () => {
+  const url = `http://127.0.0.1:${freePorts(1)[0]}`;
+  const channel = await Channel.open(url, { reconnectBackoffMs: 1_000 });
+  const { getCapabilities } = transformService.methods;
+  await assertRejects(
+    () => channel.unary(getCapabilities, {}),
+    Error,
+    "ECONNREFUSED",
+  );
+  await channel.close();
 });

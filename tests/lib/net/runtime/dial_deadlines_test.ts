@@ -1,4 +1,4 @@
-/** No leak checks: grpc-js leaves the backoff timer of an address that is gone. */
+/** No leak checks: grpc-js may still be dialling an address that is gone. */
 import { assertEquals } from "@std/assert";
 import { installDialDeadlines } from "../../../../lib/net/runtime/dial_deadlines.ts";
 import { NameServer } from "../../../fixtures/name_server.ts";

@@ -1,4 +1,4 @@
-/** No leak checks: grpc-js leaves the backoff timer of an address that is gone. */
+/** No leak checks: grpc-js may still be dialling an address that is gone. */
 import { assertEquals } from "@std/assert";
 import { Channel } from "../../../../lib/net/channel.ts";
 import { Code } from "../../../../lib/base/errors.ts";

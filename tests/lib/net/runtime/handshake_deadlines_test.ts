@@ -15,7 +15,7 @@ for (const scheme of ["http", "https"]) {
   Deno.test({
     name:
       `installHandshakeDeadlines() closes a connection over ${scheme} whose peer is silent`,
-    // grpc-js leaves the backoff timer of an address that is gone.
+    // grpc-js may still be dialling an address that is gone.
     sanitizeOps: false,
     sanitizeResources: false,
     fn: async () => {
