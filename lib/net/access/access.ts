@@ -25,8 +25,8 @@ export interface AccessOptions {
   readonly nodeToken?: string;
 }
 
-/** What a caller has shown to prove its role. */
-export interface Shown {
+/** The credentials of a caller. */
+export interface Credentials {
   /** The header `authorization`. */
   readonly authorization: string | undefined;
   /** The names in its verified certificate. */
@@ -75,8 +75,11 @@ export class Access {
   }
 
   /** Says which role a caller needs and lacks. Undefined if it has one of `permitted`. */
-  missingRole(permitted: readonly Role[], shown: Shown): string | undefined {
-    const caller = this.#identify(shown);
+  missingRole(
+    permitted: readonly Role[],
+    credentials: Credentials,
+  ): string | undefined {
+    const caller = this.#identify(credentials);
     const isKnown = typeof caller !== "string";
     if (isKnown && permitted.includes(caller.role)) return undefined;
     const needed = permitted.join(", ").replace(/, (\w+)$/, " or $1");
@@ -92,7 +95,7 @@ export class Access {
   }
 
   /** The caller, or why it is unknown. If there is a token, the certificate does not count. */
-  #identify({ authorization, certificateNames }: Shown): Caller | string {
+  #identify({ authorization, certificateNames }: Credentials): Caller | string {
     if (authorization !== undefined) {
       const token = /^Bearer +(\S+)$/i.exec(authorization)?.[1];
       if (token === undefined) return 'its authorization is not "Bearer TOKEN"';

@@ -6,7 +6,7 @@ import type { PeerCertificate } from "node:tls";
 import { PassingMap } from "../../base/passing_map.ts";
 import { RareWarnings } from "../rare_warnings.ts";
 import { grpc } from "../runtime/grpc.ts";
-import type { Access, Shown } from "./access.ts";
+import type { Access, Credentials } from "./access.ts";
 import { permittedAt } from "./method_roles.ts";
 
 type Call = grpc.ServerInterceptingCallInterface;
@@ -74,7 +74,10 @@ export class CallGate {
   ): string | undefined {
     const permitted = permittedAt(path);
     if (permitted === "anyone") return undefined;
-    const reason = this.#access.missingRole(permitted, shownBy(call, metadata));
+    const reason = this.#access.missingRole(
+      permitted,
+      credentialsOf(call, metadata),
+    );
     if (reason === undefined) return undefined;
     this.#callsWithoutRole++;
     const { isRequired } = this.#access;
@@ -86,7 +89,7 @@ export class CallGate {
   }
 }
 
-function shownBy(call: Call, metadata: grpc.Metadata): Shown {
+function credentialsOf(call: Call, metadata: grpc.Metadata): Credentials {
   return {
     authorization: metadata.get("authorization")[0]?.toString(),
     certificateNames: () => certificateNamesOf(call),

@@ -2,8 +2,8 @@
 
 /**
  * What a caller may do. A `source` pushes records. A `service` registers and processes records. A
- * `viewer` reads status, but no records. A `node` is a router or a sidecar. An `operator` may do
- * everything that people and their programs do.
+ * `viewer` reads status, but no records. A `node` is a router or a sidecar. An `operator` may call
+ * every method.
  */
 export type Role = "source" | "service" | "viewer" | "operator" | "node";
 

@@ -18,7 +18,7 @@ interface ListenerFactory {
   createHttp2Server(credentials: grpc.ServerCredentials): Server;
 }
 
-/** What a socket no longer knows when it is refused. */
+/** Facts about a client, saved early because a refused socket no longer has them. */
 interface Client {
   readonly address: string | undefined;
   fault?: string | undefined;

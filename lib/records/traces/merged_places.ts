@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * Joins what all processes say about a record. Many of them know that its number is settled or refused. That is said
- * once, and only if no stage and no dead letter has the record.
+ * Merges the answers of all processes about a record. Several may report its number as settled or refused. The result
+ * has that state once, and only if no stage and no dead letter has the record.
  */
 import { RecordState } from "../../../proto/messages/trace.ts";
 import type { Places } from "../flow/admission/record_places.ts";

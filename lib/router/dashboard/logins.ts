@@ -30,7 +30,7 @@ export class Logins {
     this.#parts = parts;
   }
 
-  /** What the sender of these headers may do now. A login ends when its token is revoked. */
+  /** The present rights of a request. A login ends when its token is revoked. */
   sessionOf(headers: Headers): Session {
     const { access, clock, httpAddr, grpc } = this.#parts;
     const { hasTokens, isRequired } = access;
@@ -49,7 +49,7 @@ export class Logins {
     const isLocal = isLoopbackAddress(httpAddr);
     // Any web site can point its own name at 127.0.0.1. The Host header then has that name.
     const isRebound = isLocal && !isLoopbackAddress(headers.get("host") ?? "");
-    // The dashboard must not show to everybody what needs a token or a certificate elsewhere.
+    // If status needs a token or a certificate elsewhere, the dashboard needs a login.
     const isGuarded = access.metricsRefusal(undefined) !== undefined ||
       !isLocal && grpc.tls?.clientCa !== undefined;
     const mayRead = !isRequired && !isRebound && !isGuarded;

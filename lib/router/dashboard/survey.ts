@@ -1,5 +1,5 @@
 /**
- * Asks all routers and sidecars for their counters, and keeps what they said. One survey serves all browsers. Surveys
+ * Asks all routers and sidecars for their counters, and keeps the answers. One survey serves all browsers. Surveys
  * go on slowly without a browser, so that the plots have the last hour when an operator comes to look.
  */
 import type { RouterActivity } from "../../../proto/messages/sidecar.ts";
