@@ -257,3 +257,13 @@ test("nats source shows that it works while it is idle", async (server) => {
   await using reading = new Reading(reader);
   await reading.idle();
 });
+
+test("nats source gives its records the type of the option", async (server) => {
+  await addStream(server);
+  await publish(server, ["a"]);
+  await using reader = await openReader(
+    sourceDriver,
+    sourceOptions(server, { record_type: "order" }),
+  );
+  assertEquals((await readAfter(reader, undefined, 1))[0]!.recordType, "order");
+});

@@ -211,3 +211,12 @@ test("redis source shows that it works while it is idle", async (server) => {
   await using reading = new Reading(reader);
   await reading.idle();
 });
+
+test("redis source gives its records the type of the option", async (server) => {
+  await server.use((redis) => redis.xadd("orders", "*", "a", "1"));
+  await using reader = await openReader(
+    sourceDriver,
+    sourceOptions(server, { record_type: "order" }),
+  );
+  assertEquals((await readAfter(reader, undefined, 1))[0]!.recordType, "order");
+});

@@ -6,7 +6,7 @@ import type { Record } from "../../../proto/messages/common.ts";
 import { writeTimestamp } from "../../../proto/time_text.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
-import { type Option, parsed } from "../hosted/option.ts";
+import { mapping, type Option, parsed } from "../hosted/option.ts";
 
 /**
  * Reads a part of a record as a value for `JSON.stringify`. Undefined if the record does not have
@@ -36,6 +36,20 @@ export const recordField: Option<RecordField> = parsed(
   }`,
   (name) => typeof name === "string" ? fieldNamed(name) : undefined,
 );
+
+/** Columns or fields, each with the part of the record that it gets. */
+export const recordFields: Option<ReadonlyMap<string, RecordField>> = (
+  value,
+  path,
+  faults,
+) => {
+  const before = faults.count;
+  const fields = mapping(recordField)(value, path, faults);
+  if (fields.size === 0 && faults.count === before) {
+    faults.addDescription(path, "must have at least one name, found none");
+  }
+  return fields;
+};
 
 export function fieldNamed(name: string): RecordField | undefined {
   const [, part, rest] = /^(json|metadata)\.(.+)$/.exec(name) ?? [];

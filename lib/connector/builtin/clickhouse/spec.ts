@@ -10,29 +10,24 @@ import {
   text,
   type ValueOf,
 } from "../../hosted/option.ts";
-import { clientFields, loginConflict, loginFields } from "../http/options.ts";
-import { recordField } from "../record_field.ts";
+import { clientConflict, clientFields } from "../http/options.ts";
+import { loginFields } from "../login_option.ts";
+import { recordFields } from "../record_field.ts";
 
 const setting = parsed(
   "must be a text, a number, true or false",
   (value) => typeof value === "object" ? undefined : String(value),
 );
 
-const options = group(
-  {
-    ...clientFields,
-    ...loginFields,
-    database: optional(text(), "default"),
-    table: text(),
-    columns: optional(mapping(recordField)),
-    id_column: optional(text()),
-    settings: optional(mapping(setting), new Map()),
-  },
-  (options) =>
-    options.columns?.size === 0
-      ? 'has "columns" without a column'
-      : loginConflict(options),
-);
+const options = group({
+  ...clientFields,
+  ...loginFields,
+  database: optional(text(), "default"),
+  table: text(),
+  columns: optional(recordFields),
+  id_column: optional(text()),
+  settings: optional(mapping(setting), new Map()),
+}, (options) => clientConflict(options));
 
 export type ClickHouseOptions = ValueOf<typeof options>;
 

@@ -9,7 +9,8 @@ import {
   type ValueOf,
 } from "../../hosted/option.ts";
 import { datedName } from "../dated_name.ts";
-import { clientFields, loginConflict, loginFields } from "../http/options.ts";
+import { clientConflict, clientFields } from "../http/options.ts";
+import { loginFields } from "../login_option.ts";
 import { recordField } from "../record_field.ts";
 
 const options = group({
@@ -22,7 +23,7 @@ const options = group({
   id: optional(recordField),
   on_conflict: optional(choice("nothing", "replace")),
   pipeline: optional(text()),
-}, (options) => loginConflict(options));
+}, (options) => clientConflict(options));
 
 export type ElasticsearchOptions = ValueOf<typeof options>;
 

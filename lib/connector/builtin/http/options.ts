@@ -1,4 +1,4 @@
-/** The options that all connectors share which speak HTTP. */
+/** The options that all HTTP connectors share. */
 import {
   address,
   group,
@@ -10,6 +10,7 @@ import {
   type ValueOf,
 } from "../../hosted/option.ts";
 import { requestBytes, requestBytesMax } from "../../limits.ts";
+import { loginConflict, type loginFields } from "../login_option.ts";
 import { pem, tls } from "../tls_option.ts";
 
 export const httpUrl = text(
@@ -39,20 +40,21 @@ export const clientFields = {
   tls: optional(tls),
 };
 
-export const loginFields = {
-  username: optional(text()),
-  password: optional(text("must be a text", () => true)),
-};
-
 export type ClientOptions = ValueOf<
   ReturnType<typeof group<typeof clientFields & typeof loginFields>>
 >;
 
-export function loginConflict(
-  { username, password }: ClientOptions,
+export function clientConflict(options: ClientOptions): string | undefined {
+  return loginConflict(options) ?? tlsConflict(options.url, options.tls);
+}
+
+/** As for all other connectors, `tls` means that nothing is sent in plain text. */
+export function tlsConflict(
+  url: string | undefined,
+  tls: object | undefined,
 ): string | undefined {
-  return password !== undefined && username === undefined
-    ? 'has "password", which needs "username"'
+  return tls && url?.startsWith("http://")
+    ? 'has "tls", which needs a URL that begins with https://, found http://'
     : undefined;
 }
 

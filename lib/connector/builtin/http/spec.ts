@@ -16,12 +16,12 @@ import {
   readFields,
   writeFields,
 } from "../format/options.ts";
+import { loginFields } from "../login_option.ts";
 import {
+  clientConflict,
   clientFields,
   headerName,
   listenFields,
-  loginConflict,
-  loginFields,
 } from "./options.ts";
 
 const format = choice("raw", "json", ...formats);
@@ -54,7 +54,7 @@ const sinkOptions = group({
   dead_letter_statuses: optional(list(integer(400, 599)), []),
   concurrency: optional(integer(1, 256), 1),
   ...writeFields,
-}, (options) => loginConflict(options) ?? columnsConflict(options));
+}, (options) => clientConflict(options) ?? columnsConflict(options));
 
 export type HttpSinkOptions = ValueOf<typeof sinkOptions>;
 

@@ -16,7 +16,11 @@ import {
   bufferPartitionsMax,
   bufferStreamBytes,
 } from "../../limits.ts";
-import { connectionFields, loginConflict, streamName } from "../nats/spec.ts";
+import {
+  connectionConflict,
+  connectionFields,
+  streamName,
+} from "../nats/spec.ts";
 
 const options = group({
   ...connectionFields,
@@ -30,7 +34,7 @@ const options = group({
   monitoring: optional(list(url("http", "https")), []),
   id_metadata: optional(flag, false),
   drain: optional(flag, false),
-}, (options) => loginConflict(options));
+}, (options) => connectionConflict(options));
 
 export type BufferOptions = ValueOf<typeof options>;
 

@@ -52,7 +52,7 @@ async function readableStream(nats: Nats, stream: string): Promise<StreamInfo> {
 
 async function* read(
   connection: Redialer<Nats>,
-  { stream, subject }: NatsSourceOptions,
+  { stream, subject, record_type: recordType }: NatsSourceOptions,
   { cursor, signal }: ReadStart,
   stage: StageContext,
 ): AsyncGenerator<readonly CursorRecord[]> {
@@ -62,13 +62,10 @@ async function* read(
   const identity = `nats ${stream} ${nanosOf(created)} ${subject}`;
   const last = positionIn(identity, cursor);
   if (last && subject === ">" && state.first_seq > last.sequence + 1) {
-    stage.log.warn(
-      "Messages were deleted from the stream before they were read",
-      {
-        stream,
-        messages: state.first_seq - last.sequence - 1,
-      },
-    );
+    stage.log.error("Messages lost: NATS deleted them before they were read", {
+      stream,
+      messages: state.first_seq - last.sequence - 1,
+    });
   }
   // If the last message is gone, the server may have used the numbers below it again.
   const continues = last &&
@@ -86,7 +83,7 @@ async function* read(
         id: {
           idempotencyKey: sourceKey(stage, `${stream}:${sequence}:${timeNs}`),
         },
-        recordType: message.subject,
+        recordType: recordType ?? message.subject,
         payload: message.data,
         metadata: metadataOf(message),
         eventTime: {

@@ -9,14 +9,14 @@ import {
   type ValueOf,
 } from "../../hosted/option.ts";
 import { natsSubjectCharsMax } from "../../limits.ts";
+import { loginConflict, loginFields } from "../login_option.ts";
 import { recordField } from "../record_field.ts";
 import { tls } from "../tls_option.ts";
 
 /** The options that `nats` shares with the durable buffer. */
 export const connectionFields = {
   servers: list(address),
-  username: optional(text()),
-  password: optional(text()),
+  ...loginFields,
   token: optional(text()),
   credentials: optional(text()),
   tls: optional(tls),
@@ -28,13 +28,12 @@ export type ConnectionOptions = {
   >;
 };
 
-export function loginConflict(
+export function connectionConflict(
   { username, password, token, credentials }: ConnectionOptions,
 ): string | undefined {
-  if (password && !username) return 'must have "username" with "password"';
   return [username, token, credentials].filter(Boolean).length > 1
     ? 'must have only one of "username", "token" and "credentials"'
-    : undefined;
+    : loginConflict({ username, password });
 }
 
 export const streamName = text(
@@ -54,6 +53,7 @@ export function isSubject(subject: string): boolean {
 const sourceOptions = group({
   ...connectionFields,
   stream: streamName,
+  record_type: optional(text()),
   subject: optional(
     text(
       'must be a subject such as "orders.paid", "orders.*" or "orders.>"',
@@ -61,13 +61,13 @@ const sourceOptions = group({
     ),
     ">",
   ),
-}, (options) => loginConflict(options));
+}, (options) => connectionConflict(options));
 
 const sinkOptions = group({
   ...connectionFields,
   subject: text(subjectRule, isSubject),
   subject_suffix: optional(recordField),
-}, (options) => loginConflict(options));
+}, (options) => connectionConflict(options));
 
 export type NatsSourceOptions = ValueOf<typeof sourceOptions>;
 export type NatsSinkOptions = ValueOf<typeof sinkOptions>;

@@ -9,7 +9,7 @@ import {
   text,
   type ValueOf,
 } from "../../hosted/option.ts";
-import { clientFields, listenFields } from "../http/options.ts";
+import { clientFields, listenFields, tlsConflict } from "../http/options.ts";
 
 export const signals = ["traces", "metrics", "logs"] as const;
 export type Signal = typeof signals[number];
@@ -31,7 +31,7 @@ const sinkOptions = group({
   ),
   signal: optional(choice(...signals)),
   concurrency: optional(integer(1, 256), 1),
-});
+}, ({ url, tls }) => tlsConflict(url, tls));
 
 export type OtlpSinkOptions = ValueOf<typeof sinkOptions>;
 

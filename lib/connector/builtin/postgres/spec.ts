@@ -6,12 +6,11 @@ import {
   group,
   hostOf,
   list,
-  mapping,
   optional,
   text,
   type ValueOf,
 } from "../../hosted/option.ts";
-import { recordField } from "../record_field.ts";
+import { recordFields } from "../record_field.ts";
 import { tls } from "../tls_option.ts";
 
 /** These parameters of a URL name hosts and files, which `uses` would not report. */
@@ -34,18 +33,19 @@ const server = {
   tls: optional(tls),
 };
 
-const sinkOptions = group({
-  ...server,
-  table: text(),
-  columns: optional(mapping(recordField)),
-  on_conflict: optional(choice("error", "nothing", "update"), "error"),
-  key: optional(list(text())),
-}, ({ columns, key, on_conflict }) => {
-  if (columns?.size === 0) return 'must have at least one column in "columns"';
-  return key && on_conflict === "error"
-    ? 'has "key", which needs on_conflict: nothing or update'
-    : undefined;
-});
+const sinkOptions = group(
+  {
+    ...server,
+    table: text(),
+    columns: optional(recordFields),
+    on_conflict: optional(choice("error", "nothing", "update"), "error"),
+    key: optional(list(text())),
+  },
+  ({ key, on_conflict }) =>
+    key && on_conflict === "error"
+      ? 'has "key", which needs on_conflict: nothing or update'
+      : undefined,
+);
 
 const sourceOptions = group(
   {

@@ -32,6 +32,7 @@ export function entryOf(
 export function recordOf(
   id: string,
   entry: readonly Buffer[],
+  defaultType: string,
 ): MessageInit<Record> {
   const fields = new Map<string, Buffer>();
   for (let at = 0; at < entry.length; at += 2) {
@@ -48,6 +49,7 @@ export function recordOf(
       Array.from(fields, ([name, value]) => [name, textOf(value)]),
     );
     return {
+      recordType: defaultType,
       payload: encoder.encode(JSON.stringify(json)),
       metadata: { "redis.id": id },
     };
@@ -59,7 +61,12 @@ export function recordOf(
     textOf(value),
   ]));
   metadata["redis.id"] = id;
-  return { payload, key, recordType: type && textOf(type), metadata };
+  return {
+    payload,
+    key,
+    recordType: type ? textOf(type) : defaultType,
+    metadata,
+  };
 }
 
 /** The library would send any other Uint8Array as a list of numbers. */

@@ -19,11 +19,11 @@ import {
 } from "../../limits.ts";
 import { hasStream, redisConnection } from "./connection.ts";
 import { recordOf } from "./entry.ts";
-import { groupPrefix, type RedisOptions } from "./spec.ts";
+import { groupPrefix, type RedisSourceOptions } from "./spec.ts";
 
 type Entry = readonly [id: Buffer, fields: readonly Buffer[]];
 
-export const driver: SourceDriver<RedisOptions> = {
+export const driver: SourceDriver<RedisSourceOptions> = {
   check: async (options) => {
     await using connection = redisConnection(options);
     const exists = await connection.use((redis) =>
@@ -45,7 +45,7 @@ export const driver: SourceDriver<RedisOptions> = {
 };
 
 async function* read(
-  options: RedisOptions,
+  options: RedisSourceOptions,
   stage: StageName,
   { cursor = "", signal }: ReadStart,
 ): AsyncGenerator<readonly CursorRecord[]> {
@@ -83,7 +83,10 @@ async function* read(
       if (entries.length > 0) count = nextCount(entries);
       yield entries.map(([id, fields]) => {
         after = id.toString();
-        return { ...recordOf(after, fields), cursor: `redis ${mark} ${after}` };
+        return {
+          ...recordOf(after, fields, options.record_type),
+          cursor: `redis ${mark} ${after}`,
+        };
       });
     }
   } catch (error) {

@@ -4,46 +4,40 @@ import {
   group,
   hostOf,
   integer,
-  mapping,
   optional,
   text,
   url,
   type ValueOf,
 } from "../../hosted/option.ts";
 import { redisRememberedKeys } from "../../limits.ts";
-import { recordField } from "../record_field.ts";
+import { loginFields } from "../login_option.ts";
+import { recordField, recordFields } from "../record_field.ts";
 import { tls } from "../tls_option.ts";
 
 export const redisPort = 6379;
 
 const fields = {
   url: url("redis", "rediss"),
-  username: optional(text()),
-  password: optional(text()),
+  ...loginFields,
   tls: optional(tls),
   stream: text(),
 };
 
-const sourceOptions = group(fields);
+const sourceOptions = group({ ...fields, record_type: optional(text(), "") });
 
-const sinkOptions = group(
-  {
-    ...fields,
-    fields: optional(mapping(recordField)),
-    id: optional(recordField),
-    max_length: optional(integer(1, Number.MAX_SAFE_INTEGER)),
-    remembered_keys: optional(integer(0, 100_000_000), redisRememberedKeys),
-  },
-  ({ fields }) =>
-    fields?.size === 0
-      ? 'must name a field in "fields", found none'
-      : undefined,
-);
+const sinkOptions = group({
+  ...fields,
+  fields: optional(recordFields),
+  id: optional(recordField),
+  max_length: optional(integer(1, Number.MAX_SAFE_INTEGER)),
+  remembered_keys: optional(integer(0, 100_000_000), redisRememberedKeys),
+});
 
-export type RedisOptions = ValueOf<typeof sourceOptions>;
+export type RedisOptions = Pick<RedisSourceOptions, keyof typeof fields>;
+export type RedisSourceOptions = ValueOf<typeof sourceOptions>;
 export type RedisSinkOptions = ValueOf<typeof sinkOptions>;
 
-export const redisSource: Spec<RedisOptions> = {
+export const redisSource: Spec<RedisSourceOptions> = {
   options: sourceOptions,
   uses,
   creates: ({ stream }, stage) =>

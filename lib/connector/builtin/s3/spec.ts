@@ -18,7 +18,7 @@ import {
   readFields,
   writeFields,
 } from "../format/options.ts";
-import { headerValue, httpUrl } from "../http/options.ts";
+import { headerValue, httpUrl, tlsConflict } from "../http/options.ts";
 import { tls } from "../tls_option.ts";
 
 const bucketFields = {
@@ -63,16 +63,20 @@ function uses(options: BucketOptions): Uses {
   return { hosts: [hostOf(bucketUrl(options))] };
 }
 
-const sinkOptions = group({
-  ...bucketFields,
-  prefix: optional(
-    datedName('must be a text without the folders "." and ".."', fitsUrl),
-    "",
-  ),
-  format: optional(choice(...formats), "jsonl"),
-  gzip: optional(flag, false),
-  ...writeFields,
-}, (options) => columnsConflict(options));
+const sinkOptions = group(
+  {
+    ...bucketFields,
+    prefix: optional(
+      datedName('must be a text without the folders "." and ".."', fitsUrl),
+      "",
+    ),
+    format: optional(choice(...formats), "jsonl"),
+    gzip: optional(flag, false),
+    ...writeFields,
+  },
+  (options) =>
+    tlsConflict(options.endpoint, options.tls) ?? columnsConflict(options),
+);
 
 export type S3SinkOptions = ValueOf<typeof sinkOptions>;
 
@@ -93,7 +97,7 @@ const sourceOptions = group({
   poll: optional(duration(10, 86_400_000), 10_000),
   format: optional(choice(...formats)),
   ...readFields,
-});
+}, ({ endpoint, tls }) => tlsConflict(endpoint, tls));
 
 export type S3SourceOptions = ValueOf<typeof sourceOptions>;
 

@@ -1,0 +1,53 @@
+import { assertMatch } from "@std/assert";
+import { specs } from "../../../../lib/connector/builtin/specs.ts";
+import { Faults } from "../../../../lib/records/pipeline/faults.ts";
+
+const url = "http://127.0.0.1:1";
+const validSinks: Readonly<Record<string, object>> = {
+  clickhouse: { url, table: "a" },
+  elasticsearch: { url, index: "a" },
+  http: { url },
+  nats: { servers: ["127.0.0.1:1"], subject: "a" },
+  otlp: { url },
+  postgres: { url: "postgres://127.0.0.1", table: "a" },
+  redis: { url: "redis://127.0.0.1", stream: "a" },
+  s3: {
+    endpoint: url,
+    bucket: "shop",
+    access_key_id: "a",
+    secret_access_key: "b",
+  },
+};
+
+function assertRefused(
+  sinks: readonly string[],
+  given: object,
+  says: RegExp,
+): void {
+  for (const name of sinks) {
+    const faults = new Faults();
+    specs[name]!.sink!.options({ ...validSinks[name], ...given }, name, faults);
+    assertMatch(JSON.stringify(faults.list()), says);
+  }
+}
+
+Deno.test("connectors refuse tls with a URL that has no TLS", () => {
+  assertRefused(["clickhouse", "elasticsearch", "http", "otlp", "s3"], {
+    tls: {},
+  }, /begins with https/);
+});
+
+Deno.test("connectors refuse a password without a user", () => {
+  assertRefused(["clickhouse", "elasticsearch", "http", "nats"], {
+    password: "a",
+  }, /needs .*username/);
+});
+
+Deno.test("connectors refuse an empty mapping of fields", () => {
+  assertRefused(
+    ["clickhouse", "postgres"],
+    { columns: {} },
+    /at least one name/,
+  );
+  assertRefused(["redis"], { fields: {} }, /at least one name/);
+});
