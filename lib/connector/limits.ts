@@ -7,10 +7,13 @@
 export const recordsAtOnceMax = 10_000;
 
 /**
- * The share of a stage's timeout that a write to Kafka or PostgreSQL may take. Then the server counts
- * as unavailable. If the stage timed out first, the router could blame the records.
+ * The share of a stage's timeout that a write to a server may take. Then the server counts as
+ * unavailable, and the status names it.
  */
-export const sessionTimeoutShare = 0.8;
+export const writeTimeoutShare = 0.8;
+/** Records and bytes of a batch for `file`, `s3` and `clickhouse`. More go into the next batch. */
+export const bulkBatchRecords = 10_000;
+export const bulkBatchBytes = 16 * 1024 * 1024;
 /** Time for PostgreSQL to accept a connection. Then it counts as unavailable. */
 export const postgresConnectTimeoutMs = 5_000;
 /** Time for PostgreSQL to describe tables, or to create or drop a slot. Then the step fails. */

@@ -7,10 +7,9 @@ import type { Record } from "../../../proto/messages/common.ts";
 import { abortable } from "../../base/abortable.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
-import { attemptTimeoutMs } from "../../records/limits.ts";
 import type { OpenSink } from "../hosted/contract.ts";
-import { sessionTimeoutShare } from "../limits.ts";
 import { notTried } from "../record_order.ts";
+import { writeTimeoutMs } from "./sink_requests.ts";
 
 export interface Session {
   /** Throws if the server is at fault. Records that are not settled by then are sent again. */
@@ -32,22 +31,20 @@ export function sessionSink(server: string, open: () => Session): OpenSink {
   const idle: Session[] = [];
   const all = new Set<Session>();
   return {
-    writeBatch: async (records, { options, signal }) => {
+    writeBatch: async (records, context) => {
       const session = idle.pop() ?? open();
       all.add(session);
       const results = new Array<Error | typeof notTried | undefined>(
         records.length,
       ).fill(notTried);
-      const timeoutMs = Math.ceil(
-        (options?.timeoutMs || attemptTimeoutMs) * sessionTimeoutShare,
-      );
+      const timeoutMs = writeTimeoutMs(context);
       try {
         const writing = session.write({
           records,
           timeoutMs,
           settle: (at, refusal) => void (results[at] = refusal),
         });
-        await answerOf(server, timeoutMs, abortable(writing, signal));
+        await answerOf(server, timeoutMs, abortable(writing, context.signal));
         idle.push(session);
       } catch (error) {
         all.delete(session);

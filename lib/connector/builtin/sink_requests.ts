@@ -1,7 +1,8 @@
 /** Fits the requests of a sink into the time of its call. */
 import type { Record } from "../../../proto/messages/common.ts";
 import { systemClock } from "../../base/clock.ts";
-import { httpRequestMs } from "../limits.ts";
+import { attemptTimeoutMs } from "../../records/limits.ts";
+import { writeTimeoutShare } from "../limits.ts";
 import { notTried, workInOrder } from "../record_order.ts";
 import type { SinkContext } from "../serve_sink.ts";
 import { asRefusal } from "./write_encoded.ts";
@@ -13,9 +14,15 @@ export interface Deadline {
 }
 
 /** Requests end before the call does, so that the router learns that the server is at fault. */
-export function deadlineOf({ signal, options }: SinkContext): Deadline {
-  const timeoutMs = options?.timeoutMs || httpRequestMs;
-  return { signal, deadlineMs: systemClock.monotonicMs() + timeoutMs * 0.8 };
+export function writeTimeoutMs({ options }: SinkContext): number {
+  return Math.ceil(
+    (options?.timeoutMs || attemptTimeoutMs) * writeTimeoutShare,
+  );
+}
+
+export function deadlineOf(context: SinkContext): Deadline {
+  const deadlineMs = systemClock.monotonicMs() + writeTimeoutMs(context);
+  return { signal: context.signal, deadlineMs };
 }
 
 /**

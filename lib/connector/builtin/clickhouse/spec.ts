@@ -1,5 +1,4 @@
 /** The options of `clickhouse`. */
-import { durationOf } from "../../../base/wire_time.ts";
 import type { Spec } from "../../hosted/contract.ts";
 import {
   group,
@@ -10,6 +9,7 @@ import {
   text,
   type ValueOf,
 } from "../../hosted/option.ts";
+import { bulkBatch } from "../bulk_batch.ts";
 import { clientConflict, clientFields } from "../http/options.ts";
 import { loginFields } from "../login_option.ts";
 import { recordFields } from "../record_field.ts";
@@ -35,9 +35,5 @@ export const clickHouseSink: Spec<ClickHouseOptions> = {
   options,
   uses: ({ url }) => ({ hosts: [hostOf(url)] }),
   // Each insert makes a part on the server's disk, so inserts must be few and large.
-  batch: () => ({
-    maxRecords: 10_000,
-    maxBytes: 16 * 1024 * 1024,
-    linger: durationOf(1_000),
-  }),
+  batch: () => bulkBatch(1_000),
 };

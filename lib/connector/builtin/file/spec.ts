@@ -1,6 +1,5 @@
 /** The options of `file`. */
 import { dirname } from "node:path";
-import { durationOf } from "../../../base/wire_time.ts";
 import type { Spec } from "../../hosted/contract.ts";
 import {
   choice,
@@ -11,6 +10,7 @@ import {
   text,
   type ValueOf,
 } from "../../hosted/option.ts";
+import { bulkBatch } from "../bulk_batch.ts";
 import {
   columnsConflict,
   type Format,
@@ -35,7 +35,7 @@ export type FileSourceOptions = ValueOf<typeof sourceOptions>;
 
 export const fileSource: Spec<FileSourceOptions> = {
   options: sourceOptions,
-  // A rotated file has another name in the same folder. The file can be a link to another one.
+  // A rotated file has another name in the same folder. The file can be a link to another folder.
   uses: ({ path }) => ({ paths: [dirname(path), path] }),
 };
 
@@ -60,12 +60,7 @@ export const fileSink: Spec<FileSinkOptions> = {
   uses: (options) => ({
     paths: [sinkFolder(options), ...options.path ? [options.path] : []],
   }),
-  batch: ({ folder }) =>
-    folder === undefined ? {} : {
-      maxRecords: 10_000,
-      maxBytes: 16 * 1024 * 1024,
-      linger: durationOf(1_000),
-    },
+  batch: ({ folder }) => folder === undefined ? {} : bulkBatch(1_000),
 };
 
 export function sinkFolder({ folder, path }: FileSinkOptions): string {

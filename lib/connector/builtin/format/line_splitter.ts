@@ -2,8 +2,8 @@
  * Splits bytes into lines that end with LF, CRLF or CR. It splits before it decodes, so each line
  * has an exact byte position, and invalid bytes cost only their own line.
  */
-import { Buffer } from "node:buffer";
 import { lineBytesMax } from "../../limits.ts";
+import { joined } from "../node_buffer.ts";
 
 /** A position between two lines: the bytes and the lines before it. */
 export interface Position {
@@ -139,11 +139,4 @@ function encodingOf(bytes: Uint8Array, label: string | undefined): string {
   // UTF-16 without a mark is often valid UTF-8, so it would be misread without an error.
   if (first && second === 0) return "utf-16le";
   return first === 0 && second ? "utf-16be" : "utf-8";
-}
-
-/** Concatenates the parts. A single part is not copied. */
-export function joined(parts: readonly Uint8Array[]): Uint8Array {
-  if (parts.length === 1) return parts[0]!;
-  const { buffer, byteOffset, length } = Buffer.concat(parts);
-  return new Uint8Array(buffer, byteOffset, length);
 }

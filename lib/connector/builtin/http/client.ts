@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { httpAnswerBytesMax, httpRequestMs } from "../../limits.ts";
-import { joined } from "../format/line_splitter.ts";
+import { joined } from "../node_buffer.ts";
 import {
   type Answer,
   answerError,

@@ -1,4 +1,4 @@
-/** Makes records of a request. If a line is unreadable, the sender is told, and no record is taken. */
+/** Makes records of a request. If a line is unreadable, the whole request is refused. */
 import { Buffer } from "node:buffer";
 import { gunzipSync } from "node:zlib";
 import type { MessageInit } from "../../../../proto/codec.ts";

@@ -9,7 +9,7 @@ import {
   openRequestBytesMax,
   requestBodyMs,
 } from "../../limits.ts";
-import { joined } from "../format/line_splitter.ts";
+import { joined } from "../node_buffer.ts";
 import { hasToken, isSigned } from "./credentials.ts";
 import {
   recordsOfRequest,

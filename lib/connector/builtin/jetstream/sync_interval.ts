@@ -2,8 +2,11 @@
  * Checks that NATS writes each message to disk before it confirms it. Only the monitoring port of a
  * server shows this setting.
  */
+import { systemClock } from "../../../base/clock.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { natsConnectMs } from "../../limits.ts";
+import { answerError, textOf } from "../http/answer.ts";
+import { HttpClient } from "../http/client.ts";
 import type { BufferOptions } from "./spec.ts";
 
 const need =
@@ -16,7 +19,7 @@ export async function syncWarning(
   if (monitoring.length === 0) {
     return `${need}: set "monitoring" to have this checked`;
   }
-  using client = Deno.createHttpClient({ caCerts: tls?.ca ? [tls.ca] : [] });
+  using client = new HttpClient({ tls });
   const doubts = await Promise.all(
     monitoring.map((url) => doubtsAbout(new URL("/jsz", url), client)),
   );
@@ -26,15 +29,13 @@ export async function syncWarning(
 
 async function doubtsAbout(
   url: URL,
-  client: Deno.HttpClient,
+  client: HttpClient,
 ): Promise<readonly string[]> {
   try {
-    const response = await fetch(url, {
-      client,
-      redirect: "error",
-      signal: AbortSignal.timeout(natsConnectMs),
-    });
-    const { config } = await response.json();
+    const deadlineMs = systemClock.monotonicMs() + natsConnectMs;
+    const answer = await client.send(url, { deadlineMs });
+    if (!answer.ok) throw answerError(answer);
+    const { config } = JSON.parse(textOf(answer));
     return config?.sync_always === true ? [] : [`${url.host} does not have it`];
   } catch (error) {
     return [`${url.host} cannot be checked: ${messageOf(error)}`];

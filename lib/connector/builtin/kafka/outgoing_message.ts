@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { type MessageRecord, murmur2 } from "@platformatic/kafka";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { msOf } from "../../../base/wire_time.ts";
+import { bufferOf } from "../node_buffer.ts";
 import { fieldText } from "../record_field.ts";
 import { headersOf, tombstoneName } from "./headers.ts";
 import type { SinkOptions } from "./spec.ts";
@@ -41,8 +42,4 @@ export function outgoingMessage(
     ),
     ...ms >= 0 && { timestamp: BigInt(Math.floor(ms)) },
   };
-}
-
-function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, length);
 }

@@ -1,5 +1,6 @@
 /** Connects to Redis, and translates the errors of its library. */
 import { Redis } from "ioredis";
+import { bareHost } from "../../../base/address_forms.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import { hostOf } from "../../hosted/option.ts";
 import { redisSilenceMs } from "../../limits.ts";
@@ -32,7 +33,7 @@ async function dial(
   // The library would read any of its options from the query of a URL, such as another host.
   const parts = new URL(url);
   const redis = new Redis({
-    host: parts.hostname.replace(/^\[|\]$/g, ""),
+    host: bareHost(parts.hostname),
     port: Number(parts.port || redisPort),
     username: username ?? decodeURIComponent(parts.username),
     password: password ?? decodeURIComponent(parts.password),

@@ -1,8 +1,9 @@
 /** Converts between records and the entries of a Redis stream, which are lists of names and values. */
-import { Buffer } from "node:buffer";
+import type { Buffer } from "node:buffer";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { decodeUtf8 } from "../../../../proto/utf8.ts";
+import { bufferOf } from "../node_buffer.ts";
 import { fieldText, type RecordField } from "../record_field.ts";
 
 const metadataPrefix = "metadata.";
@@ -67,11 +68,6 @@ export function recordOf(
     recordType: type ? textOf(type) : defaultType,
     metadata,
   };
-}
-
-/** The library would send any other Uint8Array as a list of numbers. */
-export function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, length);
 }
 
 function textOf(bytes: Buffer): string {

@@ -8,10 +8,11 @@ import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { SinkDriver } from "../../hosted/contract.ts";
 import { redisEntryFieldsMax } from "../../limits.ts";
+import { bufferOf } from "../node_buffer.ts";
 import { fieldText } from "../record_field.ts";
 import { writeEncoded } from "../write_encoded.ts";
 import { hasStream, redisConnection } from "./connection.ts";
-import { bufferOf, entryOf } from "./entry.ts";
+import { entryOf } from "./entry.ts";
 import { keysName, type RedisSinkOptions } from "./spec.ts";
 
 /**

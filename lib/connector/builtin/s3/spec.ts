@@ -1,5 +1,4 @@
 /** The options of `s3`. Credentials come from the options alone. */
-import { durationOf } from "../../../base/wire_time.ts";
 import type { Spec, Uses } from "../../hosted/contract.ts";
 import {
   choice,
@@ -11,6 +10,7 @@ import {
   text,
   type ValueOf,
 } from "../../hosted/option.ts";
+import { bulkBatch } from "../bulk_batch.ts";
 import { datedName } from "../dated_name.ts";
 import {
   columnsConflict,
@@ -83,11 +83,7 @@ export type S3SinkOptions = ValueOf<typeof sinkOptions>;
 export const s3Sink: Spec<S3SinkOptions> = {
   options: sinkOptions,
   uses,
-  batch: () => ({
-    maxRecords: 10_000,
-    maxBytes: 16 * 1024 * 1024,
-    linger: durationOf(5_000),
-  }),
+  batch: () => bulkBatch(5_000),
 };
 
 const sourceOptions = group({
