@@ -3,11 +3,9 @@
  * as JSON. `.ci/servers/otelcol` builds it.
  */
 import { freePorts } from "../../fixtures/free_ports.ts";
-import { findProgram, ServerProgram } from "./server_program.ts";
+import { findProgram, ServerProgram, serversFolder } from "./server_program.ts";
 
-const servers = Deno.env.get("CONVEYOR_TEST_SERVERS") ??
-  `${Deno.env.get("HOME")}/.cache/conveyor-test-servers`;
-const program = findProgram("otelcol", `${servers}/otelcol`);
+const program = findProgram("otelcol", `${serversFolder}/otelcol`);
 
 /** The reason why the Collector cannot run, or undefined. */
 export const collectorMissing: string | undefined = program

@@ -5,11 +5,9 @@ import { freePort } from "../../fixtures/free_ports.ts";
 import { signalled } from "../../fixtures/signalled.ts";
 import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
 import { until } from "../../fixtures/until.ts";
+import { serversFolder, tlsFolder } from "./server_program.ts";
 
-const jars = `${
-  Deno.env.get("CONVEYOR_TEST_SERVERS") ??
-    `${Deno.env.get("HOME")}/.cache/conveyor-test-servers`
-}/kafka`;
+const jars = `${serversFolder}/kafka`;
 
 /** The reason why the broker cannot run, or undefined. */
 export const kafkaMissing: string | undefined = existsSync(jars)
@@ -37,15 +35,12 @@ export class KafkaServer implements AsyncDisposable {
   #process: Deno.ChildProcess | undefined;
 
   static async start(): Promise<KafkaServer> {
-    const server = new KafkaServer();
-    try {
-      await server.#create();
-      await server.restart();
-      return server;
-    } catch (error) {
-      await server[Symbol.asyncDispose]();
-      throw error;
-    }
+    await using unlessStarted = new AsyncDisposableStack();
+    const server = unlessStarted.use(new KafkaServer());
+    await server.#create();
+    await server.restart();
+    unlessStarted.move();
+    return server;
   }
 
   /** Resolves when the broker leads all partitions of the new topic. */
@@ -149,11 +144,10 @@ export class KafkaServer implements AsyncDisposable {
   }
 
   async #create(): Promise<void> {
-    const tls = new URL("../../fixtures/tls/", import.meta.url);
     await Deno.writeTextFile(
       `${this.#folder}/keystore.pem`,
-      await Deno.readTextFile(new URL("server.key", tls)) +
-        await Deno.readTextFile(new URL("server.pem", tls)),
+      await Deno.readTextFile(`${tlsFolder}/server.key`) +
+        await Deno.readTextFile(`${tlsFolder}/server.pem`),
     );
     const controller = `127.0.0.1:${freePort()}`;
     const direct =

@@ -7,11 +7,9 @@ import {
 } from "../../../lib/connector/builtin/nats/connection.ts";
 import type { ConnectionOptions } from "../../../lib/connector/builtin/nats/spec.ts";
 import { freePort, freePorts } from "../../fixtures/free_ports.ts";
-import { findProgram, ServerProgram } from "./server_program.ts";
+import { findProgram, ServerProgram, serversFolder } from "./server_program.ts";
 
-const installed = Deno.env.get("CONVEYOR_TEST_SERVERS") ??
-  `${Deno.env.get("HOME")}/.cache/conveyor-test-servers`;
-const program = findProgram("nats-server", `${installed}/nats`);
+const program = findProgram("nats-server", `${serversFolder}/nats`);
 
 /** The reason why the server cannot run, or undefined. */
 export const natsMissing: string | undefined = program

@@ -4,6 +4,7 @@ import postgres from "postgres";
 import { freePort } from "../../fixtures/free_ports.ts";
 import { signalled } from "../../fixtures/signalled.ts";
 import { until } from "../../fixtures/until.ts";
+import { tlsFolder } from "./server_program.ts";
 
 const programs = globSync("/usr/lib/postgresql/*/bin").sort()
   .findLast((folder) => existsSync(`${folder}/initdb`));
@@ -30,15 +31,12 @@ export class PostgresServer implements AsyncDisposable {
   #process: Deno.ChildProcess | undefined;
 
   static async start(): Promise<PostgresServer> {
-    const server = new PostgresServer();
-    try {
-      await server.#create();
-      await server.restart();
-      return server;
-    } catch (error) {
-      await server[Symbol.asyncDispose]();
-      throw error;
-    }
+    await using unlessStarted = new AsyncDisposableStack();
+    const server = unlessStarted.use(new PostgresServer());
+    await server.#create();
+    await server.restart();
+    unlessStarted.move();
+    return server;
   }
 
   async count(table: string): Promise<number> {
@@ -78,11 +76,10 @@ export class PostgresServer implements AsyncDisposable {
   }
 
   async #create(): Promise<void> {
-    const tls = new URL("../../fixtures/tls/", import.meta.url);
     const files = {
       "password": "elephant",
-      "server.pem": await Deno.readTextFile(new URL("server.pem", tls)),
-      "server.key": await Deno.readTextFile(new URL("server.key", tls)),
+      "server.pem": await Deno.readTextFile(`${tlsFolder}/server.pem`),
+      "server.key": await Deno.readTextFile(`${tlsFolder}/server.key`),
     };
     if (user) await Deno.chown(this.#folder, user.uid, user.gid);
     for (const [name, text] of Object.entries(files)) {
