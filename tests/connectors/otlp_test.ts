@@ -134,3 +134,22 @@ testOrSkip(
     assertEquals(Deno.readTextFileSync(`${server.folder}/spans`), "a\nb\n");
   },
 );
+
+Deno.test("otlp reaches a server whose name alone is granted", async () => {
+  let requests = 0;
+  await using server = await listening({}, () => {
+    requests++;
+    return Promise.resolve([]);
+  });
+  await using router = await HostedRouter.start({
+    args: [`--connector-hosts=localhost:${server.port}`],
+  });
+  const warnings = await router.apply(`id: named
+enabled: true
+stages:
+  - { id: make, connector: { generate: { count: 1, template: "x1" } } }
+  - { id: send, connector: { otlp: { url: "http://localhost:${server.port}", signal: logs } } }
+edges: [make -> send]`);
+  assertEquals(warnings, "");
+  await until(() => requests === 1);
+});

@@ -5,14 +5,20 @@
  * name.
  */
 import { createResolver } from "@grpc/grpc-js/build/src/resolver.js";
+import { processPermits } from "../../base/permissions.ts";
 import { nameLookupsMax } from "../limits.ts";
 
 /** Marks grpc-js as patched, for every copy of this package in the process. */
 const installed = Symbol.for("@conveyor/grpc name lookups");
 
+interface Endpoint {
+  readonly host: string;
+  readonly port: number;
+}
+
 /** The part of grpc-js that looks up names. */
 interface Resolver {
-  lookup(name: string): Promise<readonly unknown[]>;
+  lookup(name: string): Promise<readonly Endpoint[]>;
   [installed]?: true;
 }
 
@@ -28,7 +34,7 @@ export function installNameLookups(max: number = nameLookupsMax): void {
     if (pending < max) pending++;
     else await new Promise<void>((resolve) => waiting.push(resolve));
     try {
-      return await lookup.call(this, name);
+      return usable(name, await lookup.call(this, name));
     } finally {
       // The next lookup takes the place of this one.
       const next = waiting.shift();
@@ -36,6 +42,18 @@ export function installNameLookups(max: number = nameLookupsMax): void {
       else pending--;
     }
   };
+}
+
+/** Deno's permission for a name does not cover its addresses. Then the socket must get the name. */
+function usable(name: string, found: readonly Endpoint[]): readonly Endpoint[] {
+  const isPermitted = ({ host, port }: Endpoint): boolean =>
+    processPermits.query({
+      name: "net",
+      host: host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`,
+    });
+  return !found[0] || found.some(isPermitted)
+    ? found
+    : [{ host: name, port: found[0].port }];
 }
 
 /** grpc-js does not export the class. An address that is an IP makes an instance that looks nothing up. */
