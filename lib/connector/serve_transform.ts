@@ -3,7 +3,7 @@
  * the function throws, the record failed and the rest of its batch continues, unless the error
  * means that the service cannot work now.
  */
-import { type MessageInit, unknownFields } from "../../proto/codec.ts";
+import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import {
   type ProcessStreamRequest,
@@ -25,9 +25,8 @@ import {
   type Output,
   outputsOf,
   type PayloadViews,
-  Utf8,
-  ViewedRecord,
 } from "./function/sandbox/payload_views.ts";
+import { type PlainRecord, withoutViews, withViews } from "./plain_views.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
 import {
   heldBack,
@@ -172,7 +171,7 @@ function oneByOne(
       { concurrency, order, acceptsNotTried, call },
       async (record) => {
         try {
-          const viewed = withViews(record);
+          const viewed = withViews({ ...record });
           return resultOf(record, await transform(viewed, context), viewed);
         } catch (error) {
           // The record is not to blame, so the router must wait instead of making it a dead letter.
@@ -270,7 +269,7 @@ function handlersOf(
 function resultOf(
   record: Record,
   output: unknown,
-  viewed?: ViewedRecord,
+  viewed?: PlainRecord,
 ): Result {
   try {
     const outputs = outputsOf(output);
@@ -296,22 +295,6 @@ function errorOf(record: Record, error: unknown): Result {
     status: TransformStatus.Error,
     errorMessage: messageOf(error),
   };
-}
-
-function withViews(record: Record): ViewedRecord {
-  const viewed = new ViewedRecord(record);
-  return unknownFields in record ? Object.assign(viewed, record) : viewed;
-}
-
-function withoutViews(output: Output, origin: ViewedRecord): Output {
-  const payload = encoded(ViewedRecord.payloadOf(output, origin));
-  const key = encoded(output.key);
-  const isSame = payload === output.payload && key === output.key;
-  return isSame ? output : { ...output, payload, key };
-}
-
-function encoded(value: unknown): unknown {
-  return typeof value === "string" ? Utf8.encoder.encode(value) : value;
 }
 
 /** The codec checks the fields of the result. */

@@ -214,3 +214,20 @@ Deno.test("serveTransform() fails every record if transformBatch returns a wrong
     "the transform returned 1 outputs for 2 records",
   ]);
 });
+
+Deno.test("serveTransform() passes a plain object, because libraries refuse or skip instances of classes", async () => {
+  const seen: Record[] = [];
+  await withTransform(
+    (record) => (seen.push(record), record),
+    async (client) => {
+      await client.processBatch({ records: typed("a") });
+    },
+  );
+  assert(Object.getPrototypeOf(seen[0]) === Object.prototype);
+  assertEquals(
+    Reflect.ownKeys({ ...seen[0] }).filter((name) =>
+      typeof name !== "string" || /json|text|bytes/.test(name)
+    ),
+    [],
+  );
+});
