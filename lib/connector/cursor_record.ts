@@ -6,8 +6,8 @@ import type { Record } from "../../proto/messages/common.ts";
 export type CursorRecord = MessageInit<Record> & {
   /**
    * The position after this record: an LSN, a page token, a file and a byte. It should also name
-   * the thing that it is a position in. The idempotency key is made from it, so records that share
-   * a cursor need an `id.idempotencyKey` of their own.
+   * the thing that it is a position in. The idempotency key is made from it. If the records of a page
+   * share the cursor after that page, yield them in one array.
    */
   readonly cursor: string;
   /** True if only the cursor moves, and there is no record. @default false */

@@ -2,6 +2,8 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { globSync } from "node:fs";
 import config from "../../deno.json" with { type: "json" };
+import { pause } from "../../lib/base/pause.ts";
+import { serveSink } from "../../lib/connector/serve_sink.ts";
 import { serveSource } from "../../lib/connector/serve_source.ts";
 import { freePorts } from "../fixtures/free_ports.ts";
 import { HostedRouter, onLoopback } from "../fixtures/hosted_router.ts";
@@ -248,4 +250,35 @@ Deno.test("the file with generate and log in the manual runs as it stands", asyn
   await router.apply(pageExample("../connectors"));
   await until(() => router.logged.length === 3);
   assertEquals(router.logged, ["tick 1", "tick 2", "tick 3"]);
+});
+
+Deno.test("an update of a hosted source does not repeat the records in flight", async () => {
+  const file = (count: number) =>
+    ticks(`rate: 1000, count: ${count}, template: "{{n}}"`).replace(
+      "connector: log",
+      "sink: slow",
+    );
+  await using router = await HostedRouter.start();
+  const written: string[] = [];
+  let delayMs = 100;
+  await using _sink = await serveSink(async ({ payload }) => {
+    await pause(delayMs);
+    written.push(new TextDecoder().decode(payload));
+  }, {
+    address: "127.0.0.1:0",
+    concurrency: 1,
+    register: {
+      router: router.url,
+      service: { serviceId: "slow-1", name: "slow" },
+    },
+  });
+  await router.apply(file(200));
+  await until(() => written.length > 0);
+  await router.apply(file(201));
+  // The sink stays slow until the new connector is ready.
+  const slowCount = Math.min(200, written.length + 20);
+  await until(() => written.length >= slowCount);
+  delayMs = 0;
+  await until(() => written.includes("201"));
+  assertEquals(written, upTo(201));
 });

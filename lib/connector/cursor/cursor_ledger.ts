@@ -6,7 +6,7 @@ export class CursorLedger {
   /** The number of the first entry. */
   #first: bigint;
   /** The records from the oldest unsettled one on. */
-  readonly #entries: { cursor: string; isSettled: boolean }[] = [];
+  readonly #entries: { cursor?: string | undefined; isSettled: boolean }[] = [];
 
   constructor(cursor: string | undefined, first: bigint) {
     this.#cursor = cursor;
@@ -28,9 +28,14 @@ export class CursorLedger {
     return this.#entries.length;
   }
 
-  /** Adds a record and returns its number. */
-  add(cursor: string): bigint {
+  /**
+   * Adds a record and returns its number. `isShared` is true if the record before has the same
+   * cursor. That cursor then waits for both records.
+   */
+  add(cursor: string, isShared = false): bigint {
     const number = this.next;
+    const last = this.#entries.at(-1);
+    if (isShared && last) last.cursor = undefined;
     this.#entries.push({ cursor, isSettled: false });
     return number;
   }
@@ -54,7 +59,9 @@ export class CursorLedger {
       if (entry) entry.isSettled = true;
     }
     let count = 0;
-    while (entries[count]?.isSettled) this.#cursor = entries[count++]!.cursor;
+    while (entries[count]?.isSettled) {
+      this.#cursor = entries[count++]!.cursor ?? this.#cursor;
+    }
     entries.splice(0, count);
     this.#first += BigInt(count);
   }

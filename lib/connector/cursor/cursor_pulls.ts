@@ -2,11 +2,10 @@
 import type { RecordAck } from "../../../proto/messages/source.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import type { Yielded } from "../batched_records.ts";
-import type { CursorSource } from "../cursor_record.ts";
 import type { PullStart } from "../serve_source.ts";
 import type { NumberedSource } from "../source_service.ts";
 import { CursorRead, type CursorReadParts } from "./cursor_read.ts";
-import type { CursorStore } from "./cursor_store.ts";
+import { type CursorStore, firstNumber } from "./cursor_store.ts";
 
 export class CursorPulls implements NumberedSource {
   readonly #parts: Omit<CursorReadParts, "sourceId" | "partition">;
@@ -15,7 +14,7 @@ export class CursorPulls implements NumberedSource {
 
   /** `report` gets the errors of saving a cursor. */
   constructor(
-    source: CursorSource,
+    source: CursorReadParts["source"],
     store: CursorStore,
     report: (error: unknown) => void,
   ) {
@@ -35,7 +34,7 @@ export class CursorPulls implements NumberedSource {
     const latest = await store.load(sourceId, partition);
     const epoch = await store.epoch(sourceId, partition);
     const cursor = latest?.epoch === epoch ? latest.cursor : undefined;
-    const saved = { cursor, reserved: latest?.reserved ?? 1n, epoch };
+    const saved = { cursor, reserved: latest?.reserved ?? firstNumber, epoch };
     if (signal.aborted) return;
     const parts = { ...this.#parts, sourceId, partition };
     const read = new CursorRead(parts, saved, positions.get(partition) ?? 0n);

@@ -13,10 +13,17 @@ import type { CursorRecord, CursorSource } from "../cursor_record.ts";
 import { cursorLagRecordsMax, cursorNumbers, cursorSaveMs } from "../limits.ts";
 import { isNeverAccepted } from "../source_service.ts";
 import { CursorLedger } from "./cursor_ledger.ts";
-import type { CursorStore, SavedCursor } from "./cursor_store.ts";
+import {
+  type CursorStore,
+  firstNumber,
+  type SavedCursor,
+} from "./cursor_store.ts";
 
 export interface CursorReadParts {
-  readonly source: CursorSource;
+  readonly source: CursorSource & {
+    /** False if a cursor never lies beyond a later record. Comparing large cursors is slow. */
+    readonly sharesCursors?: boolean;
+  };
   readonly store: CursorStore;
   readonly report: (error: unknown) => void;
   readonly sourceId: string;
@@ -31,14 +38,21 @@ export class CursorRead {
   /** Aborts when the read takes no more records. Acks can still arrive. */
   readonly #ending = new AbortController();
   #saved: SavedCursor;
+  /** The end of the numbers that earlier reads had reserved when this one started. */
+  readonly #reservedBefore: bigint;
   #isReserved = false;
+  /** The cursor of the last record, and how many records before it have the same one. */
+  #lastCursor: string | undefined;
+  #repeats = 0;
   #saving: Promise<void> | undefined;
   #wake: () => void = () => {};
 
-  /** `position` is the number after the committed offset. */
+  /** `position` is above all numbers that the router knows. */
   constructor(parts: CursorReadParts, saved: SavedCursor, position: bigint) {
     const first = saved.reserved > position ? saved.reserved : position;
     this.#parts = parts;
+    this.#reservedBefore = saved.reserved;
+    this.#lastCursor = saved.cursor;
     this.#ledger = new CursorLedger(saved.cursor, first);
     this.#saved = { ...saved, reserved: first + cursorNumbers };
   }
@@ -52,13 +66,15 @@ export class CursorRead {
     pulling.addEventListener("abort", end);
     try {
       const { cursor } = this.#saved;
-      for await (const item of source.read({ partition, cursor, signal })) {
+      const items = source.read({ partition, cursor, signal });
+      for await (const item of untilAborted(items, signal)) {
         const records: readonly CursorRecord[] = Array.isArray(item)
           ? item
           : [item];
         const next = this.#ledger.next + BigInt(records.length);
         if (signal.aborted || next > this.#saved.reserved) break;
         if (records.length > 0 && !this.#isReserved) await this.#reserve();
+        if (signal.aborted) break;
         yield this.#numbered(records);
         await this.#settledBut(cursorLagRecordsMax);
       }
@@ -100,23 +116,33 @@ export class CursorRead {
 
   async #reserve(): Promise<void> {
     const { store, sourceId, partition } = this.#parts;
+    // The source can be idle for days before its first record.
+    const { reserved = firstNumber } = await store.load(sourceId, partition) ??
+      {};
+    if (reserved !== this.#reservedBefore) return this.#ending.abort();
     await store.save(sourceId, partition, this.#saved);
     this.#isReserved = true;
   }
 
   #numbered(records: readonly CursorRecord[]): MessageInit<Record>[] {
-    const { sourceId, partition } = this.#parts;
+    const { sourceId, partition, source: { sharesCursors = true } } =
+      this.#parts;
     for (const record of records) requiredString("cursor", record?.cursor);
     const numbered: MessageInit<Record>[] = [];
     for (const { cursor, skip, id, ...record } of records) {
+      this.#repeats = !skip && sharesCursors && cursor === this.#lastCursor
+        ? this.#repeats + 1
+        : 0;
+      this.#lastCursor = cursor;
       if (skip) {
         this.#ledger.skip(cursor);
         continue;
       }
+      const repeat = this.#repeats > 0 ? `#${this.#repeats}` : "";
       const idempotencyKey = id?.idempotencyKey?.length
         ? id.idempotencyKey
-        : encoder.encode(`${sourceId}/${partition}/${cursor}`);
-      const sequenceNumber = this.#ledger.add(cursor);
+        : encoder.encode(`${sourceId}/${partition}${repeat}/${cursor}`);
+      const sequenceNumber = this.#ledger.add(cursor, this.#repeats > 0);
       numbered.push({
         id: { sourceId, partition, sequenceNumber, idempotencyKey },
         ...record,
@@ -162,8 +188,11 @@ export class CursorRead {
   async #save(cursor: string): Promise<void> {
     const { source, store, sourceId, partition } = this.#parts;
     const latest = await store.load(sourceId, partition);
-    if (latest && latest.reserved > this.#saved.reserved) {
-      // A later read has the partition, and its cursor must stay.
+    if (
+      latest?.epoch !== this.#saved.epoch ||
+      latest.reserved > this.#saved.reserved
+    ) {
+      // The cursor of a later read, or of a restored backup, must stay.
       this.#isReserved = false;
       return this.#ending.abort();
     }
@@ -171,5 +200,24 @@ export class CursorRead {
     await store.save(sourceId, partition, saved);
     this.#saved = saved;
     await source.stored?.(partition, cursor);
+  }
+}
+
+/** Stops waiting when `signal` aborts, even if the source ignores it and waits for its next record. */
+async function* untilAborted<T>(
+  items: AsyncIterable<T>,
+  signal: AbortSignal,
+): AsyncGenerator<T> {
+  const iterator = (async function* () {
+    yield* items;
+  })();
+  try {
+    while (!signal.aborted) {
+      const { done, value } = await abortable(iterator.next(), signal);
+      if (done) return;
+      yield value;
+    }
+  } finally {
+    iterator.return().catch(() => {});
   }
 }

@@ -2,6 +2,9 @@
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { SaveCheckpointRequest } from "../../../proto/messages/checkpoint.ts";
 
+/** The first sequence number of a partition. */
+export const firstNumber = 1n;
+
 /** The progress of a partition. */
 export interface SavedCursor {
   /** The cursor of the last settled record. */

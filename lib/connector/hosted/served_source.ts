@@ -18,6 +18,7 @@ export class ServedSource {
     this.#open = open;
     this.#numbered = "listen" in open ? new Deliveries(open) : new CursorPulls(
       {
+        sharesCursors: false,
         read: (start) => open.read(start),
         stored: (partition, cursor) => open.stored?.(partition, cursor),
       },

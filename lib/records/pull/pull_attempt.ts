@@ -167,8 +167,16 @@ export class PullAttempt implements SourceListener {
    */
   async #request(signal: AbortSignal): Promise<Uint8Array> {
     const { sourceId, consumerId, partition, inFlightMax } = this.#target;
-    const { channels, progress } = this.#ports;
-    const positions = await progress.positions(sourceId, signal);
+    const { channels, progress, intake } = this.#ports;
+    const positions = new Map(await progress.positions(sourceId, signal));
+    if (this.#target.renumbers) {
+      // After a restore, this router knows numbers above the offset and above the checkpoint.
+      const own = partition ?? 0;
+      const { lastNumber = -1n } = intake.numbers(sourceId, own, consumerId);
+      if (lastNumber >= (positions.get(own) ?? 0n)) {
+        positions.set(own, lastNumber + 1n);
+      }
+    }
     return pullRequest.encode({
       sourceId,
       consumerId,

@@ -225,13 +225,21 @@ export class PullSupervisor {
     const { sourceId, partition } = target;
     this.#pulledHere.add(sourceId);
     const consumer = `conveyor-${this.#parts.clusterId}`;
-    return new SourcePull({
-      ...target,
-      consumerId: partition === undefined
-        ? consumer
-        : `${consumer}/${partition}`,
-      inFlightMax: Math.max(1, Math.floor(this.#windowRecords / shares)),
-    }, ports);
+    // The cursor must first pass the records in flight. Under new numbers they would arrive twice.
+    const earlier = [...target.renumbers ? this.#stopping : []].filter((
+      { target: other },
+    ) => other.sourceId === sourceId && other.partition === partition);
+    return new SourcePull(
+      {
+        ...target,
+        consumerId: partition === undefined
+          ? consumer
+          : `${consumer}/${partition}`,
+        inFlightMax: Math.max(1, Math.floor(this.#windowRecords / shares)),
+      },
+      ports,
+      earlier,
+    );
   }
 
   #end(key: string, pull: SourcePull): void {

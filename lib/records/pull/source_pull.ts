@@ -37,7 +37,7 @@ export interface PullTarget {
 
 /** The dependencies of pulls. */
 export interface PullPorts {
-  readonly intake: Pick<Flow, "openSource">;
+  readonly intake: Pick<Flow, "openSource" | "numbers">;
   readonly channels: Pick<ChannelPool, "call" | "stream" | "messageBytesMax">;
   readonly progress: PullProgress;
   readonly scheduler: Scheduler;
@@ -61,11 +61,15 @@ export class SourcePull {
   #trouble: ConveyorError | undefined;
   #failures = 0;
 
-  /** Starts the pull. */
-  constructor(target: PullTarget, ports: PullPorts) {
+  /** Starts the pull when the `earlier` ones have ended. */
+  constructor(
+    target: PullTarget,
+    ports: PullPorts,
+    earlier: readonly SourcePull[] = [],
+  ) {
     this.target = target;
     this.#ports = ports;
-    this.#running = this.#begin();
+    this.#running = this.#begin(earlier.map(({ ended }) => ended));
   }
 
   /** Resolves when the pull has ended. */
@@ -91,7 +95,8 @@ export class SourcePull {
     return this.#running;
   }
 
-  async #begin(): Promise<void> {
+  async #begin(earlier: readonly Promise<void>[]): Promise<void> {
+    for (const ended of earlier) await ended;
     const { signal } = this.#draining;
     await pause(pullBeginMs, signal, this.#ports.scheduler);
     // The pull of the first share reads the watermarks of all partitions.

@@ -129,3 +129,59 @@ Deno.test("CursorPulls saves the records in flight before it reports an error of
   await failed;
   assertEquals(store.saved?.cursor, "a");
 });
+
+Deno.test("CursorPulls gives the records of a page their own keys, and passes its cursor after the last one", async () => {
+  const store = new MemoryCursors();
+  const pages: CursorSource = {
+    async *read({ cursor = "" }) {
+      yield [..."aabb"].filter((each) => each > cursor).map((cursor) => ({
+        cursor,
+      }));
+    },
+  };
+  const first = await replica(store, pages);
+  await first.finish({}, {}, {});
+  assertEquals(store.saved?.cursor, "a");
+  assertEquals(first.sent, ["1 s/0/a", "2 s/0#1/a", "3 s/0/b", "4 s/0#1/b"]);
+  assertEquals((await replica(store, pages)).sent, [
+    "1000000001 s/0/b",
+    "1000000002 s/0#1/b",
+  ]);
+});
+
+Deno.test("CursorPulls ends a read that was idle while another replica read the partition", async () => {
+  const store = new MemoryCursors();
+  const idle = await replica(store, {
+    async *read(start) {
+      yield [];
+      yield* letters.read(start);
+    },
+  });
+  await (await replica(store)).finish({}, {});
+  assertEquals((await idle.pull.next()).done, true);
+  assertEquals(store.saved?.cursor, "b");
+});
+
+Deno.test("CursorPulls ends a read to repeat a record, even if the source ignores its signal", async () => {
+  const { pull, finish } = await replica(new MemoryCursors(), {
+    async *read() {
+      yield { cursor: "a" };
+      await new Promise(() => {});
+    },
+  });
+  let isDone;
+  pull.next().then(({ done }) => isDone = done);
+  await finish({ status: AckStatus.Duplicate });
+  await new Promise((resolve) => setImmediate(resolve));
+  assertEquals(isDone, true);
+});
+
+Deno.test("CursorPulls keeps the cursor of a restored backup from before a reset", async () => {
+  const store = new MemoryCursors();
+  await (await replica(store)).finish({}, {});
+  const backup = { saved: store.saved, resets: store.resets++ };
+  const running = await replica(store);
+  Object.assign(store, backup);
+  await running.finish({});
+  assertEquals((await replica(store)).sent, ["1000000001 s/0/c"]);
+});

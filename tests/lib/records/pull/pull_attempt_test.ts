@@ -5,6 +5,7 @@ import { codecOf } from "../../../../proto/codec.ts";
 import {
   type AckRequest,
   AckStatus,
+  type PullRequest,
 } from "../../../../proto/messages/source.ts";
 import { schema } from "../../../../proto/schema.ts";
 import { straight } from "../../../fixtures/flow_pipelines.ts";
@@ -19,18 +20,30 @@ import { until } from "../../../fixtures/until.ts";
 const ackRequest = codecOf<AckRequest>(
   schema.lookupType("conveyor.source.AckRequest"),
 );
+const pullRequest = codecOf<PullRequest>(
+  schema.lookupType("conveyor.source.PullRequest"),
+);
 
-/** Pulls these batches in one attempt. Returns the acks that the source gets, by sequence number. */
+/**
+ * Pulls these batches in one attempt. Returns the acks that the source gets, by sequence number.
+ * With `onRequest`, the source has cursors.
+ */
 async function pull(
   world: FlowWorld,
   batches: readonly (readonly Fields[])[],
+  onRequest?: (request: PullRequest) => void,
 ): Promise<Map<number, string>> {
   world.serve("archive", writesAll);
   world.flow.setPipeline(straight());
   const acks = new Map<number, string>();
   const channels = {
     messageBytesMax: 1_000_000,
-    stream: async function* () {
+    stream: async function* (
+      _url: string,
+      _method: unknown,
+      request: Uint8Array,
+    ) {
+      onRequest?.(pullRequest.decode(request));
       for (const records of batches) {
         yield await Promise.resolve(
           inLatin1(recordBatchMessage.encode({ records })),
@@ -52,6 +65,7 @@ async function pull(
       url: "",
       consumerId: "router",
       inFlightMax: 100,
+      renumbers: onRequest !== undefined,
     },
     {
       intake: world.flow,
@@ -111,4 +125,14 @@ for (
 Deno.test("PullAttempt rejects a record that is too large, and continues after it", () => {
   const large = order(2, { payload: new Uint8Array(200_000) });
   return assertSkipsSecond([[order(1)], [large], [order(3), order(4)]]);
+});
+
+Deno.test("PullAttempt starts a source with cursors above all known numbers, even if a restore has lowered the offset", async () => {
+  const world = new FlowWorld();
+  const starts: PullRequest["start"][] = [];
+  for (const batches of [[[order(7)]], []]) {
+    await pull(world, batches, ({ start }) => starts.push(start));
+  }
+  assertEquals(starts, [[], [{ partition: 0, nextSequence: 8n }]]);
+  await world.flow.close();
 });

@@ -37,6 +37,7 @@ async function pulling(
     flow: {},
     channels,
     intake: {
+      numbers: () => ({}),
       openSource: () => {
         throw new ConveyorError(Code.Unavailable, "nothing is taken");
       },
