@@ -105,7 +105,7 @@ export class AdminClient extends Client {
   ): Promise<string> {
     const message = await this.call(
       methods.createPipeline,
-      { config: messageOf(config) },
+      { config: await this.#supported(config, options) },
       options,
     );
     refuseUnless(message);
@@ -128,13 +128,32 @@ export class AdminClient extends Client {
       methods.updatePipeline,
       {
         pipelineId: requiredString("pipelineId", pipelineId),
-        config: messageOf(config),
+        config: await this.#supported(config, options),
       },
       options,
     );
     refuseUnless(message);
     for (const warning of message.warnings) onWarning?.(warning);
     return message.version;
+  }
+
+  /** A router of the first release would accept a buffer, and then run the pipeline without it. */
+  async #supported(
+    written: PipelineInit,
+    options: CallOptions,
+  ): Promise<MessageInit<PipelineConfig>> {
+    const config = messageOf(written);
+    const isHosted = config?.buffer || Array.isArray(config?.stages) &&
+        config.stages.some((stage) => stage?.connector || stage?.function);
+    if (!isHosted) return config;
+    const { hostsStages } = await this.call(methods.getPipeline, {
+      pipelineId: "any",
+    }, options);
+    if (hostsStages) return config;
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      "Cannot apply a pipeline with a connector, a function or a buffer: the router must be updated to this version",
+    );
   }
 
   /**

@@ -492,12 +492,17 @@ export interface GetPipelineRequest {
 
 /** A pipeline. */
 export interface GetPipelineResponse {
-  /** Whether the pipeline exists. If not, all other fields are absent. */
+  /** Whether the pipeline exists. If not, config and status are absent. */
   found: boolean;
   /** The pipeline. */
   config?: PipelineConfig | undefined;
   /** Its status. */
   status?: PipelineStatus | undefined;
+  /**
+   * True if this router knows connectors, functions and buffers. The first
+   * release does not.
+   */
+  hostsStages: boolean;
 }
 
 /** Status of a pipeline. */

@@ -4,12 +4,13 @@
  * pushes records through a transform to a sink, first through the router, then through the sidecar of their
  * pod.
  */
-import { assertEquals } from "@std/assert";
-import { AdminClient } from "@conveyor/grpc";
+import { assertEquals, assertRejects } from "@std/assert";
+import { AdminClient, ConveyorError } from "@conveyor/grpc";
 import { unpackReleased } from "../fixtures/released_source.ts";
 import { line } from "../fixtures/router_setup.ts";
 import { ServerProcess } from "../fixtures/server_process.ts";
 
+const present = new URL("../../", import.meta.url).pathname;
 const records = 1_000;
 const peer = "tests/fixtures/version_peer.ts";
 /** Processes reach only this machine. */
@@ -43,6 +44,7 @@ async function run({ router, sidecar, programs }: Mix): Promise<void> {
   ]).url();
   await using admin = await AdminClient.connect(url);
   await admin.createPipeline(line("transform", "sink"));
+  if (router !== present) await assertRefusesHosted(admin);
   const [transform, sink] = ["transform", "sink"].map((kind) =>
     start(programs, peer, [kind, url])
   ) as [ServerProcess, ServerProcess];
@@ -66,6 +68,29 @@ async function run({ router, sidecar, programs }: Mix): Promise<void> {
   await sink.line(`stored ${2 * records}.`);
 }
 
+/** `rolling_update.ts` checks the same through a newer router of a mixed cluster. */
+async function assertRefusesHosted(admin: AdminClient): Promise<void> {
+  for (const id of ["line", "new"]) {
+    for (
+      const hosted of [
+        { buffer: { name: "jetstream" } },
+        {
+          stages: [line("sink").stages[0]!, {
+            id: "sink",
+            connector: { name: "log" },
+          }],
+        },
+      ]
+    ) {
+      await assertRejects(
+        () => admin.putPipeline({ ...line("sink"), ...hosted, id }),
+        ConveyorError,
+        "the router must be updated",
+      );
+    }
+  }
+}
+
 async function push(source: ServerProcess): Promise<void> {
   assertEquals(
     await source.line("pushed"),
@@ -84,7 +109,6 @@ export async function runMixes(): Promise<readonly string[]> {
   const folder = await Deno.makeTempDir();
   try {
     await unpackReleased(folder);
-    const present = new URL("../../", import.meta.url).pathname;
     const released = `${folder}/`;
     await Deno.copyFile(`${present}${peer}`, `${released}${peer}`);
     const names: string[] = [];

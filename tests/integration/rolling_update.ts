@@ -120,6 +120,7 @@ async function update(
     await changeAll(urls, step);
     await compareStates(urls);
     await tryReset(node.url, step, cluster.nodes.length - 1);
+    await tryHosted(node.url, step === cluster.nodes.length - 1);
     await compareStates(urls);
     load.resume();
   }
@@ -165,6 +166,30 @@ async function tryReset(
   assert(error instanceof ConveyorError, `the reset of step ${step} was done`);
   assertEquals(error.code, Code.FailedPrecondition);
   assertMatch(error.message, /node [123].* must be updated/);
+}
+
+/** Creates a pipeline with connectors, and adds one to a pipeline. Both need every node updated. */
+async function tryHosted(url: string, isUpdated: boolean): Promise<void> {
+  await using admin = await AdminClient.connect(url);
+  const hosted = (id: string) => ({
+    id,
+    stages: [{ id: "in", source: "others" }, {
+      id: "out",
+      connector: { name: "log" },
+    }],
+    edges: [{ fromStage: "in -> out" }],
+  });
+  await admin.createPipeline({ ...line("store"), id: "plain", enabled: false });
+  for (
+    const change of [
+      () => admin.createPipeline(hosted("hosted")),
+      () => admin.updatePipeline("plain", hosted("plain")),
+    ]
+  ) {
+    const answer = await change().then(() => "done", ({ message }) => message);
+    assertMatch(answer, isUpdated ? /^done$/ : /node [123].* must be updated/);
+  }
+  await admin.deletePipeline("plain");
 }
 
 /** Waits until all routers have the same state. */

@@ -200,9 +200,10 @@ export class AdminHandler implements AdminHandlers {
     requiredString("pipeline_id", pipelineId);
     const state = await this.#replicated.upToDate(signal);
     const pipeline = state.pipelines.get(pipelineId);
-    if (pipeline === undefined) return { found: false };
+    if (pipeline === undefined) return { found: false, hostsStages: true };
     return {
       found: true,
+      hostsStages: true,
       config: configOf(pipeline),
       status: await this.#statusOf(pipeline, includeSidecars),
     };
