@@ -51,9 +51,10 @@ export class PodActivity {
     const unplaced = table.unplaced(pipelineId);
     if (report === undefined || unplaced.size === 0) return report;
     const stages = new Map(report.stages);
-    for (const [stageId, service] of unplaced) {
+    for (const [stageId, message] of unplaced) {
       const stage = stages.get(stageId);
-      if (stage) stages.set(stageId, { ...stage, trouble: missing(service) });
+      const trouble: Failure = { code: "UNAVAILABLE", message };
+      if (stage) stages.set(stageId, { ...stage, trouble });
     }
     return { ...report, stages };
   }
@@ -98,11 +99,4 @@ export class PodActivity {
     }
     return "";
   }
-}
-
-function missing(service: string): Failure {
-  return {
-    code: "UNAVAILABLE",
-    message: `no pod has a working service ${quote(service)}`,
-  };
 }

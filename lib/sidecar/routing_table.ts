@@ -3,6 +3,8 @@
  * in another one, or nowhere yet. Stages whose records are pulled run at a router. The table is
  * read for each call, so records in flight follow a stage that moves.
  */
+import { quote } from "../base/errors.ts";
+import { isHosted } from "../metadata/state/pipeline_outline.ts";
 import type {
   CallLimits,
   InstanceRequest,
@@ -71,7 +73,7 @@ export class RoutingTable implements ServiceDirectory {
    * which keeps them for consumers.
    */
   set(
-    { pipelineId, stages }: PipelineAssignment,
+    { pipelineId, stages, config }: PipelineAssignment,
     pulled: ReadonlySet<string> = new Set(),
   ): void {
     const routers = this.#parts.routers.map((url): Place => ({
@@ -87,14 +89,22 @@ export class RoutingTable implements ServiceDirectory {
     const unplaced = stages.filter(({ stageId, stageType }) =>
       stageType !== StageType.Source && places.get(stageId)!.length === 0
     );
+    const hosted = new Set(config?.stages.filter(isHosted).map(({ id }) => id));
     this.#unplaced.set(
       pipelineId,
-      new Map(unplaced.map((stage) => [stage.stageId, stage.serviceName])),
+      new Map(
+        unplaced.map(({ stageId, serviceName }) => [
+          stageId,
+          hosted.has(stageId)
+            ? "a sidecar runs no connector and no function: push these records to a router"
+            : `no pod has a working service ${quote(serviceName)}`,
+        ]),
+      ),
     );
     this.#replace(pipelineId, places);
   }
 
-  /** Stages of a pipeline whose service is in no pod, with the names of the services. */
+  /** Stages of a pipeline that no pod runs, each with the reason. */
   unplaced(pipelineId: string): ReadonlyMap<string, string> {
     return this.#unplaced.get(pipelineId) ?? new Map();
   }

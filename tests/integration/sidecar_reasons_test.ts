@@ -87,6 +87,16 @@ Deno.test("a sidecar reports why records wait or are refused, to the source and 
     'source "stranger" is not a service of sidecar "pod-1": add "stranger=source" to LOCAL_SERVICES',
   );
 
+  await admin.createPipeline({
+    ...line("out"),
+    id: "hosted",
+    stages: [source!, { id: "out", connector: { name: "log" } }],
+  });
+  await until(async () =>
+    await troubleOf("hosted", "out") ===
+      "sidecar pod-1: UNAVAILABLE: a sidecar runs no connector and no function: push these records to a router"
+  );
+
   // Another pipeline that accepts the record must not delay its ack.
   await using counted = await SourceClient.connectToSidecar(url, "numbers", {
     pipelineId: "whole",

@@ -62,7 +62,7 @@ export function hostedCountIn(config: Uint8Array): number {
 
 const hostedCounts = new WeakMap<Uint8Array, number>();
 
-function isHosted(stage: Stage): boolean {
+export function isHosted(stage: Stage): boolean {
   return stage.connector !== undefined || stage.function !== undefined;
 }
 
