@@ -63,11 +63,22 @@ export function secretHider(secrets: Secrets): (message: string) => string {
 
 /** Messages can have a secret in a URL, in quotes and cut short, or only its password. */
 function spellingsOf(secret: string): readonly string[] {
+  const password = URL.canParse(secret) ? new URL(secret).password : "";
   return [
     secret,
     encodeURIComponent(secret),
     JSON.stringify(secret).slice(1, -1),
     quote(secret).slice(1, -1),
-    URL.canParse(secret) ? new URL(secret).password : "",
+    password,
+    decoded(password || secret),
   ];
+}
+
+/** A server gets the password of a URL without its percent-encoding. */
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
 }

@@ -41,3 +41,15 @@ Deno.test("secretHider() finds a secret in each of its spellings", () => {
     ["at <url>", "bad <url>", '"<long>"', "<long>", "plain"],
   );
 });
+
+Deno.test("secretHider() hides the password of a URL as the server gets it", () => {
+  for (const secret of ["redis://me:p%40ss@127.0.0.1", "p%40ss"]) {
+    const hide = secretHider(
+      new Map([["${env:A}", secret], ["${env:B}", "5%"]]),
+    );
+    assertEquals(
+      hide("unknown command AUTH p@ss"),
+      "unknown command AUTH ${env:A}",
+    );
+  }
+});
