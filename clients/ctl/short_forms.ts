@@ -68,7 +68,11 @@ function functionFields(
   faults: Faults,
   read: ReadBeside,
 ): unknown {
-  if (typeof form === "string") return { code: form };
+  if (typeof form === "string") {
+    return /^\S+\.m?[jt]s$/.test(form)
+      ? faults.add(path, `must be code, or { file: ${form} }`, form)
+      : { code: form };
+  }
   if (!isMapping(form) || !Object.hasOwn(form, "file")) return form;
   const { file, ...rest } = form;
   if (typeof file !== "string" || Object.hasOwn(rest, "code")) {

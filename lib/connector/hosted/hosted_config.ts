@@ -29,10 +29,12 @@ export function checkPipeline(written: PipelineConfig): {
   const others = [
     ...compiled.kind === "invalid" ? compiled.faults : [],
     ...bufferFaults(config, compiled.kind === "valid"),
-  ];
+  ].map(writtenAt);
+  // A misspelt stage in a chain is a fault of two edges.
+  const distinct = new Map(others.map((each) => [JSON.stringify(each), each]));
   return {
     config,
-    faults: [...faults, ...others.map(writtenAt), ...hostedFaults(config)],
+    faults: [...faults, ...distinct.values(), ...hostedFaults(config)],
   };
 }
 

@@ -39,17 +39,39 @@ export function longForm(written: PipelineConfig): LongForm {
     config: { ...written, stages, edges },
     faults: faults.list(),
     writtenAt: ({ field, description }) => ({
-      field: field.replace(
-        /(?<=^edges\[)\d+/,
-        (at) => `${origins[Number(at)]}`,
-      ),
+      field: writtenField(field, written, origins),
       description,
     }),
   };
 }
 
+/** `origins` has the index of the written edge for each long one. */
+function writtenField(
+  field: string,
+  { edges, stages }: PipelineConfig,
+  origins: readonly number[],
+): string {
+  return field.replace(/^edges\[(\d+)\](\.\w+_stage)?/, (_, at, end = "") => {
+    const origin = origins[at]!;
+    return `edges[${origin}]${isChain(edges[origin]!) ? "" : end}`;
+  }).replace(
+    /(?<=^stages\[(\d+)\]\.)service_selector\.service_name/,
+    (long, at) => kindOf(stages[at]!)?.replace("Service", "") ?? long,
+  );
+}
+
+function kindOf(stage: Stage): keyof typeof typeOf | undefined {
+  return (Object.keys(typeOf) as (keyof typeof typeOf)[]).find((kind) =>
+    stage[kind] !== undefined
+  );
+}
+
+function isChain({ fromStage, toStage }: Edge): boolean {
+  return toStage === "" && fromStage.includes("->");
+}
+
 function edgesOf(edge: Edge): readonly Edge[] {
-  if (edge.toStage !== "" || !edge.fromStage.includes("->")) return [edge];
+  if (!isChain(edge)) return [edge];
   const ids = edge.fromStage.split("->").map((id) => id.trim());
   return ids.slice(1).map((toStage, at) => ({
     ...edge,
@@ -69,8 +91,7 @@ function longStage(
     const implied = stage.function ? StageType.Transform : end;
     return { ...stage, stageType: stage.stageType || implied };
   }
-  const kind = (Object.keys(typeOf) as (keyof typeof typeOf)[])
-    .find((each) => stage[each] !== undefined);
+  const kind = kindOf(stage);
   if (kind === undefined) return stage;
   const { [kind]: serviceName, ...long } = stage;
   if (stage.stageType || stage.serviceSelector?.serviceName) {

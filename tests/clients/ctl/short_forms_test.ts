@@ -79,12 +79,14 @@ stages:
   - { id: a, connector: { generate: null, rate: 1 } }
   - { id: b, function: { file: b.ts, code: x } }
   - { id: c, sink: c, connector: log }
+  - { id: d, function: d.ts }
 edges: [a > b]`),
     [
       'f:3: stages[0].connector must be one name with its options, such as { kafka: { topic: orders } }, found "generate, rate"',
       'f:4: stages[1].function.file must be a path, in place of "code", found "b.ts"',
       "f:5: stages[2] must have only one of connector, sink",
-      'f:6: edges[0] must be a mapping, or stages such as "a -> b", found "a > b"',
+      'f:6: stages[3].function must be code, or { file: d.ts }, found "d.ts"',
+      'f:7: edges[0] must be a mapping, or stages such as "a -> b", found "a > b"',
     ],
   );
 });
@@ -96,4 +98,19 @@ Deno.test("every connector that a file can name has a driver", () => {
       !!sink,
     ], name);
   }
+});
+
+Deno.test("a fault in a short form is reported once, at the field that the file has", () => {
+  assertEquals(
+    faultsOf(`id: p
+stages:
+  - { id: a, source: "" }
+  - { id: clean, transform: clean }
+  - { id: c, sink: c }
+edges: [a -> claen -> c]`),
+    [
+      'f:3: stages[0].source must not be empty, found ""',
+      'f:6: edges[0] must be the id of a stage, such as "clean", found "claen"',
+    ],
+  );
 });

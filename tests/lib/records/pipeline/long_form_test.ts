@@ -31,7 +31,7 @@ Deno.test("longForm() writes out chains and kinds, and leaves the long form as i
     [2, 3].map((at) =>
       writtenAt({ field: `edges[${at}].to_stage`, description: "" }).field
     ),
-    ["edges[0].to_stage", "edges[1].to_stage"],
+    ["edges[0]", "edges[1].to_stage"],
   );
 });
 
