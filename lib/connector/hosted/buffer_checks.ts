@@ -37,10 +37,12 @@ export function bufferFaults(
   if (buffer === undefined) return faults.list();
   if (buffer.name === bufferName) {
     readOptions({ ...buffer, role: "sink" }, "buffer", faults);
-  } else {faults.addDescription(
+  } else {
+    faults.addDescription(
       `buffer.${buffer.name}`,
       unknownName("a buffer", buffer.name, [bufferName]),
-    );}
+    );
+  }
   if (compiles) {
     checkConditions(config, faults);
     checkAddedStages(config, faults);

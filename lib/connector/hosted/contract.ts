@@ -91,7 +91,7 @@ export interface Reader {
   /**
    * Yields the records after the cursor, in arrays of any size. If it throws or ends, the host
    * reads again after a pause, from the cursor of the last settled record. The first array, even
-   * an empty one, clears the error of the read before from the status. A cursor must not lie beyond
+   * an empty one, clears the previous error from the status. A cursor must not lie beyond
    * a later record, and records that share a cursor need an `id.idempotencyKey` each.
    */
   read(start: ReadStart): AsyncIterable<readonly CursorRecord[]>;
