@@ -42,12 +42,6 @@ const exactJson = ["parse", "raw-json", "is-raw-json", "stringify"].map((
   name,
 ) => `modules/es.json.${name}`);
 
-/** hpack/latin1.ts calls `toString` of Buffer on plain arrays. Node.js 20 looks this method up on them. */
-const latin1Slice =
-  `Object.defineProperty(Uint8Array.prototype, "latin1Slice", {
-  value: Buffer.prototype.latin1Slice, writable: true, configurable: true });
-`;
-
 const entries = Object.values(manifest.exports).map(posix.normalize);
 
 /** `deno check` checks the types, so the compiler only writes. */
@@ -69,7 +63,7 @@ export function compile(modules: readonly string[]): Map<string, string> {
   const files = new Map([
     ["manifest.js", `export default ${JSON.stringify(manifest)};\n`],
     ["no_builtins.js", ""],
-    ["node_builtins.js", importsOf(builtins) + latin1Slice],
+    ["node_builtins.js", importsOf(builtins)],
     ["node_json.js", importsOf(exactJson)],
   ]);
   const roots = [...modules, ...standIns.values()].map((path) =>

@@ -6,7 +6,6 @@
 import { Buffer } from "node:buffer";
 
 const questionMark = 0x3f;
-const { toString } = Buffer.prototype;
 
 /** Reads the text in a range of `bytes`. */
 export function readLatin1(
@@ -14,7 +13,8 @@ export function readLatin1(
   start: number,
   end: number,
 ): string {
-  return toString.call(bytes, "latin1", start, end);
+  return Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start)
+    .toString("latin1");
 }
 
 /** The byte that is sent for a character. */
