@@ -160,7 +160,10 @@ Deno.test("the settings in the manual exist", async () => {
 
 Deno.test("the table of settings in the manual is complete", async () => {
   const text = await Deno.readTextFile(`${root}docs/operations.md`);
-  const rows = text.matchAll(/^\| `--([\w-]+)` +\| `([\w.]+)`/gm);
+  const section = text.split("\n## ").find((each) =>
+    each.startsWith("Settings")
+  )!;
+  const rows = section.matchAll(/^\| `--([\w-]+)` +\| `([\w.]+)`/gm);
   assertEquals(
     [...rows].map(([, flag, key]) => `${flag} ${key}`).sort(),
     serverSettings.map(({ flag, key }) => `${flag} ${key}`).sort(),

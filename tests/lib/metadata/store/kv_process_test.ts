@@ -45,6 +45,10 @@ Deno.test("KvStore keeps acknowledged data when its process is killed at any mom
 
 const opener = new URL("../../../fixtures/store_opener.ts", import.meta.url);
 
+const imports = {
+  "@std/log": import.meta.resolve("../../../../lib/offline/std_log/mod.ts"),
+};
+
 /** The output of another process that opens the directory. */
 async function openedBy(
   directory: string,
@@ -57,7 +61,9 @@ async function openedBy(
     args: [
       "run",
       "--quiet",
+      // The project's config would switch Deno KV on.
       "--no-config",
+      `--import-map=data:application/json,${JSON.stringify({ imports })}`,
       "--no-prompt",
       ...flags,
       opener.href,
