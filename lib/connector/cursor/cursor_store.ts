@@ -26,9 +26,9 @@ export interface CursorStore {
 /** Distinguishes cursors from the checkpoints that services save themselves. */
 const cursorCheckpointId = "conveyor/cursor";
 
-/** The service id of a partition's checkpoint. */
+/** The service id of a partition's checkpoint. No stage has a name that ends with a slash. */
 export function cursorKey(sourceId: string, partition: number): string {
-  return partition === 0 ? sourceId : `${sourceId}/${partition}`;
+  return partition === 0 ? sourceId : `${sourceId}/${partition}/`;
 }
 
 export function checkpointOf(
