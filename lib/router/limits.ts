@@ -82,6 +82,8 @@ export const hostedStagesMax = 256;
 export const connectorBackoffMsMax = 30_000;
 /** Time for a connector to check its options or to remove what it created. After it the operator gets a warning. */
 export const connectorStepMs = 12_000;
+/** Time for a Worker to answer a ping after a call has timed out. After it the Worker restarts. */
+export const connectorPingMs = 10_000;
 /** Time for a connector to close its connections. After it the Worker is ended. */
 export const connectorCloseMs = 2_000;
 /** Pause between two questions for the partitions of a hosted source. */

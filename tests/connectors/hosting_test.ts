@@ -116,7 +116,7 @@ Deno.test("a connector gets only the secrets that the operator has granted, and 
   );
 });
 
-Deno.test("a connector that crashes shows in the status, and restarts without a loss", () =>
+Deno.test("a connector that crashes or blocks shows in the status, and restarts without a loss", () =>
   inFolder(async (folder) => {
     const driver = import.meta.resolve(
       "../../lib/connector/builtin/log/sink.ts",
@@ -130,7 +130,12 @@ Deno.test("a connector that crashes shows in the status, and restarts without a 
       deno: [...onLoopback, "--no-lock", `--import-map=${folder}/map.json`],
     });
     await Deno.writeTextFile(`${router.folder}/crash`, "");
-    await router.apply(ticks('rate: 1000, count: 2, template: "{{n}}"'));
+    await router.apply(
+      ticks('rate: 1000, count: 2, template: "{{n}}"').replace(
+        "log",
+        "log, retry: { attempt_timeout: 5s }",
+      ),
+    );
     await until(() =>
       router.process.lines.filter((line) => line.includes("Connector restarts"))
         .length >= 5
@@ -139,7 +144,9 @@ Deno.test("a connector that crashes shows in the status, and restarts without a 
       (await router.ctl("status", "ticks")).stdout,
       "Connector log crashed: a bug in a library",
     );
-    await Deno.remove(`${router.folder}/crash`);
+    await Deno.rename(`${router.folder}/crash`, `${router.folder}/block`);
+    await router.process.line("its thread was blocked");
+    await Deno.remove(`${router.folder}/block`);
     await until(() => router.logged.length === 2);
     assertEquals(router.logged, upTo(2));
   }));

@@ -59,6 +59,10 @@ export class DriverHost implements WorkerCalls {
     };
   }
 
+  ping(): true {
+    return true;
+  }
+
   async check(): Promise<readonly string[]> {
     const { driver, options, stage, hide } = this.#loaded;
     return (await driver.check?.(options, stage) ?? []).map(hide);

@@ -20,6 +20,7 @@ export type Sharing = number | "local";
 export interface WorkerCalls {
   /** Loads the driver. It is the first call. */
   load(setup: WorkerSetup): Promise<void>;
+  ping(): true;
   check(): Promise<readonly string[]>;
   holds(): Promise<string | undefined>;
   remove(): Promise<void>;

@@ -22,7 +22,7 @@ import type {
 } from "../../connector/hosted/worker_calls.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { ConnectorSettings } from "../../records/pipeline/types.ts";
-import { connectorCloseMs } from "../limits.ts";
+import { connectorCloseMs, connectorPingMs } from "../limits.ts";
 import type { Grants } from "./grants.ts";
 import { nameMissingLibrary } from "./missing_library.ts";
 
@@ -41,6 +41,7 @@ export class ConnectorWorker {
   readonly #link: Link<RouterCalls, WorkerCalls>;
   readonly #hide: (message: string) => string;
   readonly #loaded: Promise<void>;
+  readonly #crashed: (reason: string) => void;
   #endedBy: ConveyorError | undefined;
 
   /** Throws if the options are invalid, or need something that is not granted. */
@@ -59,7 +60,7 @@ export class ConnectorWorker {
     } catch (error) {
       throw this.#hidden(error);
     }
-    const crashed = (reason: string): void => {
+    const crashed = this.#crashed = (reason: string): void => {
       if (this.#endedBy) return;
       onCrash(this.#end(`Connector ${stage.name} crashed: ${hide(reason)}`));
     };
@@ -104,6 +105,14 @@ export class ConnectorWorker {
       throw this.#hidden(error);
     }
   };
+
+  /** Treats the Worker as crashed if its thread is blocked. A slow server does not block it. */
+  async endIfBlocked(): Promise<void> {
+    await this.#loaded;
+    const ping = this.#link.call("ping", undefined).catch(() => true);
+    if (await inTime(connectorPingMs, ping)) return;
+    this.#crashed(`its thread was blocked for ${connectorPingMs} ms`);
+  }
 
   /** Gives the driver a moment to close its connections, then ends the Worker. Idempotent. */
   async close(): Promise<void> {

@@ -47,13 +47,15 @@ export class HostedConnector {
     const call = new AbortController();
     const abort = (): void => call.abort();
     const cancel = timeoutMs &&
-      systemScheduler.after(timeoutMs, () =>
+      systemScheduler.after(timeoutMs, () => {
+        void worker.endIfBlocked();
         call.abort(
           new ConveyorError(
             Code.DeadlineExceeded,
             `Connector ${this.#stage.name} did not answer within ${timeoutMs} ms`,
           ),
-        ));
+        );
+      });
     if (signal?.aborted) abort();
     signal?.addEventListener("abort", abort);
     try {
