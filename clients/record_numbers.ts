@@ -85,7 +85,8 @@ export class RecordNumbers {
       for (const partition of partitionsOf(rejected)) {
         this.#asked.delete(partition);
       }
-      // If the caller pushes them again, they get new numbers. The offset must not wait for the old.
+      // If the caller pushes them again, they get new numbers. The offset must not wait for the old
+      // numbers.
       await this.#client.giveUp(rejected.map(({ id }) => id));
     }
     const doubtful = await this.#doubtful(outcomes);

@@ -199,8 +199,8 @@ export class SourceClient implements AsyncDisposable {
   /**
    * Pushes records. Resolves when each is settled or rejected, with one outcome per record in their
    * order. An identity may leave out the name of the source. Sequence numbers must rise within a
-   * partition. If no record has one, they are numbered above all that the router has seen of their
-   * partitions. A sidecar needs numbers.
+   * partition. If no record has one, they are numbered above the highest number that the router has
+   * seen in their partition. A sidecar needs numbers.
    */
   async push(
     records: readonly MessageInit<Record>[],

@@ -79,7 +79,7 @@ export function saysAll(config: PipelineConfig): boolean {
       codec.encode(withPlainOptions(config)).length;
 }
 
-/** A program can write the options of a connector with spaces, which a file does not keep. */
+/** A program can put white space into the JSON options of a connector. A file does not keep it. */
 function withPlainOptions(config: PipelineConfig): PipelineConfig {
   const plain = (connector: ConnectorConfig): ConnectorConfig => ({
     ...connector,

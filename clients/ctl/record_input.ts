@@ -120,7 +120,7 @@ async function* recordsOf(
   }
 }
 
-/** The readers name the options of a connector. */
+/** Errors of the readers name the options of a connector, but `ctl` has flags. */
 function withFlagNames(fault: string): string {
   return fault.replaceAll(
     /"(encoding|delimiter|skip_lines)"/g,

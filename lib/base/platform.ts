@@ -1,5 +1,5 @@
 /**
- * Hides whether the process runs under Deno or Node.js. The clients, the connector kit and `ctl`
+ * Hides whether the process runs under Deno or Node.js. The clients, the kit and `ctl`
  * run under both, so only this file says `Deno.` for them. For files and sockets they use the
  * `node:` modules, which both have.
  */

@@ -52,7 +52,7 @@ function flagWithValue(
   );
 }
 
-/** The values that a placeholder names: "FILE", or "json|yaml". The letter in "N|earliest" is none. */
+/** The values that a placeholder names: "FILE", or "json|yaml". The N in "N|earliest" is not a value. */
 function valuesOf(placeholder: string): Completion {
   if (placeholder.includes("FILE")) return "files";
   if (!placeholder.includes("|")) return [];

@@ -18,7 +18,7 @@ const launcherVariable = "CONVEYOR_LAUNCHER_PID";
 const launcherCheckMs = 500;
 const isWindows = process.platform === "win32";
 
-/** The packages are those that npm installed. Files of Deno in the current folder do not count. */
+/** Deno uses the packages that npm installed, and ignores its own files in the current folder. */
 const denoFlags = [
   "--allow-all",
   ...manifest.unstable.map((name) => `--unstable-${name}`),

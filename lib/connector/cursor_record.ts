@@ -6,7 +6,7 @@ import type { Record } from "../../proto/messages/common.ts";
 export type CursorRecord = MessageInit<Record> & {
   /**
    * The position after this record: an LSN, a page token, a file and a byte. It should also name
-   * the thing that it is a position in. The idempotency key is made from it. If the records of a page
+   * its topic, table or file. The idempotency key is made from it. If the records of a page
    * share the cursor after that page, yield them in one array.
    */
   readonly cursor: string;

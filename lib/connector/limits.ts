@@ -3,7 +3,7 @@
  * at the limit. If users can set a limit, this is the default of the option.
  */
 
-/** Upper bound for the records that a connector processes at the same time. */
+/** Upper bound for the records that a service processes at the same time. */
 export const recordsAtOnceMax = 10_000;
 
 /**
@@ -46,7 +46,7 @@ export const functionSilenceMsMax = 30_000;
 /** Time and output of one call of a function. The remaining records go into the next call. */
 export const functionBatchMsMax = 1_000;
 export const functionBatchBytesMax = 4 * 1024 * 1024;
-/** The same time for a call whose records run one by one after a crash. */
+/** The time limit of a call whose records run one by one after a crash. */
 export const functionSearchMsMax = 3_000;
 /** Output of a function for one record. With more, the record fails. */
 export const functionResultBytesMax = 60 * 1024 * 1024;

@@ -1,4 +1,4 @@
-/** The options with which a connector registers, and their checks. */
+/** The options for the registration of a service, and their checks. */
 import { dialledHostForm, formOption } from "../base/address_forms.ts";
 import { notAccepted } from "../base/errors.ts";
 import {
@@ -36,7 +36,7 @@ const serviceTypes: { readonly [name: string]: ServiceType } = {
   "conveyor.lookup.LookupService": ServiceType.Lookup,
 };
 
-/** Registration of a connector with a router. */
+/** Registration of a service with a router. */
 export interface RegisterOptions {
   /** Address of the router, or of several of its cluster: `http://`, `https://`, `unix:`. */
   readonly router: string | readonly string[];
@@ -70,7 +70,7 @@ export interface RegisterOptions {
   /**
    * Called with commands of the router: drain, resume, new settings, partitions to release or to
    * take over. Commands come one at a time, in order, after health has changed for a drain or
-   * resume. Errors go to `onError`. The signal aborts when the connector closes.
+   * resume. Errors go to `onError`. The signal aborts when the service closes.
    * @default only health changes
    */
   readonly onCommand?: (

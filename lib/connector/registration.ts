@@ -1,6 +1,6 @@
 /**
- * Keeps a connector registered with a router: registers, sends heartbeats, and deregisters on
- * close. If a router is lost, another one gets the heartbeats. While all are away, the connector
+ * Keeps a service registered with a router: registers, sends heartbeats, and deregisters on
+ * close. If a router is lost, another one gets the heartbeats. While all are away, the service
  * keeps serving, as callers may know its address.
  */
 import { pause } from "../base/pause.ts";
@@ -47,7 +47,7 @@ export class Registration {
   #beating: Promise<void> = Promise.resolve();
 
   /**
-   * `bound` is the address that the connector listens on. `serving` is called when the router
+   * `bound` is the address that the service listens on. `serving` is called when the router
    * drains or resumes it.
    */
   constructor(
@@ -144,7 +144,7 @@ export class Registration {
     }
   }
 
-  /** Sends heartbeats until closing. Registers again if the router has lost the connector. */
+  /** Sends heartbeats until closing. Registers again if the router has lost the service. */
   async #keepAlive(registry: RegistryClient): Promise<void> {
     const { signal } = this.#closing;
     const policy = resolveRetryPolicy();

@@ -1,5 +1,5 @@
 /**
- * The server of every connector: one gRPC service with health checks and reflection, which drains
+ * The server that the kit starts: one gRPC service with health checks and reflection, which drains
  * when the process gets a signal. To close, it deregisters, sets health to NOT_SERVING, refuses new
  * calls, waits for calls in flight until a deadline, and then cancels the rest.
  */
@@ -34,7 +34,7 @@ import { Registration } from "./registration.ts";
 import { drainable } from "./drainable.ts";
 import { orderOption, type RecordOrder } from "./record_order.ts";
 
-/** Options of every connector. */
+/** Options of every service. */
 export interface ConnectorOptions extends RpcServerOptions {
   /**
    * Address to listen on: `host:port`, `[ipv6]:port` or `unix:/path`. Port 0 takes a free one.
@@ -72,7 +72,7 @@ export interface ConnectorOptions extends RpcServerOptions {
   readonly register?: RegisterOptions;
 }
 
-/** A running connector. */
+/** A running service. */
 export interface Connector extends AsyncDisposable {
   /** The address to dial, with the actual port. */
   readonly address: string;

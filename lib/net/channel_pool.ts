@@ -29,7 +29,7 @@ import { asOversized } from "./runtime/oversized.ts";
 const ownServices =
   /^\/conveyor\.(sidecar\.\w+|cluster\.\w+|source\.SourceRouter)\//;
 
-/** The method with which sidecars forward records. */
+/** Sidecars call this method to forward records. */
 const relayPath = "/conveyor.sidecar.SidecarDataPlane/ReceiveRecords";
 
 /** The connection to one address. */

@@ -138,7 +138,7 @@ export const bufferBytesMax = 512 * 1024 * 1024;
 /** The same for one source. */
 export const sourceRecordsMax = 100_000;
 export const sourceBytesMax = 128 * 1024 * 1024;
-/** The part by which the readers of durable buffers together may exceed the limits for all sources. */
+/** Together, the readers of durable buffers may exceed the limits for all sources by this share. */
 export const readerReserve = 0.25;
 /** Parts of a source's limit at which the pressure level rises. */
 export const pressureThresholds: readonly number[] = [0.6, 0.8, 0.9, 0.95];

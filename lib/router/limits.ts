@@ -86,7 +86,7 @@ export const connectorStepMs = 12_000;
 export const connectorPingMs = 10_000;
 /** Time for a connector to close its connections. After it the Worker is ended. */
 export const connectorCloseMs = 2_000;
-/** Pause between two questions for the partitions of a hosted source. */
+/** Pause between two requests for the partitions of a hosted source. */
 export const partitionsLookMs = 3_000;
 /** A sink or function of an old pipeline version stops after this time without a call. */
 export const replacedStageIdleMs = 6_000;

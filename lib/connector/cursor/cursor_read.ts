@@ -1,5 +1,5 @@
 /**
- * One read of a partition with cursors. The router takes a known number for a duplicate, so no
+ * One read of a partition with cursors. The router treats a known number as a duplicate, so no
  * number may be used twice. Each read therefore reserves its numbers in the checkpoint before it
  * sends a record.
  */

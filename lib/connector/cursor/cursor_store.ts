@@ -1,4 +1,4 @@
-/** The place of a source's cursors: one checkpoint for each partition. */
+/** Stores the cursors of a source: one checkpoint for each partition. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { SaveCheckpointRequest } from "../../../proto/messages/checkpoint.ts";
 
@@ -44,7 +44,7 @@ export function checkpointOf(
   };
 }
 
-/** Reads a checkpoint. Undefined if it is not that of a cursor. */
+/** Reads a checkpoint. Undefined if it holds no cursor. */
 export function cursorIn(
   checkpoint:
     | { readonly checkpointId: string; readonly data: Uint8Array }

@@ -1,6 +1,6 @@
 /**
  * Checks the dates of a client certificate, only to explain its refusal. Deno 2.9.6 reports an
- * expired certificate as one of an unknown authority.
+ * unknown authority if a certificate has expired.
  */
 import { X509Certificate } from "node:crypto";
 import { systemClock } from "../../base/clock.ts";

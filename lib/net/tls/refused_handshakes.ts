@@ -13,7 +13,7 @@ import type { grpc } from "../runtime/grpc.ts";
 import { clientCertificateFault } from "./certificate_fault.ts";
 import { reasonAtServer } from "./refusal_reasons.ts";
 
-/** The private method with which grpc-js creates the listener of each address. */
+/** A private method of grpc-js. It creates the listener of each address. */
 interface ListenerFactory {
   createHttp2Server(credentials: grpc.ServerCredentials): Server;
 }

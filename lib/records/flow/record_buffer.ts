@@ -54,7 +54,7 @@ export class RecordBuffer {
     return records === "all" ? this.view.count : records.length;
   }
 
-  /** The first of `slots` that one of `records` has, from the place `from` on. */
+  /** Searches `records` from the index `from` on, and returns the first slot that is in `slots`. */
   slotAmong(
     slots: ReadonlySet<number>,
     records: Records,

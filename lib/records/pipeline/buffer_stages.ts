@@ -1,5 +1,5 @@
 /**
- * Writes out the durable buffer of a pipeline as ordinary stages. Each source stage leads to a sink
+ * Expands the durable buffer of a pipeline into ordinary stages. Each source stage leads to a sink
  * that writes the buffer. A source that reads the buffer takes over its edges and rules.
  */
 import {

@@ -82,7 +82,7 @@ export function cycles(next: readonly (readonly number[])[]): number[][] {
   return found;
 }
 
-/** The nodes to which more than one path leads from `start`. */
+/** The nodes that `start` reaches by more than one path. */
 export function reachableTwice(
   next: readonly (readonly number[])[],
   start: number,

@@ -1,5 +1,5 @@
 /**
- * Writes out the short forms of a pipeline: chains of edges, and stages without `stage_type`.
+ * Expands the short forms of a pipeline: chains of edges, and stages without `stage_type`.
  * Routers store the long form, which every version reads.
  */
 import {

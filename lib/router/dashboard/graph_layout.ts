@@ -1,6 +1,6 @@
 /**
- * Lays out the graph of a pipeline with dagre. The router does this and not the browser, as it can import a library but
- * may have no permission to read its files and serve them.
+ * Lays out the graph of a pipeline with dagre. The browser cannot do this, because the router may
+ * lack the permission to read and serve the files of the library.
  */
 import { Graph, layout } from "@dagrejs/dagre";
 import { nextTurn } from "../../base/pause.ts";

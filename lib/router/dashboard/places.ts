@@ -76,7 +76,7 @@ export class Places {
     ).map(({ id }) => id);
   }
 
-  /** All routers, and the live sidecars. Closes the connections to those that have left. */
+  /** All routers, and the live sidecars. Closes the connections to processes that have left. */
   refresh(): readonly Place[] {
     const { nodeId, own, replicated: { state } } = this.#parts;
     const sidecars = state.sidecars.list().filter(({ expired }) => !expired);

@@ -17,7 +17,7 @@ import type { Place } from "./places.ts";
 import { type Report, Traffic } from "./traffic.ts";
 import type { LetterGroup } from "./types.ts";
 
-/** The pause after a survey for each thing in it. Each is about 200 times its CPU time. */
+/** Each process, pipeline and stage adds this to the pause after a survey: about 200 times its CPU time. */
 const pauseMsPer = { place: 100, pipeline: 0.5, reportedStage: 5 };
 
 export interface SurveyParts {

@@ -176,7 +176,7 @@ export interface ReplayTally {
 
 export interface ServicesView {
   readonly kind: "services";
-  /** Services and sidecars. Those that are not healthy come first. */
+  /** Services and sidecars, the unhealthy ones first. */
   readonly services: Rows<ServiceRow>;
 }
 

@@ -10,7 +10,7 @@ const defaults = {
   async_insert: "0",
   wait_for_async_insert: "1",
   insert_distributed_sync: "1",
-  // Otherwise the server drops a misspelt field without a word.
+  // Otherwise the server silently drops a misspelt field.
   input_format_skip_unknown_fields: "0",
   date_time_input_format: "best_effort",
 };

@@ -1,4 +1,4 @@
-/** The files that a `file` source reads: those that match its path, and those rotated away from it. */
+/** The files of a `file` source. They match its path, or matched it before a rotation. */
 import { basename, dirname, join } from "node:path";
 import type { CursorRecord } from "../../cursor_record.ts";
 import type { StageContext } from "../../hosted/contract.ts";

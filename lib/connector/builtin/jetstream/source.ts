@@ -170,7 +170,7 @@ class BufferReader implements Reader {
   async #trim(nats: Nats, partition: number, cursor: Cursor): Promise<void> {
     const { stream } = this.#options;
     const firstKept = cursor.sequence + (cursor.left === 0 ? 1 : 0);
-    // The server takes a bound of 1 for no bound, and would delete every message.
+    // The server treats a bound of 1 as no bound, and would delete every message.
     if (firstKept <= 1 || !await hasMessage(nats, stream, cursor)) return;
     const filter = subjectOf(stream, this.#stage.stageId, partition);
     await nats.manager.streams.purge(stream, { filter, seq: firstKept });

@@ -1,4 +1,4 @@
-/** Turns the answer to a fetch into records: only committed messages, and only those after the cursor. */
+/** Turns the answer to a fetch into records. Only committed messages after the cursor count. */
 import {
   type fetchV13,
   IS_CONTROL,

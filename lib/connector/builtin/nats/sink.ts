@@ -84,7 +84,7 @@ async function publishAll(
   throw (outcomes[0] as PromiseRejectedResult).reason;
 }
 
-/** Throws if the sink has no stream at all, before or after the question. Then records wait. */
+/** Throws if the sink has no stream at all, before or after the subject is looked up. Then records wait. */
 async function isOutsideStreams(
   nats: Nats,
   subject: string,

@@ -61,7 +61,7 @@ export function serverOf(options: ServerOptions): string {
   return `PostgreSQL at ${addressOf(options)}`;
 }
 
-/** SQLSTATEs that pass by themselves: connections, deadlocks, resources, shutdowns and locks. */
+/** SQLSTATEs of temporary errors: connections, deadlocks, resources, shutdowns and locks. */
 const temporary = /^(08|25|40|53|57|58|55006|55P03)/;
 /** SQLSTATEs that a row causes: its values, constraints, sizes, and errors raised by triggers. */
 const ofRow = /^(21|22|23|44|54|P0)/;

@@ -140,7 +140,7 @@ export function prepareSlot(
 
 const queryCanceled = "57014";
 
-/** Waits until no router reads the slot. A reader that was cut off instead would create it again. */
+/** Waits until no router reads the slot. If a reader were cut off, it would create the slot again. */
 export function removeSlot(
   options: SourceOptions,
   slot: string,

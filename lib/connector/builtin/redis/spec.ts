@@ -54,7 +54,7 @@ function uses({ url }: RedisOptions): Uses {
   return { hosts: [hostOf(url, redisPort)] };
 }
 
-/** The start of the name of the consumer group with which a source marks its stream. */
+/** A source marks its stream with a consumer group. This is the prefix of the group's name. */
 export function groupPrefix({ pipelineId, stageId }: StageName): string {
   return `conveyor:${encodeURIComponent(pipelineId)}:${
     encodeURIComponent(stageId)

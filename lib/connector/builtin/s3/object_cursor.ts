@@ -1,7 +1,7 @@
 /**
- * The cursor of an `s3` source. Objects appear neither in the order of their keys nor in that of
- * their times, because a long upload has the time of its start. So the cursor names the newest
- * objects that were read, and has a time up to which all objects count as read.
+ * The cursor of an `s3` source. New objects can have any key. They can also have an old time,
+ * because a long upload has the time of its start. So the cursor names the newest objects that were
+ * read, and has a time up to which all objects count as read.
  *
  * The cluster stores cursors, so later versions must read this form:
  * `s3:SCOPE TIME VERSION,VERSION,… [VERSION BYTE LINE]`.

@@ -43,7 +43,7 @@ export class PartitionWindow {
   raised = false;
   /** The producer of the partition, if it has a name. */
   producer: Producer | undefined;
-  /** From this number on, all records are those of `producer`. */
+  /** From this number on, all records come from `producer`. */
   ownFrom = 0n;
   /** True while a commit of the offset is in flight. */
   committing = false;

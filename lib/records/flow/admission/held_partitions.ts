@@ -4,7 +4,7 @@ import type { Sources } from "./sources.ts";
 
 /**
  * Finds the given partitions to which another connected producer pushes here. If two producers start at two routers
- * at the same time, the one with the lower name wins.
+ * at the same time, the producer with the lower name wins.
  */
 export async function heldPartitions(
   sources: Sources,

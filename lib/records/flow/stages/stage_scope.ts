@@ -17,7 +17,7 @@ export interface PipelineScope {
   signalFor(hasTimeout: boolean): AbortSignal;
   /** Records at a source stage that wait for older versions. */
   heldAt(stage: number): number;
-  /** Finds the records in these slots among them. */
+  /** Finds the held records that are in these slots. */
   findHeld(stage: number, slots: ReadonlySet<number>): Iterable<Sighting>;
   /** Sends records to the stages behind `stage`. Each record has one branch there. */
   forward(stage: number, buffer: RecordBuffer, records: Records): void;

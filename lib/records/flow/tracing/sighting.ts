@@ -1,4 +1,4 @@
-/** The terms in which the parts of a flow say where a record is. */
+/** The types that say where a record is in a flow. */
 import type { RecordState } from "../../../../proto/messages/trace.ts";
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { Failure } from "../failure.ts";
@@ -21,7 +21,7 @@ export interface Sighting {
   readonly failure?: Failure | undefined;
 }
 
-/** Tests whether id `i` is a certain one. */
+/** Tests whether id `i` belongs to the wanted record. */
 export type IdTest = (ids: RecordIds, i: number) => boolean;
 
 export function idTestOf(
