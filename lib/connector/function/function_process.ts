@@ -2,6 +2,7 @@
  * One child process that runs a function. A Worker would not do: if a Worker fills its heap, V8
  * ends the whole process, and nothing limits its buffers.
  */
+import process from "node:process";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { processPermits } from "../../base/permissions.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
@@ -134,12 +135,18 @@ function denoCommand(): string {
   // A compiled binary can run no other program than its own.
   if (Deno.build.standalone) return "deno";
   // Linux adds this word if Deno was updated while the router runs.
-  return Deno.execPath().replace(/ \(deleted\)$/, "");
+  const file = Deno.execPath().replace(/ \(deleted\)$/, "");
+  // If Deno was started through a link, `--allow-run` may grant the link but not its target.
+  return [file, process.argv0].find(mayRun) ?? file;
+}
+
+function mayRun(command: string): boolean {
+  return processPermits.query({ name: "run", command });
 }
 
 function spawn({ timeoutMs, memoryMib }: FunctionSettings): Deno.ChildProcess {
   const command = denoCommand();
-  if (!processPermits.query({ name: "run", command })) {
+  if (!mayRun(command)) {
     throw new ConveyorError(
       Code.FailedPrecondition,
       `a function runs in a child process, which is not permitted; add --allow-run=${command}`,
