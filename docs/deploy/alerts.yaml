@@ -82,6 +82,13 @@ groups:
         annotations:
           summary: Router {{ $labels.instance }} has more to do than it can.
           action: Send some of the sources to another router, or give this one a faster processor.
+      - alert: ConveyorCallsWithoutRole
+        expr: increase(conveyor_calls_without_role_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Clients have called router {{ $labels.instance }} without the role that they need for 10 minutes.
+          action: Find the client in the log of the router, and give it a token with that role.
       - alert: ConveyorCertificateExpires
         expr: conveyor_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }

@@ -1,6 +1,6 @@
-# A router and a pipeline that runs, with PostgreSQL and NATS for services of your own:
+# A router whose pipeline sends a record a second through NATS into PostgreSQL. Needs Compose 2.23.1.
 #   docker compose -f docs/deploy/compose.yaml up
-# The log shows "on the wall: tick 1", "tick 2", and so on.
+# The dashboard is at http://127.0.0.1:9464/.
 name: conveyor
 
 services:
@@ -12,39 +12,51 @@ services:
     stop_grace_period: 30s # above the router's drain timeout of 10 s
     volumes: [data:/data]
     ports: ["127.0.0.1:50051:50051", "127.0.0.1:9464:9464"]
-
-  # A source and a sink, made with serveSource and serveSink.
-  ticks:
-    image: conveyor
-    pull_policy: never # built for the router
-    depends_on: { router: { condition: service_healthy } }
-    restart: on-failure
-    command: run --allow-env --allow-net --allow-read ticks.ts ticks
-    environment: { CONVEYOR_ROUTER: "http://router:50051" }
-    volumes: ["./ticks.ts:/app/ticks.ts:ro"]
-    healthcheck: { disable: true }
+    environment:
+      PG_URL: postgres://postgres:conveyor@postgres:5432/postgres
+      # Connectors may use nothing else.
+      CONVEYOR_CONNECTOR_ENV: PG_URL
+      CONVEYOR_CONNECTOR_HOSTS: postgres:5432,nats:4222,nats:8222
 
   # Applies the pipeline, and ends.
   pipeline:
     image: conveyor
     pull_policy: never # built for the router
-    depends_on: { router: { condition: service_healthy } }
+    depends_on:
+      router: { condition: service_healthy }
+      postgres: { condition: service_healthy }
+      nats: { condition: service_started }
     command: run --allow-env --allow-net --allow-read clients/ctl/main.ts apply -f ticks.yaml
     environment: { CONVEYOR_ROUTER: "http://router:50051" }
     volumes: ["./ticks.yaml:/app/ticks.yaml:ro"]
     healthcheck: { disable: true }
 
-  # The router uses neither of these two. Your services reach them as postgres:5432 and nats:4222,
-  # and nothing outside of this file does.
   postgres:
     image: postgres:18
     environment: { POSTGRES_PASSWORD: conveyor }
     volumes: [postgres:/var/lib/postgresql]
+    configs: [
+      { source: tables, target: /docker-entrypoint-initdb.d/tables.sql },
+    ]
+    healthcheck: {
+      test: pg_isready --host 127.0.0.1,
+      interval: 2s,
+      retries: 60,
+    }
 
   nats:
     image: nats:2
-    command: --jetstream --store_dir /data
+    command: --config /nats.conf
+    configs: [{ source: nats, target: /nats.conf }]
     volumes: [nats:/data]
+
+configs:
+  tables:
+    content: create table ticks (n bigint primary key, time timestamptz, label text);
+  nats:
+    content: |
+      http_port: 8222
+      jetstream { store_dir: "/data", sync_interval: always }
 
 volumes:
   data:

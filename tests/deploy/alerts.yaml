@@ -154,3 +154,15 @@ tests:
       - expr: count by (use) (ALERTS{alertname="ConveyorCertificateExpires"})
         eval_time: 5m
         exp_samples: [{ labels: '{use="server"}', value: 1 }]
+
+  - name: A client that keeps calling without its role, and a single wrong call
+    interval: 30s
+    input_series:
+      - series: conveyor_calls_without_role_total{instance="a"}
+        values: 0+1x40
+      - series: conveyor_calls_without_role_total{instance="b"}
+        values: 0x35 1x4
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="ConveyorCallsWithoutRole", alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{ labels: '{instance="a"}', value: 1 }]

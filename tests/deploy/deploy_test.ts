@@ -1,4 +1,5 @@
-/** What the files in `docs/deploy/` say about the router is true, and their example runs. */
+/** What the files in `docs/deploy/` say about the router is true. */
+import { hash } from "node:crypto";
 import { assert, assertEquals } from "@std/assert";
 import { RouterServer } from "@conveyor/grpc";
 import { parse, parseAllDocuments } from "yaml";
@@ -12,9 +13,11 @@ import {
 import { variableOf } from "../../lib/cli/setting.ts";
 import { pinnedDenoRelease } from "../../lib/net/runtime/deno_release.ts";
 import { drainTimeoutMs } from "../../lib/net/limits.ts";
+import { checkout } from "../../lib/pack/package_files.ts";
 import { ctl } from "../fixtures/ctl.ts";
+import { freePorts } from "../fixtures/free_ports.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
-import { ServerProcess } from "../fixtures/server_process.ts";
+import { Shell } from "../fixtures/shell.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
 
@@ -56,8 +59,7 @@ Deno.test("Deployment files name files that exist, and the pinned Deno", async (
   );
   assert(copied.length > 0 && scripts.length > 0);
   for (const path of [...copied, ...scripts]) {
-    const home = files.has(path) ? folder : root;
-    await Deno.stat(new URL(path, home));
+    await Deno.stat(new URL(path, root));
   }
 });
 
@@ -110,22 +112,31 @@ Deno.test("The systemd unit restarts the router unless an operator is needed", (
   assert(Number(seconds) * 1_000 > drainTimeoutMs);
 });
 
-Deno.test("The example of compose.yaml runs, and the router has all metrics and paths", async () => {
+Deno.test("The router has all metrics and paths of the deployment files", async () => {
   await inFolder(async (dataDir) => {
+    const token = crypto.randomUUID();
     await using router = new RouterServer({
       grpcAddr: "127.0.0.1:0",
       httpAddr: "127.0.0.1:0",
       dataDir,
+      settings: {
+        access: { tokens: `operator sha256:${hash("sha256", token)}` },
+      },
     });
     const { grpc, http } = await router.start();
-    const env = { CONVEYOR_ROUTER: `http://${grpc}` };
-    await using _services = new ServerProcess([], {
-      env,
-      script: "docs/deploy/ticks.ts",
-    });
-    const applied = await ctl(["apply", "-f", "docs/deploy/ticks.yaml"], {
-      env,
-    });
+    const env = {
+      CONVEYOR_ROUTER: `http://${grpc}`,
+      CONVEYOR_BEARER_TOKEN: token,
+    };
+    const pipeline = `${dataDir}/ticks.yaml`;
+    await Deno.writeTextFile(
+      pipeline,
+      `id: ticks
+enabled: true
+stages: [{ id: clock, connector: generate }, { id: wall, connector: { log: { level: debug } } }]
+edges: [clock -> wall]`,
+    );
+    const applied = await ctl(["apply", "-f", pipeline], { env });
     assertEquals(applied.code, 0, applied.stderr);
     const get = async (path: string): Promise<string> => {
       const response = await fetch(`http://${http}${path}`);
@@ -150,6 +161,35 @@ Deno.test("The example of compose.yaml runs, and the router has all metrics and 
   });
 });
 
+Deno.test("A router runs functions with the unit's command, if Deno and its folder are links", () =>
+  inFolder(async (machine) => {
+    const [command] = all(/^ExecStart=(.+)$/gm, file("conveyor.service"));
+    const [grpc, http] = freePorts(2);
+    const env = { CONVEYOR_ROUTER: `http://127.0.0.1:${grpc}` };
+    const shell = new Shell(checkout, {
+      CONVEYOR_DATA_DIR: `${machine}/conveyor`,
+      CONVEYOR_LISTEN_ADDR: `127.0.0.1:${grpc}`,
+      CONVEYOR_HTTP_ADDR: `127.0.0.1:${http}`,
+    });
+    // With DynamicUser, the state directory is a link.
+    await shell.output(`cd ${machine}
+      mkdir private
+      ln -s private conveyor
+      ln -s ${Deno.execPath()} deno
+      cat > same.yaml <<END
+id: same
+stages: [{ id: in, source: in }, { id: same, function: "export default (r) => r" }, { id: out, connector: log }]
+edges: [in -> same -> out]
+END`);
+    await using _router = await shell.start(
+      command!.replace(/\/usr\/local\/bin|\/var\/lib/g, machine)
+        .replace("--allow-net", "--allow-net=127.0.0.1"),
+      "The router is ready",
+    );
+    const applied = await ctl(["apply", "-f", `${machine}/same.yaml`], { env });
+    assertEquals(applied.code, 0, applied.stderr);
+  }));
+
 Deno.test("Each alert says what to do", () => {
   const { groups: [{ rules }] } = parse(file("alerts.yaml"));
   for (const { alert, annotations } of rules) {
@@ -158,7 +198,7 @@ Deno.test("Each alert says what to do", () => {
 });
 
 testOrSkip(
-  await lacking("promtool"),
+  await new Shell(checkout).lacks("promtool"),
   "Alerts fire for their faults only",
   async () => {
     const { code, stderr } = await new Deno.Command("promtool", {
@@ -168,12 +208,3 @@ testOrSkip(
     assertEquals(code, 0, new TextDecoder().decode(stderr));
   },
 );
-
-async function lacking(program: string): Promise<string | undefined> {
-  try {
-    await new Deno.Command(program, { args: ["--version"] }).output();
-    return undefined;
-  } catch {
-    return `${program} is not installed`;
-  }
-}
