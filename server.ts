@@ -6,6 +6,8 @@
  * deno run -A --unstable-kv jsr:@conveyor/grpc/server --listen-addr 127.0.0.1:50051
  * ```
  *
+ * `--connector-hosts` with named hosts needs `--unstable-worker-options` too.
+ *
  * @module
  */
 import { runCommand } from "./lib/cli/command.ts";
