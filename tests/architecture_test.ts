@@ -274,8 +274,10 @@ Deno.test("architecture the clock and random numbers are read in one place", () 
 });
 
 Deno.test("architecture every file and heading that the manual names exists", () => {
-  const pages = [...Deno.readDirSync(new URL("docs", root))]
-    .filter(({ isFile }) => isFile).map(({ name }) => `docs/${name}`);
+  const pages = ["docs", "docs/connectors"].flatMap((folder) =>
+    [...Deno.readDirSync(new URL(folder, root))]
+      .filter(({ isFile }) => isFile).map(({ name }) => `${folder}/${name}`)
+  );
   const texts = new Map(
     ["README.md", ...pages].map((page) => [
       page,

@@ -29,6 +29,7 @@ const long: ReadonlySet<string> = new Set([
   "grow",
   "killed_server",
   "met_stray",
+  "mutated_calls",
   "npm_package",
   "pull_cluster",
   "pull_kills",
@@ -59,9 +60,12 @@ function testsIn(folder: string): readonly string[] {
   }).sort();
 }
 
-/** Splits files into two halves that take about the same time. */
-function halvesOf(files: readonly string[]): readonly string[][] {
-  return [0, 1].map((half) => files.filter((_, at) => at % 2 === half));
+/** Splits files into parts that take about the same time. */
+function partsOf(count: number, files: readonly string[]): readonly string[][] {
+  return Array.from(
+    { length: count },
+    (_, part) => files.filter((_, at) => at % count === part),
+  );
 }
 
 /** Runs one part. Its output is printed at the end, and the last line contains its counts. */
@@ -91,13 +95,14 @@ async function shown(
 async function all(isLong: boolean): Promise<number> {
   const startMs = performance.now();
   const parts = await Promise.all([
-    ...halvesOf(
+    ...partsOf(
+      2,
       testsIn(withProcesses).filter((file) =>
         long.has(file.slice(withProcesses.length + 1)) === isLong
       ),
     ),
     ...isLong ? [] : [
-      ...halvesOf(testsIn("tests/lib")),
+      ...partsOf(3, testsIn("tests/lib")),
       [`--ignore=${withProcesses},tests/lib,tests/connectors`],
     ],
   ].map(part));
