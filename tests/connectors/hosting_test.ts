@@ -127,7 +127,7 @@ Deno.test("a connector that crashes or blocks shows in the status, and restarts 
     };
     await Deno.writeTextFile(`${folder}/map.json`, JSON.stringify({ imports }));
     await using router = await HostedRouter.start({
-      deno: [...onLoopback, "--no-lock", `--import-map=${folder}/map.json`],
+      deno: [...onLoopback, "--frozen", `--import-map=${folder}/map.json`],
     });
     await Deno.writeTextFile(`${router.folder}/crash`, "");
     await router.apply(

@@ -224,6 +224,13 @@ Deno.test("server.ts runs with exactly the permissions that it names", () =>
     assertEquals(await server.ended(), 0);
   }));
 
+/** With the lock no registry is asked. Without package.json, Deno would take the lock for outdated. */
+async function copyLock(folder: string): Promise<void> {
+  for (const name of ["deno.lock", "package.json"]) {
+    await Deno.copyFile(name, `${folder}/${name}`);
+  }
+}
+
 Deno.test("server.ts runs with the permission set of the package", () =>
   inFolder(async (folder) => {
     // The set is relative to the folder of deno.json, so a copy keeps the data of the test separate.
@@ -238,10 +245,9 @@ Deno.test("server.ts runs with the permission set of the package", () =>
       `${folder}/deno.json`,
       JSON.stringify({ ...manifest, imports, links, exports: undefined }),
     );
-    // With the lock file no registry is contacted.
-    await Deno.copyFile("deno.lock", `${folder}/deno.lock`);
+    await copyLock(folder);
     await using server = new ServerProcess(loopback, {
-      deno: ["--no-prompt", "-P", `--config=${folder}/deno.json`],
+      deno: ["--no-prompt", "--frozen", "-P", `--config=${folder}/deno.json`],
       cwd: folder,
     });
     await using admin = await AdminClient.connect(await server.url());
@@ -303,13 +309,13 @@ Deno.test("the example of server.ts has the flag that a router needs outside the
     const { imports, links } = JSON.parse(
       await Deno.readTextFile(new URL("deno.json", root)),
     );
-    // With the versions of the lock no registry is asked: it may not answer.
-    await Deno.copyFile(new URL("deno.lock", root), `${folder}/deno.lock`);
+    await copyLock(folder);
     // A folder of a user: its deno.json does not turn on Deno KV.
     await Deno.writeTextFile(
       `${folder}/deno.json`,
       JSON.stringify({
         imports,
+        nodeModulesDir: "none",
         links: links.map((link: string) => new URL(link, root).pathname),
       }),
     );
@@ -318,7 +324,7 @@ Deno.test("the example of server.ts has the flag that a router needs outside the
     assert(unstable !== undefined, "server.ts has no such example");
     const args = [...loopback, "--data-dir", `${folder}/data`];
     const own = [
-      ...["-A", "--cached-only", `--config=${folder}/deno.json`],
+      ...["-A", "--cached-only", "--frozen", `--config=${folder}/deno.json`],
       `--lock=${folder}/deno.lock`,
     ];
     const without = await runServer(args, { deno: own });
