@@ -173,8 +173,8 @@ Deno.test("A router runs functions with the unit's command, if Deno and its fold
     });
     // With DynamicUser, the state directory is a link.
     await shell.output(`cd ${machine}
-      mkdir private
-      ln -s private conveyor
+      mkdir -p private/conveyor
+      ln -s private/conveyor conveyor
       ln -s ${Deno.execPath()} deno
       cat > same.yaml <<END
 id: same

@@ -120,6 +120,22 @@ function environment(name: string): string | undefined {
   }
 }
 
+/**
+ * Deno 2.9.8 opens no database behind a link. The real path needs its own permission, so it is only
+ * the second choice.
+ */
+async function openThroughLinks(
+  directory: string,
+  file: string,
+): Promise<Deno.Kv> {
+  try {
+    return await Deno.openKv(`${directory}/${file}`);
+  } catch (error) {
+    if (!messageOf(error).includes("unable to open database file")) throw error;
+    return await Deno.openKv(`${await Deno.realPath(directory)}/${file}`);
+  }
+}
+
 async function openFile(
   { directory, file, place, corrupt }: KvFile,
 ): Promise<Deno.Kv> {
@@ -130,7 +146,7 @@ async function openFile(
   }
   let kv: Deno.Kv;
   try {
-    kv = await Deno.openKv(path);
+    kv = await openThroughLinks(directory, file);
   } catch (error) {
     if (error instanceof Deno.errors.NotCapable) throw unusable(place, error);
     const reason = messageOf(error);
