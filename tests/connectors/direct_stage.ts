@@ -104,7 +104,7 @@ export class Reading implements AsyncDisposable {
     return this.#rest.pop()!;
   }
 
-  /** Resolves at the empty array by which an idle source clears its error from the status. */
+  /** Resolves when an idle source yields an empty array, which clears its error from the status. */
   async idle(): Promise<void> {
     assertEquals(await inTime(20_000, this.#batches.next()), {
       done: false,

@@ -76,7 +76,7 @@ export async function replayLetters(
   return { ...tally, warnings: [...new Set(reasons.values()), ...warnings] };
 }
 
-/** Runs `work` for all routers at once. Resolves with a warning for each one that failed or took too long. */
+/** Runs `work` for all routers at once. Resolves with a warning for each router that failed or took too long. */
 async function onRouters(
   nodeIds: readonly number[],
   closing: AbortSignal,

@@ -1,4 +1,4 @@
-/** The npm package comes without the libraries of connectors. Users install those that they need. */
+/** The npm package comes without the libraries of connectors. Users install them when needed. */
 import manifest from "../../../deno.json" with { type: "json" };
 import { messageOf } from "../../base/errors.ts";
 

@@ -32,7 +32,7 @@ export interface Leader {
 export class TopicClient {
   readonly #options: TopicOptions;
   readonly #connections = new Map<string, Connection>();
-  /** The brokers to ask, beginning with the last one that answered. */
+  /** The brokers to ask, beginning with the broker that answered last. */
   #brokers: readonly string[];
   #isClosed = false;
 

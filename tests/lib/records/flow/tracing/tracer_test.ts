@@ -18,7 +18,7 @@ const metadata = {
   tracestate: "shop=1",
 };
 
-/** Pushes three records, of which only the second has a trace context. */
+/** Pushes three records. Only the second has a trace context. */
 function traced(enrich: Service, archive: Service) {
   const spans: Span[] = [];
   const world = new FlowWorld({}, 1, {
