@@ -27,18 +27,22 @@ const shared = new Uint8Array(readBufferBytes);
 
 /** Calls `read` with all bytes that `socket` receives, in order. */
 export function readSocket(socket: Socket, read: Read): void {
-  // Other listeners need the events, and bytes that wait in the stream must not be overtaken.
-  const isUnread = socket.listenerCount("data") === 0 &&
-    socket.readableLength === 0;
-  // Unfit releases of Deno may accept a buffer and ignore it.
-  if (isUnread && releaseWarning(process.versions.deno!) === undefined) {
+  // Other listeners need the events. Unfit releases of Deno may accept a buffer and ignore it.
+  let mayShare = socket.listenerCount("data") === 0 &&
+    releaseWarning(process.versions.deno!) === undefined;
+  // Bytes that wait in the stream must not be overtaken. A client often has the server's settings there.
+  const shareIfDrained = (): void => {
+    if (!mayShare || socket.readableLength > 0) return;
+    mayShare = false;
     shareBuffer(socket as unknown as SocketFields, read);
-  }
+  };
   socket.on("data", (chunk: Uint8Array) => {
     // `slice` of a Buffer does not copy, so the reader gets a plain array.
     read(bytesOf(chunk));
     if (socket.listenerCount("data") === 1) releaseBytes(chunk);
+    shareIfDrained();
   });
+  shareIfDrained();
 }
 
 function shareBuffer(socket: SocketFields, read: Read): void {

@@ -36,3 +36,25 @@ Deno.test("readSocket() gives chunks whose slices outlive them, as a header bloc
   await once(stream.end(Buffer.alloc(20_000, 3)), "end");
   assertEquals(parts, [Uint8Array.of(3, 3)]);
 });
+
+Deno.test("readSocket() uses the one buffer after bytes that arrived before it was called", async () => {
+  const server = net.createServer((socket) => socket.pipe(socket));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const socket = net.connect(
+    (server.address() as AddressInfo).port,
+    "127.0.0.1",
+  );
+  socket.write("early");
+  while (socket.readableLength < 5) await new Promise(setImmediate);
+  const buffers = new Set<ArrayBufferLike>();
+  const parts: Uint8Array[] = [];
+  readSocket(socket, (chunk) => {
+    buffers.add(chunk.buffer);
+    parts.push(chunk.slice());
+  });
+  const late = "late".repeat(200_000);
+  await once(socket.end(late), "close");
+  await once(server.close(), "close");
+  assertEquals(Buffer.concat(parts).toString(), `early${late}`);
+  assertEquals(buffers.size, 2);
+});
