@@ -28,6 +28,8 @@ const connectionNames: ReadonlySet<string> = new Set([
   "transfer-encoding",
   "upgrade",
 ]);
+/** The prototype of headers. An object without any prototype is a slow dictionary. */
+const noFields: object = Object.create(null);
 const validName = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/;
 const forbiddenInValue = /[\0\r\n]/;
 
@@ -84,7 +86,7 @@ function headersOf(
   fields: readonly string[],
   pseudoNames: ReadonlySet<string>,
 ): ReceivedHeaders {
-  const headers: ReceivedHeaders = Object.create(null);
+  const headers: ReceivedHeaders = Object.create(noFields);
   let hasRegular = false;
   for (let i = 0; i < fields.length; i += 2) {
     const name = fields[i]!;
