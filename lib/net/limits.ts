@@ -17,6 +17,8 @@ export const statusBytesMax = 4 * 1024;
 
 /** Default timeout of unary calls, which then fail with DeadlineExceeded. */
 export const callTimeoutMs = 30_000;
+/** A call with a distant deadline gets its timer after at most this time. */
+export const deadlineTimerDelayMs = 100;
 /** Default timeout of `connect`, which then fails with Unavailable. */
 export const connectTimeoutMs = 10_000;
 /**

@@ -7,11 +7,11 @@
  */
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import { installActiveCalls } from "./active_calls.ts";
+import { installCallDeadlines } from "./call_deadlines.ts";
 import { installClosedChannels } from "./closed_channels.ts";
 import { installDialDeadlines } from "./dial_deadlines.ts";
 import { installEarlyGoodbyes } from "./early_goodbyes.ts";
 import { installHandshakeDeadlines } from "./handshake_deadlines.ts";
-import { installHttp2Deadlines } from "./http2_deadlines.ts";
 import { installHttp2SessionGuard } from "./http2_session_guard.ts";
 import { installHttp2Windows } from "./http2_windows.ts";
 import { installMessageOrderGuard } from "./message_order_guard.ts";
@@ -23,6 +23,7 @@ export * as grpc from "@grpc/grpc-js";
 // grpc-js reads these functions from node:http2 at every use. The patches run before any file can
 // use grpc-js.
 installClosedChannels();
+installCallDeadlines();
 installDialDeadlines();
 installHandshakeDeadlines();
 installEarlyGoodbyes();
@@ -32,7 +33,6 @@ if (isOwnHttp2Chosen()) installOwnHttp2();
 else {
   installHttp2SessionGuard();
   installHttp2Windows();
-  installHttp2Deadlines();
   installMessageOrderGuard();
 }
 // grpc-js would log the same errors that it returns. This package logs or answers them once.

@@ -13,7 +13,6 @@ import {
 import { permittedVariable } from "../../base/permissions.ts";
 import { frameWritten, watchFrames } from "./grpc_frames.ts";
 import { handshakeDeadlineMs } from "./handshake_deadlines.ts";
-import { boundDeadline } from "./http2_deadlines.ts";
 import { trackEnd } from "./http2_session_guard.ts";
 import { installWholeMessages } from "./whole_messages.ts";
 
@@ -63,11 +62,12 @@ export function installOwnHttp2(): void {
       ["createSecureServer", createSecureServer],
     ] as const
   ) {
-    replace(target, name, 0, (options) => {
-      const server = create({ ...options as ServerOptions, ...sessions });
-      server.on("stream", (_stream, headers) => boundDeadline(headers));
-      return server;
-    });
+    replace(
+      target,
+      name,
+      0,
+      (options) => create({ ...options as ServerOptions, ...sessions }),
+    );
   }
 }
 
