@@ -117,7 +117,7 @@ export class FieldReader extends WireReader {
 
   /** Whether the `length` bytes at two places are equal. */
   sameBytes(a: number, b: number, length: number): boolean {
-    return bytesEqual(this.#view, a, this.#view, b, length);
+    return bytesEqual(this.#view, a, b, length);
   }
 
   #skipVarint(): void {
@@ -140,26 +140,25 @@ export function shortVarintEnd(
   return 0;
 }
 
-/** Whether `length` bytes of two buffers are equal. */
+/** Whether the `length` bytes at two places of `view` are equal. */
 export function bytesEqual(
-  left: DataView,
+  view: DataView,
   a: number,
-  right: DataView,
   b: number,
   length: number,
 ): boolean {
   let i = 0;
   for (; i + 8 <= length; i += 8) {
-    if (left.getBigInt64(a + i, true) !== right.getBigInt64(b + i, true)) {
+    if (view.getBigInt64(a + i, true) !== view.getBigInt64(b + i, true)) {
       return false;
     }
   }
   if (i < length && length >= 8) {
     i = length - 8;
-    return left.getBigInt64(a + i, true) === right.getBigInt64(b + i, true);
+    return view.getBigInt64(a + i, true) === view.getBigInt64(b + i, true);
   }
   for (; i < length; i++) {
-    if (left.getInt8(a + i) !== right.getInt8(b + i)) return false;
+    if (view.getInt8(a + i) !== view.getInt8(b + i)) return false;
   }
   return true;
 }

@@ -14,6 +14,8 @@ const none = new Uint8Array(0);
 const noneView = viewFrom(none);
 /** Bytes that `copyBlocks` copies in one step. */
 const blockBytes = 32;
+/** Positions in a block copy fit these bits. With that mask, the compiler omits checks for overflow. */
+const positionBits = 0x3fff_ffff;
 /** Longer runs are copied by the built-in copy. */
 const blockCopyBytesMax = 512;
 /** The field `accepts_not_tried` with the value true. It has the same number in all requests. */
@@ -227,30 +229,39 @@ function writePart(
   source: DataView,
   ending: DataView,
 ): number {
-  const { view, from } = part;
+  const { view, from, to: end } = part;
   const { starts, ends } = view;
   const tailLength = view.tail.length;
-  const step = isOnePiece(view) ? part.to - from : 1;
-  let pos = to;
-  for (let i = from; i < part.to; i += step) {
-    const start = starts[i]!;
+  const step = isOnePiece(view) ? end - from : 1;
+  // Block copies must end before these positions. Reading `byteLength` is a call, so it is done once.
+  const sourceMax = blockEndMax(source);
+  const targetMax = tailLength <= blockEndMax(ending) || tailLength === 0
+    ? blockEndMax(target)
+    : 0;
+  let pos = to | 0;
+  for (let i = from; i < end; i += step) {
+    const start = starts[i]! | 0;
+    const length = ends[i + step - 1]! - start | 0;
     target.setUint8(pos++, recordTag);
-    let rest = ends[i]! - start + tailLength;
-    for (; rest > 127; rest >>>= 7) target.setUint8(pos++, rest & 127 | 128);
+    let rest = ends[i]! - start + tailLength | 0;
+    for (; rest > 127; rest >>>= 7) target.setUint8(pos++, rest | 128);
     target.setUint8(pos++, rest);
-    const length = ends[i + step - 1]! - start;
-    copy(target, pos, source, start, length);
-    pos += length;
-    if (tailLength > 0) copy(target, pos, ending, 0, tailLength);
-    pos += tailLength;
+    const tailAt = pos + length;
+    const hasRoom = tailAt + tailLength <= targetMax;
+    if (hasRoom && length <= blockCopyBytesMax && start + length <= sourceMax) {
+      copyBlocks(target, pos, source, start, length);
+    } else copy(target, pos, source, start, length);
+    if (hasRoom) copyBlocks(target, tailAt, ending, 0, tailLength);
+    else copy(target, tailAt, ending, 0, tailLength);
+    pos = tailAt + tailLength;
   }
   return pos;
 }
 
-/**
- * Copies `length` bytes. It may overwrite a few bytes after them, so the caller must write those
- * later.
- */
+function blockEndMax(view: DataView): number {
+  return Math.min(view.byteLength, positionBits) - blockBytes;
+}
+
 function copy(
   target: DataView,
   to: number,
@@ -258,12 +269,7 @@ function copy(
   from: number,
   length: number,
 ): void {
-  if (
-    length <= blockCopyBytesMax &&
-    from + length + blockBytes <= source.byteLength &&
-    to + length + blockBytes <= target.byteLength
-  ) copyBlocks(target, to, source, from, length);
-  else bytesAt(target, to, length).set(bytesAt(source, from, length));
+  bytesAt(target, to, length).set(bytesAt(source, from, length));
 }
 
 function bytesAt(
@@ -286,12 +292,16 @@ function copyBlocks(
   length: number,
 ): void {
   for (let i = 0; i < length; i += blockBytes) {
-    const a = from + i;
-    const b = to + i;
-    target.setBigInt64(b, source.getBigInt64(a, true), true);
-    target.setBigInt64(b + 8, source.getBigInt64(a + 8, true), true);
-    target.setBigInt64(b + 16, source.getBigInt64(a + 16, true), true);
-    target.setBigInt64(b + 24, source.getBigInt64(a + 24, true), true);
+    const a = from + i & positionBits;
+    const b = to + i & positionBits;
+    const first = source.getBigInt64(a, true);
+    const second = source.getBigInt64(a + 8, true);
+    const third = source.getBigInt64(a + 16, true);
+    const fourth = source.getBigInt64(a + 24, true);
+    target.setBigInt64(b, first, true);
+    target.setBigInt64(b + 8, second, true);
+    target.setBigInt64(b + 16, third, true);
+    target.setBigInt64(b + 24, fourth, true);
   }
 }
 

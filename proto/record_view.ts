@@ -11,13 +11,14 @@ import { badTextField, type BadTexts } from "./bad_texts.ts";
 import { FieldReader } from "./field_reader.ts";
 import { grown, RecordIds } from "./record_ids.ts";
 import { MetadataReader } from "./metadata_reader.ts";
+import { checkStringEntry, checkTimestamp, checkWatermark } from "./shape.ts";
+import { RepeatedText, textIn } from "./text_cache.ts";
 import {
-  checkStringEntry,
-  checkTimestamp,
-  checkWatermark,
-  isUsualEntry,
-} from "./shape.ts";
-import { cachedText, RepeatedText } from "./text_cache.ts";
+  headBytes,
+  readUsualFields,
+  readUsualIds,
+  valueBytes,
+} from "./usual_records.ts";
 import { varintSize, WireWriter } from "./wire_writer.ts";
 
 const empty: Uint8Array = new Uint8Array(0);
@@ -40,6 +41,8 @@ export class RecordView {
   readonly recordTypes: string[] = [];
   /** RecordBatch.batch_id of the batch that was read last. */
   batchId = "";
+  /** Number of ranges. Those from `count` on are not read yet. */
+  #ranges = 0;
   readonly #recordType: RepeatedText = new RepeatedText();
   readonly #reader: FieldReader = new FieldReader(empty);
   readonly #metadata: MetadataReader = new MetadataReader();
@@ -49,6 +52,11 @@ export class RecordView {
     return this.ids.count;
   }
 
+  /** How many records there will be after `readNoted`. */
+  get noted(): number {
+    return this.#ranges;
+  }
+
   /** Removes all records and switches to `bytes`. The columns keep their memory. */
   reset(bytes: Uint8Array): this {
     this.bytes = bytes;
@@ -56,6 +64,7 @@ export class RecordView {
     this.batchId = "";
     this.packed = true;
     this.tail = empty;
+    this.#ranges = 0;
     this.ids.reset();
     this.#recordType.reset();
     return this;
@@ -81,10 +90,12 @@ export class RecordView {
           reader.pos - from !== 1 + varintSize(length) ||
           this.count > 0 && this.ends[this.count - 1] !== from
         ) this.packed = false;
-        if (badTexts === undefined) this.#walk(reader.valueEnd);
-        else this.#walkAny(reader.valueEnd, badTexts);
+        this.#addRange(reader.pos, reader.valueEnd);
+        const next = this.#addNeighbours(reader.valueEnd, end);
+        this.readNoted(badTexts);
+        this.#within(next, end);
       } else if (tag === 0x0a) {
-        this.batchId = cachedText(this.bytes, reader.pos, reader.valueEnd);
+        this.batchId = textIn(this.bytes, reader.pos, reader.valueEnd);
         reader.pos = reader.valueEnd;
       } else if (tag === 0x1a) checkWatermark(reader);
       else reader.skipUnknown(tag, 3, from);
@@ -102,10 +113,44 @@ export class RecordView {
     badTexts?: BadTexts,
   ): this {
     this.#within(start, end);
+    this.noteRecord(start, end);
+    return this.readNoted(badTexts);
+  }
+
+  /** Notes the range of a Record behind all earlier ones, for `readNoted`. */
+  noteRecord(start: number, end: number): void {
     this.packed = false;
-    if (badTexts === undefined) this.#walk(end);
-    else this.#walkAny(end, badTexts);
+    this.#addRange(start, end);
+  }
+
+  /** Adds the noted records, which is faster than adding each. `badTexts` is as in `addBatch`. */
+  readNoted(badTexts?: BadTexts): this {
+    const { ids } = this;
+    const { view } = this.#reader;
+    while (ids.count < this.#ranges) {
+      const end = readUsualIds(this, view, ids.count, this.#ranges);
+      if (end === ids.count) this.#readNext(badTexts);
+      while (ids.count < end) {
+        ids.count = readUsualFields(this, view, ids.count, end);
+        if (ids.count < end) this.#readNext(badTexts);
+      }
+    }
     return this;
+  }
+
+  /** As `readNoted`, for records whose only field is the id. */
+  readNotedIds(): RecordIds {
+    const { ids } = this;
+    while (ids.count < this.#ranges) {
+      ids.count = readUsualIds(
+        this,
+        this.#reader.view,
+        ids.count,
+        this.#ranges,
+      );
+      if (ids.count < this.#ranges) this.#readNext(undefined);
+    }
+    return ids;
   }
 
   /** Whether a record has no source id. */
@@ -200,96 +245,76 @@ export class RecordView {
   }
 
   /**
-   * Like `#walk`, but also adds a record with a text that is not UTF-8. It has an id if that can be
+   * Adds the next noted record, in any layout. If it goes to `badTexts`, it has an id if that can be
    * read.
    */
-  #walkAny(end: number, badTexts: BadTexts): void {
-    const outer = this.#reader.end;
+  #readNext(badTexts: BadTexts | undefined): void {
+    const i = this.ids.add(this.starts[this.count]!);
+    const reader = this.#open(i);
+    this.recordTypes[i] = "";
     try {
-      this.#walk(end);
+      while (reader.pos < reader.end) this.#readField(i);
     } catch (error) {
-      const i = this.count - 1;
-      const field = badTextField(error, this.#open(i), this.ids, i);
-      badTexts.set(i, field);
-      this.#reader.end = outer;
+      if (badTexts === undefined) throw error;
+      badTexts.set(i, badTextField(error, this.#open(i), this.ids, i));
     }
   }
 
-  /**
-   * Adds the Record from the position of the reader to `end`. In the common case, the position is
-   * in local variables. Keeping it in the reader took 5 % longer.
-   */
-  #walk(end: number): void {
-    const { bytes, ids } = this;
+  /** Reads the next field of record `i`, in any layout. */
+  #readField(i: number): void {
     const reader = this.#reader;
-    const outer = reader.end;
-    const first = reader.pos;
-    let pos = ids.addUsual(reader, first, end);
-    if (pos < 0) {
-      ids.add(first);
-      pos = first;
+    const start = reader.pos;
+    const tag = reader.field();
+    switch (tag) {
+      case 0x0a:
+        return this.ids.read(reader, i);
+      case 0x12:
+        this.recordTypes[i] = this.#recordType.read(reader);
+        return;
+      case 0x1a:
+      case 0x22:
+        return reader.skipValue(tag);
+      case 0x2a:
+        return checkStringEntry(reader);
+      case 0x32:
+      case 0x3a:
+        return checkTimestamp(reader);
+      default:
+        return reader.skipUnknown(tag, 7, start);
     }
-    const i = this.#add(first, end);
-    reader.end = end;
-    while (pos < end) {
-      const start = pos;
-      let tag = bytes[start]!;
-      let valueEnd = 0;
-      // The common case of `FieldReader.field()`, inlined.
-      let length = 0x4000;
-      pos = start + 2;
-      if (pos < end && (tag & 0x87) === 2 && tag > 7) {
-        length = bytes[start + 1]!;
-        if (length > 127) length = length & 127 | bytes[pos++]! << 7;
-      }
-      if (length < 0x4000 && length <= end - pos) valueEnd = pos + length;
-      else {
-        reader.pos = start;
-        tag = reader.field();
-        pos = reader.pos;
-        valueEnd = reader.valueEnd;
-      }
-      switch (tag) {
-        case 0x0a:
-          ids.read(reader.at(pos, valueEnd), i);
-          break;
-        case 0x12:
-          this.recordTypes[i] = this.#recordType.read(reader, pos, valueEnd);
-          break;
-        case 0x1a:
-        case 0x22:
-          break;
-        case 0x2a:
-          if (!isUsualEntry(reader, pos, valueEnd)) {
-            checkStringEntry(reader.at(pos, valueEnd));
-          }
-          break;
-        case 0x32:
-        case 0x3a:
-          checkTimestamp(reader.at(pos, valueEnd));
-          break;
-        default:
-          reader.at(pos, valueEnd).skipUnknown(tag, 7, start);
-          valueEnd = reader.pos;
-      }
-      pos = valueEnd;
-    }
-    reader.pos = end;
-    reader.end = outer;
   }
 
-  /** Adds the range of the record whose id was just added. Returns its index. */
-  #add(start: number, end: number): number {
-    const i = this.ids.count - 1;
-    if (i === this.starts.length) {
-      const capacity = this.ids.partitions.length;
-      this.starts = grown(this.starts, capacity);
-      this.ends = grown(this.ends, capacity);
+  /** Notes the records of a batch from `start` on, while they are short and packed. Returns their end. */
+  #addNeighbours(start: number, end: number): number {
+    const { starts, ends } = this;
+    const { view } = this.#reader;
+    let pos = start;
+    let i = this.#ranges;
+    for (; i < starts.length && pos + 4 <= end; i++) {
+      const word = view.getInt32(pos, true);
+      const length = valueBytes(word);
+      const value = pos + headBytes(word);
+      const isPacked = length >= (value - pos === 2 ? 0 : 128);
+      if ((word & 0xff) !== 0x12 || !isPacked || value + length > end) break;
+      starts[i] = value;
+      ends[i] = pos = value + length;
     }
+    this.#ranges = i;
+    return pos;
+  }
+
+  #addRange(start: number, end: number): void {
+    const i = this.#ranges++;
+    if (i === this.starts.length) this.#grow(start);
     this.starts[i] = start;
     this.ends[i] = end;
-    this.recordTypes[i] = "";
-    return i;
+  }
+
+  #grow(offset: number): void {
+    const capacity = this.ids.grow(offset);
+    this.starts = grown(this.starts, capacity);
+    this.ends = grown(this.ends, capacity);
+    while (this.recordTypes.length < capacity) this.recordTypes.push("");
   }
 }
 

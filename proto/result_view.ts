@@ -7,17 +7,8 @@
 import { invariant } from "../lib/base/invariant.ts";
 import { FieldReader } from "./field_reader.ts";
 import { RecordIds } from "./record_ids.ts";
-import { cachedText } from "./text_cache.ts";
-
-/** Serialized ids of the sent records. */
-export interface SentIds {
-  readonly count: number;
-  /**
-   * Returns the end of the id of record `n` if it is at `pos` in `answer`, with its tag, and ends
-   * before `end`. Otherwise returns -1.
-   */
-  idEnd(n: number, answer: DataView, pos: number, end: number): number;
-}
+import { RecordView } from "./record_view.ts";
+import { textIn } from "./text_cache.ts";
 
 const empty: Uint8Array = new Uint8Array(0);
 const lenientDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -34,6 +25,8 @@ export abstract class ResultView {
   /** Ids of the records. */
   readonly ids: RecordIds = new RecordIds();
   protected readonly reader: FieldReader = new FieldReader(empty);
+  /** Reads the ids of a response in the common form. Such a field is a valid Record too. */
+  protected readonly idFields: RecordView = new RecordView();
   /** By result: whether the service held the record back. Its other fields are then ignored. */
   readonly notTried: boolean[] = [];
   readonly #errorStarts: number[] = [];
@@ -49,6 +42,7 @@ export abstract class ResultView {
     this.bytes = bytes;
     this.batchId = "";
     this.ids.reset();
+    this.idFields.reset(bytes);
     this.reader.reset(bytes);
     return this;
   }
@@ -71,7 +65,7 @@ export abstract class ResultView {
       const from = reader.pos;
       const tag = reader.field();
       if (tag === 0x0a) {
-        this.batchId = cachedText(this.bytes, reader.pos, reader.valueEnd);
+        this.batchId = textIn(this.bytes, reader.pos, reader.valueEnd);
         reader.pos = reader.valueEnd;
       } else if (tag === this.resultsTag) {
         this.#walk(reader.valueEnd);

@@ -2,10 +2,9 @@
 /**
  * Checks nested messages without decoding them. Records are forwarded as they are, so every
  * protobuf implementation must be able to read them: a single bad record would make a service
- * refuse its whole batch. Each check reads the value of the current field. For fields that every
- * record has, the usual layout is checked first.
+ * refuse its whole batch. Each check reads the value of the current field.
  */
-import { type FieldReader, shortVarintEnd } from "./field_reader.ts";
+import type { FieldReader } from "./field_reader.ts";
 import { WireError } from "./wire.ts";
 
 /** The contents of a field: its wire type, `text` for a string, or the shape of its message. */
@@ -41,34 +40,12 @@ export function checkBatchStats(reader: FieldReader): void {
 
 /** google.protobuf.Timestamp */
 export function checkTimestamp(reader: FieldReader): void {
-  const { buf, valueEnd: end } = reader;
-  let pos = reader.pos;
-  if (buf[pos] === 0x08) pos = shortVarintEnd(buf, pos + 1, end);
-  if (buf[pos] === 0x10) pos = shortVarintEnd(buf, pos + 1, end);
-  if (pos === end) reader.pos = end;
-  else checkShape(reader, timestampShape);
+  checkShape(reader, timestampShape);
 }
 
 /** An entry of a map<string, string> */
 export function checkStringEntry(reader: FieldReader): void {
   checkShape(reader, stringEntryShape);
-}
-
-/**
- * Whether the bytes from `pos` to `end` are such an entry in the usual layout: key and value in
- * order, and in ASCII.
- */
-export function isUsualEntry(
-  reader: FieldReader,
-  pos: number,
-  end: number,
-): boolean {
-  const { buf } = reader;
-  if (pos + 3 >= end || buf[pos] !== 0x0a) return false;
-  // Lengths over 127 are not ASCII. So one check of all bytes covers them and both texts.
-  const value = pos + 2 + buf[pos + 1]!;
-  return value + 1 < end && buf[value] === 0x12 &&
-    value + 2 + buf[value + 1]! === end && reader.isAscii(pos, end);
 }
 
 function checkShape(reader: FieldReader, shape: Shape): void {

@@ -20,7 +20,7 @@ export function cachedText(
   end: number,
 ): string {
   if (start === end) return "";
-  if (end - start > cachedTextBytesMax) return text(buf, start, end);
+  if (end - start > cachedTextBytesMax) return textIn(buf, start, end);
   let hash = 0x811c9dc5;
   for (let i = start; i < end; i++) {
     hash = Math.imul(hash ^ buf[i]!, 0x01000193);
@@ -33,7 +33,7 @@ export function cachedText(
   ) {
     return texts[slot]!;
   }
-  const found = text(buf, start, end);
+  const found = textIn(buf, start, end);
   keys[slot] = buf.slice(start, end);
   texts[slot] = found;
   return found;
@@ -48,8 +48,9 @@ export class RepeatedText {
   #length = 0;
   #text = "";
 
-  /** Reads the text from `pos` to `end`. */
-  read(reader: FieldReader, pos: number, end: number): string {
+  /** Reads the text in the current field. */
+  read(reader: FieldReader): string {
+    const { pos, valueEnd: end } = reader;
     const length = end - pos;
     if (
       length !== this.#length || !reader.sameBytes(pos, this.#start, length)
@@ -58,25 +59,7 @@ export class RepeatedText {
       this.#start = pos;
       this.#length = length;
     }
-    return this.#text;
-  }
-
-  /**
-   * Checks whether the last text, after its length, is repeated at `pos`. Returns its end, or -1 if
-   * another text follows. `again` has the text.
-   */
-  endIfSame(reader: FieldReader, pos: number, end: number): number {
-    const length = this.#length;
-    const start = pos + 1;
-    if (
-      length === 0 || length > 127 || reader.buf[pos] !== length ||
-      start + length > end || !reader.sameBytes(start, this.#start, length)
-    ) return -1;
-    return start + length;
-  }
-
-  /** The last text that was read. */
-  get again(): string {
+    reader.pos = end;
     return this.#text;
   }
 
@@ -94,7 +77,8 @@ function sameBytes(a: Uint8Array, b: Uint8Array, start: number): boolean {
   return true;
 }
 
-function text(buf: Uint8Array, start: number, end: number): string {
+/** As `cachedText`, for a text that does not repeat and would only replace others in the cache. */
+export function textIn(buf: Uint8Array, start: number, end: number): string {
   const found = decodeUtf8(buf, start, end);
   if (found === undefined) throw new WireError("invalid_utf8", start);
   return found;

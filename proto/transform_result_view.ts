@@ -4,10 +4,16 @@
  * are not decoded: they are a RecordView, ready to be routed and forwarded. Malformed input is a
  * WireError.
  */
-import { type BadTexts, isBadText } from "./bad_texts.ts";
+import type { BadTexts } from "./bad_texts.ts";
 import { TransformStatus } from "./messages/transform.ts";
 import { RecordView } from "./record_view.ts";
-import { ResultView, type SentIds } from "./result_view.ts";
+import type { RecordIds } from "./record_ids.ts";
+import { ResultView } from "./result_view.ts";
+import { headBytes, valueBytes } from "./usual_records.ts";
+
+/** The two bytes of TransformResult.status in a result with outputs. */
+const successField = 0x10 << 8 | TransformStatus.Success;
+const splitField = 0x10 << 8 | TransformStatus.Split;
 
 /** The results of a transform: TransformResult messages. */
 export class TransformResultView extends ResultView {
@@ -29,43 +35,47 @@ export class TransformResultView extends ResultView {
   }
 
   /**
-   * Adds the outputs of a response with the most common form: one result for each record sent, in
-   * order, each with one output of less than 16 KiB. Does not read the results. Returns false for
-   * any other form. Then only `reset` may be called.
+   * Adds the outputs of a response with the most common form: each result has one output of less
+   * than 16 KiB. Returns the ids of the results, and adds no results. Undefined for any other form.
+   * Then only `reset` may be called.
    */
-  addIfOneForEach(sent: SentIds): boolean {
-    try {
-      return this.#addOneForEach(sent);
-    } catch (error) {
-      if (isBadText(error)) return false;
-      throw error;
-    }
+  idsIfOneOutputEach(): RecordIds | undefined {
+    if (!this.#noteOneOutputEach()) return undefined;
+    const ids = this.idFields.readNotedIds();
+    this.outputs.readNoted(this.badTexts);
+    return this.badTexts.size === 0 ? ids : undefined;
   }
 
-  #addOneForEach(sent: SentIds): boolean {
-    const { bytes, outputs, reader: { view } } = this;
-    const { count } = sent;
+  override addResponse(): this {
+    super.addResponse();
+    this.outputs.readNoted(this.badTexts);
+    return this;
+  }
+
+  #noteOneOutputEach(): boolean {
+    const { bytes: { length }, idFields, outputs, reader: { view } } = this;
     let pos = this.firstResult();
-    for (let n = 0; n < count; n++) {
-      if (pos < 0 || bytes[pos] !== this.resultsTag) return false;
-      const start = pos + frameSize(bytes, pos);
-      const end = start + shortLength(bytes, pos);
-      if (end < start || end > bytes.length) return false;
-      pos = sent.idEnd(n, view, start, end);
-      if (pos < 0 || pos + 4 >= end || bytes[pos] !== 0x10) return false;
-      const status: TransformStatus = bytes[pos + 1]!;
+    while (pos >= 0 && pos + 8 <= length) {
+      const result = view.getInt32(pos, true);
+      const id = pos + headBytes(result);
+      const idHead = view.getUint16(id, true);
+      const idEnd = id + 2 + (idHead >> 8);
+      pos = id + valueBytes(result);
       if (
-        status !== TransformStatus.Success && status !== TransformStatus.Split
+        (result & 0xff) !== 0x12 || (idHead & 0x80ff) !== 0x0a ||
+        pos > length || idEnd + 6 > pos
       ) return false;
-      pos += 2;
-      const output = pos + frameSize(bytes, pos);
+      const status = view.getUint16(idEnd);
+      const output = view.getInt32(idEnd + 2, true);
+      const start = idEnd + 2 + headBytes(output);
       if (
-        bytes[pos] !== 0x1a || output + shortLength(bytes, pos) !== end
+        status !== successField && status !== splitField ||
+        (output & 0xff) !== 0x1a || start + valueBytes(output) !== pos
       ) return false;
-      outputs.addRecord(output, end);
-      pos = end;
+      idFields.noteRecord(id, idEnd);
+      outputs.noteRecord(start, pos);
     }
-    return pos === bytes.length;
+    return pos === length;
   }
 
   /** Index in `outputs` of the first record of result `i`. */
@@ -81,14 +91,14 @@ export class TransformResultView extends ResultView {
   protected override clear(i: number): void {
     this.statuses[i] = 0;
     this.recordAtFault[i] = false;
-    this.#firstOutputs[i] = this.outputs.count;
+    this.#firstOutputs[i] = this.outputs.noted;
   }
 
   protected override readField(i: number, tag: number, start: number): void {
     const { reader } = this;
     if (tag === 0x10) this.statuses[i] = reader.int32();
     else if (tag === 0x1a) {
-      this.outputs.addRecord(reader.pos, reader.valueEnd, this.badTexts);
+      this.outputs.noteRecord(reader.pos, reader.valueEnd);
       reader.pos = reader.valueEnd;
     } else if (tag === 0x22) this.readError(i);
     else if (tag === 0xa8) this.recordAtFault[i] = reader.bool();
@@ -98,17 +108,4 @@ export class TransformResultView extends ResultView {
   protected override readResponseField(tag: number, start: number): void {
     this.reader.skipUnknown(tag, 2, start);
   }
-}
-
-/** Reads a length of one or two bytes after the tag at `pos`; -1 if it is longer. */
-function shortLength(bytes: Uint8Array, pos: number): number {
-  const first = bytes[pos + 1]!;
-  if (first < 128) return first;
-  const second = bytes[pos + 2]!;
-  return second < 128 ? first & 127 | second << 7 : -1;
-}
-
-/** Size of the tag with such a length. */
-function frameSize(bytes: Uint8Array, pos: number): number {
-  return bytes[pos + 1]! < 128 ? 2 : 3;
 }

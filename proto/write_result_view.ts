@@ -4,7 +4,8 @@
  * WireError.
  */
 import type { WriteStatus } from "./messages/sink.ts";
-import { ResultView, type SentIds } from "./result_view.ts";
+import type { RecordIds } from "./record_ids.ts";
+import { ResultView } from "./result_view.ts";
 
 /** The results of a sink: RecordWriteResult messages. */
 export class WriteResultView extends ResultView {
@@ -22,30 +23,30 @@ export class WriteResultView extends ResultView {
   }
 
   /**
-   * The status of a response that says of each record sent, in order, that it was written and nothing
-   * more: as most do. -1 when it says anything else. Reads no results.
+   * Returns the ids of a response with the most common form: each result says only that its record
+   * was written. Sets `status`, and adds no results. Undefined for any other form.
    */
-  statusIfAllWritten(sent: SentIds): WriteStatus | -1 {
-    const { bytes, reader: { view } } = this;
-    const { count } = sent;
+  idsIfAllWritten(): RecordIds | undefined {
+    const { bytes, bytes: { length }, idFields, reader: { view } } = this;
     let pos = this.firstResult();
-    let status = 0;
-    if (pos >= 0 && bytes[pos] === 0x10 && bytes[pos + 1]! < 128) {
-      status = bytes[pos + 1]!;
+    if (pos < 0) return undefined;
+    if (bytes[pos] === 0x10 && bytes[pos + 1]! < 128) {
+      this.status = bytes[pos + 1]!;
       pos += 2;
     }
-    for (let n = 0; n < count; n++) {
-      if (pos < 0 || bytes[pos] !== 0x1a) return -1;
-      const end = pos + 2 + bytes[pos + 1]!;
-      if (!(bytes[pos + 1]! < 128 && end <= bytes.length)) return -1;
-      const idEnd = sent.idEnd(n, view, pos + 2, end);
+    while (pos + 4 <= length) {
+      // The tags and lengths of the result and its id. Only `success` may follow the id.
+      const head = view.getInt32(pos, true);
+      const size = head >> 8 & 0xff;
+      const idEnd = pos + size;
       if (
-        idEnd < 0 || idEnd + 2 !== end || bytes[idEnd] !== 0x10 ||
-        bytes[idEnd + 1] !== 1
-      ) return -1;
-      pos = end;
+        (head & 0xff_80ff) !== 0x0a_001a || head >>> 24 !== size - 4 ||
+        idEnd + 2 > length || view.getUint16(idEnd) !== 0x1001
+      ) return undefined;
+      idFields.noteRecord(pos + 2, idEnd);
+      pos = idEnd + 2;
     }
-    return pos === bytes.length ? status : -1;
+    return pos === length ? idFields.readNotedIds() : undefined;
   }
 
   protected override clear(i: number): void {

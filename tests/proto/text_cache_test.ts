@@ -68,9 +68,7 @@ Deno.test("RepeatedText reads every text, repeated or not", () => {
   const repeated = new RepeatedText();
   const read = texts.map(() => {
     reader.field();
-    const { pos, valueEnd } = reader;
-    reader.pos = valueEnd;
-    return repeated.read(reader, pos, valueEnd);
+    return repeated.read(reader);
   });
   assertEquals(read, texts);
 });
@@ -82,6 +80,6 @@ Deno.test("RepeatedText distinguishes texts in different buffers", () => {
     const reader = new FieldReader(bytes);
     repeated.reset();
     reader.field();
-    assertEquals(repeated.read(reader, reader.pos, reader.valueEnd), text);
+    assertEquals(repeated.read(reader), text);
   }
 });

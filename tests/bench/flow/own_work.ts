@@ -9,7 +9,7 @@ import {
   firstPositions,
   LaneBatch,
 } from "../../../lib/records/flow/calls/lane_batch.ts";
-import { SentRecordIds } from "../../../lib/records/flow/calls/result_match.ts";
+import { areIdsOf } from "../../../lib/records/flow/calls/result_match.ts";
 import { Flow } from "../../../lib/records/flow/flow.ts";
 import { systemRandom } from "../../../lib/base/random.ts";
 import { systemScheduler } from "../../../lib/base/scheduler.ts";
@@ -153,9 +153,7 @@ export function partsOfOwnWork(): readonly (readonly [
     batch.addRange("all", 0, view.count);
     return batch;
   });
-  const ids = new SentRecordIds();
-  const idsOf = (batch: number): SentRecordIds =>
-    ids.reset(laneBatches[batch]!, firstPositions(batchRecords));
+  const sent = firstPositions(batchRecords);
   const outputViews = transformed.map((bytes) =>
     new TransformResultView().reset(bytes).addResponse().outputs
   );
@@ -166,13 +164,17 @@ export function partsOfOwnWork(): readonly (readonly [
     ["join for the transform", () => sourceViews.forEach(joinOf)],
     ["walk over the transform's results", () => {
       transformed.forEach((bytes, i) =>
-        transform.reset(bytes).addIfOneForEach(idsOf(i))
+        areIdsOf(
+          transform.reset(bytes).idsIfOneOutputEach(),
+          laneBatches[i]!,
+          sent,
+        )
       );
     }],
     ["join for the sink", () => outputViews.forEach(joinOf)],
     ["walk over the sink's results", () => {
       written.forEach((bytes, i) =>
-        write.reset(bytes).statusIfAllWritten(idsOf(i))
+        areIdsOf(write.reset(bytes).idsIfAllWritten(), laneBatches[i]!, sent)
       );
     }],
   ];

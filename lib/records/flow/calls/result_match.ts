@@ -1,62 +1,16 @@
 // Pure: no I/O, no clock, no randomness.
-/**
- * Finds the record for each result of an answer.
- *
- * Most services return ids unchanged and in the order of the records. The bytes of the ids are then equal, and
- * comparing them takes a third of the time of reading them.
- */
-import { bytesEqual } from "../../../../proto/field_reader.ts";
+/** Finds the record for each result of an answer. Most services answer in the order of the records. */
 import type { RecordIds } from "../../../../proto/record_ids.ts";
-import type { SentIds } from "../../../../proto/result_view.ts";
 import type { LaneBatch } from "./lane_batch.ts";
 
-const none = new Uint32Array(0);
-const nothing = new DataView(new ArrayBuffer(0));
-/** The tag of Record.id, and of the field that identifies the record in a result. */
-const idTag = 0x0a;
-
-/** The serialized ids of the records in a request, in order. */
-export class SentRecordIds implements SentIds {
-  #batch: LaneBatch | undefined;
-  #sent: Uint32Array = none;
-  // The buffer of the latest record.
-  #number = -1;
-  #bytes: DataView = nothing;
-  #starts: Uint32Array = none;
-
-  /** Replaces the records. */
-  reset(batch: LaneBatch, sent: Uint32Array): this {
-    this.#batch = batch;
-    this.#sent = sent;
-    this.#number = -1;
-    return this;
-  }
-
-  get count(): number {
-    return this.#sent.length;
-  }
-
-  idEnd(n: number, answer: DataView, pos: number, end: number): number {
-    const { bufferOf, indexes } = this.#batch!;
-    const position = this.#sent[n]!;
-    if (bufferOf[position] !== this.#number) this.#turnTo(bufferOf[position]!);
-    const bytes = this.#bytes;
-    const start = this.#starts[indexes[position]!]!;
-    // The view has read the whole record, so an id at its start is complete.
-    if (start + 2 > bytes.byteLength || bytes.getUint8(start) !== idTag) {
-      return -1;
-    }
-    const size = 2 + bytes.getUint8(start + 1);
-    if (size > 129 || pos + size > end) return -1;
-    return bytesEqual(bytes, start, answer, pos, size) ? pos + size : -1;
-  }
-
-  #turnTo(number: number): void {
-    const { bytes, starts } = this.#batch!.buffers[number]!.view;
-    this.#number = number;
-    this.#bytes = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    this.#starts = starts;
-  }
+/** True if `ids` are those of the records in the positions `sent`, in order. */
+export function areIdsOf(
+  ids: RecordIds | undefined,
+  batch: LaneBatch,
+  sent: Uint32Array,
+): boolean {
+  return ids?.count === sent.length &&
+    countInOrder(ids, batch, sent) === sent.length;
 }
 
 /** Matches results with records by id. Records with the same id get their results in order. */
@@ -73,35 +27,9 @@ export class ResultMatch {
       this.positions = new Int32Array(Math.max(64, count));
     }
     this.unknown = 0;
-    const inOrder = this.#matchInOrder(ids, batch, sent);
+    const inOrder = countInOrder(ids, batch, sent);
+    this.positions.set(sent.subarray(0, inOrder));
     if (inOrder < count) this.#matchRest(ids, batch, sent, inOrder);
-  }
-
-  /** Matches results while they are in the order of the records. Returns the number of matches. */
-  #matchInOrder(ids: RecordIds, batch: LaneBatch, sent: Uint32Array): number {
-    const { positions } = this;
-    const { sequenceLows, sequenceHighs, partitions, sourceIds } = ids;
-    const { indexes, bufferOf } = batch;
-    const both = Math.min(ids.count, sent.length);
-    let result = 0;
-    while (result < both) {
-      // The inner loop stays in one buffer, so that its columns are read only once.
-      const number = bufferOf[sent[result]!]!;
-      const other = batch.buffers[number]!.view.ids;
-      for (; result < both; result++) {
-        const position = sent[result]!;
-        if (bufferOf[position] !== number) break;
-        const index = indexes[position]!;
-        if (
-          sequenceLows[result] !== other.sequenceLows[index] ||
-          sequenceHighs[result] !== other.sequenceHighs[index] ||
-          partitions[result] !== other.partitions[index] ||
-          sourceIds[result] !== other.sourceIds[index]
-        ) return result;
-        positions[result] = position;
-      }
-    }
-    return result;
   }
 
   #matchRest(
@@ -124,6 +52,35 @@ export class ResultMatch {
       this.positions[result] = position;
     }
   }
+}
+
+/** Number of results at the start that are in the order of the records. */
+function countInOrder(
+  ids: RecordIds,
+  batch: LaneBatch,
+  sent: Uint32Array,
+): number {
+  const { sequenceLows, sequenceHighs, partitions, sourceIds } = ids;
+  const { indexes, bufferOf } = batch;
+  const both = Math.min(ids.count, sent.length);
+  let result = 0;
+  while (result < both) {
+    // The inner loop stays in one buffer, so that its columns are read only once.
+    const number = bufferOf[sent[result]!]!;
+    const other = batch.buffers[number]!.view.ids;
+    for (; result < both; result++) {
+      const position = sent[result]!;
+      if (bufferOf[position] !== number) break;
+      const index = indexes[position]!;
+      if (
+        sequenceLows[result] !== other.sequenceLows[index] ||
+        sequenceHighs[result] !== other.sequenceHighs[index] ||
+        partitions[result] !== other.partitions[index] ||
+        sourceIds[result] !== other.sourceIds[index]
+      ) return result;
+    }
+  }
+  return result;
 }
 
 function keyOf(ids: RecordIds, i: number): string {

@@ -7,7 +7,7 @@ import { idempotencyKeyField } from "./idempotency_key.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
 import { childLineage, sharesKey } from "../lineage.ts";
 import type { ServiceInstance } from "../ports.ts";
-import { ResultMatch, SentRecordIds } from "./result_match.ts";
+import { areIdsOf, ResultMatch } from "./result_match.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import {
   DeliveryGuarantee,
@@ -29,7 +29,6 @@ const unanswered = {
 const join = new RecordJoin();
 const keyed = new RecordRewriter();
 const match = new ResultMatch();
-const sentIds = new SentRecordIds();
 
 export class SinkCall implements StageCall {
   readonly positions: Uint32Array;
@@ -79,15 +78,15 @@ export class SinkCall implements StageCall {
     const { positions } = this;
     const view = this.#views.take().reset(answer);
     let unknown = 0;
-    let status = view.statusIfAllWritten(sentIds.reset(batch, positions));
-    if (status === -1) {
+    const written = view.idsIfAllWritten();
+    if (!areIdsOf(written, batch, positions)) {
       view.addResponse();
-      status = view.status;
       if (view.count > 0) unknown = this.#readResults(view);
-      else throwUnlessWritten(status);
+      else throwUnlessWritten(view.status);
     }
+    const { status } = view;
     if (batch.refused === 0) batch.setAll(positions, RecordStatus.Done);
-    this.#views.give(view);
+    this.#views.give(view, written?.count);
     const pendingIn = status === WriteStatus.Pending ? this.#sink : undefined;
     return { kind: "written", unknown, pendingIn, spent: answer };
   }

@@ -6,7 +6,7 @@
 import type { Failure } from "../failure.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
 import { childLineage, sharedKeys, sharesKey } from "../lineage.ts";
-import { ResultMatch, SentRecordIds } from "./result_match.ts";
+import { areIdsOf, ResultMatch } from "./result_match.ts";
 import type { TextField } from "../../../../proto/bad_texts.ts";
 import { TransformStatus } from "../../../../proto/messages/transform.ts";
 import { RecordJoin } from "../../../../proto/record_join.ts";
@@ -40,7 +40,6 @@ const none = new Uint32Array(0);
 // Shared by all calls. A call does not wait while it uses them.
 const join = new RecordJoin();
 const match = new ResultMatch();
-const sentIds = new SentRecordIds();
 
 export class TransformCall implements StageCall {
   readonly positions: Uint32Array;
@@ -81,7 +80,7 @@ export class TransformCall implements StageCall {
     const view = this.#views.take().reset(answer);
     if (
       positions.length === batch.count &&
-      view.addIfOneForEach(sentIds.reset(batch, positions)) &&
+      areIdsOf(view.idsIfOneOutputEach(), batch, positions) &&
       !view.outputs.hasNameless
     ) {
       batch.setOneOutputEach();

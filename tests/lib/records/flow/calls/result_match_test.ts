@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import {
+  areIdsOf,
   ResultMatch,
-  SentRecordIds,
 } from "../../../../../lib/records/flow/calls/result_match.ts";
 import {
   firstPositions,
@@ -9,6 +9,7 @@ import {
 } from "../../../../../lib/records/flow/calls/lane_batch.ts";
 import { seededRandom } from "../../../../../lib/base/random.ts";
 import { TransformStatus } from "../../../../../proto/messages/transform.ts";
+import type { RecordIds } from "../../../../../proto/record_ids.ts";
 import { TransformResultView } from "../../../../../proto/transform_result_view.ts";
 import { WireError } from "../../../../../proto/wire.ts";
 import { WriteResultView } from "../../../../../proto/write_result_view.ts";
@@ -21,7 +22,6 @@ import {
 import {
   type Fields,
   processResponseMessage,
-  recordMessage,
   writeResponseMessage,
 } from "../../../../fixtures/record_messages.ts";
 
@@ -79,18 +79,25 @@ Deno.test("ResultMatch compares ids over the whole range of uint64", () => {
   );
 });
 
-/** A batch of these records in two buffers, and their ids. */
-function sentOf(
-  records: readonly Fields[],
-): { batch: LaneBatch; ids: SentRecordIds } {
+/** True if `ids` are those of `records`, sent from two buffers. */
+function areSent(ids: RecordIds | undefined): boolean {
   const batch = new LaneBatch();
   const middle = Math.ceil(records.length / 2);
   for (const part of [records.slice(0, middle), records.slice(middle)]) {
     batch.addBuffer(bufferOf(part));
     batch.addRange("all", 0, part.length);
   }
-  const ids = new SentRecordIds().reset(batch, firstPositions(batch.count));
-  return { batch, ids };
+  return areIdsOf(ids, batch, firstPositions(batch.count));
+}
+
+/** As `areSent`. A malformed answer counts as another one. */
+function readsSent(read: () => RecordIds | undefined): boolean {
+  try {
+    return areSent(read());
+  } catch (error) {
+    assert(error instanceof WireError);
+    return false;
+  }
 }
 
 const records = [1, 2, 300, 2 ** 40, 5].map((sequence, i) =>
@@ -109,34 +116,23 @@ function* variants(bytes: Uint8Array): Generator<Uint8Array> {
   }
 }
 
-Deno.test("SentRecordIds.idEnd() finds the id of each record in an answer", () => {
-  const { ids } = sentOf(records);
-  assertEquals(ids.count, 5);
+Deno.test("areIdsOf() is false if any part of an id differs, or the number of ids", () => {
+  assert(areSent(viewOf(records).ids));
   for (const [n, { id }] of records.entries()) {
-    const bytes = Uint8Array.of(9, ...recordMessage.encode({ id }), 8);
-    const view = new DataView(bytes.buffer);
-    const end = bytes.length - 1;
-    assertEquals(ids.idEnd(n, view, 1, bytes.length), end);
-    assertEquals(ids.idEnd(n, view, 1, end), end);
-    assertEquals(ids.idEnd(n, view, 1, end - 1), -1);
-    for (let at = 1; at < end; at++) {
-      bytes[at]! ^= 1;
-      assertEquals(ids.idEnd(n, view, 1, end), -1);
-      bytes[at]! ^= 1;
+    for (
+      const part of [{ sourceId: "x" }, { partition: 1 }, {
+        sequenceNumber: 2 ** 41,
+      }]
+    ) {
+      const other = records.with(n, { id: { ...id as Fields, ...part } });
+      assert(!areSent(viewOf(other).ids));
     }
   }
+  assert(!areSent(viewOf(records.slice(0, -1)).ids));
+  assert(!areSent(viewOf([...records, ...records]).ids));
 });
 
-Deno.test("SentRecordIds.idEnd() returns -1 for records that do not start with an id", () => {
-  const { ids } = sentOf([{}, { recordType: "x" }, {
-    id: { sourceId: "s".repeat(200) },
-  }]);
-  const view = new DataView(new ArrayBuffer(300));
-  for (const n of [0, 1, 2]) assertEquals(ids.idEnd(n, view, 0, 300), -1);
-});
-
-Deno.test("WriteResultView.statusIfAllWritten() agrees with the results, or returns -1", () => {
-  const { ids } = sentOf(records);
+Deno.test("WriteResultView.idsIfAllWritten() agrees with the results, or returns nothing", () => {
   let known = 0;
   for (const status of [0, 1, 4, 200]) {
     const bytes = writeResponseMessage.encode({
@@ -145,12 +141,11 @@ Deno.test("WriteResultView.statusIfAllWritten() agrees with the results, or retu
       results: records.map(({ id }) => ({ recordId: id, success: true })),
     });
     for (const variant of variants(bytes)) {
-      const found = new WriteResultView().reset(variant)
-        .statusIfAllWritten(ids);
-      if (found === -1) continue;
+      const view = new WriteResultView().reset(variant);
+      if (!readsSent(() => view.idsIfAllWritten())) continue;
       known++;
       const { results, ...said } = writeResponseMessage.decode(variant);
-      assertEquals(said.status, found);
+      assertEquals(said.status, view.status);
       assertEquals(
         (results as Fields[]).map(({ recordId, ...rest }) => [
           (recordId as Fields).sequenceNumber,
@@ -166,8 +161,7 @@ Deno.test("WriteResultView.statusIfAllWritten() agrees with the results, or retu
   assert(known >= 3, `${known}`);
 });
 
-Deno.test("TransformResultView.addIfOneForEach() returns the same outputs as a full read, or none", () => {
-  const { ids } = sentOf(records);
+Deno.test("TransformResultView.idsIfOneOutputEach() returns the same outputs as a full read, or none", () => {
   const bytes = processResponseMessage.encode({
     batchId: "b",
     results: records.map((record, i) => ({
@@ -179,14 +173,7 @@ Deno.test("TransformResultView.addIfOneForEach() returns the same outputs as a f
   let same = 0;
   for (const variant of variants(bytes)) {
     const view = new TransformResultView().reset(variant);
-    let isPlain: boolean;
-    try {
-      isPlain = view.addIfOneForEach(ids);
-    } catch (error) {
-      assert(error instanceof WireError);
-      continue;
-    }
-    if (!isPlain) continue;
+    if (!readsSent(() => view.idsIfOneOutputEach())) continue;
     same++;
     const whole = new TransformResultView().reset(variant).addResponse();
     assertEquals(whole.count, records.length);
@@ -211,8 +198,7 @@ Deno.test("TransformResultView.addIfOneForEach() returns the same outputs as a f
   assert(same > bytes.length / 8, `${same} of ${bytes.length}`);
 });
 
-Deno.test("TransformResultView.addIfOneForEach() refuses answers with missing or extra results, errors or splits", () => {
-  const { ids } = sentOf(records);
+Deno.test("TransformResultView.idsIfOneOutputEach() refuses answers with missing or extra results, errors or splits", () => {
   const results = records.map((record) => ({
     originalId: record.id,
     status: 1,
@@ -220,8 +206,12 @@ Deno.test("TransformResultView.addIfOneForEach() refuses answers with missing or
   }));
   const [first, ...rest] = results;
   const isPlain = (results: readonly Fields[]): boolean =>
-    new TransformResultView().reset(processResponseMessage.encode({ results }))
-      .addIfOneForEach(ids);
+    areSent(
+      new TransformResultView().reset(
+        processResponseMessage.encode({ results }),
+      )
+        .idsIfOneOutputEach(),
+    );
   assert(isPlain(results));
   for (
     const other of [
