@@ -129,11 +129,19 @@ export class AckTracker implements EntryOwner {
   /** Settles one branch of a record. */
   settle(slot: number): void {
     const left = --this.#branches[slot]!;
-    if (left === 0) {
-      if (this.#copyOf[slot] === 0 && this.#removed[slot] === 0) {
-        this.#finishOne(slot);
-      } else this.#finish(slot);
-    } else if (left < 0) invariant(false, `record ${slot} is settled twice`);
+    if (left === 0) this.#finish(slot);
+    else if (left < 0) invariant(false, `record ${slot} is settled twice`);
+  }
+
+  /** Settles one branch of each record. Each offset is raised once, not for every record. */
+  settleAll(slots: Uint32Array): void {
+    const due: PartitionWindow[] = [];
+    for (let n = 0; n < slots.length;) {
+      const end = this.#finishRun(slots, n, due);
+      if (end > n) n = end;
+      else this.settle(slots[n++]!);
+    }
+    for (const window of due) if (window.advance()) this.raised.push(window);
   }
 
   /** Ends a branch without an outcome, as its pipeline is given up. The record is then rejected. */
@@ -221,18 +229,35 @@ export class AckTracker implements EntryOwner {
     return slot;
   }
 
-  /** A faster `#finish` for a record without copies that is not rejected. */
-  #finishOne(slot: number): void {
-    const window = this.#windowOf[slot];
-    if (window !== undefined) {
-      if (window.settle(this.#entryOf[slot]!)) this.raised.push(window);
-      this.#budget.removeRecords(window.account, 1);
+  /**
+   * A faster `#finish` for records from the index `from` on, while they have the same batch and
+   * source, one branch, no copy and no rejection. Returns the index of the first other record. Adds
+   * the windows that must advance to `due`.
+   */
+  #finishRun(slots: Uint32Array, from: number, due: PartitionWindow[]): number {
+    const first = slots[from]!;
+    const account = this.#windowOf[first]?.account;
+    if (account === undefined) return from;
+    const number = this.#batchOf[first]!;
+    const batch = this.#batches[number]!;
+    let n = from;
+    for (; n < slots.length; n++) {
+      const slot = slots[n]!;
+      const window = this.#windowOf[slot];
+      if (
+        this.#branches[slot] !== 1 || this.#batchOf[slot] !== number ||
+        window?.account !== account || this.#copyOf[slot] !== 0 ||
+        this.#removed[slot] !== 0
+      ) break;
+      this.#branches[slot] = 0;
+      if (window.markSettled(this.#entryOf[slot]!)) due.push(window);
+      batch.answer(this.#placeOf[slot]!, Outcome.Accepted, Rejection.None);
+      this.#release(slot);
     }
-    this.settled++;
-    const batch = this.#batches[this.#batchOf[slot]!]!;
-    batch.answer(this.#placeOf[slot]!, Outcome.Accepted, Rejection.None);
-    if (!batch.isQueued) this.queueAcks(batch);
-    this.#release(slot);
+    this.settled += n - from;
+    this.#budget.removeRecords(account, n - from);
+    if (n > from) this.queueAcks(batch);
+    return n;
   }
 
   #release(slot: number): void {

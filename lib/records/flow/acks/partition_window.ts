@@ -19,11 +19,11 @@ export const newRecord = 0;
 export const settledRecord = -1;
 
 // States of entries. Smaller values are slots of records in flight.
-const settled = 0xffff_ffff;
+const settled = 0x7fff_ffff;
 /** This entry and all numbers since the previous entry are settled, except refused ones. */
-const settledRun = 0xffff_fffe;
+const settledRun = 0x7fff_fffe;
 /** The record was rejected, as if it had never arrived. */
-const rejected = 0xffff_fffd;
+const rejected = 0x7fff_fffd;
 
 /** Gets the new entry of a record in flight that has moved. */
 export interface EntryOwner {
@@ -114,16 +114,21 @@ export class PartitionWindow {
           high === this.#highs[last]! && low > this.#lows[last]!)
     ) return this.#admitEarlier(low, high, slot);
     this.refused?.take(sequenceOf(low, high));
-    this.#append(low, high, slot);
+    this.#reserve();
+    this.#put(this.#tail++, low, high, slot);
     return newRecord;
   }
 
   /** Settles the record. Returns true if `raised` became true. */
   settle(entry: number): boolean {
-    const mask = this.#mask;
-    this.#states[entry & mask] = settled;
-    return ((this.#head & mask) === (entry & mask) ||
-      this.refused !== undefined) && this.#advance();
+    return this.markSettled(entry) && this.advance();
+  }
+
+  /** Settles the record without raising the offset. Returns true if `advance` must follow. */
+  markSettled(entry: number): boolean {
+    const at = entry & this.#mask;
+    this.#states[at] = settled;
+    return at === (this.#head & this.#mask) || this.refused !== undefined;
   }
 
   /** Rejects a record in flight. Returns true if `raised` became true. */
@@ -132,7 +137,7 @@ export class PartitionWindow {
     const before = this.raised;
     this.#states[at] = rejected;
     this.#hold(this.#lows[at]!, this.#highs[at]!, true);
-    this.#advance();
+    this.advance();
     return this.raised && !before;
   }
 
@@ -163,7 +168,7 @@ export class PartitionWindow {
     this.#givenUpAt = this.last;
     this.refused?.giveUp(records);
     this.raised ||= this.refused !== undefined;
-    this.#advance();
+    this.advance();
     return this.raised && !before;
   }
 
@@ -181,7 +186,7 @@ export class PartitionWindow {
     if (offset !== undefined && this.#reachNumber(offset)) {
       if (offset >= this.ownFrom) this.ownFrom = offset + 1n;
       this.refused?.drop({ first: 0n, last: offset });
-      this.#advance();
+      this.advance();
     }
     if (hold && hold.last > this.last) {
       this.refused ??= new RefusedRecords();
@@ -225,7 +230,7 @@ export class PartitionWindow {
       this.#isSettled(low, high);
     const comesAgain = this.refused?.take(sequenceOf(low, high)) ?? false;
     if (isSettled && !comesAgain) return settledRecord;
-    if (entry === this.#tail) this.#append(low, high, slot);
+    if (entry === this.#tail) this.#put(this.#tail++, low, high, slot);
     else {
       const target = isInRun ? this.#cutRun(entry, low, high) : entry;
       if (found) this.#put(target, low, high, slot);
@@ -272,11 +277,6 @@ export class PartitionWindow {
     return this.#lows[at] === low && this.#highs[at] === high;
   }
 
-  #append(low: number, high: number, state: number): void {
-    this.#reserve();
-    this.#put(this.#tail++, low, high, state);
-  }
-
   #put(entry: number, low: number, high: number, state: number): void {
     const at = entry & this.#mask;
     this.#lows[at] = low;
@@ -315,8 +315,8 @@ export class PartitionWindow {
     if (state < rejected) this.#owner.entryMoved(state, to);
   }
 
-  /** Removes settled entries from the head, and raises the offset up to the first refused record. */
-  #advance(): boolean {
+  /** Removes settled entries from the head, and raises the offset up to the first refused record. Result as for `settle`. */
+  advance(): boolean {
     const before = this.raised;
     if (this.refused?.isEmpty) this.refused = undefined;
     const held = this.refused?.span?.first;

@@ -2,22 +2,24 @@
  * Writes RecordAck messages for pushing clients and pulled sources. As every record needs one, they
  * are written directly from columns, in one pass.
  */
-import { varintSize, type WireWriter } from "../../../../proto/wire_writer.ts";
+import type { RecordIds } from "../../../../proto/record_ids.ts";
+import type { WireWriter } from "../../../../proto/wire_writer.ts";
 import type { InboundBatch, Outcome } from "./inbound_batch.ts";
-import { type Rejection, rejectionMessage } from "./rejection.ts";
+import { Rejection, rejectionMessage } from "./rejection.ts";
 
-const two32 = 0x1_0000_0000;
-/** Largest size of an ack without its texts, with room for the surplus of `putWords`. */
-const ackBytesMax = 64;
-/**
- * Buffer for acks before they go to the writer. One call of the writer for each field would take
- * three times as long.
- */
-const page = new Uint8Array(16_384);
+/** Up to this size of the source id, each length in an ack without an error takes one byte. */
+const shortNameBytesMax = 104;
+/** Largest size of such an ack, with the bytes that `putShortAck` overwrites after it. */
+const shortAckBytesMax = 144;
+const pageBytes = 64 * 1024;
+/** Buffer for short acks. One call of the writer for each field takes several times as long. */
+const page = new Uint8Array(pageBytes);
 const pageView = new DataView(page.buffer);
+/** The source id of the acks that are being written, if it is short. */
+const shortName = new Uint8Array(shortNameBytesMax);
+const shortNameView = new DataView(shortName.buffer);
 const encoder = new TextEncoder();
 const noText = new Uint8Array(0);
-const noWords: DataView = new DataView(noText.buffer);
 
 /** The records with a new outcome, in the fields of InboundBatch. */
 export type KnownOutcomes = Pick<
@@ -33,128 +35,102 @@ export function writeRecordAcks(
   writer: WireWriter,
   tag: number,
   { ids, fresh, freshCount, outcomes, reasons }: KnownOutcomes,
-  statusOf: StatusOf = (outcome) => outcome,
+  statusOf: StatusOf = sameNumber,
   /** A better text for one reason. */
   override?: { readonly reason: Rejection; readonly text: string },
 ): void {
   const overrideText = override && encoder.encode(override.text);
   let source: string | undefined;
   let name = noText;
-  let nameWords = noWords;
+  let isShort = false;
   let at = 0;
   for (let n = 0; n < freshCount; n++) {
     const i = fresh[n]!;
     if (ids.sourceIds[i] !== source) {
       source = ids.sourceIds[i]!;
       name = encoder.encode(source);
-      nameWords = wordsOf(name);
+      isShort = tag < 128 && source !== "" && name.length <= shortNameBytesMax;
+      if (isShort) shortName.set(name);
     }
-    const partition = ids.partitions[i]!;
-    const high = ids.sequenceHighs[i]!;
-    const low = ids.sequenceLows[i]!;
-    const hasSequence = high > 0 || low > 0;
-    const idSize = fieldSize(name.length) +
-      (partition > 0 ? 1 + varintSize(partition) : 0) +
-      (hasSequence ? 1 + sequenceSize(high, low) : 0);
     const reason = reasons[i]!;
-    const error = reason === 0
-      ? noText
-      : overrideText && reason === override.reason
-      ? overrideText
-      : errorOf(reason);
-    const room = ackBytesMax + name.length;
-    if (at + room > page.length) at = flush(writer, at);
-    at = putVarint(at, tag);
-    at = putVarint(
-      at,
-      1 + varintSize(idSize) + idSize + 2 + fieldSize(error.length),
-    );
-    page[at++] = 0x0a;
-    at = putVarint(at, idSize);
-    if (name.length > 0) {
-      page[at++] = 0x0a;
-      at = putVarint(at, name.length);
-      at = room > page.length
-        ? flush(writer, at, name)
-        : putWords(at, nameWords, name.length);
+    const status = statusOf(outcomes[i]!, reason);
+    if (isShort && reason === Rejection.None) {
+      if (at + shortAckBytesMax > pageBytes) at = flush(writer, at);
+      at = putShortAck(at, tag, name.length, ids, i, status);
+      continue;
     }
-    if (partition > 0) {
-      page[at++] = 0x10;
-      at = putVarint(at, partition);
-    }
-    if (hasSequence) {
-      page[at++] = 0x18;
-      at = putSequence(at, high, low);
-    }
-    page[at++] = 0x10;
-    page[at++] = statusOf(outcomes[i]!, reason);
-    if (error.length > 0) {
-      page[at++] = 0x1a;
-      at = flush(writer, putVarint(at, error.length), error);
-    }
+    at = flush(writer, at);
+    const error = reason === override?.reason ? overrideText! : errorOf(reason);
+    writeId(writer.uint32(tag).fork(), name, ids, i);
+    writer.uint32(0x10).uint32(status);
+    if (error.length > 0) writer.uint32(0x1a).bytes(error);
+    writer.ldelim();
   }
   flush(writer, at);
 }
 
-/** Moves the buffer up to `at` to the writer, followed by `text`. Returns the new position, 0. */
-function flush(
+function sameNumber(outcome: Outcome): number {
+  return outcome;
+}
+
+function writeId(
   writer: WireWriter,
-  at: number,
-  text: Uint8Array = noText,
-): number {
-  writer.raw(page.subarray(0, at)).raw(text);
+  name: Uint8Array,
+  ids: RecordIds,
+  i: number,
+): void {
+  const partition = ids.partitions[i]!;
+  const sequence = ids.sequence(i);
+  writer.uint32(0x0a).fork();
+  if (name.length > 0) writer.uint32(0x0a).bytes(name);
+  if (partition > 0) writer.uint32(0x10).uint32(partition);
+  if (sequence > 0n) writer.uint32(0x18).uint64(sequence);
+  writer.ldelim();
+}
+
+/** Moves the page up to `at` to the writer. Returns the new position, 0. */
+function flush(writer: WireWriter, at: number): number {
+  if (at > 0) writer.raw(page.subarray(0, at));
   return 0;
 }
 
-/**
- * Writes a 32-bit number to the buffer and returns its end. The next functions do the same for
- * other types.
- */
-function putVarint(at: number, value: number): number {
-  let rest = value;
-  for (; rest > 127; rest >>>= 7) page[at++] = rest & 127 | 128;
-  page[at++] = rest;
-  return at;
-}
-
-function putSequence(at: number, high: number, low: number): number {
-  for (; high > 0; high >>>= 7) {
-    page[at++] = low & 127 | 128;
-    low = (low >>> 7 | high << 25) >>> 0;
+/** Writes an ack without an error to the page, with `shortName` as its source. Returns its end. */
+function putShortAck(
+  start: number,
+  tag: number,
+  nameBytes: number,
+  ids: RecordIds,
+  i: number,
+  status: number,
+): number {
+  pageView.setUint16(start + 4, 0x0a | nameBytes << 8, true);
+  for (let n = 0; n < nameBytes; n += 8) {
+    const bytes = shortNameView.getBigInt64(n, true);
+    pageView.setBigInt64(start + 6 + n, bytes, true);
   }
-  return putVarint(at, low);
+  let at = putNumber(start + 6 + nameBytes, 0x10, 0, ids.partitions[i]! | 0);
+  at = putNumber(at, 0x18, ids.sequenceHighs[i]! | 0, ids.sequenceLows[i]! | 0);
+  pageView.setUint16(at, 0x10 | status << 8, true);
+  // The tags and lengths of the ack and its id come first.
+  const size = at - start;
+  pageView.setInt32(start, tag | size << 8 | 0x0a << 16 | size - 4 << 24, true);
+  return at + 2;
 }
 
-/** Copies eight bytes at a time, which is fastest for short names. The next write overwrites the surplus. */
-function putWords(at: number, words: DataView, length: number): number {
-  for (let i = 0; i < length; i += 8) {
-    pageView.setBigInt64(at + i, words.getBigInt64(i, true), true);
+/** Writes a field with the two halves of a uint64 to the page, unless it is 0. Returns its end. */
+function putNumber(at: number, tag: number, high: number, low: number): number {
+  if ((high | low) === 0) return at;
+  pageView.setUint8(at++, tag);
+  for (; (high | low >>> 7) !== 0; high >>>= 7) {
+    pageView.setUint8(at++, low | 128);
+    low = low >>> 7 | high << 25;
   }
-  return at + length;
+  pageView.setUint8(at, low);
+  return at + 1;
 }
 
-/** A copy of `bytes` that can be read in whole words. */
-function wordsOf(bytes: Uint8Array): DataView {
-  const words = new Uint8Array(bytes.length + 7);
-  words.set(bytes);
-  return new DataView(words.buffer);
-}
+const errors: Uint8Array[] = [noText];
 
-/** Size of a field with its tag and this many bytes; 0 for an empty field. */
-function fieldSize(bytes: number): number {
-  return bytes > 0 ? 1 + varintSize(bytes) + bytes : 0;
-}
-
-const errors: Uint8Array[] = [];
-
-function errorOf(reason: number): Uint8Array {
+function errorOf(reason: Rejection): Uint8Array {
   return errors[reason] ??= encoder.encode(rejectionMessage(reason));
-}
-
-function sequenceSize(high: number, low: number): number {
-  if (high === 0) return varintSize(low);
-  // The low 28 bits take 4 bytes. The rest is written as a varint.
-  const rest = high * 16 + (low >>> 28);
-  if (rest < two32) return 4 + varintSize(rest);
-  return rest < 2 ** 35 ? 9 : 10;
 }

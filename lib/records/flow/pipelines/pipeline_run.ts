@@ -172,9 +172,8 @@ export class PipelineRun implements PipelineScope {
   }
 
   settle(slots: Uint32Array): void {
-    const { tracker } = this.context;
     this.#branches -= slots.length;
-    for (let n = 0; n < slots.length; n++) tracker.settle(slots[n]!);
+    this.context.tracker.settleAll(slots);
     if (this.#branches === 0 && this.#onEmpty.length > 0) this.#empty();
   }
 

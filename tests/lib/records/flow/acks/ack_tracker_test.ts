@@ -203,3 +203,38 @@ Deno.test("AckTracker sends one ack for each record, and is empty afterwards, fo
   );
   assertEquals(setup.window.offset, BigInt(sequence), `SEED ${seed}`);
 });
+
+Deno.test("AckTracker.settleAll() does the same as settle() for each slot", () => {
+  const outcomeOf = (seed: number, isTogether: boolean): readonly unknown[] => {
+    const random = seededRandom(seed);
+    const setup = new Setup();
+    const { tracker, window, account } = setup;
+    const branches: number[] = [];
+    for (const first of [10, 20, 30]) {
+      const batch = setup.batch(
+        `${first}`,
+        ...[0, 1, 2, 3, 4].map((n) => first + n),
+      );
+      for (let place = 0; place < batch.count; place++) {
+        const count = random() < 0.2 ? 2 : 1;
+        branches.push(...Array(count).fill(setup.take(batch, place, count)));
+      }
+    }
+    setup.take(setup.batch("copy", 21), 0, 1);
+    const takeSome = (count: number): number[] =>
+      branches.splice(random() * branches.length, count);
+    if (random() < 0.5) tracker.abandon(takeSome(1)[0]!);
+    const steps: unknown[] = [];
+    while (branches.length > 0) {
+      const slots = takeSome(7);
+      if (isTogether) tracker.settleAll(Uint32Array.from(slots));
+      else for (const slot of slots) tracker.settle(slot);
+      steps.push(setup.newAcks(), window.offset, window.hold, account.records);
+      steps.push(tracker.settled, tracker.open, tracker.raised.length);
+    }
+    return steps;
+  };
+  for (let seed = 1; seed <= 200; seed++) {
+    assertEquals(outcomeOf(seed, true), outcomeOf(seed, false), `seed ${seed}`);
+  }
+});
