@@ -33,6 +33,9 @@ export interface ShelvedSnapshot {
   readonly manifest: SnapshotManifest;
 }
 
+/** Yields each batch that must be committed before more writes are added. */
+type FullBatches = Generator<KvBatch, void, void>;
+
 /**
  * Writes log and state. Its methods must be called by work whose turn it is in the CommitQueue.
  * After a failed commit, this object must not be used.
@@ -61,25 +64,23 @@ export class KvLog {
     job: PersistJob,
     snapshot: ShelvedSnapshot | undefined,
   ): Promise<void> {
-    const draft = new Draft(this.#queue, { ...this.#state, ...job.hardState });
-    const { entries } = job;
-    const cut = snapshot?.manifest.index ??
-      (entries.length > 0 ? entries[0]!.index - 1 : undefined);
-    if (cut !== undefined) await this.#cutAfter(cut, draft);
-    if (snapshot) draft.switchTo(snapshot, snapshot.manifest.index + 1);
-    await append(entries, this.#blocks, draft);
-    this.#state = await draft.commit();
+    const draft = new Draft({ ...this.#state, ...job.hardState });
+    // Nothing is awaited before the first commit. So the disk works while the node applies entries.
+    for (const full of this.#plan(job, snapshot, draft)) {
+      await this.#queue.commit(full);
+    }
+    await this.#finish(draft);
   }
 
   /** Activates a snapshot of the own state machine. The log then begins at `firstIndex`. */
   async saved(snapshot: ShelvedSnapshot, firstIndex: number): Promise<void> {
-    const draft = new Draft(this.#queue, this.#state);
+    const draft = new Draft(this.#state);
     draft.switchTo(
       snapshot,
       firstIndex,
       this.#mirror.view.term(firstIndex - 1),
     );
-    this.#state = await draft.commit();
+    await this.#finish(draft);
   }
 
   /** Deletes some of the blocks before the first index. Returns false if there were none. */
@@ -105,12 +106,30 @@ export class KvLog {
     return true;
   }
 
+  async #finish(draft: Draft): Promise<void> {
+    await this.#queue.commit(draft.take());
+    this.#state = draft.stored;
+  }
+
+  /** Adds the writes of a job to `draft`. */
+  *#plan(
+    { entries }: PersistJob,
+    snapshot: ShelvedSnapshot | undefined,
+    draft: Draft,
+  ): FullBatches {
+    const cut = snapshot?.manifest.index ??
+      (entries.length > 0 ? entries[0]!.index - 1 : undefined);
+    if (cut !== undefined) yield* this.#cutAfter(cut, draft);
+    if (snapshot) draft.switchTo(snapshot, snapshot.manifest.index + 1);
+    yield* append(entries, this.#blocks, draft);
+  }
+
   /** Deletes the entries after `index`. */
-  async #cutAfter(index: number, draft: Draft): Promise<void> {
+  *#cutAfter(index: number, draft: Draft): FullBatches {
     const blocks = this.#blocks;
     for (let block = blocks.at(-1); block; block = blocks.at(-1)) {
       if (block.first <= index) break;
-      await draft.room(block.values, 0);
+      if (!draft.batch.fits(block.values, 0)) yield draft.take();
       deleteBlock(block, draft.batch);
       blocks.pop();
       draft.endAt(block.first - 1, blocks.at(-1));
@@ -121,21 +140,19 @@ export class KvLog {
     invariant(split.values === 1, "an entry is split");
     blocks.pop();
     const from = Math.max(split.first, this.#mirror.view.firstIndex());
-    await draft.room(2, kvValueBytesMax);
+    if (!draft.batch.fits(2, kvValueBytesMax)) yield draft.take();
     if (from !== split.first) deleteBlock(split, draft.batch);
-    await append(this.#mirror.entries(from, index + 1), blocks, draft);
+    yield* append(this.#mirror.entries(from, index + 1), blocks, draft);
     draft.endAt(index, blocks.at(-1));
   }
 }
 
 /** A new state, with the writes that belong to it. */
 class Draft {
-  readonly #queue: CommitQueue;
   #state: StateRecord;
   batch = new KvBatch();
 
-  constructor(queue: CommitQueue, state: StateRecord) {
-    this.#queue = queue;
+  constructor(state: StateRecord) {
     this.#state = state;
   }
 
@@ -161,28 +178,27 @@ class Draft {
     };
   }
 
-  /** Commits the collected writes if the next ones do not fit. */
-  async room(writes: number, bytes: number): Promise<void> {
-    if (!this.batch.fits(writes, bytes)) await this.commit();
+  /** The state to store. Its commit index does not exceed the log. */
+  get stored(): StateRecord {
+    const state = this.#state;
+    return { ...state, commit: Math.min(state.commit, state.lastIndex) };
   }
 
-  async commit(): Promise<StateRecord> {
-    const state = this.#state;
-    const commit = Math.min(state.commit, state.lastIndex);
-    const durable = { ...state, commit };
-    this.batch.set(stateKey, encodeState(durable));
-    await this.#queue.commit(this.batch);
+  /** Takes the collected writes, together with the state. */
+  take(): KvBatch {
+    const { batch } = this;
+    batch.set(stateKey, encodeState(this.stored));
     this.batch = new KvBatch();
-    return durable;
+    return batch;
   }
 }
 
 /** Adds entries as blocks. */
-async function append(
+function* append(
   entries: readonly Entry[],
   blocks: BlockPlace[],
   draft: Draft,
-): Promise<void> {
+): FullBatches {
   for (let start = 0; start < entries.length;) {
     const end = blockEnd(entries, start);
     const first = entries[start]!.index;
@@ -197,7 +213,7 @@ async function append(
         part * kvValueBytesMax,
         (part + 1) * kvValueBytesMax,
       );
-      await draft.room(1, value.length);
+      if (!draft.batch.fits(1, value.length)) yield draft.take();
       draft.batch.set(
         part === 0 ? blockKey(first) : blockPartKey(first, part),
         value,
