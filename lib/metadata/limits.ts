@@ -43,6 +43,11 @@ export const appendBytesInFlightMax = 16 * 1024 * 1024;
 export const applyingBytesMax = 8 * 1024 * 1024;
 /** Time to apply entries before other work gets its turn. */
 export const applySliceMs = 2;
+/**
+ * Requests that are answered before other work gets its turn. If all answers of a commit left
+ * together, their callers would return together, and callers, leader and disks would work in turns.
+ */
+export const applySliceAnswers = 16;
 /** Proposals on a leader that are not applied yet. More are ResourceExhausted. */
 export const uncommittedBytesMax = 64 * 1024 * 1024;
 /** Waiting proposals on one node. More are ResourceExhausted. */

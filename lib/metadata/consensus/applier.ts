@@ -5,7 +5,7 @@
  */
 import type { Clock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
-import { applySliceMs } from "../limits.ts";
+import { applySliceAnswers, applySliceMs } from "../limits.ts";
 import type { RaftNode } from "../raft/node.ts";
 import type { ConfState, Entry, Snapshot } from "../raft/types.ts";
 import { StorageError } from "../store/storage_error.ts";
@@ -28,8 +28,8 @@ export interface ApplierParts<Event> {
   readonly onMembers: () => void;
 }
 
-/** Number of entries between two reads of the clock. */
-const entriesPerLook = 32;
+/** Number of entries between two checks whether the slice is over. */
+const entriesPerLook = 8;
 const noBytes = new Uint8Array(0);
 
 /** Applies the committed entries of one node. */
@@ -76,8 +76,10 @@ export class Applier<Event> {
   slice(clock: Clock): boolean {
     const untilMs = clock.monotonicMs() + applySliceMs;
     const before = this.#applied;
+    const waiting = this.#proposals.size;
     while (this.#batches.length > 0) {
       this.#applySome(this.#batches[0]!);
+      if (waiting - this.#proposals.size >= applySliceAnswers) break;
       if (clock.monotonicMs() >= untilMs) break;
     }
     if (this.#applied > before) this.#node.applied(this.#applied);

@@ -1,3 +1,5 @@
+import { assert, assertEquals } from "@std/assert";
+import { applySliceAnswers } from "../../../../lib/metadata/limits.ts";
 import { ListMachine } from "../../../fixtures/list_machine.ts";
 import {
   MetadataCluster,
@@ -46,4 +48,22 @@ Deno.test("Driver writes entries that arrived during a disk write, without waiti
   disks.resolve();
   await first;
   await second;
+});
+
+Deno.test("Driver answers the first requests of a large commit before it applies the rest", async () => {
+  await using cluster = await MetadataCluster.start(
+    1,
+    () => new ListMachine(),
+    silent,
+  );
+  const metadata = cluster.metadata(await cluster.leader());
+  const { index } = await metadata.propose(new Uint8Array(1));
+  const appliedAtAnswer = await Promise.all(
+    Array.from({ length: 4 * applySliceAnswers }, async () => {
+      await metadata.propose(new Uint8Array(1));
+      return metadata.status().applied - index;
+    }),
+  );
+  assert(appliedAtAnswer[0]! <= applySliceAnswers, `${appliedAtAnswer}`);
+  assertEquals(appliedAtAnswer.at(-1), 4 * applySliceAnswers);
 });
