@@ -8,6 +8,7 @@ import {
 } from "../../lib/connector/builtin/postgres/spec.ts";
 import type { CursorRecord } from "../../lib/connector/cursor_record.ts";
 import type { Reader } from "../../lib/connector/hosted/contract.ts";
+import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
@@ -47,7 +48,8 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
         await using reading = await read(cursor);
         return await reading.take(count);
       },
-      [Symbol.asyncDispose]: () => driver.remove!(options(given), stage),
+      [Symbol.asyncDispose]: async () =>
+        void await driver.remove!(options(given), stage),
     };
   }
 
@@ -284,3 +286,34 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
     await refuses({ tables: ["bulk"] }, 'must be "logical", found "replica"');
   });
 });
+
+testOrSkip(
+  postgresMissing,
+  "ctl delete keeps a slot of the user, and drops one that the source created",
+  async () => {
+    await using server = await PostgresServer.start();
+    await using router = await HostedRouter.start();
+    const { sql, url } = server;
+    await sql`create table orders (id int primary key)`;
+    await sql`create publication mine for table orders`;
+    await sql`select pg_create_logical_replication_slot('mine', 'pgoutput')`;
+    await router.apply(`id: slots
+enabled: true
+stages:
+  - { id: a, connector: { postgres: { url: "${url}", slot: mine, publication: mine } } }
+  - { id: b, connector: { postgres: { url: "${url}", slot: made, tables: [orders] } } }
+  - { id: out, connector: log }
+edges: [a -> out, b -> out]
+`);
+    await until(async () =>
+      (await sql`select from pg_stat_replication where state = 'streaming'`)
+        .length === 2
+    );
+    const { code, stderr } = await router.ctl("delete", "slots", "--force");
+    assertEquals(code, 0);
+    assertStringIncludes(stderr, "pg_drop_replication_slot('mine')");
+    assertEquals([...await sql`select slot_name from pg_replication_slots`], [{
+      slot_name: "mine",
+    }]);
+  },
+);

@@ -62,9 +62,9 @@ export interface Lifecycle<Options> {
   holds?(options: Options, stage: StageContext): Promise<string | undefined>;
   /**
    * Removes what the connector created, after its pipeline was deleted. Other routers may still be
-   * closing their connections.
+   * closing their connections. Returns a warning if it leaves something on purpose.
    */
-  remove?(options: Options, stage: StageContext): Promise<void>;
+  remove?(options: Options, stage: StageContext): Promise<string | void>;
 }
 
 /** If `open` throws, the host calls it again later. After that the driver reconnects by itself. */

@@ -74,9 +74,10 @@ export class DriverHost implements WorkerCalls {
     return held && hide(held);
   }
 
-  async remove(): Promise<void> {
-    const { driver, options, stage } = this.#loaded;
-    await driver.remove?.(options, stage);
+  async remove(): Promise<string | undefined> {
+    const { driver, options, stage, hide } = this.#loaded;
+    const warning = await driver.remove?.(options, stage);
+    return warning ? hide(warning) : undefined;
   }
 
   async write(request: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {

@@ -23,7 +23,7 @@ export interface WorkerCalls {
   ping(): true;
   check(): Promise<readonly string[]>;
   holds(): Promise<string | undefined>;
-  remove(): Promise<void>;
+  remove(): Promise<string | undefined>;
   /** SinkService.WriteBatch. */
   write(request: Uint8Array, signal: AbortSignal): Promise<Uint8Array>;
   sharing(): Promise<Sharing>;

@@ -96,7 +96,7 @@ export class HostedLifecycle {
     return this.#eachCreator(
       config,
       (stage, created) =>
-        this.#step(stage, "remove").then(() => undefined, (error) => {
+        this.#step(stage, "remove").catch((error) => {
           const reason = messageOf(error);
           log.warn("Cannot remove what a deleted pipeline created", {
             pipeline: config.id,

@@ -140,15 +140,24 @@ export function prepareSlot(
 
 const queryCanceled = "57014";
 
-/** Waits until no router reads the slot. If a reader were cut off, it would create the slot again. */
+/**
+ * Drops the slot if the source named or created it, and returns a warning if the slot stays. Waits
+ * until no router reads the slot. If a reader were cut off, it would create the slot again.
+ */
 export function removeSlot(
   options: SourceOptions,
   slot: string,
-): Promise<void> {
+): Promise<string | undefined> {
   return withDatabase(options, async (sql) => {
     const [found] = await sql`
       select from pg_replication_slots
       where slot_name = ${slot} and database = current_database() and plugin = 'pgoutput'`;
+    // A slot cannot have a mark. But a source creates its publication only if there is no slot yet.
+    const isMarked = (await publicationNamed(sql, slot))?.isOwn;
+    if (found && options.slot !== undefined && !isMarked) {
+      return `Replication slot "${slot}" stays, because "slot" names it. It keeps all WAL. ` +
+        `If nothing needs it, run: select pg_drop_replication_slot('${slot}')`;
+    }
     if (found) {
       await withDatabase(
         options,
@@ -157,7 +166,7 @@ export function removeSlot(
         { replication: "database" },
       );
     }
-    if ((await publicationNamed(sql, slot))?.isOwn) {
+    if (isMarked) {
       await sql.unsafe(`drop publication if exists ${identifier(slot)}`);
     }
   });
