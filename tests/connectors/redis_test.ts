@@ -220,3 +220,50 @@ test("redis source gives its records the type of the option", async (server) => 
   );
   assertEquals((await readAfter(reader, undefined, 1))[0]!.recordType, "order");
 });
+
+test("redis source reports lost entries, but not entries that were trimmed after it read them", async (server) => {
+  const add = (length: number, ...ids: number[]) =>
+    server.use(async (redis) => {
+      for (const id of ids) {
+        await redis.xadd("orders", "MAXLEN", length, id, "payload", id);
+      }
+    });
+  const stage = stageOf();
+  const lost = () =>
+    stage.logged.splice(0).map((line) =>
+      /^Messages lost.*messages: (\d+)/s.exec(line)?.[1]
+    );
+  await using reader = await openReader(
+    sourceDriver,
+    sourceOptions(server),
+    stage,
+  );
+  await add(2, 1, 2, 9);
+  await using reading = new Reading(reader);
+  await reading.take(2);
+  await add(2, 10, 20);
+  const [, last] = await reading.take(2);
+  assertEquals(lost(), []);
+
+  await add(2, 30, 40, 50, 100, 110);
+  const rest = await reading.take(2);
+  assertEquals([payloadsOf(rest), lost()], [["100", "110"], ["3"]]);
+  assertEquals([await readAfter(reader, last, 2), lost()], [rest, ["3"]]);
+  const withoutCount = { cursor: rest[0]!.cursor.replace(/ \d+$/, "") };
+  assertEquals([await readAfter(reader, withoutCount, 1), lost()], [
+    [rest[1]],
+    [],
+  ]);
+
+  await add(9, 120, 130);
+  await server.use((redis) => redis.xdel("orders", "110-0", "120-0"));
+  assertEquals([payloadsOf(await reading.take(1)), lost()], [["130"], ["1"]]);
+
+  await add(0, 140, 150);
+  const afterLoss = await reading.next();
+  assertEquals(lost(), ["2"]);
+  await add(1, 160);
+  assertEquals([payloadsOf(await readAfter(reader, afterLoss, 1)), lost()], [[
+    "160",
+  ], []]);
+});

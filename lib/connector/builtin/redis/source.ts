@@ -1,7 +1,8 @@
 /**
  * Reads a Redis stream. Redis does not say when a stream was created, and a new stream can use old
  * ids. So the source marks the stream with a consumer group of a random name. The group disappears
- * with the stream, and each cursor names it.
+ * with the stream, and each cursor names it. A cursor also counts the entries that were read or
+ * deleted, so that the source notices lost entries.
  */
 import type { Buffer } from "node:buffer";
 import type { Redis } from "ioredis";
@@ -10,6 +11,7 @@ import type { CursorRecord } from "../../cursor_record.ts";
 import type {
   ReadStart,
   SourceDriver,
+  StageContext,
   StageName,
 } from "../../hosted/contract.ts";
 import {
@@ -17,9 +19,11 @@ import {
   redisReadBytes,
   redisReadEntries,
 } from "../../limits.ts";
+import { sourceKey } from "../source_key.ts";
 import { hasStream, redisConnection } from "./connection.ts";
 import { recordOf } from "./entry.ts";
 import { groupPrefix, type RedisSourceOptions } from "./spec.ts";
+import { countsOf, passedBefore } from "./stream_counts.ts";
 
 type Entry = readonly [id: Buffer, fields: readonly Buffer[]];
 
@@ -46,7 +50,7 @@ export const driver: SourceDriver<RedisSourceOptions> = {
 
 async function* read(
   options: RedisSourceOptions,
-  stage: StageName,
+  stage: StageContext,
   { cursor = "", signal }: ReadStart,
 ): AsyncGenerator<readonly CursorRecord[]> {
   const { stream } = options;
@@ -58,12 +62,18 @@ async function* read(
     const marks = await connection.use((redis) =>
       markStream(redis, stream, stage)
     );
-    const [, lastMark, lastId] = /^redis (\S+) (\d+-\d+)$/.exec(cursor) ?? [];
+    const [, lastMark, lastId, lastPassed] =
+      /^redis (\S+) (\d+-\d+)(?: (\d+))?$/.exec(cursor) ?? [];
     const mark = marks.find((each) => each === lastMark) ?? marks[0]!;
     let after = mark === lastMark ? lastId! : "0-0";
+    let passed = mark === lastMark && lastPassed
+      ? Number(lastPassed)
+      : undefined;
+    const cursorNow = (): string =>
+      `redis ${mark} ${after}${passed === undefined ? "" : ` ${passed}`}`;
     let count = 1;
     while (!signal.aborted) {
-      const [answer, marksNow] = await connection.use((redis) =>
+      const [answer, counts, marksNow] = await connection.use((redis) =>
         Promise.all([
           redis.xreadBuffer(
             "COUNT",
@@ -74,6 +84,7 @@ async function* read(
             stream,
             after,
           ),
+          countsOf(redis, stream),
           marksOf(redis, stream, stage),
         ])
       );
@@ -81,11 +92,25 @@ async function* read(
       if (!marksNow.includes(mark)) return;
       const entries: readonly Entry[] = answer?.[0]?.[1] ?? [];
       if (entries.length > 0) count = nextCount(entries);
-      yield entries.map(([id, fields]) => {
-        after = id.toString();
+      const ids = entries.map(([id]) => id.toString());
+      const expected = passed;
+      passed = passedBefore(counts, after, ids) ?? passed;
+      const lost = expected === undefined ? 0 : passed! - expected;
+      if (lost > 0) {
+        stage.log.error(
+          "Messages lost: Redis deleted them before they were read",
+          { stream, messages: lost },
+        );
+        yield [{ cursor: cursorNow(), skip: true }];
+      }
+      yield entries.map(([, fields], at) => {
+        after = ids[at]!;
+        if (passed !== undefined) passed++;
         return {
           ...recordOf(after, fields, options.record_type),
-          cursor: `redis ${mark} ${after}`,
+          // Unlike the cursor, the key stays the same if earlier entries are deleted.
+          id: { idempotencyKey: sourceKey(stage, `0/redis ${mark} ${after}`) },
+          cursor: cursorNow(),
         };
       });
     }

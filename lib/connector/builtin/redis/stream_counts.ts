@@ -1,0 +1,53 @@
+/**
+ * Finds out how many entries of a stream lie behind its reader. Ids have gaps, so only a count shows
+ * whether Redis deleted entries before they were read.
+ */
+import type { Redis } from "ioredis";
+
+export interface StreamCounts {
+  /** All entries that the stream ever had. Undefined before Redis 7. */
+  readonly added: number | undefined;
+  readonly length: number;
+  /** Undefined if the stream is empty. */
+  readonly firstId: string | undefined;
+  /** The id of the latest entry, even if it is deleted. */
+  readonly lastId: string;
+}
+
+export async function countsOf(
+  redis: Redis,
+  stream: string,
+): Promise<StreamCounts> {
+  const info = await redis.xinfo("STREAM", stream) as unknown[];
+  const field = <T>(name: string): T | undefined =>
+    info.find((_, at) => info[at - 1] === name) as T | undefined;
+  return {
+    added: field("entries-added"),
+    length: field<number>("length")!,
+    firstId: field<[id: string] | null>("first-entry")?.[0],
+    lastId: field<string>("last-generated-id")!,
+  };
+}
+
+/**
+ * The number of entries that were read or deleted before the batch `ids`, which follows the id
+ * `after`. The counts are newer than the batch. Undefined if they do not show the number.
+ */
+export function passedBefore(
+  { added, length, firstId, lastId }: StreamCounts,
+  after: string,
+  ids: readonly string[],
+): number | undefined {
+  if (added === undefined) return;
+  const last = ids.at(-1) ?? after;
+  if (firstId === undefined || last === lastId) return added - ids.length;
+  const first = orderOf(firstId);
+  if (first <= orderOf(after)) return;
+  const trimmedAfterRead = ids.filter((id) => orderOf(id) < first).length;
+  return added - length - trimmedAfterRead;
+}
+
+function orderOf(id: string): bigint {
+  const [ms, sequence] = id.split("-");
+  return BigInt(ms!) << 64n | BigInt(sequence!);
+}
