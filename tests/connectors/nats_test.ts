@@ -9,6 +9,7 @@ import { Code } from "../../lib/base/errors.ts";
 import { driver as sinkDriver } from "../../lib/connector/builtin/nats/sink.ts";
 import { driver as sourceDriver } from "../../lib/connector/builtin/nats/source.ts";
 import { natsSink, natsSource } from "../../lib/connector/builtin/nats/spec.ts";
+import { natsPullMessages } from "../../lib/connector/limits.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { TcpProxy } from "../fixtures/tcp_proxy.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
@@ -266,4 +267,28 @@ test("nats source gives its records the type of the option", async (server) => {
     sourceOptions(server, { record_type: "order" }),
   );
   assertEquals((await readAfter(reader, undefined, 1))[0]!.recordType, "order");
+});
+
+test("nats source reports messages that are deleted while it reads, and while it is stopped", async (server) => {
+  await addStream(server);
+  await publish(server, numbers(1_500));
+  await server.use(({ manager }) => manager.streams.deleteMessage("orders", 5));
+  const stage = stageOf();
+  await using reader = await openReader(
+    sourceDriver,
+    sourceOptions(server),
+    stage,
+  );
+  await using reading = new Reading(reader);
+  const last = (await reading.take(natsPullMessages)).at(-1);
+  assertEquals(stage.logged, []);
+  await server.use(({ manager }) =>
+    manager.streams.purge("orders", { keep: 1 })
+  );
+  assertEquals(payloadsOf(await reading.take(1)), ["1499"]);
+  await readAfter(reader, last, 1);
+  assertEquals(stage.logged.length, 2);
+  for (const line of stage.logged) {
+    assertMatch(line, /^Messages lost.*messages: 498/s);
+  }
 });

@@ -61,12 +61,16 @@ async function* read(
   );
   const identity = `nats ${stream} ${nanosOf(created)} ${subject}`;
   const last = positionIn(identity, cursor);
-  if (last && subject === ">" && state.first_seq > last.sequence + 1) {
+  // With a filter, the deleted messages may have had other subjects.
+  const readsAll = subject === ">";
+  const reportLost = (messages: number): void => {
+    if (messages <= 0) return;
     stage.log.error("Messages lost: NATS deleted them before they were read", {
       stream,
-      messages: state.first_seq - last.sequence - 1,
+      messages,
     });
-  }
+  };
+  if (last && readsAll) reportLost(state.first_seq - last.sequence - 1);
   // If the last message is gone, the server may have used the numbers below it again.
   const continues = last &&
     await connection.use((nats) => hasMessage(nats, stream, last));
@@ -75,7 +79,19 @@ async function* read(
     subject,
     firstSequence: continues ? last.sequence + 1 : 1,
   };
+  let next = Math.max(selection.firstSequence, state.first_seq);
   for await (const messages of orderedMessages(connection, selection, signal)) {
+    const end = (messages.at(-1)?.sequence ?? next - 1) + 1;
+    if (readsAll && end - next > messages.length) {
+      // Gaps inside the stream are normal, for example with a limit for each subject.
+      const { state } = await connection.use((nats) =>
+        readableStream(nats, stream)
+      );
+      const kept = Math.min(state.first_seq, end);
+      const arrived = messages.filter(({ sequence }) => sequence < kept);
+      reportLost(kept - next - arrived.length);
+    }
+    next = end;
     yield messages.filter((each) => !last || !covers(last, each))
       .map(({ message, sequence, timeNs }) => ({
         cursor: `${identity} ${sequence} ${timeNs}`,
