@@ -1,6 +1,7 @@
 /**
  * SourceService from the functions of a source, without a server. It limits the unacknowledged
- * records to what the router allows.
+ * records to what the router allows. A pull fails at a record that is too large, so that the
+ * position of the source never passes it.
  */
 import { recordBytes } from "../../clients/record_bytes.ts";
 import { codecOf, type MessageInit } from "../../proto/codec.ts";
@@ -41,15 +42,19 @@ const batchCodec = codecOf<RecordBatch>(
 export interface NumberedSource
   extends Pick<SourceHandlers, "acknowledge" | "watermarks"> {
   readonly pull: (start: PullStart) => AsyncIterable<Yielded>;
+  /** True if the sender of a record gets its rejection. A pull then continues after the record. */
+  readonly answersSenders?: boolean;
+  /** True if each pull gives a record a new number. Errors then name its idempotency key. */
+  readonly renumbers?: boolean;
 }
 
 /** True if a record was rejected, and sending it again does not help. */
 export function isNeverAccepted({ status, errorMessage }: RecordAck): boolean {
   return status === AckStatus.Rejected &&
-    (isLastingMessage(errorMessage) || errorMessage.includes(skipped));
+    (isLastingMessage(errorMessage) || errorMessage.includes(isTooLarge));
 }
 
-const skipped = "skipped: it needs a message of";
+const isTooLarge = "is too large: it needs a message of";
 
 interface SourceParts extends Pick<ResolvedConnectorOptions, "id" | "report"> {
   readonly source: NumberedSource;
@@ -124,14 +129,32 @@ async function* pullBatches(
     );
     for await (const records of pulled) {
       const batch = { batchId: `${key}/${++batches}`, records };
-      const reason = tooLarge(batch, bytesMax);
-      if (reason !== undefined) {
-        report(methods.pullRecords.path, reason);
-        await source.acknowledge?.([rejected(records[0]!, reason)]);
+      const bytes = bytesAbove(batch, bytesMax);
+      if (bytes === undefined) {
+        if (!await window.take(records)) return;
+        yield batch;
         continue;
       }
-      if (!await window.take(records)) return;
-      yield batch;
+      const record = records[0]!;
+      const reason = `Record ${nameOf(source, record)} ${isTooLarge} ` +
+        `${bytes} bytes, and the limit is ${bytesMax}`;
+      await source.acknowledge?.([rejected(record, reason)]);
+      if (source.answersSenders) {
+        report(
+          methods.pullRecords.path,
+          new ConveyorError(Code.OutOfRange, reason),
+        );
+        continue;
+      }
+      // The error ends the acks too, and the next pull would repeat the records in flight.
+      await window.drain();
+      const limit = bytes > messageBytesMax
+        ? "messageBytesMax of the source"
+        : "--max-message-bytes";
+      throw new ConveyorError(
+        Code.OutOfRange,
+        `${reason}. The source waits at this record: raise ${limit}`,
+      );
     }
   } finally {
     siblings.delete(window);
@@ -149,26 +172,31 @@ async function* wanted(
   }
 }
 
-/** Why the puller cannot receive a batch. Only a single record can be too large. */
-function tooLarge(
+/** The size of a batch, if it is above `bytesMax`. Only a single record can be too large. */
+function bytesAbove(
   batch: MessageInit<RecordBatch>,
   bytesMax: number,
-): ConveyorError | undefined {
+): number | undefined {
   const [record, ...others] = batch.records!;
   if (record === undefined || others.length > 0) return;
   if (recordBytes(record) <= pullBatchBytes) return;
   const { length } = batchCodec.encode(batch);
-  if (length <= bytesMax) return;
-  return new ConveyorError(
-    Code.OutOfRange,
-    `Record ${recordKey(record.id)} ${skipped} ${length} bytes, ` +
-      `and the limit is ${bytesMax}`,
-  );
+  return length > bytesMax ? length : undefined;
+}
+
+/** Names a record so that an operator can find it in its source. */
+function nameOf(
+  { renumbers }: NumberedSource,
+  { id, metadata: { file, line } = {} }: MessageInit<Record>,
+): string {
+  if (!renumbers) return recordKey(id);
+  const key = JSON.stringify(new TextDecoder().decode(id!.idempotencyKey));
+  return file && line ? `${key} (${file}:${line})` : key;
 }
 
 function rejected(
   { id }: MessageInit<Record>,
-  { message }: ConveyorError,
+  errorMessage: string,
 ): RecordAck {
   return {
     recordId: {
@@ -178,7 +206,7 @@ function rejected(
       idempotencyKey: id?.idempotencyKey ?? new Uint8Array(0),
     },
     status: AckStatus.Rejected,
-    errorMessage: message,
+    errorMessage,
   };
 }
 
@@ -218,18 +246,25 @@ class PullWindow {
 
   /** Waits until `records` more may be in flight. Resolves with false if the pull has ended. */
   async take(records: readonly MessageInit<Record>[]): Promise<boolean> {
-    while (
-      this.#inFlight.size + records.length > this.#max && !this.#signal.aborted
-    ) {
-      await new Promise<void>((resolve) => this.#wake = resolve);
-      this.#wake = undefined;
-    }
+    await this.#settledBut(this.#max - records.length);
     for (const { id } of records) this.#inFlight.add(recordKey(id));
     return !this.#signal.aborted;
   }
 
   settle(id: RecordId | undefined): void {
     if (this.#inFlight.delete(recordKey(id))) this.#wake?.();
+  }
+
+  /** Waits until all records are acknowledged, or the pull has ended. */
+  drain(): Promise<void> {
+    return this.#settledBut(0);
+  }
+
+  async #settledBut(count: number): Promise<void> {
+    while (this.#inFlight.size > count && !this.#signal.aborted) {
+      await new Promise<void>((resolve) => this.#wake = resolve);
+      this.#wake = undefined;
+    }
   }
 }
 

@@ -11,7 +11,6 @@ import { requiredString } from "../../base/options.ts";
 import { pause } from "../../base/pause.ts";
 import type { CursorRecord, CursorSource } from "../cursor_record.ts";
 import { cursorLagRecordsMax, cursorNumbers, cursorSaveMs } from "../limits.ts";
-import { isNeverAccepted } from "../source_service.ts";
 import { CursorLedger } from "./cursor_ledger.ts";
 import {
   type CursorStore,
@@ -93,7 +92,7 @@ export class CursorRead {
     const settled: bigint[] = [];
     for (const ack of acks) {
       const number = ack.recordId!.sequenceNumber;
-      if (ack.status === AckStatus.Accepted || isNeverAccepted(ack)) {
+      if (ack.status === AckStatus.Accepted) {
         settled.push(number);
       } else if (this.#ledger.isInFlight(number)) {
         // A duplicate is not settled either: another record had its number.

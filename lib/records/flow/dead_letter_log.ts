@@ -36,12 +36,12 @@ export class DeadLetterLog {
     });
   }
 
-  /** Logs why a record is rejected for good. Its source continues with the next record. */
+  /** Logs why a record is rejected for good. */
   noteRejected(source: string, record: string, reason: string): void {
     const others = this.#othersOf([source, reason]);
     if (others === undefined) return;
     this.#warn(
-      "Record rejected for good, its source continues with the next one",
+      "Record rejected for good",
       {
         source,
         record,

@@ -2,7 +2,8 @@
  * One stream of a pull. Its batches enter the flow while there is room, and the results of their
  * records go back as acks. The attempt ends when the stream has ended and all its records are
  * acked. It also ends when a record is rejected that can be accepted later. The next attempt then
- * requests that record again. A record that can never be accepted is skipped.
+ * requests that record again. This includes a record that is too large, as an operator can raise
+ * the limit. A malformed record is rejected and skipped.
  */
 import { codecOf } from "../../../proto/codec.ts";
 import type {
@@ -15,7 +16,7 @@ import { abortable } from "../../base/abortable.ts";
 import { type InboundBatch, Outcome } from "../flow/acks/inbound_batch.ts";
 import {
   isLasting,
-  type Rejection,
+  Rejection,
   rejectionMessage,
 } from "../flow/acks/rejection.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
@@ -58,6 +59,8 @@ export class PullAttempt implements SourceListener {
   readonly #acks: PullAcks;
   /** Aborts with the error that ends this attempt. */
   readonly #failing = new AbortController();
+  /** The error of a record that is too large. The attempt reads nothing after that record. */
+  #tooLarge: ConveyorError | undefined;
   /** True if the source no longer accepts acks. */
   #acksFailed = false;
   #wake: () => void = () => {};
@@ -96,6 +99,7 @@ export class PullAttempt implements SourceListener {
       if (failing.aborted) break;
       await this.#nextChange(closing);
     }
+    if (this.#tooLarge) this.#failing.abort(this.#tooLarge);
     if (!failing.aborted) return;
     // The source gets the acks of rejected records before the attempt ends.
     while (this.#acks.waiting > 0 && !this.#acksFailed) {
@@ -111,15 +115,11 @@ export class PullAttempt implements SourceListener {
   }
 
   acked(intake: InboundBatch): void {
-    const { fresh, freshCount, outcomes, reasons } = intake;
+    const { fresh, freshCount, outcomes } = intake;
     for (let n = 0; n < freshCount; n++) {
       const outcome = outcomes[fresh[n]!];
       if (outcome === Outcome.Accepted) this.settled++;
-      else if (
-        outcome === Outcome.Rejected && !isLasting(reasons[fresh[n]!]!)
-      ) {
-        this.#failing.abort(rejected(this.#target, reasons[fresh[n]!]!));
-      }
+      else if (outcome === Outcome.Rejected) this.#rejected(intake, fresh[n]!);
     }
     this.#acks.add(intake);
     this.#wake();
@@ -131,6 +131,22 @@ export class PullAttempt implements SourceListener {
 
   readable(): void {
     this.#wake();
+  }
+
+  #rejected(batch: InboundBatch, place: number): void {
+    const target = this.#target;
+    const reason = batch.reasons[place]!;
+    if (!isLasting(reason)) this.#failing.abort(rejected(target, reason));
+    else if (reason === Rejection.RecordTooLarge && !target.answersSenders) {
+      this.#tooLarge = new ConveyorError(
+        Code.OutOfRange,
+        `The next record of partition ${
+          batch.ids.partitions[place]
+        } is too large for the buffer: ` +
+          `it has ${batch.recordAt(place).length} bytes. ` +
+          "The source waits at this record: raise --buffer-total-bytes",
+      );
+    }
   }
 
   async #read(signal: AbortSignal): Promise<void> {
@@ -152,6 +168,7 @@ export class PullAttempt implements SourceListener {
     for await (const batch of batches) {
       if (signal.aborted) return;
       this.#session.accept(batch);
+      if (this.#tooLarge) return;
       this.hasReceived = true;
       await this.#waitForRoom(signal);
       // Stops reading while the source exceeds its limit of records in flight.

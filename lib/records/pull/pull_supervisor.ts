@@ -208,8 +208,9 @@ export class PullSupervisor {
 
   #pullLocal(source: LocalSource, partition: number): SourcePull {
     const { sourceId, url, partitions, channels } = source;
+    const answersSenders = partitions === "local";
     const pull = this.#begin(
-      { sourceId, partition, url, renumbers: true },
+      { sourceId, partition, url, renumbers: true, answersSenders },
       partitions === "local" ? 1 : partitions,
       { ...this.#ports, channels },
     );

@@ -6,7 +6,11 @@
  */
 import { pause } from "../../base/pause.ts";
 import { backoffMs, resolveRetryPolicy } from "../../base/retry.ts";
-import { asConveyorError, type ConveyorError } from "../../base/errors.ts";
+import {
+  asConveyorError,
+  Code,
+  type ConveyorError,
+} from "../../base/errors.ts";
 import type { Flow } from "../flow/flow.ts";
 import { pullBackoffMs, pullBackoffMsMax, pullBeginMs } from "../limits.ts";
 import { log } from "../../base/log.ts";
@@ -33,6 +37,8 @@ export interface PullTarget {
   readonly inFlightMax: number;
   /** True if the source sends a rejected record again under a new number. */
   readonly renumbers?: boolean;
+  /** True if the sender of a record gets its rejection. The pull then continues after a record that is too large. */
+  readonly answersSenders?: boolean;
 }
 
 /** The dependencies of pulls. */
@@ -110,7 +116,10 @@ export class SourcePull {
   async #run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const settled = await this.#attempt();
-      this.#failures = settled > 0 ? 1 : this.#failures + 1;
+      // Records that share their cursor with one that is too large settle again in each attempt.
+      const hasAdvanced = settled > 0 &&
+        this.#trouble?.code !== Code.OutOfRange;
+      this.#failures = hasAdvanced ? 1 : this.#failures + 1;
       const ms = backoffMs(this.#policy, this.#failures, systemRandom);
       await pause(ms, signal, this.#ports.scheduler);
     }

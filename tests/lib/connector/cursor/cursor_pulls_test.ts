@@ -82,7 +82,7 @@ Deno.test("CursorPulls repeats unsettled records with their keys, under numbers 
   assertEquals((await replica(store)).sent[0], "8000000000 s/0/a");
 });
 
-Deno.test("CursorPulls passes a record only if it is settled or can never be accepted", async () => {
+Deno.test("CursorPulls passes a record only if it is settled", async () => {
   const cursors = [];
   for (
     const ack of [
@@ -95,7 +95,7 @@ Deno.test("CursorPulls passes a record only if it is settled or can never be acc
     await (await replica(store)).finish({}, ack, {});
     cursors.push(store.saved?.cursor);
   }
-  assertEquals(cursors, ["c", "a", "a"]);
+  assertEquals(cursors, ["a", "a", "a"]);
 });
 
 Deno.test("CursorPulls does not overwrite the cursor of a later read", async () => {

@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { PullAttempt } from "../../../../lib/records/pull/pull_attempt.ts";
 import type { PullPorts } from "../../../../lib/records/pull/source_pull.ts";
 import { codecOf } from "../../../../proto/codec.ts";
@@ -82,7 +82,7 @@ async function pull(
   );
   let hasEnded = false;
   const run = attempt.run().finally(() => hasEnded = true);
-  await Promise.all([
+  await Promise.allSettled([
     run,
     until(() => {
       world.time.pass(1_000);
@@ -90,6 +90,7 @@ async function pull(
     }),
   ]);
   attempt.close();
+  await run;
   return acks;
 }
 
@@ -122,9 +123,21 @@ for (
     assertSkipsSecond([[order(1), order(2, fields), order(3), order(4)]]));
 }
 
-Deno.test("PullAttempt rejects a record that is too large, and continues after it", () => {
+Deno.test("PullAttempt settles the records before one that is too large, and reads no further", async () => {
+  const world = new FlowWorld({ bufferBytesMax: 100_000 });
   const large = order(2, { payload: new Uint8Array(200_000) });
-  return assertSkipsSecond([[order(1)], [large], [order(3), order(4)]]);
+  await assertRejects(
+    () => pull(world, [[order(1)], [large], [order(3)]]),
+    Error,
+    "raise --buffer-total-bytes",
+  );
+  await until(() => {
+    world.time.pass(1_000);
+    return world.committed.size > 0;
+  });
+  assertEquals(world.sequencesOf("archive").flat(), [1]);
+  assertEquals([...world.committed], [["orders/0", 1n]]);
+  await world.flow.close();
 });
 
 Deno.test("PullAttempt starts a source with cursors above all known numbers, even if a restore has lowered the offset", async () => {
