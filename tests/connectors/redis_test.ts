@@ -267,3 +267,20 @@ test("redis source reports lost entries, but not entries that were trimmed after
     "160",
   ], []]);
 });
+
+test("redis source warns once and reads on if its login may not count entries", async (server) => {
+  await server.use(async (redis) => {
+    for (const id of [1, 2]) await redis.xadd("orders", id, "payload", id);
+    const rights = "+type +xread +xgroup -xinfo +xinfo|groups".split(" ");
+    await redis.acl("SETUSER", "reader", "on", ">secret", "~*", ...rights);
+  });
+  const stage = stageOf();
+  await using reader = await openReader(
+    sourceDriver,
+    sourceOptions(server, { username: "reader", password: "secret" }),
+    stage,
+  );
+  assertEquals(payloadsOf(await readAfter(reader, undefined, 2)), ["1", "2"]);
+  assertEquals(stage.logged.length, 1);
+  assertMatch(stage.logged[0]!, /XINFO STREAM/);
+});

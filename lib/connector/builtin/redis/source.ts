@@ -72,6 +72,7 @@ async function* read(
     const cursorNow = (): string =>
       `redis ${mark} ${after}${passed === undefined ? "" : ` ${passed}`}`;
     let count = 1;
+    let mayCount = true;
     while (!signal.aborted) {
       const [answer, counts, marksNow] = await connection.use((redis) =>
         Promise.all([
@@ -84,17 +85,24 @@ async function* read(
             stream,
             after,
           ),
-          countsOf(redis, stream),
+          mayCount ? countsOf(redis, stream) : undefined,
           marksOf(redis, stream, stage),
         ])
       );
       // The stream was recreated. The next read starts at its beginning.
       if (!marksNow.includes(mark)) return;
+      if (mayCount && !counts) {
+        mayCount = false;
+        stage.log.warn(
+          "Cannot detect lost entries: allow XINFO STREAM for the Redis login",
+          { stream },
+        );
+      }
       const entries: readonly Entry[] = answer?.[0]?.[1] ?? [];
       if (entries.length > 0) count = nextCount(entries);
       const ids = entries.map(([id]) => id.toString());
       const expected = passed;
-      passed = passedBefore(counts, after, ids) ?? passed;
+      if (counts) passed = passedBefore(counts, after, ids) ?? passed;
       const lost = expected === undefined ? 0 : passed! - expected;
       if (lost > 0) {
         stage.log.error(

@@ -3,6 +3,7 @@
  * whether Redis deleted entries before they were read.
  */
 import type { Redis } from "ioredis";
+import { messageOf } from "../../../base/errors.ts";
 
 export interface StreamCounts {
   /** All entries that the stream ever had. Undefined before Redis 7. */
@@ -14,11 +15,15 @@ export interface StreamCounts {
   readonly lastId: string;
 }
 
+/** Undefined if the login may not run XINFO STREAM. */
 export async function countsOf(
   redis: Redis,
   stream: string,
-): Promise<StreamCounts> {
-  const info = await redis.xinfo("STREAM", stream) as unknown[];
+): Promise<StreamCounts | undefined> {
+  const info = await redis.xinfo("STREAM", stream).catch((error) => {
+    if (!messageOf(error).startsWith("NOPERM")) throw error;
+  }) as unknown[] | undefined;
+  if (info === undefined) return;
   const field = <T>(name: string): T | undefined =>
     info.find((_, at) => info[at - 1] === name) as T | undefined;
   return {
