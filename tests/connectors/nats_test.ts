@@ -292,3 +292,26 @@ test("nats source reports messages that are deleted while it reads, and while it
     assertMatch(line, /^Messages lost.*messages: 498/s);
   }
 });
+
+test("nats source does not report deleted messages that lie before its cursor", async (server) => {
+  await addStream(server);
+  await publish(server, numbers(1_500));
+  const stage = stageOf();
+  await using reader = await openReader(
+    sourceDriver,
+    sourceOptions(server),
+    stage,
+  );
+  const last = (await readAfter(reader, undefined, 1_499)).at(-1)!;
+  // Without the message of its cursor, the source scans the stream from its start.
+  await server.use(({ manager }) =>
+    manager.streams.deleteMessage("orders", 1_499)
+  );
+  await using reading = new Reading(reader, last.cursor);
+  await reading.idle();
+  await server.use(({ manager }) =>
+    manager.streams.purge("orders", { keep: 1 })
+  );
+  assertEquals(payloadsOf(await reading.take(1)), ["1499"]);
+  assertEquals(stage.logged, []);
+});

@@ -79,16 +79,18 @@ async function* read(
     subject,
     firstSequence: continues ? last.sequence + 1 : 1,
   };
-  let next = Math.max(selection.firstSequence, state.first_seq);
+  // The first unread number. A scan from the start also brings messages below it.
+  let next = Math.max((last?.sequence ?? 0) + 1, state.first_seq);
   for await (const messages of orderedMessages(connection, selection, signal)) {
-    const end = (messages.at(-1)?.sequence ?? next - 1) + 1;
-    if (readsAll && end - next > messages.length) {
+    const unread = messages.filter(({ sequence }) => sequence >= next);
+    const end = (unread.at(-1)?.sequence ?? next - 1) + 1;
+    if (readsAll && end - next > unread.length) {
       // Gaps inside the stream are normal, for example with a limit for each subject.
       const { state } = await connection.use((nats) =>
         readableStream(nats, stream)
       );
       const kept = Math.min(state.first_seq, end);
-      const arrived = messages.filter(({ sequence }) => sequence < kept);
+      const arrived = unread.filter(({ sequence }) => sequence < kept);
       reportLost(kept - next - arrived.length);
     }
     next = end;
