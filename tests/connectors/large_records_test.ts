@@ -1,8 +1,11 @@
 /** Hosted sources with a record above a limit of their router. */
 import { assertEquals, assertMatch } from "@std/assert";
+import { SourceClient } from "../../clients/source_client.ts";
 import { freePort } from "../fixtures/free_ports.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
+import { natsMissing, NatsServer } from "./servers/nats.ts";
 
 const large = "x".repeat(3_000_000);
 
@@ -10,7 +13,7 @@ function pipeline(source: string): string {
   return `id: large
 enabled: true
 stages:
-  - { id: in, connector: { ${source} } }
+  - { id: in, ${source} }
   - { id: size, function: "export default ({ bytes }) => ({ json: bytes.length })" }
   - { id: out, connector: log }
 edges: [in -> size, size -> out]
@@ -22,7 +25,9 @@ for (const flag of ["--max-message-bytes", "--buffer-total-bytes"]) {
     const args = [flag, "2097152"];
     await using router = await HostedRouter.start({ args });
     await Deno.writeTextFile(`${router.folder}/in.txt`, `a\n${large}\nbb\n`);
-    await router.apply(pipeline("file: { path: in.txt, format: text }"));
+    await router.apply(
+      pipeline("connector: { file: { path: in.txt, format: text } }"),
+    );
     const place = flag.includes("message") ? "in.txt:2" : "partition 0";
     const trouble = new RegExp(
       `${place}.*too large.* 3000\\d+ bytes.*raise ${flag}`,
@@ -42,7 +47,7 @@ for (const flag of ["--max-message-bytes", "--buffer-total-bytes"]) {
     await using router = await HostedRouter.start({ args: [flag, "2097152"] });
     const address = `127.0.0.1:${freePort()}`;
     await router.apply(
-      pipeline(`http: { listen: "${address}", format: text }`),
+      pipeline(`connector: { http: { listen: "${address}", format: text } }`),
     );
     const post = async (body: string) => {
       const answer = await fetch(`http://${address}`, { method: "POST", body });
@@ -51,8 +56,36 @@ for (const flag of ["--max-message-bytes", "--buffer-total-bytes"]) {
     await until(() =>
       post("a").then((answer) => answer.startsWith("2"), () => false)
     );
-    assertMatch(await post(`${large}\nbb\n`), /^422.*large/);
+    assertMatch(
+      await post(`${large}\nbb\n`),
+      /^422.*(the limit is 2097152|larger than the buffer)/,
+    );
     await until(() => router.logged.includes("2"));
     assertEquals(router.logged, ["1", "2"]);
   });
 }
+
+testOrSkip(
+  natsMissing,
+  "a buffer delivers an acked record that its new id makes larger than --max-message-bytes",
+  async () => {
+    const limit = 2_097_152;
+    await using nats = await NatsServer.start("max_payload: 4MB");
+    await using router = await HostedRouter.start({
+      args: ["--max-message-bytes", `${limit}`],
+    });
+    await router.apply(
+      pipeline("source: shop") +
+        `buffer: { jetstream: { servers: ["${nats.address}"], stream: large, id_metadata: true } }`,
+    );
+    await using source = await SourceClient.connect(router.url, "shop");
+    const payload = new Uint8Array(limit - 150);
+    const { accepted } = await source.pushAll([{
+      id: { sequenceNumber: 1n },
+      payload,
+    }]);
+    assertEquals(accepted, 1);
+    await until(() => router.logged.length > 0);
+    assertEquals(router.logged, [`${payload.length}`]);
+  },
+);

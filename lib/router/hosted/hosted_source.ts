@@ -6,6 +6,7 @@ import { sourceService } from "../../connector/source_service.ts";
 import { pullPartitionsMax } from "../../metadata/limits.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { callTimeoutMs } from "../../net/limits.ts";
+import { readerSuffix } from "../../records/pipeline/buffer_stages.ts";
 import type { LocalSource } from "../../records/pull/local_source.ts";
 import { partitionsLookMs } from "../limits.ts";
 import type { ConnectorHost, ConnectorStage } from "./connector_worker.ts";
@@ -33,7 +34,10 @@ export class HostedSource implements LocalSource {
     this.sourceId = hostedName(stage.pipelineId, stage.stageId);
     this.url = `connector:${stage.name}`;
     this.channels = {
-      messageBytesMax: host.messageBytesMax,
+      // A buffer must deliver each acked record, though its new id makes it larger. 0 is no limit.
+      messageBytesMax: stage.stageId.endsWith(readerSuffix)
+        ? 0
+        : host.messageBytesMax,
       stream: (_url, _method, request, signal) =>
         connector.pull(request, signal),
       call: (_url, { path }, request, limits) =>
