@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "754aa1e7fe33a28310667106124b5c3c577c260e1464543934cd94cacdebdbe5";
+  "c03916fc44366b26fd16045b67091d6bc0329b6cde53f0bd521f54792a80a66f";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

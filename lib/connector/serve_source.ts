@@ -59,8 +59,8 @@ export interface SourceHandlers {
   /** Yields the records. */
   readonly pull: SourceFunction;
   /**
-   * Called with the results of records. Rejected records are requested again. A pull stops at
-   * a record that is too large, until the limit is raised or `pull` leaves the record out.
+   * Called with the results of records. Rejected records are requested again. Records that can
+   * never be accepted are skipped, for example if they are too large for a message.
    * @default ignored
    */
   readonly acknowledge?: (acks: readonly RecordAck[]) => void | Promise<void>;

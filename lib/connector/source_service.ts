@@ -1,7 +1,7 @@
 /**
  * SourceService from the functions of a source, without a server. It limits the unacknowledged
- * records to what the router allows. A pull fails at a record that is too large, so that the
- * position of the source never passes it.
+ * records to what the router allows. A record that is too large is rejected. The pull then skips
+ * it, unless the source has `waitsAtLargeRecord`.
  */
 import { recordBytes } from "../../clients/record_bytes.ts";
 import { codecOf, type MessageInit } from "../../proto/codec.ts";
@@ -42,19 +42,17 @@ const batchCodec = codecOf<RecordBatch>(
 export interface NumberedSource
   extends Pick<SourceHandlers, "acknowledge" | "watermarks"> {
   readonly pull: (start: PullStart) => AsyncIterable<Yielded>;
-  /** True if the sender of a record gets its rejection. A pull then continues after the record. */
-  readonly answersSenders?: boolean;
-  /** True if each pull gives a record a new number. Errors then name its idempotency key. */
-  readonly renumbers?: boolean;
+  /** True if a pull fails at a record that is too large, so that the record stays in the source. */
+  readonly waitsAtLargeRecord?: boolean;
 }
 
 /** True if a record was rejected, and sending it again does not help. */
 export function isNeverAccepted({ status, errorMessage }: RecordAck): boolean {
   return status === AckStatus.Rejected &&
-    (isLastingMessage(errorMessage) || errorMessage.includes(isTooLarge));
+    (isLastingMessage(errorMessage) || errorMessage.includes(skipped));
 }
 
-const isTooLarge = "is too large: it needs a message of";
+const skipped = "skipped: it needs a message of";
 
 interface SourceParts extends Pick<ResolvedConnectorOptions, "id" | "report"> {
   readonly source: NumberedSource;
@@ -136,16 +134,19 @@ async function* pullBatches(
         continue;
       }
       const record = records[0]!;
-      const reason = `Record ${nameOf(source, record)} ${isTooLarge} ` +
-        `${bytes} bytes, and the limit is ${bytesMax}`;
-      await source.acknowledge?.([rejected(record, reason)]);
-      if (source.answersSenders) {
+      const sizes = `${bytes} bytes, and the limit is ${bytesMax}`;
+      if (!source.waitsAtLargeRecord) {
+        const reason = `Record ${recordKey(record.id)} ${skipped} ${sizes}`;
         report(
           methods.pullRecords.path,
           new ConveyorError(Code.OutOfRange, reason),
         );
+        await source.acknowledge?.([rejected(record, reason)]);
         continue;
       }
+      const reason = `Record ${nameOf(record)} is too large: ` +
+        `it needs a message of ${sizes}`;
+      await source.acknowledge?.([rejected(record, reason)]);
       // The error ends the acks too, and the next pull would repeat the records in flight.
       await window.drain();
       const limit = bytes > messageBytesMax
@@ -184,12 +185,10 @@ function bytesAbove(
   return length > bytesMax ? length : undefined;
 }
 
-/** Names a record so that an operator can find it in its source. */
+/** Names a record so that an operator can find it. Its number changes with each pull. */
 function nameOf(
-  { renumbers }: NumberedSource,
   { id, metadata: { file, line } = {} }: MessageInit<Record>,
 ): string {
-  if (!renumbers) return recordKey(id);
   const key = JSON.stringify(new TextDecoder().decode(id!.idempotencyKey));
   return file && line ? `${key} (${file}:${line})` : key;
 }

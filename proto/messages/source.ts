@@ -261,9 +261,9 @@ export interface PullRequest {
   /** Only records of these partitions; empty: all. */
   partitions: number[];
   /**
-   * Largest message that the consumer accepts, in bytes; 0: not specified. At a
-   * record that fits into no message, the server waits for the acks of earlier
-   * records and fails with OUT_OF_RANGE.
+   * Largest message that the consumer accepts, in bytes; 0: not specified. A
+   * record that fits into no message is skipped, and its source gets a
+   * rejection. If it were sent, every pull would fail there.
    */
   maxMessageBytes: bigint;
 }

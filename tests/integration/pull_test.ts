@@ -197,11 +197,10 @@ test("a batch larger than the free room is accepted piece by piece", async () =>
   assertEquals(refused.size, 0);
 });
 
-test("large records are pulled in batches that fit, and one that never fits is requested until the source leaves it out", async () => {
+test("large records are pulled in batches that fit, and one that never fits is rejected and skipped", async () => {
   const messageBytesMax = 2 * 1024 * 1024;
   await using setup = await RouterSetup.start({ grpc: { messageBytesMax } });
   const sizes = [900_000, 900_000, 900_000, 3_000_000, 10, 1_900_000];
-  let offers = 0;
   const acks = new Map<bigint, AckStatus>();
   const stored: number[] = [];
   await setup.sink("store", ({ payload }) => void stored.push(payload.length));
@@ -211,7 +210,6 @@ test("large records are pulled in batches that fit, and one that never fits is r
     pull: async function* ({ sourceId, positions }) {
       const first = Number(positions.get(0) ?? 1n);
       for (let n = first; n <= sizes.length; n++) {
-        if (n === 4 && ++offers > 2) continue;
         yield await Promise.resolve({
           id: { sourceId, sequenceNumber: BigInt(n) },
           payload: new Uint8Array(sizes[n - 1]!),
@@ -225,7 +223,6 @@ test("large records are pulled in batches that fit, and one that never fits is r
     },
   });
   await until(() => acks.size === sizes.length);
-  assert(offers > 2);
   assertEquals(stored, [900_000, 900_000, 900_000, 10, 1_900_000]);
   assertEquals(
     [...acks].flatMap(([n, status]) =>

@@ -8,7 +8,7 @@ import { CursorRead, type CursorReadParts } from "./cursor_read.ts";
 import { type CursorStore, firstNumber } from "./cursor_store.ts";
 
 export class CursorPulls implements NumberedSource {
-  readonly renumbers = true;
+  readonly waitsAtLargeRecord = true;
   readonly #parts: Omit<CursorReadParts, "sourceId" | "partition">;
   /** The latest read of each partition. */
   readonly #reads: Map<number, CursorRead> = new Map();

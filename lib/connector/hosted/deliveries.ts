@@ -23,7 +23,6 @@ interface Delivery extends PromiseWithResolvers<readonly string[]> {
 const encoder = new TextEncoder();
 
 export class Deliveries implements NumberedSource {
-  readonly answersSenders = true;
   readonly #listener: Listener;
   #isListening = false;
   #pull: PullStart | undefined;

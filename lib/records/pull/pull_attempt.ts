@@ -2,8 +2,8 @@
  * One stream of a pull. Its batches enter the flow while there is room, and the results of their
  * records go back as acks. The attempt ends when the stream has ended and all its records are
  * acked. It also ends when a record is rejected that can be accepted later. The next attempt then
- * requests that record again. This includes a record that is too large, as an operator can raise
- * the limit. A malformed record is rejected and skipped.
+ * requests that record again. A record that can never be accepted is skipped. But with
+ * `waitsAtLargeRecord`, a record that is too large ends the attempt.
  */
 import { codecOf } from "../../../proto/codec.ts";
 import type {
@@ -137,7 +137,7 @@ export class PullAttempt implements SourceListener {
     const target = this.#target;
     const reason = batch.reasons[place]!;
     if (!isLasting(reason)) this.#failing.abort(rejected(target, reason));
-    else if (reason === Rejection.RecordTooLarge && !target.answersSenders) {
+    else if (reason === Rejection.RecordTooLarge && target.waitsAtLargeRecord) {
       this.#tooLarge = new ConveyorError(
         Code.OutOfRange,
         `The next record of partition ${
@@ -168,6 +168,7 @@ export class PullAttempt implements SourceListener {
     for await (const batch of batches) {
       if (signal.aborted) return;
       this.#session.accept(batch);
+      // A pulled batch never waits in the session, so its rejections are known here.
       if (this.#tooLarge) return;
       this.hasReceived = true;
       await this.#waitForRoom(signal);

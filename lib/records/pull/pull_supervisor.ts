@@ -202,15 +202,17 @@ export class PullSupervisor {
       partition,
       url: urlOf(source.endpoint!),
       renumbers,
+      waitsAtLargeRecord: renumbers,
     };
     return this.#begin(target, of, this.#ports);
   }
 
   #pullLocal(source: LocalSource, partition: number): SourcePull {
     const { sourceId, url, partitions, channels } = source;
-    const answersSenders = partitions === "local";
+    // A listener reports the rejection to the sender of the record.
+    const waitsAtLargeRecord = partitions !== "local";
     const pull = this.#begin(
-      { sourceId, partition, url, renumbers: true, answersSenders },
+      { sourceId, partition, url, renumbers: true, waitsAtLargeRecord },
       partitions === "local" ? 1 : partitions,
       { ...this.#ports, channels },
     );

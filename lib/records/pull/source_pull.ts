@@ -37,8 +37,8 @@ export interface PullTarget {
   readonly inFlightMax: number;
   /** True if the source sends a rejected record again under a new number. */
   readonly renumbers?: boolean;
-  /** True if the sender of a record gets its rejection. The pull then continues after a record that is too large. */
-  readonly answersSenders?: boolean;
+  /** True if the pull fails at a record that is too large, so that the record stays in the source. */
+  readonly waitsAtLargeRecord?: boolean;
 }
 
 /** The dependencies of pulls. */
@@ -117,9 +117,9 @@ export class SourcePull {
     while (!signal.aborted) {
       const settled = await this.#attempt();
       // Records that share their cursor with one that is too large settle again in each attempt.
-      const hasAdvanced = settled > 0 &&
-        this.#trouble?.code !== Code.OutOfRange;
-      this.#failures = hasAdvanced ? 1 : this.#failures + 1;
+      const waits = this.target.waitsAtLargeRecord &&
+        this.#trouble?.code === Code.OutOfRange;
+      this.#failures = settled > 0 && !waits ? 1 : this.#failures + 1;
       const ms = backoffMs(this.#policy, this.#failures, systemRandom);
       await pause(ms, signal, this.#ports.scheduler);
     }

@@ -66,6 +66,7 @@ async function pull(
       consumerId: "router",
       inFlightMax: 100,
       renumbers: onRequest !== undefined,
+      waitsAtLargeRecord: onRequest !== undefined,
     },
     {
       intake: world.flow,
@@ -123,11 +124,16 @@ for (
     assertSkipsSecond([[order(1), order(2, fields), order(3), order(4)]]));
 }
 
-Deno.test("PullAttempt settles the records before one that is too large, and reads no further", async () => {
+Deno.test("PullAttempt rejects a record that is too large, and continues after it", () => {
+  const large = order(2, { payload: new Uint8Array(200_000) });
+  return assertSkipsSecond([[order(1)], [large], [order(3), order(4)]]);
+});
+
+Deno.test("PullAttempt stops a source with cursors at a record that is too large, and settles earlier records", async () => {
   const world = new FlowWorld({ bufferBytesMax: 100_000 });
   const large = order(2, { payload: new Uint8Array(200_000) });
   await assertRejects(
-    () => pull(world, [[order(1)], [large], [order(3)]]),
+    () => pull(world, [[order(1)], [large], [order(3)]], () => {}),
     Error,
     "raise --buffer-total-bytes",
   );
