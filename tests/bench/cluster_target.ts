@@ -8,6 +8,7 @@ import { WireWriter } from "../../proto/wire_writer.ts";
 import { EtcdCluster } from "../fixtures/etcd_cluster.ts";
 import { KvCluster } from "../fixtures/kv_cluster.ts";
 import { encodeKvCommand } from "../fixtures/kv_machine.ts";
+import type { Storage } from "../fixtures/kv_node.ts";
 import { kvService } from "../fixtures/kv_service.ts";
 
 export interface Request {
@@ -56,6 +57,7 @@ const second = 2 << 3 | 2;
 /** Three of our nodes. */
 export async function startOurs(
   { heartbeatMs, electionMs, place }: TargetOptions,
+  storage: Storage = "disk",
 ): Promise<ClusterTarget> {
   const nodes = await KvCluster.start({
     consensus: {
@@ -63,6 +65,7 @@ export async function startOurs(
       electionTimeoutMs: electionMs,
     },
     place,
+    storage,
   });
   const propose = rawMethod(clusterService.methods.propose);
   const write = rawMethod(kvService.methods.write);

@@ -9,6 +9,7 @@
  */
 import { parseArgs } from "@std/cli";
 import { EtcdCluster } from "../fixtures/etcd_cluster.ts";
+import type { Storage } from "../fixtures/kv_node.ts";
 import { type ClusterTarget, startEtcd, startOurs } from "./cluster_target.ts";
 import { diskRate } from "./disk_rate.ts";
 import { compare, type InTurn, inTurn } from "./in_turn.ts";
@@ -33,6 +34,8 @@ const quick: Size = { rounds: 1, seconds: 1 };
 
 /** The clusters to measure. */
 interface Bench extends Size {
+  /** The parent of all data directories. */
+  readonly place: string;
   readonly ours: ClusterTarget;
   /** Undefined if etcd is not installed. */
   readonly etcd: ClusterTarget | undefined;
@@ -50,6 +53,7 @@ const measures: Readonly<
   write: async (bench) => {
     const found = await steadyInTurn(bench, "put", 1);
     showSteady("write", found);
+    await showWriteParts(bench);
     return reportOf("write", compare(found, ({ p50Ms }) => p50Ms));
   },
   reads: async (bench) => {
@@ -130,6 +134,30 @@ function showSteady(name: RowName, found: InTurn<Steady>): void {
   }
 }
 
+/** Splits the time of one write, by clusters that do without the disk, and without Deno KV too. */
+async function showWriteParts(bench: Bench): Promise<void> {
+  const memory = await writeShareWith("memory", bench);
+  const none = await writeShareWith("none", bench);
+  const [disk, kv, rest] = [1 - memory, memory - none, none].map((share) =>
+    Math.round(100 * share)
+  );
+  console.log(
+    `write, parts: disk ${disk} %, Deno KV ${kv} %, nodes, client and sockets ${rest} %`,
+  );
+}
+
+/** The p50 of one client with this storage, as a share of that with disks. */
+async function writeShareWith(storage: Storage, bench: Bench): Promise<number> {
+  const { ours, place, rounds, seconds } = bench;
+  const other = await startOurs({ ...timing, place }, storage);
+  await using _nodes = other.nodes;
+  await warmUp([other], bench);
+  const measure = (target: ClusterTarget) => (): Promise<Steady> =>
+    measureSteady(target, steadyLoad(target, "put", 1, seconds));
+  const found = await inTurn(rounds, measure(other), measure(ours));
+  return compare(found, ({ p50Ms }) => p50Ms).ratio;
+}
+
 async function lossInTurn(
   name: "kill" | "stop",
   { ours, etcd, rounds }: Bench,
@@ -175,7 +203,7 @@ async function main(size: Size, names: readonly RowName[]): Promise<void> {
   }
   const reports: Report[] = [];
   for (const name of names) {
-    reports.push(await measures[name]({ ...size, ours, etcd }));
+    reports.push(await measures[name]({ ...size, place, ours, etcd }));
   }
   console.log(`\n${tableOf(reports)}`);
 }
