@@ -4,8 +4,8 @@
  * less than 16 KiB, and texts in ASCII. That is true for nearly all records. These loops never refuse
  * a record. They stop at one with another layout, and the caller reads that one field by field.
  *
- * Each loop reads many records, several bytes at a time. If a loop has no calls and no inner loop,
- * the compiler checks its arrays once instead of at each access, which halves the time.
+ * Each loop reads many records, several bytes at a time. That takes a third of the time of a
+ * FieldReader, because the runtime checks every access to an array.
  */
 import { bytesEqual } from "./field_reader.ts";
 import type { RecordIds } from "./record_ids.ts";

@@ -64,7 +64,6 @@ export class AckTracker implements EntryOwner {
 
   /** The slot that `take` or `join` uses next. */
   get nextSlot(): number {
-    if (this.#freeCount === 0) this.#grow();
     return this.#free[this.#freeCount - 1]!;
   }
 
@@ -222,7 +221,7 @@ export class AckTracker implements EntryOwner {
     window: PartitionWindow | undefined,
   ): number {
     const slot = this.nextSlot;
-    this.#freeCount--;
+    if (--this.#freeCount === 0) this.#grow();
     this.#batchOf[slot] = batch.number;
     this.#placeOf[slot] = place;
     this.#windowOf[slot] = window;
@@ -296,7 +295,7 @@ export class AckTracker implements EntryOwner {
     }
   }
 
-  /** Adds slots if none is free. */
+  /** Adds slots when the last free one is taken. */
   #grow(): void {
     const first = this.#branches.length;
     const capacity = first * 2;
