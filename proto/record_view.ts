@@ -142,13 +142,14 @@ export class RecordView {
   readNotedIds(): RecordIds {
     const { ids } = this;
     while (ids.count < this.#ranges) {
-      ids.count = readUsualIds(
+      const end = readUsualIds(
         this,
         this.#reader.view,
         ids.count,
         this.#ranges,
       );
-      if (ids.count < this.#ranges) this.#readNext(undefined);
+      if (end === ids.count) this.#readNext(undefined);
+      else ids.count = end;
     }
     return ids;
   }

@@ -4,12 +4,13 @@
  * less than 16 KiB, and texts in ASCII. That is true for nearly all records. These loops never refuse
  * a record. They stop at one with another layout, and the caller reads that one field by field.
  *
- * Each loop reads many records, several bytes at a time. That takes a third of the time of a
+ * Each loop reads many records, several bytes at a time. That takes far less time than a
  * FieldReader, because the runtime checks every access to an array.
  */
 import { bytesEqual } from "./field_reader.ts";
 import type { RecordIds } from "./record_ids.ts";
 import { cachedText } from "./text_cache.ts";
+import { decodeUtf8 } from "./utf8.ts";
 
 /** The columns of a RecordView. The ranges are read, and the other columns are written. */
 export interface RecordColumns {
@@ -22,11 +23,13 @@ export interface RecordColumns {
 
 /** The loops read at most this many bytes after a record, so they leave the last one of a buffer. */
 const readAheadBytes = 24;
+/** Records that pass all loops together, while their bytes are in the processor's cache. */
+const stepRecords = 128;
 const highBits = 0x8080_8080 | 0;
 
 /**
- * Reads the ids of the records from index `from` to before `to`, while they have the same source.
- * `view` has their bytes. Returns the index of the first record that is not read.
+ * Reads the ids of some records from index `from` to before `to`. `view` has their bytes. Returns
+ * the index of the first record that is not read.
  */
 export function readUsualIds(
   columns: RecordColumns,
@@ -34,28 +37,65 @@ export function readUsualIds(
   from: number,
   to: number,
 ): number {
-  const { bytes, starts, ends, ids } = columns;
-  const source = starts[from]! + 2;
-  const firstEnd = ends[from]!;
-  if (firstEnd + readAheadBytes > bytes.length) return from;
-  const sourceEnd = source + 2 + bytes[source + 1]!;
-  if (
-    bytes[source] !== 0x0a || sourceEnd > firstEnd ||
-    !isAscii(view, source, sourceEnd)
-  ) return from;
-  const end = readNumbers(columns, view, from, to, source, sourceEnd - source);
-  ids.sourceIds.fill(cachedText(bytes, source + 2, sourceEnd), from, end);
+  const { bytes, starts, ids } = columns;
+  const end = readNumbers(
+    columns,
+    view,
+    from,
+    Math.min(to, from + stepRecords),
+  );
+  for (let i = from; i < end;) {
+    const source = starts[i]! + 4;
+    const sourceEnd = source + bytes[source - 1]!;
+    const isText = isAscii(view, source - 1, sourceEnd) ||
+      decodeUtf8(bytes, source, sourceEnd) !== undefined;
+    if (!isText) return i;
+    const same = sameSourceEnd(starts, view, i, end);
+    ids.sourceIds.fill(cachedText(bytes, source, sourceEnd), i, same);
+    i = same;
+  }
   return end;
 }
 
-/** Reads partitions and sequence numbers, while the ids start with the field at `source`. */
+/** Index of the first record after `from` with another source, or `to`. */
+function sameSourceEnd(
+  starts: Uint32Array,
+  view: DataView,
+  from: number,
+  to: number,
+): number {
+  const first = starts[from]! + 3;
+  const length = 1 + view.getUint8(first);
+  let end = to;
+  // Compares eight bytes of all sources at a time, beginning with their lengths.
+  for (let at = 0; at < length; at += 8) {
+    const low = view.getInt32(first + at, true);
+    const high = view.getInt32(first + at + 4, true);
+    const lowMask = firstBytes(length - at);
+    const highMask = firstBytes(length - at - 4);
+    let i = from + 1;
+    for (; i < end; i++) {
+      const pos = starts[i]! + 3 + at | 0;
+      const bits = (view.getInt32(pos, true) ^ low) & lowMask |
+        (view.getInt32(pos + 4, true) ^ high) & highMask;
+      if (bits !== 0) break;
+    }
+    end = i;
+  }
+  return end;
+}
+
+/** A mask for the first `count` bytes of a word. */
+function firstBytes(count: number): number {
+  return count >= 4 ? -1 : count <= 0 ? 0 : (1 << 8 * count) - 1;
+}
+
+/** Reads partitions, and sequence numbers of up to 63 bits. */
 function readNumbers(
   { bytes, starts, ends, ids }: RecordColumns,
   view: DataView,
   from: number,
   to: number,
-  source: number,
-  sourceBytes: number,
 ): number {
   const { partitions, sequenceLows, sequenceHighs } = ids;
   const endMax = bytes.length - readAheadBytes;
@@ -64,41 +104,44 @@ function readNumbers(
     const start = starts[i]! | 0;
     const end = ends[i]! | 0;
     if (end > endMax) break;
+    // The tags and lengths of the id and its source.
     let word = view.getInt32(start, true);
-    const idEnd = start + 2 + (word >> 8 & 0xff);
-    let pos = start + 2 + sourceBytes;
-    if (
-      (word & 0x80ff) !== 0x0a || idEnd > end || pos >= idEnd ||
-      !isRepeated(view, source, start + 2, sourceBytes)
-    ) break;
+    const idEnd = start + 2 + (word >> 8 & 0xff) | 0;
+    let pos = start + 4 + (word >>> 24) | 0;
+    if ((word & 0xff_80ff) !== 0x0a_000a || idEnd > end || pos >= idEnd) break;
 
-    let partition = 0;
-    if (view.getUint8(pos) === 0x10) {
-      word = view.getUint16(pos + 1, true);
-      if ((word & 0x8080) === 0x8080) break;
-      partition = word & 0x80 ? word & 0x7f | word >> 8 << 7 : word & 0x7f;
-      pos += word & 0x80 ? 3 : 2;
-    }
-    partitions[i] = partition;
-
-    // A sequence number of up to 63 bits, in groups of 28 bits.
-    if (view.getUint8(pos++) !== 0x18) break;
+    // The partition, which is left out if it is 0, and the next tag.
     word = view.getInt32(pos, true);
-    let size = varintBytes(word);
-    let low = varintBits(word, size);
+    let partition = 0;
+    if ((word & 0xff_80ff) === 0x18_0010) {
+      partition = word >> 8 & 0x7f;
+      pos += 2;
+    } else if ((word & 0xff) !== 0x18) {
+      if ((word & ~0x7f_7f00) !== 0x1800_8010) break;
+      partition = word >> 8 & 0x7f | word >> 9 & 0x3f80;
+      pos += 3;
+    }
+
+    // The sequence number, in groups of 28 bits.
+    word = view.getInt32(++pos, true);
+    let mask = varintMask(word);
+    let low = varintBits(word & mask);
     let high = 0;
-    if (size > 4) {
+    if ((~word & highBits) === 0) {
       word = view.getInt32(pos += 4, true);
-      size = varintBytes(word);
-      high = varintBits(word, size);
+      mask = varintMask(word);
+      high = varintBits(word & mask);
       low |= high << 28;
       high >>= 4;
-      if (size > 4) high |= view.getUint8(pos + 4) << 24;
+      if ((~word & highBits) === 0) high |= view.getUint8(4 + pos++) << 24;
     }
-    pos += size;
-    if (high < 0 || pos !== idEnd && !isLastField(view, 0x22, pos, idEnd)) {
-      break;
-    }
+    pos += 32 - Math.clz32(mask) >> 3;
+    const keyBytes = idEnd - pos - 2;
+    if (
+      high < 0 || pos !== idEnd &&
+        (keyBytes < 0 || view.getUint16(pos) !== 0x2200 + keyBytes)
+    ) break;
+    partitions[i] = partition;
     sequenceLows[i] = low;
     sequenceHighs[i] = high;
   }
@@ -133,7 +176,7 @@ export function readUsualFields(
     if (pos < value || pos > end) return i;
     if (tag === 0x22 || tag === 0x1a) continue;
     if (tag === 0x12) {
-      if (typeAt < 0 || !isRepeated(view, typeAt, field, pos - field)) {
+      if (typeAt < 0 || !bytesEqual(view, typeAt, field, pos - field)) {
         if (!isAscii(view, field, pos)) return i;
         type = cachedText(bytes, value, pos);
         typeAt = field;
@@ -164,26 +207,16 @@ function varintBytes(word: number): number {
   return lasts === 0 ? 5 : 32 - Math.clz32(lasts ^ lasts - 1) >> 3;
 }
 
-/** The value of the first `size` bytes of that varint, at most four. */
-function varintBits(word: number, size: number): number {
-  const bits = word & 0x7f | word >> 1 & 0x3f80 | word >> 2 & 0x1f_c000 |
-    word >> 3 & 0xfe0_0000;
-  return size < 4 ? bits & (1 << 7 * size) - 1 : bits;
+/** A mask for the bytes of `word` that belong to that varint. */
+function varintMask(word: number): number {
+  const lasts = ~word & highBits;
+  return lasts ^ lasts - 1;
 }
 
-/** True if the `length` bytes at `a` and `b` are equal. Names of the usual length need no loop. */
-function isRepeated(
-  view: DataView,
-  a: number,
-  b: number,
-  length: number,
-): boolean {
-  if (length < 8 || length > 24) return bytesEqual(view, a, b, length);
-  const last = length - 8;
-  const middle = last >> 1;
-  return view.getBigInt64(a, true) === view.getBigInt64(b, true) &&
-    view.getBigInt64(a + middle, true) === view.getBigInt64(b + middle, true) &&
-    view.getBigInt64(a + last, true) === view.getBigInt64(b + last, true);
+/** The 28 bits of value in four bytes of a varint. */
+function varintBits(word: number): number {
+  const pairs = word & 0x007f_007f | word >> 1 & 0x3f80_3f80;
+  return pairs & 0x3fff | pairs >> 16 << 14;
 }
 
 /** The range must not be empty. */

@@ -14,8 +14,7 @@ function readUsually(
   const columns = new RecordView().reset(bytes);
   columns.noteRecord(0, first.length);
   columns.noteRecord(first.length, first.length + record.length);
-  const isRead = (readUsualIds(columns, view, 0, 2) === 2 ||
-    readUsualIds(columns, view, 1, 2) === 2) &&
+  const isRead = readUsualIds(columns, view, 0, 2) === 2 &&
     readUsualFields(columns, view, 0, 2) === 2;
   return isRead ? summaryOf(columns, 1) : undefined;
 }
@@ -47,7 +46,9 @@ function recordWith(id: Fields, recordType = "order.created"): Uint8Array {
 }
 
 Deno.test("the loops read numbers and names of every usual length", () => {
-  const ids: Fields[] = [{ idempotencyKey: Uint8Array.of(255, 1) }];
+  const ids: Fields[] = [{ idempotencyKey: Uint8Array.of(255, 1) }, {
+    sourceId: "größe",
+  }];
   for (let bits = 1n; bits < 64n; bits++) {
     ids.push({ sequenceNumber: 2n ** bits - 1n }, {
       sequenceNumber: 2n ** (bits - 1n),
