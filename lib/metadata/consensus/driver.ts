@@ -237,9 +237,7 @@ export class Driver<Event> implements TransportEvents {
   }
 
   #stepInbox(): void {
-    const messages = this.#inbox.length > inboxSliceMessages
-      ? this.#inbox.splice(0, inboxSliceMessages)
-      : this.#inbox.splice(0);
+    const messages = this.#inbox.splice(0, inboxSliceMessages);
     for (const message of messages) this.#node.step(message);
     if (this.#inbox.length > 0) this.#wake();
   }
@@ -383,7 +381,10 @@ export class Driver<Event> implements TransportEvents {
 
   #armTick(): () => void {
     const { scheduler, settings } = this.#parts;
-    return scheduler.after(settings.tickMs, () => {
+    // A leader without peers has no timeouts to watch, so it wakes less often.
+    const isAlone = this.#role.role === "leader" && !this.#outbox.hasPeers;
+    const ticks = isAlone ? settings.heartbeatTicks : 1;
+    return scheduler.after(ticks * settings.tickMs, () => {
       this.#tickDue = true;
       this.#cancelTick = this.#armTick();
       this.#wake();
