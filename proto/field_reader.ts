@@ -32,13 +32,6 @@ export class FieldReader extends WireReader {
     return this.#view;
   }
 
-  /** Moves the reader to the value of a delimited field. */
-  at(pos: number, valueEnd: number): this {
-    this.pos = pos;
-    this.valueEnd = valueEnd;
-    return this;
-  }
-
   /** Reads a tag and, for a delimited field, its length. */
   field(): number {
     const { buf, end, pos } = this;

@@ -131,7 +131,7 @@ export class RecordView {
       const end = readUsualIds(this, view, ids.count, this.#ranges);
       if (end === ids.count) this.#readNext(badTexts);
       while (ids.count < end) {
-        ids.count = readUsualFields(this, view, ids.count, end);
+        ids.count = readUsualFields(this, view, ids.count, end, this.#tryField);
         if (ids.count < end) this.#readNext(badTexts);
       }
     }
@@ -260,6 +260,17 @@ export class RecordView {
       badTexts.set(i, badTextField(error, this.#open(i), this.ids, i));
     }
   }
+
+  /** Reads the field of record `i` at `pos`. Returns its end, or -1 if `#readNext` must report its fault. */
+  readonly #tryField = (i: number, pos: number): number => {
+    const reader = this.#within(pos, this.ends[i]!);
+    try {
+      this.#readField(i);
+      return reader.pos;
+    } catch {
+      return -1;
+    }
+  };
 
   /** Reads the next field of record `i`, in any layout. */
   #readField(i: number): void {

@@ -1,8 +1,8 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * Reads records in the layout that protobuf libraries write: the id first, only known fields of
- * less than 16 KiB, and texts in ASCII. That is true for nearly all records. These loops never refuse
- * a record. They stop at one with another layout, and the caller reads that one field by field.
+ * Reads records in the layout that protobuf libraries write, with a short id first. That is true for
+ * nearly all records. These loops never refuse a record. They stop at one with another layout, and
+ * the caller reads that one field by field.
  *
  * Each loop reads many records, several bytes at a time. That takes far less time than a
  * FieldReader, because the runtime checks every access to an array.
@@ -21,7 +21,7 @@ export interface RecordColumns {
   readonly recordTypes: string[];
 }
 
-/** The loops read at most this many bytes after a record, so they leave the last one of a buffer. */
+/** The loops read at most this many bytes after a record, so they stop near the end of a buffer. */
 const readAheadBytes = 24;
 /** Records that pass all loops together, while their bytes are in the processor's cache. */
 const stepRecords = 128;
@@ -148,12 +148,17 @@ function readNumbers(
   return i;
 }
 
-/** Reads the fields after the ids, for records that `readUsualIds` has read. Returns as that does. */
+/**
+ * Reads the fields after the ids, for records that `readUsualIds` has read. Returns as that does.
+ * `readOther` gets each field of record `i` that is unknown, long or not ASCII. It returns the end
+ * of the field, or -1 to stop.
+ */
 export function readUsualFields(
   { bytes, starts, ends, recordTypes }: RecordColumns,
   view: DataView,
   from: number,
   to: number,
+  readOther: (i: number, field: number) => number,
 ): number {
   // The latest type, and the position of its field.
   let type = "";
@@ -173,20 +178,28 @@ export function readUsualFields(
     const tag = word & 0xff;
     const value = field + headBytes(word);
     pos = value + valueBytes(word);
-    if (pos < value || pos > end) return i;
-    if (tag === 0x22 || tag === 0x1a) continue;
-    if (tag === 0x12) {
-      if (typeAt < 0 || !bytesEqual(view, typeAt, field, pos - field)) {
-        if (!isAscii(view, field, pos)) return i;
-        type = cachedText(bytes, value, pos);
-        typeAt = field;
-      }
-      recordTypes[i] = type;
-    } else if (tag === 0x2a) {
-      if (!isAsciiEntry(view, value, pos)) return i;
-    } else if (tag !== 0x32 && tag !== 0x3a || !isTime(view, value, pos)) {
-      return i;
+    switch (pos >= value && pos <= end ? tag : 0) {
+      case 0x1a:
+      case 0x22:
+        continue;
+      case 0x12:
+        if (typeAt < 0 || !bytesEqual(view, typeAt, field, pos - field)) {
+          if (!isAscii(view, field, pos)) break;
+          type = cachedText(bytes, value, pos);
+          typeAt = field;
+        }
+        recordTypes[i] = type;
+        continue;
+      case 0x2a:
+        if (isAsciiEntry(view, value, pos)) continue;
+        break;
+      case 0x32:
+      case 0x3a:
+        if (isTime(view, value, pos)) continue;
+        break;
     }
+    pos = readOther(i, field) | 0;
+    if (pos < 0) return i;
   }
 }
 

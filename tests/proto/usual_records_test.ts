@@ -15,7 +15,7 @@ function readUsually(
   columns.noteRecord(0, first.length);
   columns.noteRecord(first.length, first.length + record.length);
   const isRead = readUsualIds(columns, view, 0, 2) === 2 &&
-    readUsualFields(columns, view, 0, 2) === 2;
+    readUsualFields(columns, view, 0, 2, () => -1) === 2;
   return isRead ? summaryOf(columns, 1) : undefined;
 }
 
