@@ -5,6 +5,12 @@
 import { pause } from "../base/pause.ts";
 import type { Buffer } from "node:buffer";
 import { Code, ConveyorError } from "../base/errors.ts";
+import {
+  type CallListener,
+  startDirectCall,
+  type StartedCall,
+  type UnaryRequest,
+} from "./runtime/direct_call.ts";
 import { grpc } from "./runtime/grpc.ts";
 import {
   bufferOf,
@@ -44,18 +50,15 @@ export function callUnary(
   return new Promise((resolve, reject) => {
     let header: Answer<Uint8Array>["header"] = {};
     let message: Uint8Array | undefined;
-    const call = client.getChannel()
-      .createCall(path, deadline, undefined, null, undefined);
-    const letGo = cancelAt(signals, {
-      cancel: () => call.cancelWithStatus(grpc.status.CANCELLED, "canceled"),
-    });
     const fail = (failed: FailedCall): void => reject(errorOf(attempt, failed));
-    call.start(metadata, {
+    const listener: CallListener = {
       onReceiveMetadata: (received) => header = metadataFromGrpc(received),
       onReceiveMessage: (received: Buffer) => {
         if (message) {
-          const { UNIMPLEMENTED } = grpc.status;
-          call.cancelWithStatus(UNIMPLEMENTED, "Too many responses received");
+          const code = grpc.status.UNIMPLEMENTED;
+          const details = "Too many responses received";
+          fail({ code, details, metadata: new grpc.Metadata() });
+          return call.cancelWithStatus(code, details);
         }
         message = bytesOf(received);
         // The status arrives after all messages are read, including an unexpected second one.
@@ -72,11 +75,39 @@ export function callUnary(
           fail({ code: grpc.status.UNIMPLEMENTED, details, metadata });
         }
       },
+    };
+    const unary = {
+      path,
+      metadata,
+      deadline: Number(deadline),
+      message: request,
+    };
+    const call = startDirectCall(client, unary, listener) ??
+      startCall(client, unary, listener);
+    const letGo = cancelAt(signals, {
+      cancel: () => call.cancelWithStatus(grpc.status.CANCELLED, "canceled"),
     });
     call.startRead();
-    call.sendMessageWithContext({}, bufferOf(request));
-    call.halfClose();
   });
+}
+
+/** Sends the request once the channel has a connection. */
+function startCall(
+  client: grpc.Client,
+  { path, metadata, deadline, message }: UnaryRequest,
+  listener: CallListener,
+): StartedCall {
+  const call = client.getChannel().createCall(
+    path,
+    deadline,
+    undefined,
+    null,
+    undefined,
+  );
+  call.start(metadata, listener);
+  call.sendMessageWithContext({}, bufferOf(message));
+  call.halfClose();
+  return call;
 }
 
 /**
@@ -121,9 +152,7 @@ function cancelAt(
   call: { cancel(): void },
 ): () => void {
   const cancel = (): void => call.cancel();
-  for (const signal of signals) {
-    signal.addEventListener("abort", cancel, { once: true });
-  }
+  for (const signal of signals) signal.addEventListener("abort", cancel);
   return () => {
     for (const signal of signals) signal.removeEventListener("abort", cancel);
   };

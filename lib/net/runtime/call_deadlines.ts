@@ -1,5 +1,5 @@
 /**
- * Starts the timers for the deadlines of calls. Most calls end long before their deadline, and a
+ * Runs the timers for the deadlines of calls. Most calls end long before their deadline, and a
  * timer costs more than any other part of a small call. So a call with a distant deadline gets its
  * timer only if it is still open after a moment. The deadline itself stays the same.
  *
@@ -7,7 +7,6 @@
  * milliseconds, which is about 24 days. With a longer one, the call would fail at once.
  */
 import { clearTimeout, setTimeout } from "node:timers";
-import { ResolvingCall } from "@grpc/grpc-js/build/src/resolving-call.js";
 import { BaseServerInterceptingCall } from "@grpc/grpc-js/build/src/server-interceptors.js";
 import { systemClock } from "../../base/clock.ts";
 import { Code } from "../../base/errors.ts";
@@ -29,20 +28,11 @@ const unitMs: Readonly<Record<string, number>> = {
   n: 1e-6,
 };
 
-/** A call of a client. */
-interface ClientCall {
-  readonly deadline: number | Date;
-  /** The start of the call, for the text of its error. */
-  deadlineStartTime: number | null;
-  runDeadlineTimer(): void;
-  addStatusWatcher(ended: () => void): void;
-  [installed]?: true;
-}
-
 /** A call that a server answers. */
 interface ServedCall {
   readonly stream: { on(event: "close", ended: () => void): void };
   deadline: number;
+  [installed]?: true;
   handleTimeoutHeader(timeout: string): void;
   sendStatus(status: { readonly code: Code; readonly details: string }): void;
 }
@@ -52,55 +42,47 @@ const delayed = new PassingMap<number, () => void>();
 let count = 0;
 let delay: NodeJS.Timeout | undefined;
 
-/** Patches all calls that start from now on. Idempotent. */
+/** Patches all calls that servers receive from now on. Idempotent. */
 export function installCallDeadlines(): void {
-  const client = ResolvingCall.prototype as unknown as ClientCall;
-  if (client[installed]) return;
-  client[installed] = true;
-  patchClients(client);
-  patchServers(BaseServerInterceptingCall.prototype as unknown as ServedCall);
-}
-
-function patchClients(call: ClientCall): void {
-  const runTimer = call.runDeadlineTimer;
-  call.runDeadlineTimer = function (this: ClientCall) {
-    const startMs = systemClock.nowMs();
-    this.addStatusWatcher(startInTime(Number(this.deadline) - startMs, () => {
-      runTimer.call(this);
-      this.deadlineStartTime = startMs;
-    }));
-  };
-}
-
-function patchServers(call: ServedCall): void {
+  const call = BaseServerInterceptingCall.prototype as unknown as ServedCall;
+  if (call[installed]) return;
+  call[installed] = true;
   const handleMalformed = call.handleTimeoutHeader;
   call.handleTimeoutHeader = function (this: ServedCall, timeout) {
     if (!timeoutForm.test(timeout)) return handleMalformed.call(this, timeout);
     const askedMs = Number.parseInt(timeout) * unitMs[timeout.at(-1)!]!;
     const ms = Math.min(Math.floor(askedMs), timeoutMsMax);
     this.deadline = systemClock.nowMs() + ms;
-    this.stream.on("close", startInTime(ms, () => runServerTimer(this, ms)));
+    const status = {
+      code: Code.DeadlineExceeded,
+      details: "Deadline exceeded",
+    };
+    this.stream.on("close", afterTimeout(ms, () => this.sendStatus(status)));
   };
 }
 
-function runServerTimer(call: ServedCall, timeoutMs: number): void {
-  const leftMs = Math.min(call.deadline - systemClock.nowMs(), timeoutMs);
-  const status = { code: Code.DeadlineExceeded, details: "Deadline exceeded" };
-  const timer = setTimeout(() => call.sendStatus(status), Math.max(0, leftMs));
-  call.stream.on("close", () => clearTimeout(timer));
+/** The value of grpc-timeout for whole milliseconds. It may have eight digits. */
+export function timeoutHeader(ms: number): string {
+  return ms < 1e8 ? `${ms}m` : `${Math.ceil(ms / 1_000)}S`;
 }
 
-/** Calls `start` now if the deadline is near, and otherwise in a moment. The result cancels that. */
-function startInTime(leftMs: number, start: () => void): () => void {
+/** Calls `expire` after `ms`. The returned function cancels that. */
+export function afterTimeout(ms: number, expire: () => void): () => void {
   const number = ++count;
-  if (leftMs < 2 * deadlineTimerDelayMs || leftMs === Infinity) start();
+  let timer: NodeJS.Timeout | undefined;
+  if (ms < 2 * deadlineTimerDelayMs) timer = setTimeout(expire, ms);
   else {
-    delayed.set(number, start);
+    const endMs = systemClock.monotonicMs() + ms;
+    delayed.set(number, () => {
+      const leftMs = Math.ceil(endMs - systemClock.monotonicMs());
+      timer = setTimeout(expire, Math.max(0, leftMs));
+    });
     delay ??= setTimeout(startDelayed, deadlineTimerDelayMs);
   }
   return () => {
+    if (!delayed.delete(number)) clearTimeout(timer);
     // The next call often starts in the same turn.
-    if (delayed.delete(number) && delayed.size === 0) atTurnEnd(stopIfIdle);
+    else if (delayed.size === 0) atTurnEnd(stopIfIdle);
   };
 }
 

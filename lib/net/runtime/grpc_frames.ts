@@ -1,15 +1,16 @@
 /**
  * Manages the memory of messages that grpc-js writes only once. grpc-js copies each message into a
- * new buffer, to put a prefix before it. That buffer is released when it is written. A request with
- * room for the prefix is not copied at all.
+ * new buffer, to put a prefix before it. That buffer is released when it is written. The request of a
+ * direct call is not copied at all if it has room for the prefix.
  *
  * If grpc-js may retry a call itself, it keeps the buffer, so such calls are left alone.
  */
+import { Buffer } from "node:buffer";
 import { CompressionFilterFactory } from "@grpc/grpc-js/build/src/compression-filter.js";
 import { BaseServerInterceptingCall } from "@grpc/grpc-js/build/src/server-interceptors.js";
-import { endLoan, lendWithPrefix } from "../../base/byte_pool.ts";
+import { endLoan, lendWithPrefix, prefixBytes } from "../../base/byte_pool.ts";
 import { releasedBytesMin } from "../limits.ts";
-import { bufferOf } from "./message_stream.ts";
+import { bytesOf } from "./message_stream.ts";
 import { releaseBytes } from "./release_bytes.ts";
 
 /** What to do with each framed message once it is written. */
@@ -23,9 +24,6 @@ interface Sent {
 
 /** Frames the messages of one client call. */
 interface Filter {
-  readonly currentCompressionAlgorithm: string;
-  /** -1 means no limit. */
-  readonly maxSendMessageLength: number;
   sendMessage(message: Sent | Promise<Sent>): Promise<Sent>;
 }
 
@@ -63,30 +61,28 @@ function watchClients(filters: Filters): void {
     if (this.options["grpc.enable_retries"] !== 0) return filter;
     const sendMessage = filter.sendMessage;
     filter.sendMessage = async (message) => {
-      const sent = await message;
-      const frame = framedInPlace(filter, sent.message);
-      if (frame) return { ...sent, message: frame };
-      const framed = await sendMessage.call(filter, sent);
-      remember(framed.message);
-      return framed;
+      const sent = await sendMessage.call(filter, message);
+      remember(sent.message);
+      return sent;
     };
     return filter;
   };
 }
 
-/** Writes the prefix before `message`. Undefined if grpc-js must copy, compress or refuse it. */
-function framedInPlace(
-  { currentCompressionAlgorithm, maxSendMessageLength: lengthMax }: Filter,
-  message: Uint8Array,
-): Uint8Array | undefined {
-  const fits = lengthMax === -1 || message.length <= lengthMax;
-  if (!fits || currentCompressionAlgorithm !== "identity") return undefined;
+/** A message with its prefix, to be written once. It is copied unless it has room for the prefix. */
+export function framed(message: Uint8Array): Uint8Array {
   const lent = lendWithPrefix(message);
-  if (lent === undefined) return undefined;
-  const frame = bufferOf(lent);
+  const frame = lent ??
+    bytesOf(Buffer.allocUnsafe(prefixBytes + message.length));
   frame[0] = 0;
-  frame.writeUInt32BE(message.length, 1);
-  frames.set(frame, endLoan);
+  for (let i = 1; i < prefixBytes; i++) {
+    frame[i] = message.length >>> 32 - 8 * i;
+  }
+  if (lent) frames.set(frame, endLoan);
+  else {
+    frame.set(message, prefixBytes);
+    remember(frame);
+  }
   return frame;
 }
 

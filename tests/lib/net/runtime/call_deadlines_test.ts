@@ -87,7 +87,7 @@ Deno.test("installCallDeadlines() lets a server end calls at near and distant de
   assertEquals(await statusWith(server.url, "soon"), `${Code.Internal}`);
 });
 
-Deno.test("installCallDeadlines() lets a client end a call that the server ignores", async () => {
+Deno.test("afterTimeout() lets a client end a call that the server ignores", async () => {
   const server = createServer({}).listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;

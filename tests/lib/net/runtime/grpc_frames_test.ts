@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { CompressionFilterFactory } from "@grpc/grpc-js/build/src/compression-filter.js";
 import { takeMessage } from "../../../../lib/base/byte_pool.ts";
 import {
+  framed,
   frameWritten,
   watchFrames,
 } from "../../../../lib/net/runtime/grpc_frames.ts";
@@ -10,7 +11,7 @@ import { releaseBytes } from "../../../../lib/net/runtime/release_bytes.ts";
 
 watchFrames();
 
-async function framed(
+async function filtered(
   request: Uint8Array,
   options: Readonly<Record<string, number>> = {},
 ): Promise<Uint8Array> {
@@ -22,9 +23,9 @@ async function framed(
   return (await filter.sendMessage(sent)).message;
 }
 
-Deno.test("watchFrames() sends a request without a copy, and keeps it if its call ends before it is written", async () => {
+Deno.test("framed() sends a request without a copy, and keeps it if its call ends before it is written", () => {
   const request = takeMessage(0x1_0203).fill(9);
-  const [first, retry] = [await framed(request), await framed(request)];
+  const [first, retry] = [framed(request), framed(request)];
   assert(first.buffer === request.buffer);
   frameWritten(first);
   frameWritten(first);
@@ -38,15 +39,23 @@ Deno.test("watchFrames() sends a request without a copy, and keeps it if its cal
 
 Deno.test("watchFrames() leaves compression, the size limit and retries to grpc-js", async () => {
   const request = takeMessage(50_000).fill(9);
-  const zipped = await framed(request, {
+  const zipped = await filtered(request, {
     "grpc.default_compression_algorithm": 2,
   });
   assertEquals(zipped[0], 1);
   await assertRejects(() =>
-    framed(request, { "grpc.max_send_message_length": 49_999 })
+    filtered(request, { "grpc.max_send_message_length": 49_999 })
   );
-  const kept = await framed(request, { "grpc.enable_retries": 1 });
+  const kept = await filtered(request, { "grpc.enable_retries": 1 });
   frameWritten(kept);
   releaseBytes(request);
   assertEquals(kept.length, 50_005);
+});
+
+Deno.test("framed() copies any other request, and frees the copy once it is written", () => {
+  const request = new Uint8Array(0x1_0203).fill(9);
+  const frame = framed(request);
+  assertEquals([...frame.subarray(0, 6)], [0, 0, 1, 2, 3, 9]);
+  frameWritten(frame);
+  assertEquals([frame.length, request.length], [0, 0x1_0203]);
 });
