@@ -70,10 +70,14 @@ export class LaneBatch {
     this.bufferOf.fill(number, first, count);
     this.attempts.fill(0, first, count);
     this.statuses.fill(RecordStatus.Open, first, count);
-    for (let position = first, n = from; n < to; position++, n++) {
-      const index = records === "all" ? n : records[n]!;
-      indexes[position] = index;
-      slots[position] = bufferSlots[index]!;
+    if (records === "all") {
+      indexes.set(firstPositions(to).subarray(from), first);
+      slots.set(bufferSlots.subarray(from, to), first);
+    } else {
+      for (let position = first, n = from; n < to; position++, n++) {
+        indexes[position] = records[n]!;
+        slots[position] = bufferSlots[records[n]!]!;
+      }
     }
     this.count = count;
   }
@@ -134,7 +138,8 @@ export class LaneBatch {
   }
 
   setAll(positions: Uint32Array, status: RecordStatus): void {
-    const { statuses } = this;
+    const { statuses, count } = this;
+    if (positions.length === count) return void statuses.fill(status, 0, count);
     for (let n = 0; n < positions.length; n++) {
       statuses[positions[n]!] = status;
     }
