@@ -59,3 +59,11 @@ test(
     });
   },
 );
+
+// Takes three minutes, so only `.ci/run long` asks for it.
+if (Deno.args.includes("minutes")) {
+  test("the default pings do not make a service end a long call", async (channel) => {
+    await channel.unary(processBatch, taking(170), { timeoutMs: 200_000 });
+    assertEquals(channel.losses, 0);
+  });
+}
