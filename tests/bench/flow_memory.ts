@@ -14,8 +14,8 @@ import { rssOf } from "./process_usage.ts";
 
 const batch = 500;
 const turnMs = 5_000;
-/** The time that the heap needs to reach its working size. */
-const warmUpMs = 30_000;
+/** Records until the heap has its working size. It grows with the work, not with the time. */
+const warmUpRecords = 25_000_000;
 const growthMax = 1.1;
 
 /** True if the second half of the samples is not higher than the first. */
@@ -32,12 +32,11 @@ async function run(records: number, stallMs: number): Promise<boolean> {
   await using router = await startRouter();
   await using source = sourceOf(router, batch);
   await source.line();
-  await source.ask(`${warmUpMs}`);
   const passing: number[] = [];
-  for (let passed = 0; passed < records;) {
+  for (let passed = -warmUpRecords; passed < records;) {
     const report = JSON.parse(await source.ask(`${turnMs}`)) as SourceReport;
     passed += report.records;
-    passing.push(rssOf(router.pid));
+    if (passed > 0) passing.push(rssOf(router.pid));
   }
   const passes = flat(`${records} records`, passing);
   await router.stall(true);
