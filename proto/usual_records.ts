@@ -1,8 +1,8 @@
 // Pure: no I/O, no clock, no randomness.
 /**
  * Reads records in the layout that protobuf libraries write, with a short id first. That is true for
- * nearly all records. These loops never refuse a record. They stop at one with another layout, and
- * the caller reads that one field by field.
+ * nearly all records. These loops never refuse a record. They stop at a record with another layout, and
+ * the caller reads that record field by field.
  *
  * Each loop reads many records, several bytes at a time. That takes far less time than a
  * FieldReader, because the runtime checks every access to an array.
@@ -149,7 +149,8 @@ function readNumbers(
 }
 
 /**
- * Reads the fields after the ids, for records that `readUsualIds` has read. Returns as that does.
+ * Reads the fields after the ids, for records that `readUsualIds` has read. Returns the index
+ * of the first record that is not read.
  * `readOther` gets each field of record `i` that is unknown, long or not ASCII. It returns the end
  * of the field, or -1 to stop.
  */

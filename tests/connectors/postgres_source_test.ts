@@ -289,7 +289,7 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
 
 testOrSkip(
   postgresMissing,
-  "ctl delete keeps a slot of the user, and drops one that the source created",
+  "ctl delete keeps a slot of the user, and drops a slot that the source created",
   async () => {
     await using server = await PostgresServer.start();
     await using router = await HostedRouter.start();

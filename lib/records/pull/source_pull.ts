@@ -116,7 +116,7 @@ export class SourcePull {
   async #run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const settled = await this.#attempt();
-      // Records that share their cursor with one that is too large settle again in each attempt.
+      // Records that share their cursor with the large record settle again in each attempt.
       const waits = this.target.waitsAtLargeRecord &&
         this.#trouble?.code === Code.OutOfRange;
       this.#failures = settled > 0 && !waits ? 1 : this.#failures + 1;

@@ -44,7 +44,7 @@ Deno.test("installCallDeadlines() keeps calls with very long deadlines open", as
   await using server = await startTransform({
     ...identityHandlers(),
     getCapabilities: async () => {
-      // If the deadline were ignored, its timer would fire before this one.
+      // If the timeout overflowed, its delayed timer would end the call during this wait.
       await new Promise((resolve) =>
         setTimeout(resolve, deadlineTimerDelayMs + 20)
       );
