@@ -1,6 +1,6 @@
 /**
  * Runs the timers for the deadlines of calls. Most calls end long before their deadline, and a
- * timer costs more than any other part of a small call. So a call with a distant deadline gets its
+ * timer is a costly part of a small call. So a call with a distant deadline gets its
  * timer only if it is still open after a moment. The deadline itself stays the same.
  *
  * This file also limits deadlines. The server of grpc-js 1.14.7 stores a grpc-timeout as 32 bits of
