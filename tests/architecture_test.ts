@@ -17,6 +17,8 @@ const layers: readonly (readonly string[])[] = [
   ["lib/sidecar/"],
   ["lib/router/"],
   ["lib/connector/"],
+  ["lib/function/"],
+  ["lib/formats/"],
   ["clients/"],
   ["lib/records/pull/", "lib/records/dead_letters/", "lib/records/traces/"],
   [
@@ -32,12 +34,13 @@ const layers: readonly (readonly string[])[] = [
   ["lib/metadata/"],
   ["lib/net/"],
   ["lib/monitor/"],
+  ["lib/data/"],
   ["proto/"],
   ["lib/base/"],
 ];
 /** All files in these folders are pure. Other pure files say so in their first line. */
 const pureFolders =
-  /^lib\/(metadata\/(raft|registry|state)|records\/pipeline|net\/http2\/(hpack|protocol))\//;
+  /^lib\/(data|metadata\/(raft|registry|state)|records\/pipeline|net\/http2\/(hpack|protocol))\//;
 const pureLine = "// Pure";
 const reExporters = [
   "mod.ts",

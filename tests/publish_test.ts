@@ -104,7 +104,7 @@ Deno.test("publish: users get the dependencies of package.json, and a connector'
   const imports: Record<string, string> = manifest.imports;
   const always = await modulesOf([
     ...exported,
-    "lib/connector/hosted/worker.ts",
+    "lib/connector/host/worker.ts",
   ]);
   const imported = [...always.values()]
     .flatMap(({ dependencies = [] }) => dependencies)

@@ -17,7 +17,7 @@ import {
   type FieldViolation,
   messageOf,
 } from "../../lib/base/errors.ts";
-import { checkPipeline } from "../../lib/connector/hosted/hosted_config.ts";
+import { checkPipeline } from "../../lib/connector/host/hosted_config.ts";
 import type {
   ConnectorConfig,
   PipelineConfig,

@@ -10,7 +10,7 @@ import { invariant } from "../../lib/base/invariant.ts";
 import { denoVersion, print } from "../../lib/base/platform.ts";
 import type { Flags } from "../../lib/cli/flags.ts";
 import { runInDeno } from "../../lib/cli/deno_launcher.ts";
-import { PipelineTrial } from "../../lib/connector/function/pipeline_trial.ts";
+import { PipelineTrial } from "../../lib/function/pipeline_trial.ts";
 import { compilePipeline } from "../../lib/records/pipeline/pipeline.ts";
 import type { CompiledPipeline } from "../../lib/records/pipeline/types.ts";
 import type { Call, Command } from "./command.ts";

@@ -8,7 +8,7 @@ import { Code, ConveyorError } from "../base/errors.ts";
 import type { Flow } from "../records/flow/flow.ts";
 import { offsetLookupTimeoutMs, pipelinesSliceMs } from "./limits.ts";
 import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
-import { runnableConfig } from "../connector/hosted/hosted_config.ts";
+import { runnableConfig } from "../connector/host/hosted_config.ts";
 import { hostedCountIn } from "../metadata/state/pipeline_outline.ts";
 import { warnOfDisabled } from "./hosted/hosted_lifecycle.ts";
 import { configOf } from "./handlers/admin_handler.ts";

@@ -6,8 +6,8 @@ import { driver as readerDriver } from "../../lib/connector/builtin/jetstream/so
 import {
   type BufferOptions,
   bufferWriter,
-} from "../../lib/connector/builtin/jetstream/spec.ts";
-import type { CursorRecord } from "../../lib/connector/cursor_record.ts";
+} from "../../lib/connector/builtin/jetstream/definition.ts";
+import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";

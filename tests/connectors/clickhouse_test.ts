@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
 import { driver } from "../../lib/connector/builtin/clickhouse/sink.ts";
-import { clickHouseSink } from "../../lib/connector/builtin/clickhouse/spec.ts";
+import { clickHouseSink } from "../../lib/connector/builtin/clickhouse/definition.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";

@@ -1,13 +1,13 @@
 /** Calls the driver of a connector as the host does, without a router. */
 import { assertEquals } from "@std/assert";
 import { inTime } from "../../lib/base/pause.ts";
-import type { CursorRecord } from "../../lib/connector/cursor_record.ts";
+import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
 import type {
   Reader,
   SinkDriver,
   Spec,
   StageContext,
-} from "../../lib/connector/hosted/contract.ts";
+} from "../../lib/connector/contract.ts";
 import { Faults } from "../../lib/records/pipeline/faults.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { DeliveryGuarantee } from "../../proto/messages/sink.ts";

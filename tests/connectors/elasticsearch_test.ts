@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
 import { driver } from "../../lib/connector/builtin/elasticsearch/sink.ts";
-import { elasticsearchSink } from "../../lib/connector/builtin/elasticsearch/spec.ts";
+import { elasticsearchSink } from "../../lib/connector/builtin/elasticsearch/definition.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";

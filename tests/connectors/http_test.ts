@@ -2,11 +2,14 @@ import { createHmac } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import { retryAfterMs } from "../../lib/connector/builtin/http/answer.ts";
+import { retryAfterMs } from "../../lib/connector/parts/http_answer.ts";
 import { driver as sinkDriver } from "../../lib/connector/builtin/http/sink.ts";
 import { driver as sourceDriver } from "../../lib/connector/builtin/http/source.ts";
-import { httpSink, httpSource } from "../../lib/connector/builtin/http/spec.ts";
-import type { Deliver, Listener } from "../../lib/connector/hosted/contract.ts";
+import {
+  httpSink,
+  httpSource,
+} from "../../lib/connector/builtin/http/definition.ts";
+import type { Deliver, Listener } from "../../lib/connector/contract.ts";
 import { freePort } from "../fixtures/free_ports.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";

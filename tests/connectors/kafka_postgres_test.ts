@@ -5,8 +5,8 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { driver } from "../../lib/connector/builtin/kafka/source.ts";
-import { kafkaSource } from "../../lib/connector/builtin/kafka/spec.ts";
-import type { Reader } from "../../lib/connector/hosted/contract.ts";
+import { kafkaSource } from "../../lib/connector/builtin/kafka/definition.ts";
+import type { Reader } from "../../lib/connector/contract.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";

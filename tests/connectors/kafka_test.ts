@@ -13,9 +13,9 @@ import { driver as sourceDriver } from "../../lib/connector/builtin/kafka/source
 import {
   kafkaSink,
   kafkaSource,
-} from "../../lib/connector/builtin/kafka/spec.ts";
-import type { CursorRecord } from "../../lib/connector/cursor_record.ts";
-import type { Reader } from "../../lib/connector/hosted/contract.ts";
+} from "../../lib/connector/builtin/kafka/definition.ts";
+import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
+import type { Reader } from "../../lib/connector/contract.ts";
 import { freePort } from "../fixtures/free_ports.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";

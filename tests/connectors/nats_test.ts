@@ -8,7 +8,10 @@ import {
 import { Code } from "../../lib/base/errors.ts";
 import { driver as sinkDriver } from "../../lib/connector/builtin/nats/sink.ts";
 import { driver as sourceDriver } from "../../lib/connector/builtin/nats/source.ts";
-import { natsSink, natsSource } from "../../lib/connector/builtin/nats/spec.ts";
+import {
+  natsSink,
+  natsSource,
+} from "../../lib/connector/builtin/nats/definition.ts";
 import { natsPullMessages } from "../../lib/connector/limits.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { TcpProxy } from "../fixtures/tcp_proxy.ts";

@@ -1,10 +1,10 @@
 /** Opens the reader of a source without a router. */
-import type { CursorRecord } from "../../lib/connector/cursor_record.ts";
+import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
 import type {
   Reader,
   SourceDriver,
   StageContext,
-} from "../../lib/connector/hosted/contract.ts";
+} from "../../lib/connector/contract.ts";
 import { Reading, stageOf, textOf } from "./direct_stage.ts";
 
 export async function openReader<T>(

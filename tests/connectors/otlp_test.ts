@@ -2,8 +2,11 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { driver as sinkDriver } from "../../lib/connector/builtin/otlp/sink.ts";
 import { driver as sourceDriver } from "../../lib/connector/builtin/otlp/source.ts";
-import { otlpSink, otlpSource } from "../../lib/connector/builtin/otlp/spec.ts";
-import type { Deliver, Listener } from "../../lib/connector/hosted/contract.ts";
+import {
+  otlpSink,
+  otlpSource,
+} from "../../lib/connector/builtin/otlp/definition.ts";
+import type { Deliver, Listener } from "../../lib/connector/contract.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { freePort } from "../fixtures/free_ports.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";

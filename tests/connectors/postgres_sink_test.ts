@@ -2,7 +2,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
 import { driver } from "../../lib/connector/builtin/postgres/sink.ts";
-import { postgresSink } from "../../lib/connector/builtin/postgres/spec.ts";
+import { postgresSink } from "../../lib/connector/builtin/postgres/definition.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { TcpProxy } from "../fixtures/tcp_proxy.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";

@@ -5,9 +5,9 @@ import { driver } from "../../lib/connector/builtin/postgres/source.ts";
 import {
   postgresSource,
   slotOf,
-} from "../../lib/connector/builtin/postgres/spec.ts";
-import type { CursorRecord } from "../../lib/connector/cursor_record.ts";
-import type { Reader } from "../../lib/connector/hosted/contract.ts";
+} from "../../lib/connector/builtin/postgres/definition.ts";
+import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
+import type { Reader } from "../../lib/connector/contract.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";

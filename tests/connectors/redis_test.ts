@@ -10,7 +10,7 @@ import { driver as sourceDriver } from "../../lib/connector/builtin/redis/source
 import {
   redisSink,
   redisSource,
-} from "../../lib/connector/builtin/redis/spec.ts";
+} from "../../lib/connector/builtin/redis/definition.ts";
 import { freePort } from "../fixtures/free_ports.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { TcpProxy } from "../fixtures/tcp_proxy.ts";

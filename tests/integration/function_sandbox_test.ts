@@ -1,7 +1,7 @@
 /** Goal: a bad function costs its own records only. Method: real processes run each payload as code. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { Code, ConveyorError, UnansweredError } from "../../lib/base/errors.ts";
-import type { HostedFunction } from "../../lib/connector/function/hosted_function.ts";
+import type { HostedFunction } from "../../lib/function/hosted_function.ts";
 import { hosted, resultsOf } from "../fixtures/function_calls.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
 

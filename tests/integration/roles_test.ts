@@ -18,7 +18,7 @@ import { permittedAt } from "../../lib/net/access/method_roles.ts";
 import { type Role, roles } from "../../lib/net/access/roles.ts";
 import { tokenLine } from "../../lib/net/access/tokens_file.ts";
 import { Channel } from "../../lib/net/channel.ts";
-import { serveHandlers } from "../../lib/connector/serve.ts";
+import { serveHandlers } from "../../lib/connector/kit/serve.ts";
 import {
   type SinkServiceMethods,
   WriteStatus,

@@ -1,5 +1,5 @@
 /** Loads the driver of a connector, and with it the connector's library. Only Workers do this. */
-import type { SinkDriver, SourceDriver } from "../hosted/contract.ts";
+import type { SinkDriver, SourceDriver } from "../contract.ts";
 
 type Loaders<Driver> = {
   readonly [name: string]: () => Promise<{ readonly driver: Driver }>;

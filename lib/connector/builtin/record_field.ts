@@ -6,7 +6,7 @@ import type { Record } from "../../../proto/messages/common.ts";
 import { writeTimestamp } from "../../../proto/time_text.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
-import { mapping, type Option, parsed } from "../hosted/option.ts";
+import { mapping, type Option, parsed } from "../option.ts";
 
 /**
  * Reads a part of a record as a value for `JSON.stringify`. Undefined if the record does not have

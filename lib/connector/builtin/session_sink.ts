@@ -7,8 +7,8 @@ import type { Record } from "../../../proto/messages/common.ts";
 import { abortable } from "../../base/abortable.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
-import type { OpenSink } from "../hosted/contract.ts";
-import { notTried } from "../record_order.ts";
+import type { OpenSink } from "../contract.ts";
+import { notTried } from "../kit/record_order.ts";
 import { writeTimeoutMs } from "./sink_requests.ts";
 
 export interface Session {

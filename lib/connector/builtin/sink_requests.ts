@@ -3,8 +3,8 @@ import type { Record } from "../../../proto/messages/common.ts";
 import { systemClock } from "../../base/clock.ts";
 import { attemptTimeoutMs } from "../../records/limits.ts";
 import { writeTimeoutShare } from "../limits.ts";
-import { notTried, workInOrder } from "../record_order.ts";
-import type { SinkContext } from "../serve_sink.ts";
+import { notTried, workInOrder } from "../kit/record_order.ts";
+import type { SinkContext } from "../kit/serve_sink.ts";
 import { asRefusal } from "./write_encoded.ts";
 
 export interface Deadline {

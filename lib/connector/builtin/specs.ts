@@ -1,19 +1,19 @@
 /** The connectors that come with the package, by name. `drivers.ts` has the same names. */
-import type { Role, Spec } from "../hosted/contract.ts";
-import { clickHouseSink } from "./clickhouse/spec.ts";
-import { elasticsearchSink } from "./elasticsearch/spec.ts";
-import { fileSink, fileSource } from "./file/spec.ts";
-import { generateSource } from "./generate/spec.ts";
-import { httpSink, httpSource } from "./http/spec.ts";
-import { bufferReader, bufferWriter } from "./jetstream/spec.ts";
-import { kafkaSink, kafkaSource } from "./kafka/spec.ts";
-import { logSink } from "./log/spec.ts";
-import { natsSink, natsSource } from "./nats/spec.ts";
-import { otlpSink, otlpSource } from "./otlp/spec.ts";
-import { postgresSink, postgresSource } from "./postgres/spec.ts";
-import { redisSink, redisSource } from "./redis/spec.ts";
-import { s3Sink, s3Source } from "./s3/spec.ts";
-import { stdoutSink } from "./stdout/spec.ts";
+import type { Role, Spec } from "../contract.ts";
+import { clickHouseSink } from "./clickhouse/definition.ts";
+import { elasticsearchSink } from "./elasticsearch/definition.ts";
+import { fileSink, fileSource } from "./file/definition.ts";
+import { generateSource } from "./generate/definition.ts";
+import { httpSink, httpSource } from "./http/definition.ts";
+import { bufferReader, bufferWriter } from "./jetstream/definition.ts";
+import { kafkaSink, kafkaSource } from "./kafka/definition.ts";
+import { logSink } from "./log/definition.ts";
+import { natsSink, natsSource } from "./nats/definition.ts";
+import { otlpSink, otlpSource } from "./otlp/definition.ts";
+import { postgresSink, postgresSource } from "./postgres/definition.ts";
+import { redisSink, redisSource } from "./redis/definition.ts";
+import { s3Sink, s3Source } from "./s3/definition.ts";
+import { stdoutSink } from "./stdout/definition.ts";
 
 export const specs: {
   readonly [name: string]: { readonly [role in Role]?: Spec };

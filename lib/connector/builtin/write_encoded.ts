@@ -1,7 +1,7 @@
 /** Writes the records of a batch that can be encoded, and refuses the others one by one. */
 import type { Record } from "../../../proto/messages/common.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
-import type { notTried } from "../record_order.ts";
+import type { notTried } from "../kit/record_order.ts";
 
 type Results = readonly (Error | typeof notTried | undefined)[];
 

@@ -9,7 +9,7 @@ import { AckStatus, type RecordAck } from "../../../proto/messages/source.ts";
 import { abortable } from "../../base/abortable.ts";
 import { requiredString } from "../../base/options.ts";
 import { pause } from "../../base/pause.ts";
-import type { CursorRecord, CursorSource } from "../cursor_record.ts";
+import type { CursorRecord, CursorSource } from "../kit/cursor_record.ts";
 import { cursorLagRecordsMax, cursorNumbers, cursorSaveMs } from "../limits.ts";
 import { CursorLedger } from "./cursor_ledger.ts";
 import {

@@ -8,7 +8,7 @@ import {
   type FieldViolation,
   invalidArgument,
 } from "../../base/errors.ts";
-import { checkPipeline } from "../../connector/hosted/hosted_config.ts";
+import { checkPipeline } from "../../connector/host/hosted_config.ts";
 import { pipelineBytesMax } from "../../metadata/limits.ts";
 import {
   hostedCount,

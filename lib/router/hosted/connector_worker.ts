@@ -9,17 +9,17 @@ import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
 import {
   resolvedOptions,
   specOf,
-} from "../../connector/hosted/connector_options.ts";
-import type { StageName } from "../../connector/hosted/contract.ts";
-import { Link } from "../../connector/hosted/link.ts";
+} from "../../connector/host/connector_options.ts";
+import type { StageName } from "../../connector/contract.ts";
+import { Link } from "../../connector/host/link.ts";
 import {
   secretHider,
   type Secrets,
-} from "../../connector/hosted/secret_references.ts";
+} from "../../connector/host/secret_references.ts";
 import type {
   RouterCalls,
   WorkerCalls,
-} from "../../connector/hosted/worker_calls.ts";
+} from "../../connector/host/worker_calls.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { ConnectorSettings } from "../../records/pipeline/types.ts";
 import { connectorCloseMs, connectorPingMs } from "../limits.ts";
@@ -65,7 +65,7 @@ export class ConnectorWorker {
       onCrash(this.#end(`Connector ${stage.name} crashed: ${hide(reason)}`));
     };
     this.#worker = new Worker(
-      new URL("../../connector/hosted/worker.ts", import.meta.url),
+      new URL("../../connector/host/worker.ts", import.meta.url),
       { name, ...workerOptions(grants) },
     );
     this.#worker.onerror = (event) => {

@@ -8,7 +8,7 @@ import { log } from "../../base/log.ts";
 import { systemRandom } from "../../base/random.ts";
 import { backoffMs, resolveRetryPolicy } from "../../base/retry.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
-import type { WorkerCalls } from "../../connector/hosted/worker_calls.ts";
+import type { WorkerCalls } from "../../connector/host/worker_calls.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { connectorBackoffMsMax } from "../limits.ts";
 import {

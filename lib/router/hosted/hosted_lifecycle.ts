@@ -11,21 +11,21 @@ import {
   quote,
 } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
-import { HostedFunction } from "../../connector/function/hosted_function.ts";
-import { bufferUpdateFaults } from "../../connector/hosted/buffer_checks.ts";
+import { HostedFunction } from "../../function/hosted_function.ts";
+import { bufferUpdateFaults } from "../../connector/host/buffer_checks.ts";
 import {
   resolvedOptions,
   specOf,
-} from "../../connector/hosted/connector_options.ts";
-import { runnableConfig } from "../../connector/hosted/hosted_config.ts";
-import type { WorkerCalls } from "../../connector/hosted/worker_calls.ts";
+} from "../../connector/host/connector_options.ts";
+import { runnableConfig } from "../../connector/host/hosted_config.ts";
+import type { WorkerCalls } from "../../connector/host/worker_calls.ts";
 import {
   hostedCount,
   hostedName,
 } from "../../metadata/state/pipeline_outline.ts";
 import { runnablePipeline } from "../../records/flow/pipelines/runnable_pipeline.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
-import type { StageName } from "../../connector/hosted/contract.ts";
+import type { StageName } from "../../connector/contract.ts";
 import { connectorStepMs } from "../limits.ts";
 import type { ConnectorHost, ConnectorStage } from "./connector_worker.ts";
 import { HostedConnector } from "./hosted_connector.ts";

@@ -2,7 +2,7 @@
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
-import { sourceService } from "../../connector/source_service.ts";
+import { sourceService } from "../../connector/kit/source_service.ts";
 import { pullPartitionsMax } from "../../metadata/limits.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { callTimeoutMs } from "../../net/limits.ts";

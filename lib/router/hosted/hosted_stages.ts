@@ -4,7 +4,7 @@
  */
 import { Code, UnansweredError } from "../../base/errors.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
-import { HostedFunction } from "../../connector/function/hosted_function.ts";
+import { HostedFunction } from "../../function/hosted_function.ts";
 import { releaseBytes } from "../../net/runtime/release_bytes.ts";
 import type {
   CallLimits,

@@ -4,7 +4,7 @@ import {
   type Reference,
   referencesIn,
   type Secrets,
-} from "../../connector/hosted/secret_references.ts";
+} from "../../connector/host/secret_references.ts";
 import { secretBytesMax } from "../limits.ts";
 import type { Grants } from "./grants.ts";
 

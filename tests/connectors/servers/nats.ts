@@ -5,7 +5,7 @@ import {
   type Nats,
   natsConnection,
 } from "../../../lib/connector/builtin/nats/connection.ts";
-import type { ConnectionOptions } from "../../../lib/connector/builtin/nats/spec.ts";
+import type { ConnectionOptions } from "../../../lib/connector/builtin/nats/definition.ts";
 import { freePort, freePorts } from "../../fixtures/free_ports.ts";
 import { findProgram, ServerProgram, serversFolder } from "./server_program.ts";
 

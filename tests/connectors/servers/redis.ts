@@ -1,7 +1,7 @@
 /** A Redis server for one test. `.ci/servers/redis` installs it. */
 import type { Redis } from "ioredis";
 import { redisConnection } from "../../../lib/connector/builtin/redis/connection.ts";
-import type { RedisOptions } from "../../../lib/connector/builtin/redis/spec.ts";
+import type { RedisOptions } from "../../../lib/connector/builtin/redis/definition.ts";
 import { freePort } from "../../fixtures/free_ports.ts";
 import { findProgram, ServerProgram } from "./server_program.ts";
 

@@ -1,8 +1,8 @@
 /** Runs queries about one table over the HTTP interface of ClickHouse. Names are parameters. */
 import { Code } from "../../../base/errors.ts";
-import { answerError, blamelessCode, textOf } from "../http/answer.ts";
-import { HttpClient, type HttpRequest } from "../http/client.ts";
-import type { ClickHouseOptions } from "./spec.ts";
+import { answerError, blamelessCode, textOf } from "../../parts/http_answer.ts";
+import { HttpClient, type HttpRequest } from "../../parts/http_client.ts";
+import type { ClickHouseOptions } from "./definition.ts";
 
 const defaults = {
   // The server answers after the rows are stored, so the status tells the outcome.

@@ -2,14 +2,14 @@
 import { Buffer } from "node:buffer";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../hosted/contract.ts";
-import { unknownName } from "../../hosted/option.ts";
-import { digest } from "../digest.ts";
+import type { SinkDriver } from "../../contract.ts";
+import { unknownName } from "../../option.ts";
+import { digest } from "../../parts/digest.ts";
 import { joinRows, jsonLine, payloadObject } from "../format/row_writer.ts";
 import { deadlineOf } from "../sink_requests.ts";
 import { writeEncoded } from "../write_encoded.ts";
 import { ClickHouse } from "./server.ts";
-import type { ClickHouseOptions } from "./spec.ts";
+import type { ClickHouseOptions } from "./definition.ts";
 
 export const driver: SinkDriver<ClickHouseOptions> = {
   async check(options) {

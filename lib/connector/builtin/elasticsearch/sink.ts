@@ -2,10 +2,10 @@
 import { Buffer } from "node:buffer";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../hosted/contract.ts";
+import type { SinkDriver } from "../../contract.ts";
 import { documentIdBytesMax } from "../../limits.ts";
-import { nameFor, timePlaceholder } from "../dated_name.ts";
-import { digest } from "../digest.ts";
+import { nameFor, timePlaceholder } from "../../parts/dated_name.ts";
+import { digest } from "../../parts/digest.ts";
 import { mediaTypes } from "../format/options.ts";
 import { joinRows, jsonLine, payloadObject } from "../format/row_writer.ts";
 import {
@@ -14,12 +14,12 @@ import {
   blamelessCode,
   codeOfStatus,
   textOf,
-} from "../http/answer.ts";
-import { HttpClient, urlBelow } from "../http/client.ts";
+} from "../../parts/http_answer.ts";
+import { HttpClient, urlBelow } from "../../parts/http_client.ts";
 import { fieldText, type RecordField } from "../record_field.ts";
 import { deadlineOf } from "../sink_requests.ts";
 import { asRefusal, writeEncoded } from "../write_encoded.ts";
-import type { ElasticsearchOptions } from "./spec.ts";
+import type { ElasticsearchOptions } from "./definition.ts";
 
 type Action = "create" | "index";
 

@@ -2,7 +2,7 @@
  * The cursor of a `file` source: a digest of its `path` option, and a bookmark for each file. The
  * cluster stores cursors, so later versions must read this form.
  */
-import { digest } from "../digest.ts";
+import { digest } from "../../parts/digest.ts";
 import type { Position } from "../format/line_splitter.ts";
 
 export interface Bookmark extends Position {

@@ -1,7 +1,7 @@
 /** The files of a `file` source. They match its path, or matched it before a rotation. */
 import { basename, dirname, join } from "node:path";
-import type { CursorRecord } from "../../cursor_record.ts";
-import type { StageContext } from "../../hosted/contract.ts";
+import type { CursorRecord } from "../../kit/cursor_record.ts";
+import type { StageContext } from "../../contract.ts";
 import { fileQuietMs, openFilesMax } from "../../limits.ts";
 import { ifFound } from "./disk.ts";
 import {
@@ -13,7 +13,7 @@ import {
   identityOf,
 } from "./file_cursor.ts";
 import { OpenFile } from "./open_file.ts";
-import type { FileSourceOptions } from "./spec.ts";
+import type { FileSourceOptions } from "./definition.ts";
 
 export class FileSet implements Disposable {
   readonly #options: FileSourceOptions;

@@ -4,8 +4,8 @@
  */
 import { crc32c } from "../../../base/crc32c.ts";
 import { sameBytes } from "../../../base/same_bytes.ts";
-import type { CursorRecord } from "../../cursor_record.ts";
-import type { StageContext } from "../../hosted/contract.ts";
+import type { CursorRecord } from "../../kit/cursor_record.ts";
+import type { StageContext } from "../../contract.ts";
 import { fileCheckBytes, fileQuietMs, readChunkBytes } from "../../limits.ts";
 import { FileRecords } from "../format/file_records.ts";
 import { formatOfName } from "../format/options.ts";
@@ -14,7 +14,7 @@ import { RowReader } from "../format/row_reader.ts";
 import { DamagedFile, isGzip, rowsOfWholeFile } from "../format/whole_file.ts";
 import { readAt } from "./disk.ts";
 import { type Bookmark, bookmarkText, firstBookmark } from "./file_cursor.ts";
-import type { FileSourceOptions } from "./spec.ts";
+import type { FileSourceOptions } from "./definition.ts";
 
 /** The source's cursor without the bookmark of this file. */
 type OtherBookmarks = string;

@@ -2,13 +2,13 @@
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { systemClock } from "../../../base/clock.ts";
-import type { SinkDriver, StageContext } from "../../hosted/contract.ts";
-import { digest } from "../digest.ts";
+import type { SinkDriver, StageContext } from "../../contract.ts";
+import { digest } from "../../parts/digest.ts";
 import { extensionOf } from "../format/options.ts";
 import { joinRows, rowWriter } from "../format/row_writer.ts";
 import { writeEncoded } from "../write_encoded.ts";
 import { diskError, ifFound, readAt, writeAll } from "./disk.ts";
-import { type FileSinkOptions, sinkFolder, sinkFormat } from "./spec.ts";
+import { type FileSinkOptions, sinkFolder, sinkFormat } from "./definition.ts";
 
 type WriteRows = (rows: readonly Uint8Array[]) => void;
 

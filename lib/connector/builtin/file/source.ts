@@ -1,16 +1,12 @@
 /** Reads files once, or follows them. It polls, because network file systems report no changes. */
 import { systemClock } from "../../../base/clock.ts";
 import { pause } from "../../../base/pause.ts";
-import type { CursorRecord } from "../../cursor_record.ts";
-import type {
-  ReadStart,
-  SourceDriver,
-  StageContext,
-} from "../../hosted/contract.ts";
+import type { CursorRecord } from "../../kit/cursor_record.ts";
+import type { ReadStart, SourceDriver, StageContext } from "../../contract.ts";
 import { filePollMs, pollMsPerFile } from "../../limits.ts";
 import { diskError } from "./disk.ts";
 import { FileSet, matchingFiles } from "./file_set.ts";
-import type { FileSourceOptions } from "./spec.ts";
+import type { FileSourceOptions } from "./definition.ts";
 
 export const driver: SourceDriver<FileSourceOptions> = {
   check({ path }) {

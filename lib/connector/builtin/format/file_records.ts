@@ -1,7 +1,7 @@
 /** Makes records of the rows of one file or object, and logs the rows that are unreadable. */
-import type { CursorRecord } from "../../cursor_record.ts";
-import type { StageContext } from "../../hosted/contract.ts";
-import { sourceKey } from "../source_key.ts";
+import type { CursorRecord } from "../../kit/cursor_record.ts";
+import type { StageContext } from "../../contract.ts";
+import { sourceKey } from "../../parts/source_key.ts";
 import { type Row, unreadableType } from "./row.ts";
 
 export class FileRecords {

@@ -3,7 +3,7 @@
  * has an exact byte position, and invalid bytes cost only their own line.
  */
 import { lineBytesMax } from "../../limits.ts";
-import { joined } from "../node_buffer.ts";
+import { joined } from "../../parts/node_buffer.ts";
 
 /** A position between two lines: the bytes and the lines before it. */
 export interface Position {

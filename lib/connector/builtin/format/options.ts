@@ -8,7 +8,7 @@ import {
   optional,
   text,
   type ValueOf,
-} from "../../hosted/option.ts";
+} from "../../option.ts";
 
 export const formats = ["jsonl", "csv", "text"] as const;
 export type Format = typeof formats[number];

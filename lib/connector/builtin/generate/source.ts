@@ -3,9 +3,13 @@ import { systemClock } from "../../../base/clock.ts";
 import { pause } from "../../../base/pause.ts";
 import { systemRandom } from "../../../base/random.ts";
 import { pullBatchRecords } from "../../../records/limits.ts";
-import type { CursorRecord } from "../../cursor_record.ts";
-import type { ReadStart, SourceDriver } from "../../hosted/contract.ts";
-import { type GenerateOptions, type Placeholder, placeholder } from "./spec.ts";
+import type { CursorRecord } from "../../kit/cursor_record.ts";
+import type { ReadStart, SourceDriver } from "../../contract.ts";
+import {
+  type GenerateOptions,
+  type Placeholder,
+  placeholder,
+} from "./definition.ts";
 
 export const driver: SourceDriver<GenerateOptions> = {
   open: (options) => ({ read: (start) => generate(options, start) }),

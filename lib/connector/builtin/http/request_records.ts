@@ -9,11 +9,11 @@ import {
   recordsAtOnceMax,
   requestBytesMax,
 } from "../../limits.ts";
-import { digest } from "../digest.ts";
+import { digest } from "../../parts/digest.ts";
 import { type Format, isEncoding, mediaTypes } from "../format/options.ts";
 import { RowReader } from "../format/row_reader.ts";
 import { payloadJson } from "../record_field.ts";
-import type { HttpSourceOptions } from "./spec.ts";
+import type { HttpSourceOptions } from "./definition.ts";
 
 /** A request that is answered with this status and message. */
 export class RefusedRequest extends Error {

@@ -2,15 +2,15 @@
 import { Buffer } from "node:buffer";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code } from "../../../base/errors.ts";
-import type { OpenSink, SinkDriver } from "../../hosted/contract.ts";
-import { digest } from "../digest.ts";
+import type { OpenSink, SinkDriver } from "../../contract.ts";
+import { digest } from "../../parts/digest.ts";
 import { mediaTypes } from "../format/options.ts";
 import { joinRows, rowWriter } from "../format/row_writer.ts";
 import { type Deadline, deadlineOf, sendEach } from "../sink_requests.ts";
 import { writeEncoded } from "../write_encoded.ts";
-import { answerError } from "./answer.ts";
-import { HttpClient } from "./client.ts";
-import type { HttpSinkOptions } from "./spec.ts";
+import { answerError } from "../../parts/http_answer.ts";
+import { HttpClient } from "../../parts/http_client.ts";
+import type { HttpSinkOptions } from "./definition.ts";
 
 export const driver: SinkDriver<HttpSinkOptions> = {
   open(options) {

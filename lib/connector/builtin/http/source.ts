@@ -3,20 +3,20 @@ import { bareHost } from "../../../base/address_forms.ts";
 import { bindError } from "../../../base/bind_error.ts";
 import { asConveyorError, Code, quote } from "../../../base/errors.ts";
 import { inTime } from "../../../base/pause.ts";
-import type { Deliver, Listener, SourceDriver } from "../../hosted/contract.ts";
+import type { Deliver, Listener, SourceDriver } from "../../contract.ts";
 import {
   lastAnswersMs,
   openRequestBytesMax,
   requestBodyMs,
 } from "../../limits.ts";
-import { joined } from "../node_buffer.ts";
-import { hasToken, isSigned } from "./credentials.ts";
+import { joined } from "../../parts/node_buffer.ts";
+import { hasToken, isSigned } from "../../parts/http_credentials.ts";
 import {
   recordsOfRequest,
   RefusedRequest,
   tooLarge,
 } from "./request_records.ts";
-import type { HttpSourceOptions } from "./spec.ts";
+import type { HttpSourceOptions } from "./definition.ts";
 
 export const driver: SourceDriver<HttpSourceOptions> = {
   open: (options) => new Webhook(options),

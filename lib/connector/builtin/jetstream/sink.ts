@@ -5,18 +5,18 @@
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { KeyedMutex } from "../../../base/keyed_mutex.ts";
-import type { OpenSink, SinkDriver, StageName } from "../../hosted/contract.ts";
+import type { OpenSink, SinkDriver, StageName } from "../../contract.ts";
 import { bufferMessageBytes } from "../../limits.ts";
-import { notTried } from "../../record_order.ts";
-import type { SinkContext } from "../../serve_sink.ts";
+import { notTried } from "../../kit/record_order.ts";
+import type { SinkContext } from "../../kit/serve_sink.ts";
 import {
   type Nats,
   natsConnection,
   unlessMissing,
 } from "../nats/connection.ts";
-import type { Redialer } from "../redialer.ts";
+import type { Redialer } from "../../parts/redialer.ts";
 import { pack, partitionOf, subjectOf } from "./messages.ts";
-import type { BufferOptions } from "./spec.ts";
+import type { BufferOptions } from "./definition.ts";
 import { checkStream, ownStream, prepareStream } from "./stream.ts";
 import { syncWarning } from "./sync_interval.ts";
 

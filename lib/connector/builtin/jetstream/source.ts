@@ -6,13 +6,13 @@
 import type { Record } from "../../../../proto/messages/common.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
-import type { CursorRecord } from "../../cursor_record.ts";
+import type { CursorRecord } from "../../kit/cursor_record.ts";
 import type {
   Reader,
   ReadStart,
   SourceDriver,
   StageContext,
-} from "../../hosted/contract.ts";
+} from "../../contract.ts";
 import { bufferRepeatKeys, bufferTrimMs } from "../../limits.ts";
 import {
   type Nats,
@@ -26,10 +26,10 @@ import {
   nanosOf,
   type Position,
 } from "../nats/position.ts";
-import type { Redialer } from "../redialer.ts";
+import type { Redialer } from "../../parts/redialer.ts";
 import { subjectOf, unpack } from "./messages.ts";
 import { RecentKeys } from "./recent_keys.ts";
-import type { BufferOptions } from "./spec.ts";
+import type { BufferOptions } from "./definition.ts";
 import { ownStream, prepareStream } from "./stream.ts";
 import { syncWarning } from "./sync_interval.ts";
 

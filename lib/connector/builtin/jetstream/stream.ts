@@ -10,14 +10,14 @@ import {
   type StreamInfo,
 } from "@nats-io/jetstream";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import type { StageName } from "../../hosted/contract.ts";
+import type { StageName } from "../../contract.ts";
 import {
   type Nats,
   requireJetStream,
   unlessMissing,
 } from "../nats/connection.ts";
 import { subjectPrefix } from "./messages.ts";
-import type { BufferOptions } from "./spec.ts";
+import type { BufferOptions } from "./definition.ts";
 
 const ownerKey = "conveyor.pipeline";
 

@@ -5,9 +5,9 @@
 import { systemClock } from "../../../base/clock.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { natsConnectMs } from "../../limits.ts";
-import { answerError, textOf } from "../http/answer.ts";
-import { HttpClient } from "../http/client.ts";
-import type { BufferOptions } from "./spec.ts";
+import { answerError, textOf } from "../../parts/http_answer.ts";
+import { HttpClient } from "../../parts/http_client.ts";
+import type { BufferOptions } from "./definition.ts";
 
 const need =
   'The buffer needs "sync_interval: always" on every NATS server, or a power failure can lose acked records (the default is two minutes)';

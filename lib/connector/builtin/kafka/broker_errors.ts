@@ -1,7 +1,7 @@
 /** Decides what the errors of Kafka and its library mean for a stage. */
 import { ProtocolError, ResponseError } from "@platformatic/kafka";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
-import type { TopicOptions } from "./spec.ts";
+import type { TopicOptions } from "./definition.ts";
 
 /** Ids of errors that last until an operator changes credentials, certificates or the topic. */
 const permanent =

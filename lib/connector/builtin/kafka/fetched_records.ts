@@ -6,9 +6,9 @@ import {
   type RecordsBatch,
 } from "@platformatic/kafka";
 import { timestampOf } from "../../../base/wire_time.ts";
-import type { CursorRecord } from "../../cursor_record.ts";
+import type { CursorRecord } from "../../kit/cursor_record.ts";
 import { addHeaders, tombstoneName } from "./headers.ts";
-import type { SourceOptions } from "./spec.ts";
+import type { SourceOptions } from "./definition.ts";
 
 export interface Position {
   /** The next offset to read. */

@@ -21,7 +21,7 @@ import type { Session, SessionBatch } from "../session_sink.ts";
 import { encodingFault } from "../write_encoded.ts";
 import { brokerFault, withErrorCodes, wordsOf } from "./broker_errors.ts";
 import { type OutgoingMessage, outgoingMessage } from "./outgoing_message.ts";
-import type { SinkOptions } from "./spec.ts";
+import type { SinkOptions } from "./definition.ts";
 import { type Topic, TopicClient } from "./topic_client.ts";
 
 /** The messages of a batch that one partition has not confirmed. */

@@ -3,10 +3,10 @@ import { Buffer } from "node:buffer";
 import { type MessageRecord, murmur2 } from "@platformatic/kafka";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { msOf } from "../../../base/wire_time.ts";
-import { bufferOf } from "../node_buffer.ts";
+import { bufferOf } from "../../parts/node_buffer.ts";
 import { fieldText } from "../record_field.ts";
 import { headersOf, tombstoneName } from "./headers.ts";
-import type { SinkOptions } from "./spec.ts";
+import type { SinkOptions } from "./definition.ts";
 
 export interface OutgoingMessage extends MessageRecord {
   readonly partition: number;

@@ -1,8 +1,8 @@
 /** Writes records to a topic. A record is written when all in-sync replicas have it. */
-import type { SinkDriver } from "../../hosted/contract.ts";
+import type { SinkDriver } from "../../contract.ts";
 import { sessionSink } from "../session_sink.ts";
 import { IdempotentProducer } from "./idempotent_producer.ts";
-import type { SinkOptions } from "./spec.ts";
+import type { SinkOptions } from "./definition.ts";
 import { checkTopic } from "./topic_client.ts";
 
 export const driver: SinkDriver<SinkOptions> = {

@@ -3,8 +3,8 @@
  * the requests of a connection in order: an idle partition would delay the others.
  */
 import type { Log } from "../../../base/log.ts";
-import type { CursorRecord } from "../../cursor_record.ts";
-import type { ReadStart, SourceDriver } from "../../hosted/contract.ts";
+import type { CursorRecord } from "../../kit/cursor_record.ts";
+import type { ReadStart, SourceDriver } from "../../contract.ts";
 import { brokerFault } from "./broker_errors.ts";
 import {
   cursorOf,
@@ -17,7 +17,7 @@ import {
   firstPosition,
   type PartitionLog,
 } from "./partition_log.ts";
-import type { SourceOptions } from "./spec.ts";
+import type { SourceOptions } from "./definition.ts";
 import { checkTopic, TopicClient } from "./topic_client.ts";
 
 export const driver: SourceDriver<SourceOptions> = {

@@ -14,7 +14,7 @@ import {
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { kafkaConnectTimeoutMs, kafkaRequestTimeoutMs } from "../../limits.ts";
 import { brokerFault, withErrorCodes, wordsOf } from "./broker_errors.ts";
-import type { TopicOptions } from "./spec.ts";
+import type { TopicOptions } from "./definition.ts";
 
 export interface Topic {
   /** Changes when the topic is created again. */

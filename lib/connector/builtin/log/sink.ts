@@ -1,6 +1,6 @@
 /** Writes one line for each record to the log of the router. */
-import type { SinkDriver } from "../../hosted/contract.ts";
-import type { LogOptions } from "./spec.ts";
+import type { SinkDriver } from "../../contract.ts";
+import type { LogOptions } from "./definition.ts";
 
 const decoder = new TextDecoder();
 

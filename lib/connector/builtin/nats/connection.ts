@@ -17,8 +17,8 @@ import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { inTime } from "../../../base/pause.ts";
 import { systemRandom } from "../../../base/random.ts";
 import { natsConnectMs, natsRequestMs } from "../../limits.ts";
-import { Redialer } from "../redialer.ts";
-import type { ConnectionOptions } from "./spec.ts";
+import { Redialer } from "../../parts/redialer.ts";
+import type { ConnectionOptions } from "./definition.ts";
 
 export interface Nats {
   readonly core: NatsConnection;

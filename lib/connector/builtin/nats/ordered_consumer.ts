@@ -12,7 +12,7 @@ import {
   natsPullMessages,
   natsPullMs,
 } from "../../limits.ts";
-import type { Redialer } from "../redialer.ts";
+import type { Redialer } from "../../parts/redialer.ts";
 import type { Nats } from "./connection.ts";
 import type { Position } from "./position.ts";
 

@@ -2,8 +2,8 @@
 import { headers, type MsgHdrs } from "@nats-io/transport-node";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../hosted/contract.ts";
-import { notTried } from "../../record_order.ts";
+import type { SinkDriver } from "../../contract.ts";
+import { notTried } from "../../kit/record_order.ts";
 import { fieldText } from "../record_field.ts";
 import { writeEncoded } from "../write_encoded.ts";
 import {
@@ -12,7 +12,7 @@ import {
   natsConnection,
   requireJetStream,
 } from "./connection.ts";
-import { isSubject, type NatsSinkOptions, subjectRule } from "./spec.ts";
+import { isSubject, type NatsSinkOptions, subjectRule } from "./definition.ts";
 
 /** The error codes of JetStream for a message, and for headers, that are too large. */
 const tooLarge = [10054, 10097];

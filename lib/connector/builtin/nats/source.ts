@@ -2,14 +2,10 @@
 import { RetentionPolicy, type StreamInfo } from "@nats-io/jetstream";
 import type { Msg } from "@nats-io/transport-node";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
-import type { CursorRecord } from "../../cursor_record.ts";
-import type {
-  ReadStart,
-  SourceDriver,
-  StageContext,
-} from "../../hosted/contract.ts";
-import type { Redialer } from "../redialer.ts";
-import { sourceKey } from "../source_key.ts";
+import type { CursorRecord } from "../../kit/cursor_record.ts";
+import type { ReadStart, SourceDriver, StageContext } from "../../contract.ts";
+import type { Redialer } from "../../parts/redialer.ts";
+import { sourceKey } from "../../parts/source_key.ts";
 import {
   type Nats,
   natsConnection,
@@ -18,7 +14,7 @@ import {
 } from "./connection.ts";
 import { orderedMessages } from "./ordered_consumer.ts";
 import { covers, hasMessage, nanosOf, type Position } from "./position.ts";
-import type { NatsSourceOptions } from "./spec.ts";
+import type { NatsSourceOptions } from "./definition.ts";
 
 const nanosPerSecond = 1_000_000_000n;
 

@@ -3,7 +3,7 @@ import { type Method, rawCodec } from "../../../../proto/service.ts";
 import { WireReader } from "../../../../proto/wire.ts";
 import { WireWriter } from "../../../../proto/wire_writer.ts";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
-import type { Signal } from "./spec.ts";
+import type { Signal } from "./definition.ts";
 
 export const serviceNames: Readonly<Record<Signal, string>> = {
   traces: "opentelemetry.proto.collector.trace.v1.TraceService",

@@ -9,8 +9,8 @@ import {
   UnansweredError,
 } from "../../../base/errors.ts";
 import { Channel } from "../../../net/channel.ts";
-import type { SinkDriver } from "../../hosted/contract.ts";
-import { hostOf } from "../../hosted/option.ts";
+import type { SinkDriver } from "../../contract.ts";
+import { hostOf } from "../../option.ts";
 import { httpRequestMs } from "../../limits.ts";
 import { type Deadline, sendEach } from "../sink_requests.ts";
 import {
@@ -19,7 +19,7 @@ import {
   readAnswer,
   recordTypeOf,
 } from "./protocol.ts";
-import { type OtlpSinkOptions, type Signal, signals } from "./spec.ts";
+import { type OtlpSinkOptions, type Signal, signals } from "./definition.ts";
 
 export const driver: SinkDriver<OtlpSinkOptions> = {
   async check(options) {

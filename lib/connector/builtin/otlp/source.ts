@@ -1,8 +1,8 @@
 /** Receives OTLP over gRPC. A request is one record, and is answered when that record is settled. */
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { RpcServer } from "../../../net/rpc/server.ts";
-import type { Deliver, SourceDriver } from "../../hosted/contract.ts";
-import { hasToken } from "../http/credentials.ts";
+import type { Deliver, SourceDriver } from "../../contract.ts";
+import { hasToken } from "../../parts/http_credentials.ts";
 import {
   countItems,
   exportMethod,
@@ -10,7 +10,7 @@ import {
   serviceNames,
   writeAnswer,
 } from "./protocol.ts";
-import { type OtlpSourceOptions, type Signal, signals } from "./spec.ts";
+import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
 
 interface Methods {
   readonly export: { request: Uint8Array; response: Uint8Array; kind: "unary" };

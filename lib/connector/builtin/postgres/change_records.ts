@@ -3,7 +3,7 @@
  * its own position, and after a restart the changes up to the cursor are skipped.
  */
 import { Buffer } from "node:buffer";
-import type { CursorRecord } from "../../cursor_record.ts";
+import type { CursorRecord } from "../../kit/cursor_record.ts";
 import {
   type Change,
   Pgoutput,

@@ -7,7 +7,7 @@ import {
 } from "../../limits.ts";
 import { answerOf } from "../session_sink.ts";
 import type { PausableSocket } from "./pausable_socket.ts";
-import { addressOf, type ServerOptions } from "./spec.ts";
+import { addressOf, type ServerOptions } from "./definition.ts";
 
 export type Sql = postgres.Sql;
 type Settings = { readonly [name: string]: string };

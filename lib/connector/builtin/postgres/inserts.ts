@@ -6,7 +6,7 @@ import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { payloadJson } from "../record_field.ts";
 import { identifier } from "./database.ts";
-import type { SinkOptions } from "./spec.ts";
+import type { SinkOptions } from "./definition.ts";
 import type { Column, Table } from "./table.ts";
 
 export interface Row {

@@ -3,7 +3,7 @@
  * batch in halves until that row fails alone.
  */
 import { quote } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../hosted/contract.ts";
+import type { SinkDriver } from "../../contract.ts";
 import { type SessionBatch, sessionSink } from "../session_sink.ts";
 import { encodingFault } from "../write_encoded.ts";
 import {
@@ -16,7 +16,7 @@ import {
   withDatabase,
 } from "./database.ts";
 import { type Insert, insertsOf, type Row, rowOf } from "./inserts.ts";
-import type { SinkOptions } from "./spec.ts";
+import type { SinkOptions } from "./definition.ts";
 import { readTable } from "./table.ts";
 
 export const driver: SinkDriver<SinkOptions> = {

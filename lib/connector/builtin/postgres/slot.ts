@@ -3,7 +3,7 @@ import { quote } from "../../../base/errors.ts";
 import { postgresSetupTimeoutMs } from "../../limits.ts";
 import type { PrimaryKeys } from "./change_records.ts";
 import { identifier, misfit, type Sql, withDatabase } from "./database.ts";
-import type { SourceOptions } from "./spec.ts";
+import type { SourceOptions } from "./definition.ts";
 
 /** Marks the publications that a source has created. It changes and drops no others. */
 const ownMark = "Created by a Conveyor pipeline";

@@ -6,8 +6,8 @@ import type { Duplex } from "node:stream";
 import { abortable } from "../../../base/abortable.ts";
 import { systemClock } from "../../../base/clock.ts";
 import type { Log } from "../../../base/log.ts";
-import type { CursorRecord } from "../../cursor_record.ts";
-import type { Reader, ReadStart, SourceDriver } from "../../hosted/contract.ts";
+import type { CursorRecord } from "../../kit/cursor_record.ts";
+import type { Reader, ReadStart, SourceDriver } from "../../contract.ts";
 import { postgresSilenceMs, postgresStatusMs } from "../../limits.ts";
 import { answerOf } from "../session_sink.ts";
 import { ChangeRecords } from "./change_records.ts";
@@ -23,7 +23,7 @@ import {
 import { PausableSocket } from "./pausable_socket.ts";
 import { between, lsnOf, lsnText, positionOf } from "./position.ts";
 import { inspect, prepareSlot, removeSlot } from "./slot.ts";
-import { slotOf, type SourceOptions } from "./spec.ts";
+import { slotOf, type SourceOptions } from "./definition.ts";
 import { WalStream } from "./wal_stream.ts";
 
 /** The text of values must not depend on the settings of the server. */

@@ -1,8 +1,8 @@
 /** Reads the table of a sink from the catalog, and compares it with the options. */
 import { quote } from "../../../base/errors.ts";
-import { unknownName } from "../../hosted/option.ts";
+import { unknownName } from "../../option.ts";
 import { misfit, type Sql } from "./database.ts";
-import type { SinkOptions } from "./spec.ts";
+import type { SinkOptions } from "./definition.ts";
 
 export interface Table {
   /** The name, quoted for SQL by the server. */

@@ -2,10 +2,10 @@
 import { Redis } from "ioredis";
 import { bareHost } from "../../../base/address_forms.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
-import { hostOf } from "../../hosted/option.ts";
+import { hostOf } from "../../option.ts";
 import { redisSilenceMs } from "../../limits.ts";
-import { Redialer } from "../redialer.ts";
-import { type RedisOptions, redisPort } from "./spec.ts";
+import { Redialer } from "../../parts/redialer.ts";
+import { type RedisOptions, redisPort } from "./definition.ts";
 
 const needsOperator =
   /^(NOAUTH|WRONGPASS|NOPERM|WRONGTYPE|MOVED|ERR (?!max number))|certificate|^URI malformed/i;

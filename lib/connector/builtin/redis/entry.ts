@@ -3,7 +3,7 @@ import type { Buffer } from "node:buffer";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { decodeUtf8 } from "../../../../proto/utf8.ts";
-import { bufferOf } from "../node_buffer.ts";
+import { bufferOf } from "../../parts/node_buffer.ts";
 import { fieldText, type RecordField } from "../record_field.ts";
 
 const metadataPrefix = "metadata.";

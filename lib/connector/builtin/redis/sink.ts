@@ -6,14 +6,14 @@
 import type { Buffer } from "node:buffer";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../hosted/contract.ts";
+import type { SinkDriver } from "../../contract.ts";
 import { redisEntryFieldsMax } from "../../limits.ts";
-import { bufferOf } from "../node_buffer.ts";
+import { bufferOf } from "../../parts/node_buffer.ts";
 import { fieldText } from "../record_field.ts";
 import { writeEncoded } from "../write_encoded.ts";
 import { hasStream, redisConnection } from "./connection.ts";
 import { entryOf } from "./entry.ts";
-import { keysName, type RedisSinkOptions } from "./spec.ts";
+import { keysName, type RedisSinkOptions } from "./definition.ts";
 
 /**
  * ARGV has the number of keys to remember, the length of the stream or 0, and then `argumentsOf`

@@ -7,22 +7,22 @@
 import type { Buffer } from "node:buffer";
 import type { Redis } from "ioredis";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import type { CursorRecord } from "../../cursor_record.ts";
+import type { CursorRecord } from "../../kit/cursor_record.ts";
 import type {
   ReadStart,
   SourceDriver,
   StageContext,
   StageName,
-} from "../../hosted/contract.ts";
+} from "../../contract.ts";
 import {
   redisBlockMs,
   redisReadBytes,
   redisReadEntries,
 } from "../../limits.ts";
-import { sourceKey } from "../source_key.ts";
+import { sourceKey } from "../../parts/source_key.ts";
 import { hasStream, redisConnection } from "./connection.ts";
 import { recordOf } from "./entry.ts";
-import { groupPrefix, type RedisSourceOptions } from "./spec.ts";
+import { groupPrefix, type RedisSourceOptions } from "./definition.ts";
 import { countsOf, passedBefore } from "./stream_counts.ts";
 
 type Entry = readonly [id: Buffer, fields: readonly Buffer[]];

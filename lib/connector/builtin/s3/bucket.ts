@@ -7,9 +7,9 @@ import {
   answerError,
   blamelessCode,
   textOf,
-} from "../http/answer.ts";
-import { HttpClient, type HttpRequest } from "../http/client.ts";
-import { type BucketOptions, bucketUrl } from "./spec.ts";
+} from "../../parts/http_answer.ts";
+import { HttpClient, type HttpRequest } from "../../parts/http_client.ts";
+import { type BucketOptions, bucketUrl } from "./definition.ts";
 
 export interface ListedObject {
   readonly key: string;

@@ -7,7 +7,7 @@
  * `s3:SCOPE TIME VERSION,VERSION,… [VERSION BYTE LINE]`.
  */
 import { objectsRemembered, objectsRememberedMax } from "../../limits.ts";
-import { digest } from "../digest.ts";
+import { digest } from "../../parts/digest.ts";
 import { beginning, type Position } from "../format/line_splitter.ts";
 import type { ListedObject } from "./bucket.ts";
 

@@ -5,16 +5,16 @@
  * proves that the object has them.
  */
 import { gzipSync } from "node:zlib";
-import type { SinkDriver, StageName } from "../../hosted/contract.ts";
-import { notTried } from "../../record_order.ts";
-import { nameFor } from "../dated_name.ts";
-import { digest } from "../digest.ts";
+import type { SinkDriver, StageName } from "../../contract.ts";
+import { notTried } from "../../kit/record_order.ts";
+import { nameFor } from "../../parts/dated_name.ts";
+import { digest } from "../../parts/digest.ts";
 import { extensionOf, mediaTypes } from "../format/options.ts";
 import { joinRows, rowWriter } from "../format/row_writer.ts";
 import { type Deadline, deadlineOf } from "../sink_requests.ts";
 import { writeEncoded } from "../write_encoded.ts";
 import { Bucket, errorName, s3Error } from "./bucket.ts";
-import type { S3SinkOptions } from "./spec.ts";
+import type { S3SinkOptions } from "./definition.ts";
 
 interface Entry {
   readonly prefix: string;

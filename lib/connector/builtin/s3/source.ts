@@ -1,16 +1,16 @@
 /** Reads the objects of a bucket, the oldest first, and polls for new and overwritten ones. */
 import { pause } from "../../../base/pause.ts";
-import type { CursorRecord } from "../../cursor_record.ts";
-import type { SourceDriver, StageContext } from "../../hosted/contract.ts";
+import type { CursorRecord } from "../../kit/cursor_record.ts";
+import type { SourceDriver, StageContext } from "../../contract.ts";
 import { objectRangeBytes, objectsListedMax } from "../../limits.ts";
 import { FileRecords } from "../format/file_records.ts";
 import { formatOfName } from "../format/options.ts";
 import { RowReader } from "../format/row_reader.ts";
 import { DamagedFile, rowsOfWholeFile } from "../format/whole_file.ts";
-import { answerError } from "../http/answer.ts";
+import { answerError } from "../../parts/http_answer.ts";
 import { Bucket, errorName, type ListedObject, s3Error } from "./bucket.ts";
 import { ObjectCursor, versionOf } from "./object_cursor.ts";
-import { bucketUrl, fitsUrl, type S3SourceOptions } from "./spec.ts";
+import { bucketUrl, fitsUrl, type S3SourceOptions } from "./definition.ts";
 
 interface Reading {
   readonly bucket: Bucket;

@@ -1,9 +1,9 @@
 /** Writes records to the standard output of the router, whose log goes to standard error. */
-import type { SinkDriver } from "../../hosted/contract.ts";
+import type { SinkDriver } from "../../contract.ts";
 import { diskError, writeAll } from "../file/disk.ts";
 import { joinRows, rowWriter } from "../format/row_writer.ts";
 import { writeEncoded } from "../write_encoded.ts";
-import type { StdoutOptions } from "./spec.ts";
+import type { StdoutOptions } from "./definition.ts";
 
 export const driver: SinkDriver<StdoutOptions> = {
   open(options) {

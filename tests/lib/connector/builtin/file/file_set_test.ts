@@ -1,8 +1,8 @@
 import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { FileSet } from "../../../../../lib/connector/builtin/file/file_set.ts";
-import { fileSource } from "../../../../../lib/connector/builtin/file/spec.ts";
-import type { CursorRecord } from "../../../../../lib/connector/cursor_record.ts";
+import { fileSource } from "../../../../../lib/connector/builtin/file/definition.ts";
+import type { CursorRecord } from "../../../../../lib/connector/kit/cursor_record.ts";
 import { fileQuietMs } from "../../../../../lib/connector/limits.ts";
 import {
   optionsOf,

@@ -1,9 +1,9 @@
 import { gunzipSync } from "node:zlib";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../../lib/base/errors.ts";
-import { digest } from "../../../../../lib/connector/builtin/digest.ts";
+import { digest } from "../../../../../lib/connector/parts/digest.ts";
 import { driver } from "../../../../../lib/connector/builtin/file/sink.ts";
-import { fileSink } from "../../../../../lib/connector/builtin/file/spec.ts";
+import { fileSink } from "../../../../../lib/connector/builtin/file/definition.ts";
 import {
   openSink,
   optionsOf,

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch } from "@std/assert";
 import { seededRandom } from "../../../../../lib/base/random.ts";
-import { fileSource } from "../../../../../lib/connector/builtin/file/spec.ts";
+import { fileSource } from "../../../../../lib/connector/builtin/file/definition.ts";
 import type { Position } from "../../../../../lib/connector/builtin/format/line_splitter.ts";
 import type { Format } from "../../../../../lib/connector/builtin/format/options.ts";
 import type { Row } from "../../../../../lib/connector/builtin/format/row.ts";

@@ -1,0 +1,57 @@
+/** Finds the spec of a connector, and reads its options. */
+import { Code, ConveyorError } from "../../base/errors.ts";
+import { Faults } from "../../records/pipeline/faults.ts";
+import type { ConnectorSettings } from "../../records/pipeline/types.ts";
+import { specs } from "../builtin/specs.ts";
+import type { Spec } from "../contract.ts";
+import { unknownName } from "../option.ts";
+import { type Secrets, withSecrets } from "./secret_references.ts";
+
+export type NamedConnector = Omit<ConnectorSettings, "kind">;
+
+export function specOf({ name, role }: NamedConnector): Spec | undefined {
+  return Object.hasOwn(specs, name) ? specs[name]![role] : undefined;
+}
+
+/** Reads the options of the connector at `path`. Without `secrets`, references stay as they are. */
+export function readOptions(
+  connector: NamedConnector,
+  path: string,
+  faults: Faults,
+  secrets: Secrets = new Map(),
+): unknown {
+  const { name, role, options } = connector;
+  const at = `${path}.${name}`;
+  const spec = specOf(connector);
+  if (spec === undefined) {
+    const names = Object.keys(specs);
+    const edge = role === "sink" ? "an edge" : "no edge";
+    return faults.addDescription(
+      at,
+      names.includes(name)
+        ? `cannot be a ${role}; a stage is a ${role} if ${edge} leads to it`
+        : unknownName("a connector", name, names),
+    );
+  }
+  let value: unknown;
+  try {
+    value = withSecrets(options, secrets);
+  } catch {
+    return faults.add(`${path}.options`, "must be a JSON object", options);
+  }
+  return spec.options(value, at, faults);
+}
+
+/** The options of a stored pipeline. Throws FailedPrecondition, without the values. */
+export function resolvedOptions(
+  connector: NamedConnector,
+  secrets?: Secrets,
+): unknown {
+  const faults = new Faults();
+  const options = readOptions(connector, "connector", faults, secrets);
+  if (faults.none) return options;
+  const rules = faults.list().map(({ field, description }) =>
+    `${field} ${description.replace(/, found .*/s, "")}`
+  );
+  throw new ConveyorError(Code.FailedPrecondition, rules.join("; "));
+}

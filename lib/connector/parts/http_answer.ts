@@ -1,0 +1,62 @@
+/** Decides by the status of an HTTP answer who is at fault: the server, the options or the record. */
+import { Code, ConveyorError } from "../../base/errors.ts";
+import { httpErrorCharsMax, retryAfterMsMax } from "../limits.ts";
+
+export interface Answer {
+  /** The scheme, host and port of the server. The rest of a URL can be a secret. */
+  readonly origin: string;
+  readonly ok: boolean;
+  readonly status: number;
+  readonly headers: Headers;
+  readonly body: Uint8Array;
+}
+
+const temporary = new Set([408, 421, 423, 425, 429]);
+const aboutContent = new Set([400, 409, 413, 422]);
+
+/** Any other status, such as a redirect, 401 or 404, would be the same for every record. */
+export function codeOfStatus(status: number): Code {
+  if (status >= 500 || temporary.has(status)) return Code.Unavailable;
+  return aboutContent.has(status)
+    ? Code.InvalidArgument
+    : Code.FailedPrecondition;
+}
+
+/** The code for a request that no record can be blamed for. 413 asks for smaller batches. */
+export function blamelessCode(status: number): Code {
+  const code = codeOfStatus(status);
+  return code === Code.InvalidArgument && status !== 413
+    ? Code.FailedPrecondition
+    : code;
+}
+
+export function textOf({ body }: Answer): string {
+  return new TextDecoder().decode(body);
+}
+
+/** The error for a failed request, with the server's words. */
+export function answerError(
+  answer: Answer,
+  code: Code = codeOfStatus(answer.status),
+  words: string = textOf(answer),
+): ConveyorError {
+  const { origin, status, headers } = answer;
+  const reason = status >= 300 && status < 400 && headers.has("location")
+    ? `redirects are not followed, found one to ${headers.get("location")}`
+    : words;
+  const line = reason.slice(0, httpErrorCharsMax).toWellFormed()
+    .replace(/[\s\p{Cc}]+/gu, " ").trim();
+  return new ConveyorError(
+    code,
+    `${origin} answered ${status}${line && `: ${line}`}`,
+  );
+}
+
+/** The pause that `Retry-After` asks for, as seconds or as a date. 0 if there is none. */
+export function retryAfterMs(value: string | null, nowMs: number): number {
+  if (value === null) return 0;
+  const ms = /^[\d.]+$/.test(value)
+    ? Number(value) * 1_000
+    : Date.parse(value) - nowMs;
+  return ms > 0 ? Math.min(ms, retryAfterMsMax) : 0;
+}

@@ -1,0 +1,56 @@
+/** Writes what a function prints to the log, within a limit of lines for each second. */
+import { systemClock } from "../base/clock.ts";
+import { log } from "../base/log.ts";
+import { pause } from "../base/pause.ts";
+import { functionLineCharsMax, functionLinesPerSecondMax } from "./limits.ts";
+
+/** V8 prints this before it ends a process. The stack trace behind it does not help a user. */
+const fullHeap = /^<--- Last few GCs --->|^# Fatal (JavaScript|process out of)/;
+
+export class FunctionConsole {
+  readonly #name: string;
+  #secondStartMs = -Infinity;
+  #lines = 0;
+
+  constructor(name: string) {
+    this.#name = name;
+  }
+
+  /** Logs the lines of `stream` until it ends. Resolves with true if V8 reported a full heap. */
+  async forward(stream: ReadableStream<Uint8Array>): Promise<boolean> {
+    const decoder = new TextDecoder();
+    let isHeapFull = false;
+    let rest = "";
+    for await (const chunk of stream) {
+      const lines = (rest + decoder.decode(chunk, { stream: true })).split(
+        "\n",
+      );
+      rest = lines.pop()!.slice(0, functionLineCharsMax);
+      for (const line of lines) {
+        isHeapFull ||= fullHeap.test(line);
+        if (!isHeapFull) this.#print(line);
+      }
+      // A function that prints without end waits for its pipe, and does not keep the router busy.
+      if (this.#lines > functionLinesPerSecondMax) await pause(10);
+    }
+    this.#print(rest + decoder.decode());
+    return isHeapFull;
+  }
+
+  #print(line: string): void {
+    if (line === "") return;
+    const nowMs = systemClock.monotonicMs();
+    if (nowMs - this.#secondStartMs >= 1000) {
+      this.#secondStartMs = nowMs;
+      this.#lines = 0;
+    }
+    if (++this.#lines <= functionLinesPerSecondMax) {
+      const text = line.slice(0, functionLineCharsMax);
+      log.info("Function printed", { function: this.#name, text });
+    } else if (this.#lines === functionLinesPerSecondMax + 1) {
+      log.warn("Function prints too much: dropping lines for this second", {
+        function: this.#name,
+      });
+    }
+  }
+}

@@ -1,0 +1,204 @@
+/**
+ * One child process that runs a function. A Worker would not do: if a Worker fills its heap, V8
+ * ends the whole process, and nothing limits its buffers.
+ */
+import process from "node:process";
+import { Code, ConveyorError, messageOf } from "../base/errors.ts";
+import { processPermits } from "../base/permissions.ts";
+import type { FunctionSettings } from "../records/pipeline/types.ts";
+import {
+  functionBatchBytesMax,
+  functionBatchMsMax,
+  functionLoadTimeoutMs,
+  functionResultBytesMax,
+  functionSilenceMsMax,
+  functionWatchMs,
+} from "./limits.ts";
+import type { FunctionConsole } from "./function_console.ts";
+import { LimitExit } from "./sandbox/threads.ts";
+import { sandboxProgram } from "./sandbox_program.ts";
+
+/** Why a process ended instead of answering. */
+export interface Crash {
+  readonly isTimeout: boolean;
+  readonly message: string;
+}
+
+export class FunctionProcess {
+  readonly #settings: FunctionSettings;
+  readonly #child: Deno.ChildProcess;
+  readonly #input: WritableStreamDefaultWriter<Uint8Array>;
+  readonly #output: ReadableStreamBYOBReader;
+  /** Resolves at the end of standard error, with true if V8 reported a full heap there. */
+  readonly #printed: Promise<boolean>;
+  #closed: Promise<unknown> | undefined;
+  /** True until the process gets its first records. */
+  isFresh = true;
+
+  /** Throws FailedPrecondition if no process can be started. */
+  constructor(settings: FunctionSettings, output: FunctionConsole) {
+    this.#settings = settings;
+    this.#child = spawn(settings);
+    this.#input = this.#child.stdin.getWriter();
+    this.#output = this.#child.stdout.getReader({ mode: "byob" });
+    this.#printed = output.forward(this.#child.stderr);
+  }
+
+  get isClosed(): boolean {
+    return this.#closed !== undefined;
+  }
+
+  /** Loads the code. If that fails, closes the process and rejects with InvalidArgument. */
+  async load(): Promise<void> {
+    const code = new TextEncoder().encode(this.#settings.code);
+    const answer = await this.#exchange(code, functionLoadTimeoutMs);
+    const fault = answer instanceof Uint8Array
+      ? new TextDecoder().decode(answer)
+      : answer.message;
+    if (fault === "") return;
+    await this.close();
+    throw new ConveyorError(Code.InvalidArgument, fault);
+  }
+
+  /** Runs one serialized ProcessBatchRequest at a time. After a crash the process is closed. */
+  run(request: Uint8Array): Promise<Uint8Array | Crash> {
+    this.isFresh = false;
+    return this.#exchange(request, this.#settings.timeoutMs);
+  }
+
+  async close(): Promise<void> {
+    this.#kill();
+    await (this.#closed ??= Promise.allSettled([
+      this.#child.status,
+      this.#input.abort(),
+      this.#output.cancel(),
+      this.#printed,
+    ]));
+  }
+
+  #kill(): void {
+    try {
+      this.#child.kill("SIGKILL");
+    } catch { /* The process has ended already. */ }
+  }
+
+  async #exchange(
+    message: Uint8Array,
+    timeoutMs: number,
+  ): Promise<Uint8Array | Crash> {
+    const timer = setTimeout(
+      () => this.#kill(),
+      timeoutMs + functionSilenceMsMax,
+    );
+    try {
+      const head = Uint32Array.of(message.length);
+      await this.#input.write(new Uint8Array(head.buffer));
+      await this.#input.write(message);
+      const length = new Uint32Array((await this.#read(4)).buffer)[0]!;
+      if (length <= 2 * functionResultBytesMax) return await this.#read(length);
+      await this.close();
+      return {
+        isTimeout: false,
+        message: "the function wrote to standard output; use console.log",
+      };
+    } catch {
+      return await this.#crash(timeoutMs);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  async #read(length: number): Promise<Uint8Array> {
+    const bytes = new Uint8Array(length);
+    if (length === 0) return bytes;
+    const { value } = await this.#output.read(bytes, { min: length });
+    if (value?.length !== length) throw new Error("the process has ended");
+    return value;
+  }
+
+  async #crash(timeoutMs: number): Promise<Crash> {
+    const { code, signal } = await this.#child.status;
+    await this.close();
+    if (code === LimitExit.time) {
+      const message =
+        `the function ran longer than its timeout of ${timeoutMs} ms`;
+      return { isTimeout: true, message };
+    }
+    const message = code === LimitExit.memory || await this.#printed
+      ? `the function used more than its memory_mib of ${this.#settings.memoryMib}`
+      : `the function's process ended with ${signal ?? `exit code ${code}`}`;
+    return { isTimeout: false, message };
+  }
+}
+
+function denoCommand(): string {
+  // A compiled binary can run no other program than its own.
+  if (Deno.build.standalone) return "deno";
+  // Linux adds this word if Deno was updated while the router runs.
+  const file = Deno.execPath().replace(/ \(deleted\)$/, "");
+  // If Deno was started through a link, `--allow-run` may grant the link but not its target.
+  return [file, process.argv0].find(mayRun) ?? file;
+}
+
+function mayRun(command: string): boolean {
+  return processPermits.query({ name: "run", command });
+}
+
+function spawn({ timeoutMs, memoryMib }: FunctionSettings): Deno.ChildProcess {
+  const command = denoCommand();
+  if (!mayRun(command)) {
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      `a function runs in a child process, which is not permitted; add --allow-run=${command}`,
+    );
+  }
+  const program = sandboxProgram({
+    timeoutMs,
+    memoryBytes: memoryMib * 2 ** 20,
+    loadTimeoutMs: functionLoadTimeoutMs,
+    watchMs: functionWatchMs,
+    batchMsMax: functionBatchMsMax,
+    batchBytesMax: functionBatchBytesMax,
+    resultBytesMax: functionResultBytesMax,
+  });
+  // Deno writes caches and web storage without any permission, so they get no usable folder.
+  const nowhere = Deno.build.os === "windows" ? "\\\\.\\NUL" : "/dev/null";
+  const youngMib = Math.min(16, Math.ceil(memoryMib / 32));
+  try {
+    return new Deno.Command(command, {
+      args: [
+        "run",
+        "--quiet",
+        "--no-prompt",
+        "--no-config",
+        "--no-remote",
+        "--no-npm",
+        "--no-code-cache",
+        // With these, V8 collects garbage before the process is at its limit.
+        `--v8-flags=--max-old-space-size=${memoryMib},--max-semi-space-size=${youngMib}`,
+        program,
+      ],
+      clearEnv: true,
+      env: {
+        DENO_DIR: nowhere,
+        TMPDIR: nowhere,
+        TMP: nowhere,
+        DENO_NO_PACKAGE_JSON: "1",
+        DENO_NO_UPDATE_CHECK: "1",
+        NO_COLOR: "1",
+        TZ: "UTC",
+      },
+      stdin: "piped",
+      stdout: "piped",
+      stderr: "piped",
+    }).spawn();
+  } catch (cause) {
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      `a function needs Deno, which must be installed as "${command}": ${
+        messageOf(cause)
+      }`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * The function of a stage, as a transform. It runs in child processes without any permission. If it
+ * throws, returns nonsense or exceeds a limit, the record is at fault. If no process can load it,
+ * the call is unsent, so the records wait.
+ */
+import { abortable } from "../base/abortable.ts";
+import { systemClock } from "../base/clock.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  messageOf,
+  UnansweredError,
+} from "../base/errors.ts";
+import { systemRandom } from "../base/random.ts";
+import { backoffMs, resolveRetryPolicy } from "../base/retry.ts";
+import type { CallLimits, TransformPort } from "../records/flow/ports.ts";
+import type { FunctionSettings } from "../records/pipeline/types.ts";
+import { functionProcessesMax } from "./limits.ts";
+import { FunctionConsole } from "./function_console.ts";
+import { FunctionProcess } from "./function_process.ts";
+import { FunctionRunner } from "./function_runner.ts";
+
+const restarts = resolveRetryPolicy();
+
+export class HostedFunction implements TransformPort {
+  readonly #name: string;
+  readonly #settings: FunctionSettings;
+  readonly #console: FunctionConsole;
+  readonly #runners: readonly FunctionRunner[];
+  #processes: FunctionProcess[] = [];
+  /** Starts that failed in a row. Until `untilMs`, calls get `error` without a new start. */
+  #failed: { count: number; untilMs: number; error: Error } | undefined;
+  #isClosed = false;
+
+  /** `name` is `pipeline/stage`. No process starts before the first call. */
+  constructor(name: string, settings: FunctionSettings) {
+    this.#name = name;
+    this.#settings = settings;
+    this.#console = new FunctionConsole(name);
+    this.#runners = Array.from(
+      { length: Math.min(navigator.hardwareConcurrency, functionProcessesMax) },
+      () => new FunctionRunner(name, () => this.#startWithBackoff()),
+    );
+  }
+
+  /**
+   * Calls at the same time get a process each. A call has no timeout: each record has one, and a
+   * slow batch is answered in part.
+   */
+  async call(request: Uint8Array, { signal }: CallLimits): Promise<Uint8Array> {
+    const runner = this.#runners.reduce((least, other) =>
+      other.pending < least.pending ? other : least
+    );
+    const response = await abortable(runner.run(request, signal), signal);
+    // No record is at fault for a process that `close` has killed.
+    if (this.#isClosed) throw unsent(`Function "${this.#name}" is stopped`);
+    return response;
+  }
+
+  /**
+   * Loads the code, and leaves no process running. Rejects with InvalidArgument for a fault in the
+   * code, and with FailedPrecondition if no process can be started.
+   */
+  async check(): Promise<void> {
+    await (await this.#start()).close();
+  }
+
+  /** Kills the processes. Open calls reject as unsent. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all(this.#processes.map((process) => process.close()));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #startWithBackoff(): Promise<FunctionProcess> {
+    const failed = this.#failed;
+    if (failed && systemClock.monotonicMs() < failed.untilMs) {
+      throw failed.error;
+    }
+    try {
+      const process = await this.#start();
+      this.#failed = undefined;
+      return process;
+    } catch (cause) {
+      const count = (failed?.count ?? 0) + 1;
+      const untilMs = systemClock.monotonicMs() +
+        backoffMs(restarts, count, systemRandom);
+      this.#failed = { count, untilMs, error: unsent(messageOf(cause)) };
+      throw this.#failed.error;
+    }
+  }
+
+  async #start(): Promise<FunctionProcess> {
+    if (this.#isClosed) throw unsent(`Function "${this.#name}" is stopped`);
+    try {
+      const process = new FunctionProcess(this.#settings, this.#console);
+      this.#processes = this.#processes.filter(({ isClosed }) => !isClosed);
+      this.#processes.push(process);
+      await process.load();
+      return process;
+    } catch (cause) {
+      const { code, message } = asConveyorError(cause);
+      throw new ConveyorError(
+        code,
+        `Cannot load function "${this.#name}": ${message}`,
+        { cause },
+      );
+    }
+  }
+}
+
+function unsent(message: string): UnansweredError {
+  return new UnansweredError("unsent", Code.Unavailable, message);
+}
