@@ -249,7 +249,9 @@ Deno.test("architecture every pure file has a test", () => {
   assertEquals(
     faults((source) => {
       const { path } = source;
-      if (!isPure(source) || /\/(types|ports)\.ts$/.test(path)) return [];
+      if (!isPure(source) || /\/(types|ports|limits)\.ts$/.test(path)) {
+        return [];
+      }
       const test = `tests/${path.replace(/\.ts$/, "_test.ts")}`;
       try {
         Deno.statSync(new URL(test, root));

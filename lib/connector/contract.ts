@@ -2,7 +2,8 @@
  * The contract between the router and the connectors that come with the package. A connector has
  * two parts for each of its roles. The spec describes its options and imports no library, so `ctl`
  * can check a file anywhere. The driver talks to the server, and is loaded only in the Worker of a
- * stage that names the connector.
+ * stage that names the connector. Stages share a Worker, so a driver keeps its state out of module
+ * variables, does not block its thread, and frees all its sockets, files and timers in `close`.
  *
  * A driver throws a ConveyorError, and the code decides what happens:
  * - `Unavailable`: the server cannot be reached. Records wait, and `apply` only warns.
@@ -13,8 +14,8 @@ import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import type { BatchPolicy } from "../../proto/messages/router.ts";
 import type { Log } from "../base/log.ts";
-import type { CursorRecord } from "./kit/cursor_record.ts";
-import type { SinkHandlers } from "./kit/serve_sink.ts";
+import type { BatchBuilder } from "../data/batch_builder.ts";
+import type { BatchView } from "../data/batch_view.ts";
 import type { Option } from "./option.ts";
 
 export type Role = "source" | "sink";
@@ -72,16 +73,39 @@ export interface Driver<Options, Open> extends Lifecycle<Options> {
   open(options: Options, stage: StageContext): Open | Promise<Open>;
 }
 
-export type SinkDriver<Options> = Driver<Options, OpenSink>;
+export type SinkDriver<Options> = Driver<Options, Writer>;
 export type SourceDriver<Options> = Driver<Options, Reader | Listener>;
 
-export interface OpenSink {
+export interface Writer {
   /**
-   * Resolves when the records are durable. Each record has `id.idempotencyKey`. Each lane of the
-   * stage makes one call at a time, but a call that timed out can overlap with its retry.
+   * Resolves when all records are durable, except for those of the failures. Each record has an
+   * idempotency key. If there is no failure, the host then reuses the memory of the batch. Each lane
+   * of the stage makes one call at a time, but a call that timed out can overlap with its retry.
    */
-  readonly writeBatch: NonNullable<SinkHandlers["writeBatch"]>;
+  write(batch: BatchView, call: WriteCall): Promise<readonly Failure[]>;
   close?(): void | Promise<void>;
+}
+
+export interface WriteCall {
+  /** Aborts when the router no longer waits. */
+  readonly signal: AbortSignal;
+  /**
+   * The time for the write, and its end on the monotonic clock. The stage waits a little longer, so
+   * that the driver can report that its server is at fault.
+   */
+  readonly timeoutMs: number;
+  readonly deadlineMs: number;
+}
+
+/** The records from index `from` to before `to` were not written. */
+export interface Failure {
+  readonly from: number;
+  readonly to: number;
+  /**
+   * With `InvalidArgument`, the records become dead letters. After another error they are retried.
+   * Without an error they were not tried, so they come again and no attempt is counted.
+   */
+  readonly error?: Error;
 }
 
 /** A source that fetches records. One router at a time reads each partition. */
@@ -89,18 +113,37 @@ export interface Reader {
   /** The number of partitions. Every router asks every few seconds. @default 1 */
   partitions?(): number | Promise<number>;
   /**
-   * Yields the records after the cursor, in arrays of any size. If it throws or ends, the host
-   * reads again after a pause, from the cursor of the last settled record. The first array, even
-   * an empty one, clears the previous error from the status. A cursor must not lie beyond
-   * a later record, and records that share a cursor need an `id.idempotencyKey` each.
+   * Yields the records after the cursor. If it throws or ends, the host reads again after a pause,
+   * from the cursor of the last settled record. The host asks for the next event when it has sent
+   * the records of the previous one. All partitions share one limit for the records in flight, so a
+   * driver with many partitions must bound what it has fetched for all of them together.
    */
-  read(start: ReadStart): AsyncIterable<readonly CursorRecord[]>;
+  read(start: ReadStart): AsyncIterable<ReadEvent>;
   /**
    * The cluster has stored this cursor, so the server may forget the records up to it. After a
    * partition has moved between routers, `read` can still get an earlier cursor.
    */
   stored?(partition: number, cursor: string): void | Promise<void>;
   close?(): void | Promise<void>;
+}
+
+/** The first event of a read clears the previous error from the status. */
+export type ReadEvent =
+  | ReadRecords
+  /** The cursor moves without a record. */
+  | { readonly kind: "progress"; readonly cursor: string }
+  /** The server answers, and has nothing new. */
+  | { readonly kind: "idle" };
+
+export interface ReadRecords {
+  readonly kind: "records";
+  /** Any number of records, each with an idempotency key. The batch belongs to the host now. */
+  readonly batch: BatchBuilder;
+  /**
+   * The position after record `i`. It must not lie beyond a later record. The host asks for few
+   * cursors, when their records are settled. So this function should not keep payloads in memory.
+   */
+  readonly cursorAfter: (i: number) => string;
 }
 
 export interface ReadStart {

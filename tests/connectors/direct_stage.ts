@@ -1,16 +1,18 @@
 /** Calls the driver of a connector as the host does, without a router. */
 import { assertEquals } from "@std/assert";
+import { systemClock } from "../../lib/base/clock.ts";
 import { inTime } from "../../lib/base/pause.ts";
 import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
 import type {
   Reader,
+  ReadEvent,
   SinkDriver,
   Spec,
   StageContext,
 } from "../../lib/connector/contract.ts";
 import { Faults } from "../../lib/records/pipeline/faults.ts";
 import type { Record } from "../../proto/messages/common.ts";
-import { DeliveryGuarantee } from "../../proto/messages/sink.ts";
+import { batchOf, recordsOf } from "../fixtures/batches.ts";
 
 export const bytesOf = (text: string): Uint8Array =>
   new TextEncoder().encode(text);
@@ -51,16 +53,16 @@ export async function openSink<T>(
   const sink = await driver.open(options, stageOf());
   return {
     write: async (records, timeoutMs = 60_000) => {
-      const results = await sink.writeBatch(records.map(recordOf), {
-        options: {
-          timeoutMs,
-          requireAck: true,
-          acceptsNotTried: true,
-          guarantee: DeliveryGuarantee.ExactlyOnce,
-        },
+      const failures = await sink.write(batchOf(records.map(recordOf)), {
+        timeoutMs,
+        deadlineMs: systemClock.monotonicMs() + timeoutMs,
         signal: new AbortController().signal,
       });
-      return records.map((_, at) => String(results?.[at] ?? "ok"));
+      const results = records.map(() => "ok");
+      for (const { from, to, error = "not tried" } of failures) {
+        results.fill(String(error), from, to);
+      }
+      return results;
     },
     [Symbol.asyncDispose]: async () => await sink.close?.(),
   };
@@ -85,30 +87,30 @@ function recordOf(given: string | Partial<Record>, at: number): Record {
 /** One call of `read`. The reader advances only while the test waits for it. */
 export class Reading implements AsyncDisposable {
   readonly #abort = new AbortController();
-  readonly #batches: AsyncIterator<readonly CursorRecord[]>;
+  readonly #events: AsyncIterator<ReadEvent>;
   #rest: CursorRecord[] = [];
 
   constructor(reader: Reader, cursor?: string, partition = 0) {
     const { signal } = this.#abort;
-    this.#batches = reader.read({ partition, cursor, signal })
+    this.#events = reader.read({ partition, cursor, signal })
       [Symbol.asyncIterator]();
   }
 
   /** The next record, or the next cursor without a record. */
   async next(): Promise<CursorRecord> {
     while (this.#rest.length === 0) {
-      const { done, value } = await this.#batches.next();
+      const { done, value } = await this.#events.next();
       if (done) throw new Error("the reader has ended");
-      this.#rest = value.toReversed();
+      this.#rest = recordsOf(value).toReversed();
     }
     return this.#rest.pop()!;
   }
 
-  /** Resolves when an idle source yields an empty array, which clears its error from the status. */
+  /** Resolves when an idle source says so, which clears its error from the status. */
   async idle(): Promise<void> {
-    assertEquals(await inTime(20_000, this.#batches.next()), {
+    assertEquals(await inTime(20_000, this.#events.next()), {
       done: false,
-      value: [],
+      value: { kind: "idle" },
     });
   }
 
@@ -123,6 +125,6 @@ export class Reading implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#abort.abort();
-    await this.#batches.return?.();
+    await this.#events.return?.();
   }
 }

@@ -6,7 +6,7 @@ import {
 } from "@std/assert";
 import { driver } from "../../lib/connector/builtin/kafka/source.ts";
 import { kafkaSource } from "../../lib/connector/builtin/kafka/definition.ts";
-import type { Reader } from "../../lib/connector/contract.ts";
+import type { Reader } from "../../lib/connector/record_contract.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";

@@ -15,7 +15,7 @@ import {
   kafkaSource,
 } from "../../lib/connector/builtin/kafka/definition.ts";
 import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
-import type { Reader } from "../../lib/connector/contract.ts";
+import type { Reader } from "../../lib/connector/record_contract.ts";
 import { freePort } from "../fixtures/free_ports.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";

@@ -1,10 +1,7 @@
 /** Opens the reader of a source without a router. */
 import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
-import type {
-  Reader,
-  SourceDriver,
-  StageContext,
-} from "../../lib/connector/contract.ts";
+import type { StageContext } from "../../lib/connector/contract.ts";
+import type { Reader, SourceDriver } from "../../lib/connector/contract.ts";
 import { Reading, stageOf, textOf } from "./direct_stage.ts";
 
 export async function openReader<T>(

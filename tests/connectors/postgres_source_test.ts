@@ -7,7 +7,7 @@ import {
   slotOf,
 } from "../../lib/connector/builtin/postgres/definition.ts";
 import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
-import type { Reader } from "../../lib/connector/contract.ts";
+import type { Reader } from "../../lib/connector/record_contract.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";

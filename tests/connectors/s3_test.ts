@@ -11,7 +11,7 @@ import { driver as sinkDriver } from "../../lib/connector/builtin/s3/sink.ts";
 import { driver as sourceDriver } from "../../lib/connector/builtin/s3/source.ts";
 import { s3Sink, s3Source } from "../../lib/connector/builtin/s3/definition.ts";
 import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
-import type { Reader } from "../../lib/connector/contract.ts";
+import type { Reader } from "../../lib/connector/record_contract.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";

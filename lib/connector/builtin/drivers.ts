@@ -1,11 +1,11 @@
 /** Loads the driver of a connector, and with it the connector's library. Only Workers do this. */
-import type { SinkDriver, SourceDriver } from "../contract.ts";
+import type { Driver } from "../contract.ts";
 
 type Loaders<Driver> = {
   readonly [name: string]: () => Promise<{ readonly driver: Driver }>;
 };
 
-export const sourceDrivers: Loaders<SourceDriver<unknown>> = {
+export const sourceDrivers: Loaders<Driver<unknown, unknown>> = {
   file: () => import("./file/source.ts"),
   generate: () => import("./generate/source.ts"),
   http: () => import("./http/source.ts"),
@@ -18,7 +18,7 @@ export const sourceDrivers: Loaders<SourceDriver<unknown>> = {
   s3: withLibrary("./s3/source.ts"),
 };
 
-export const sinkDrivers: Loaders<SinkDriver<unknown>> = {
+export const sinkDrivers: Loaders<Driver<unknown, unknown>> = {
   clickhouse: () => import("./clickhouse/sink.ts"),
   elasticsearch: () => import("./elasticsearch/sink.ts"),
   file: () => import("./file/sink.ts"),

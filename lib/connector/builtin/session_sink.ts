@@ -7,7 +7,7 @@ import type { Record } from "../../../proto/messages/common.ts";
 import { abortable } from "../../base/abortable.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
-import type { OpenSink } from "../contract.ts";
+import type { OpenSink } from "../record_contract.ts";
 import { notTried } from "../kit/record_order.ts";
 import { writeTimeoutMs } from "./sink_requests.ts";
 

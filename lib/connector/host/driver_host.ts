@@ -4,13 +4,8 @@ import type { Log, LogFields } from "../../base/log.ts";
 import { sinkDrivers, sourceDrivers } from "../builtin/drivers.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
 import { resolvedOptions } from "./connector_options.ts";
-import type {
-  Driver,
-  Listener,
-  OpenSink,
-  Reader,
-  StageContext,
-} from "../contract.ts";
+import type { Driver, Listener, StageContext } from "../contract.ts";
+import type { OpenSink, Reader } from "../record_contract.ts";
 import type { Link } from "./link.ts";
 import { secretHider } from "./secret_references.ts";
 import { ServedSink } from "./served_sink.ts";
@@ -52,7 +47,7 @@ export class DriverHost implements WorkerCalls {
     const { name, role, secrets, pipelineId, stageId, nodeId } = setup;
     const drivers = role === "sink" ? sinkDrivers : sourceDrivers;
     this.#loaded = {
-      driver: (await drivers[name]!()).driver,
+      driver: (await drivers[name]!()).driver as Loaded["driver"],
       options: resolvedOptions(setup, secrets),
       stage: { pipelineId, stageId, nodeId, log: logOf(this.#router) },
       hide: secretHider(secrets),

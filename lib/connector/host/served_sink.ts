@@ -1,6 +1,6 @@
 /** An open sink that takes serialized requests. */
 import { sinkHandlers, sinkService } from "../kit/sink_service.ts";
-import type { OpenSink } from "../contract.ts";
+import type { OpenSink } from "../record_contract.ts";
 
 const { request, response } = sinkService.methods.writeBatch;
 

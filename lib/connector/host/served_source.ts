@@ -3,7 +3,8 @@ import type { Log } from "../../base/log.ts";
 import { CursorPulls } from "../kit/cursor_pulls.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
 import { sourceHandlers, sourceService } from "../kit/source_service.ts";
-import type { Listener, Reader } from "../contract.ts";
+import type { Listener } from "../contract.ts";
+import type { Reader } from "../record_contract.ts";
 import { Deliveries } from "./deliveries.ts";
 import type { Sharing } from "./worker_calls.ts";
 

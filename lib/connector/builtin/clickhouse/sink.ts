@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../contract.ts";
+import type { SinkDriver } from "../../record_contract.ts";
 import { unknownName } from "../../option.ts";
 import { digest } from "../../parts/digest.ts";
 import { joinRows, jsonLine, payloadObject } from "../format/row_writer.ts";

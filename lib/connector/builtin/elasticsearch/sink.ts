@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../contract.ts";
+import type { SinkDriver } from "../../record_contract.ts";
 import { documentIdBytesMax } from "../../limits.ts";
 import { nameFor, timePlaceholder } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";

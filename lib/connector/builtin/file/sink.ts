@@ -2,7 +2,8 @@
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { systemClock } from "../../../base/clock.ts";
-import type { SinkDriver, StageContext } from "../../contract.ts";
+import type { StageContext } from "../../contract.ts";
+import type { SinkDriver } from "../../record_contract.ts";
 import { digest } from "../../parts/digest.ts";
 import { extensionOf } from "../format/options.ts";
 import { joinRows, rowWriter } from "../format/row_writer.ts";

@@ -2,7 +2,8 @@
 import { systemClock } from "../../../base/clock.ts";
 import { pause } from "../../../base/pause.ts";
 import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { ReadStart, SourceDriver, StageContext } from "../../contract.ts";
+import type { ReadStart, StageContext } from "../../contract.ts";
+import type { SourceDriver } from "../../record_contract.ts";
 import { filePollMs, pollMsPerFile } from "../../limits.ts";
 import { diskError } from "./disk.ts";
 import { FileSet, matchingFiles } from "./file_set.ts";

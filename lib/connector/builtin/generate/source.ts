@@ -4,7 +4,8 @@ import { pause } from "../../../base/pause.ts";
 import { systemRandom } from "../../../base/random.ts";
 import { pullBatchRecords } from "../../../records/limits.ts";
 import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { ReadStart, SourceDriver } from "../../contract.ts";
+import type { ReadStart } from "../../contract.ts";
+import type { SourceDriver } from "../../record_contract.ts";
 import {
   type GenerateOptions,
   type Placeholder,

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code } from "../../../base/errors.ts";
-import type { OpenSink, SinkDriver } from "../../contract.ts";
+import type { OpenSink, SinkDriver } from "../../record_contract.ts";
 import { digest } from "../../parts/digest.ts";
 import { mediaTypes } from "../format/options.ts";
 import { joinRows, rowWriter } from "../format/row_writer.ts";

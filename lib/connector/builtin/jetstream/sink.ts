@@ -5,7 +5,8 @@
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { KeyedMutex } from "../../../base/keyed_mutex.ts";
-import type { OpenSink, SinkDriver, StageName } from "../../contract.ts";
+import type { StageName } from "../../contract.ts";
+import type { OpenSink, SinkDriver } from "../../record_contract.ts";
 import { bufferMessageBytes } from "../../limits.ts";
 import { notTried } from "../../kit/record_order.ts";
 import type { SinkContext } from "../../kit/serve_sink.ts";

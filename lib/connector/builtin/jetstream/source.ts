@@ -7,12 +7,8 @@ import type { Record } from "../../../../proto/messages/common.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type {
-  Reader,
-  ReadStart,
-  SourceDriver,
-  StageContext,
-} from "../../contract.ts";
+import type { ReadStart, StageContext } from "../../contract.ts";
+import type { Reader, SourceDriver } from "../../record_contract.ts";
 import { bufferRepeatKeys, bufferTrimMs } from "../../limits.ts";
 import {
   type Nats,

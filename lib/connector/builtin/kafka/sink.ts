@@ -1,5 +1,5 @@
 /** Writes records to a topic. A record is written when all in-sync replicas have it. */
-import type { SinkDriver } from "../../contract.ts";
+import type { SinkDriver } from "../../record_contract.ts";
 import { sessionSink } from "../session_sink.ts";
 import { IdempotentProducer } from "./idempotent_producer.ts";
 import type { SinkOptions } from "./definition.ts";

@@ -4,7 +4,8 @@
  */
 import type { Log } from "../../../base/log.ts";
 import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { ReadStart, SourceDriver } from "../../contract.ts";
+import type { ReadStart } from "../../contract.ts";
+import type { SourceDriver } from "../../record_contract.ts";
 import { brokerFault } from "./broker_errors.ts";
 import {
   cursorOf,

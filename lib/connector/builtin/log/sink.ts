@@ -1,5 +1,5 @@
 /** Writes one line for each record to the log of the router. */
-import type { SinkDriver } from "../../contract.ts";
+import type { SinkDriver } from "../../record_contract.ts";
 import type { LogOptions } from "./definition.ts";
 
 const decoder = new TextDecoder();

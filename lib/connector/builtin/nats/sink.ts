@@ -2,7 +2,7 @@
 import { headers, type MsgHdrs } from "@nats-io/transport-node";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../contract.ts";
+import type { SinkDriver } from "../../record_contract.ts";
 import { notTried } from "../../kit/record_order.ts";
 import { fieldText } from "../record_field.ts";
 import { writeEncoded } from "../write_encoded.ts";

@@ -3,7 +3,8 @@ import { RetentionPolicy, type StreamInfo } from "@nats-io/jetstream";
 import type { Msg } from "@nats-io/transport-node";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { ReadStart, SourceDriver, StageContext } from "../../contract.ts";
+import type { ReadStart, StageContext } from "../../contract.ts";
+import type { SourceDriver } from "../../record_contract.ts";
 import type { Redialer } from "../../parts/redialer.ts";
 import { sourceKey } from "../../parts/source_key.ts";
 import {

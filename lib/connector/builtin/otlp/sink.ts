@@ -9,7 +9,7 @@ import {
   UnansweredError,
 } from "../../../base/errors.ts";
 import { Channel } from "../../../net/channel.ts";
-import type { SinkDriver } from "../../contract.ts";
+import type { SinkDriver } from "../../record_contract.ts";
 import { hostOf } from "../../option.ts";
 import { httpRequestMs } from "../../limits.ts";
 import { type Deadline, sendEach } from "../sink_requests.ts";

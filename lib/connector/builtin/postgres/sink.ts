@@ -3,7 +3,7 @@
  * batch in halves until that row fails alone.
  */
 import { quote } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../contract.ts";
+import type { SinkDriver } from "../../record_contract.ts";
 import { type SessionBatch, sessionSink } from "../session_sink.ts";
 import { encodingFault } from "../write_encoded.ts";
 import {

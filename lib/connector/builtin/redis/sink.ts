@@ -6,7 +6,7 @@
 import type { Buffer } from "node:buffer";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../contract.ts";
+import type { SinkDriver } from "../../record_contract.ts";
 import { redisEntryFieldsMax } from "../../limits.ts";
 import { bufferOf } from "../../parts/node_buffer.ts";
 import { fieldText } from "../record_field.ts";

@@ -8,12 +8,8 @@ import type { Buffer } from "node:buffer";
 import type { Redis } from "ioredis";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type {
-  ReadStart,
-  SourceDriver,
-  StageContext,
-  StageName,
-} from "../../contract.ts";
+import type { ReadStart, StageContext, StageName } from "../../contract.ts";
+import type { SourceDriver } from "../../record_contract.ts";
 import {
   redisBlockMs,
   redisReadBytes,

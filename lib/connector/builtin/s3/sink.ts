@@ -5,7 +5,8 @@
  * proves that the object has them.
  */
 import { gzipSync } from "node:zlib";
-import type { SinkDriver, StageName } from "../../contract.ts";
+import type { StageName } from "../../contract.ts";
+import type { SinkDriver } from "../../record_contract.ts";
 import { notTried } from "../../kit/record_order.ts";
 import { nameFor } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";

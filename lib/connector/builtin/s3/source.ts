@@ -1,7 +1,8 @@
 /** Reads the objects of a bucket, the oldest first, and polls for new and overwritten ones. */
 import { pause } from "../../../base/pause.ts";
 import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { SourceDriver, StageContext } from "../../contract.ts";
+import type { StageContext } from "../../contract.ts";
+import type { SourceDriver } from "../../record_contract.ts";
 import { objectRangeBytes, objectsListedMax } from "../../limits.ts";
 import { FileRecords } from "../format/file_records.ts";
 import { formatOfName } from "../format/options.ts";

@@ -1,5 +1,5 @@
 /** Writes records to the standard output of the router, whose log goes to standard error. */
-import type { SinkDriver } from "../../contract.ts";
+import type { SinkDriver } from "../../record_contract.ts";
 import { diskError, writeAll } from "../file/disk.ts";
 import { joinRows, rowWriter } from "../format/row_writer.ts";
 import { writeEncoded } from "../write_encoded.ts";

@@ -1,0 +1,69 @@
+/** Writes the records of a batch that can be encoded, and refuses the others one by one. */
+import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import type { BatchView } from "../../data/batch_view.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import type { Failure } from "../contract.ts";
+
+/** Appends record `i` to `out`. Throws if the record does not fit the format. */
+export type Encode = (batch: BatchView, i: number, out: ByteWriter) => void;
+
+/** The encoded records of a batch, one after the other. */
+export interface Encoded {
+  readonly bytes: Uint8Array;
+  /** For each of these records, its index in the batch and its end in `bytes`. */
+  readonly indexes: readonly number[];
+  readonly ends: readonly number[];
+}
+
+/**
+ * If `write` throws InvalidArgument for several records, the router sends the batch again in halves.
+ */
+export async function writeEncoded(
+  batch: BatchView,
+  encode: Encode,
+  write: (encoded: Encoded) => Promise<readonly Failure[] | void> | void,
+): Promise<readonly Failure[]> {
+  const out = new ByteWriter(new Uint8Array(batch.bytes.length));
+  const indexes: number[] = [];
+  const ends: number[] = [];
+  const refusals: Failure[] = [];
+  for (let i = 0; i < batch.count; i++) {
+    try {
+      encode(batch, i, out);
+      indexes.push(i);
+      ends.push(out.length);
+    } catch (error) {
+      out.length = ends.at(-1) ?? 0;
+      refusals.push(failureAt(i, encodingFault(error)));
+    }
+  }
+  if (indexes.length === 0) return refusals;
+  try {
+    const failures = await write({ bytes: out.written, indexes, ends });
+    return refusals.concat(failures ?? []);
+  } catch (error) {
+    if (indexes.length > 1) throw error;
+    return [...refusals, failureAt(indexes[0]!, asRefusal(error))];
+  }
+}
+
+/** The failure of one record. Without an error, the record was not tried. */
+export function failureAt(i: number, error?: Error): Failure {
+  return { from: i, to: i + 1, ...error && { error } };
+}
+
+/** Encoding needs no server, so any error blames the record, even a stack overflow in deep JSON. */
+export function encodingFault(error: unknown): ConveyorError {
+  return error instanceof ConveyorError ? error : new ConveyorError(
+    Code.InvalidArgument,
+    `Cannot encode the record: ${messageOf(error)}`,
+  );
+}
+
+/** Returns an error that blames the record, and throws any other. */
+export function asRefusal(error: unknown): ConveyorError {
+  if (error instanceof ConveyorError && error.code === Code.InvalidArgument) {
+    return error;
+  }
+  throw error;
+}

@@ -1,0 +1,213 @@
+/**
+ * Collects the records of a source as bytes. A driver appends the parts of a record to the four
+ * columns, in any order, and calls `end`. The host then numbers the records while it copies them into
+ * the wire form, which is all that the flow reads.
+ */
+import type { MessageInit } from "../../proto/codec.ts";
+import type { Record } from "../../proto/messages/common.ts";
+import { varintSize, WireWriter } from "../../proto/wire_writer.ts";
+import { takeBytes } from "../base/byte_pool.ts";
+import { ByteWriter } from "./byte_writer.ts";
+import { spareBatchBytesMax, spareBatchesMax } from "./limits.ts";
+
+/** The id of the first of some records. The others have the next numbers. */
+export interface FirstId {
+  readonly sourceId: string;
+  readonly partition: number;
+  readonly sequenceNumber: bigint;
+}
+
+/** The tags and lengths of a record, and its sequence number, take at most this many bytes. */
+const framingBytesMax = 41;
+/** A sequence number is written in two parts. Only the low part changes with each record. */
+const lowBits = 28n;
+const lowEnd = 2 ** 28;
+
+const spare: ByteWriter[][] = [];
+
+export class BatchBuilder {
+  readonly idempotencyKey: ByteWriter;
+  readonly key: ByteWriter;
+  readonly payload: ByteWriter;
+  /** The type, the metadata and the event time, as serialized fields of a Record. */
+  readonly fields: ByteWriter;
+  count = 0;
+  /** For each border between records, the lengths of the four columns. */
+  readonly #borders: number[] = [0, 0, 0, 0];
+
+  constructor() {
+    const columns = spare.pop();
+    this.idempotencyKey = columns?.[0] ?? new ByteWriter();
+    this.key = columns?.[1] ?? new ByteWriter();
+    this.payload = columns?.[2] ?? new ByteWriter();
+    this.fields = columns?.[3] ?? new ByteWriter();
+  }
+
+  /** Ends a record. */
+  end(): void {
+    this.#borders.push(
+      this.idempotencyKey.length,
+      this.key.length,
+      this.payload.length,
+      this.fields.length,
+    );
+    this.count++;
+  }
+
+  /** Adds a record that is an object already. Of `id`, only `idempotencyKey` counts. */
+  add(record: MessageInit<Record>): void {
+    const { id, key, payload } = record;
+    if (id?.idempotencyKey) this.idempotencyKey.raw(id.idempotencyKey);
+    if (key) this.key.raw(key);
+    if (payload) this.payload.raw(payload);
+    writeFields(this.fields, record);
+    this.end();
+  }
+
+  /** Adds metadata with a number. `name` is from `metadataName`. */
+  metadataNumber(name: Uint8Array, value: number): void {
+    const { fields } = this;
+    const entry = fields.open(0x2a);
+    const digits = fields.raw(name).open(0x12);
+    fields.decimal(value).close(digits).close(entry);
+  }
+
+  eventTime(seconds: number | bigint, nanos: number): void {
+    writeEventTime(this.fields, seconds, nanos);
+  }
+
+  /** The bytes in all columns of the records from `from` to before `to`. */
+  byteLength(from = 0, to: number = this.count): number {
+    const borders = this.#borders;
+    let sum = 0;
+    for (let column = 0; column < 4; column++) {
+      sum += borders[4 * to + column]! - borders[4 * from + column]!;
+    }
+    return sum;
+  }
+
+  /** The records from `from` to before `to`, as a serialized RecordBatch in a buffer of its own. */
+  serialize(first: FirstId, from = 0, to: number = this.count): Uint8Array {
+    const head = idHead(first);
+    const framing = (to - from) * (head.length + framingBytesMax);
+    const out = new ByteWriter(takeBytes(this.byteLength(from, to) + framing));
+    for (let i = from; i < to;) {
+      const number = first.sequenceNumber + BigInt(i - from);
+      const high = Number(number >> lowBits);
+      const highBytes = high && new WireWriter().uint64(high).finish().length;
+      let low = Number(number % BigInt(lowEnd)) | 0;
+      for (; i < to && low < lowEnd; i++, low++) {
+        this.#write(out, i, head, low, high, highBytes);
+      }
+    }
+    return out.written;
+  }
+
+  /** Keeps the memory for a later batch. The batch must not be used again. */
+  release(): void {
+    const columns = [this.idempotencyKey, this.key, this.payload, this.fields];
+    const size = columns.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    if (spare.length >= spareBatchesMax || size > spareBatchBytesMax) return;
+    for (const column of columns) column.length = 0;
+    spare.push(columns);
+  }
+
+  #write(
+    out: ByteWriter,
+    i: number,
+    head: ByteWriter,
+    low: number,
+    high: number,
+    highBytes: number,
+  ): void {
+    const borders = this.#borders;
+    const at = 4 * i;
+    const idBytes = head.length + (high ? 4 + highBytes : varintSize(low)) +
+      fieldBytes(borders[at + 4]! - borders[at]!);
+    const size = fieldBytes(idBytes) +
+      fieldBytes(borders[at + 5]! - borders[at + 1]!) +
+      fieldBytes(borders[at + 6]! - borders[at + 2]!) +
+      borders[at + 7]! - borders[at + 3]!;
+    out.byte(0x12).varint(size).byte(0x0a).varint(idBytes)
+      .range(head.view, 0, head.length);
+    if (high === 0) out.varint(low);
+    else {
+      for (let shift = 0; shift < 28; shift += 7) out.byte(low >> shift | 128);
+      out.varint(high);
+    }
+    writeRange(out, 0x22, this.idempotencyKey, borders[at]!, borders[at + 4]!);
+    writeRange(out, 0x1a, this.key, borders[at + 1]!, borders[at + 5]!);
+    writeRange(out, 0x22, this.payload, borders[at + 2]!, borders[at + 6]!);
+    out.range(this.fields.view, borders[at + 3]!, borders[at + 7]!);
+  }
+}
+
+/** Serializes a type, metadata or an event time once, for `fields` of many records. */
+export function sharedFields(record: MessageInit<Record>): Uint8Array {
+  const out = new ByteWriter();
+  writeFields(out, record);
+  return out.written;
+}
+
+/** Serializes the name of a metadata entry once. */
+export function metadataName(name: string): Uint8Array {
+  return writeText(new ByteWriter(), 0x0a, name).written;
+}
+
+/** The fields of a RecordId, up to the tag of the sequence number. */
+function idHead({ sourceId, partition }: FirstId): ByteWriter {
+  head.length = 0;
+  writeText(head, 0x0a, sourceId);
+  if (partition > 0) head.byte(0x10).varint(partition);
+  return head.byte(0x18);
+}
+
+const head = new ByteWriter();
+
+function fieldBytes(size: number): number {
+  return size && 1 + varintSize(size) + size;
+}
+
+function writeRange(
+  out: ByteWriter,
+  tag: number,
+  { view }: ByteWriter,
+  start: number,
+  end: number,
+): void {
+  if (start < end) out.byte(tag).varint(end - start).range(view, start, end);
+}
+
+function writeFields(
+  out: ByteWriter,
+  { recordType, metadata, eventTime: time }: MessageInit<Record>,
+): void {
+  if (recordType) writeText(out, 0x12, recordType);
+  for (const name in metadata) {
+    const entry = out.open(0x2a);
+    writeText(out, 0x0a, name);
+    writeText(out, 0x12, metadata[name]!).close(entry);
+  }
+  if (time) writeEventTime(out, time.seconds ?? 0, time.nanos ?? 0);
+}
+
+function writeText(out: ByteWriter, tag: number, text: string): ByteWriter {
+  const start = out.open(tag);
+  return out.text(text).close(start);
+}
+
+function writeEventTime(
+  out: ByteWriter,
+  seconds: number | bigint,
+  nanos: number,
+): void {
+  const start = out.open(0x32);
+  writeInteger(out.byte(0x08), seconds);
+  writeInteger(out.byte(0x10), nanos);
+  out.close(start);
+}
+
+function writeInteger(out: ByteWriter, value: number | bigint): void {
+  if (value >= 0 && value <= Number.MAX_SAFE_INTEGER) out.varint(Number(value));
+  else out.raw(new WireWriter().int64(value).finish());
+}

@@ -1,0 +1,153 @@
+/**
+ * Appends bytes, texts and numbers to a growing buffer. Code that runs for each record writes here,
+ * because a string or an array for each value costs more than the value's bytes.
+ */
+
+const encoder = new TextEncoder();
+/** Up to these lengths, a loop is faster than a call of the runtime. */
+const loopBytesMax = 400;
+const loopCharsMax = 48;
+/** A longer text is encoded separately, to avoid reserving three bytes for each character. */
+const inPlaceCharsMax = 65_536;
+
+export class ByteWriter {
+  /** The whole buffer, in two forms. Both are replaced when it grows. */
+  bytes: Uint8Array;
+  view: DataView;
+  /** The number of written bytes. A lower value takes bytes back. */
+  length = 0;
+
+  constructor(bytes: Uint8Array = new Uint8Array(256)) {
+    this.bytes = bytes;
+    this.view = viewOf(bytes);
+  }
+
+  /** The written bytes. They are not copied. */
+  get written(): Uint8Array {
+    return this.bytes.subarray(0, this.length);
+  }
+
+  /** Makes room for `size` more bytes, for code that writes to the buffer itself. */
+  reserve(size: number): Uint8Array {
+    if (this.length + size > this.bytes.length) this.#grow(size);
+    return this.bytes;
+  }
+
+  byte(value: number): this {
+    this.reserve(1)[this.length++] = value;
+    return this;
+  }
+
+  raw(value: Uint8Array): this {
+    this.reserve(value.length).set(value, this.length);
+    this.length += value.length;
+    return this;
+  }
+
+  /** Copies a part of another buffer. */
+  range(source: DataView, start: number, end: number): this {
+    const size = end - start | 0;
+    if (size > loopBytesMax) {
+      const { buffer, byteOffset } = source;
+      return this.raw(new Uint8Array(buffer, byteOffset + start, size));
+    }
+    this.reserve(size);
+    const { view, length: to } = this;
+    this.length = to + size;
+    if (size < 8) {
+      for (let i = 0; i < size; i++) {
+        view.setUint8(to + i, source.getUint8(start + i));
+      }
+      return this;
+    }
+    // The last step overlaps the step before it.
+    const last = size - 8;
+    for (let i = 0; i < last; i += 8) {
+      view.setBigInt64(to + i, source.getBigInt64(start + i, true), true);
+    }
+    view.setBigInt64(to + last, source.getBigInt64(start + last, true), true);
+    return this;
+  }
+
+  /** A text as UTF-8. Unpaired surrogates become U+FFFD. */
+  text(value: string): this {
+    const size = value.length;
+    if (size > inPlaceCharsMax) return this.raw(encoder.encode(value));
+    const bytes = this.reserve(3 * size);
+    const to = this.length;
+    let bits = size > loopCharsMax ? 128 : 0;
+    for (let i = 0; bits < 128 && i < size; i++) {
+      bits |= bytes[to + i] = value.charCodeAt(i);
+    }
+    this.length += bits < 128
+      ? size
+      : encoder.encodeInto(value, bytes.subarray(to)).written;
+    return this;
+  }
+
+  /** The decimal digits of an integer from 0 to 2^53 - 1. */
+  decimal(value: number): this {
+    if (value >= 1e9) {
+      const high = Math.floor(value / 1e9);
+      return this.decimal(high).#digits(value - high * 1e9 | 0, 9);
+    }
+    let count = 1;
+    for (let next = 10; next <= value; next *= 10) count++;
+    return this.#digits(value | 0, count);
+  }
+
+  /** An integer from 0 to 2^53 - 1 as a varint. */
+  varint(value: number): this {
+    let rest = value;
+    for (; rest > 0x7fff_ffff; rest = Math.floor(rest / 128)) {
+      this.byte(rest & 127 | 128);
+    }
+    for (rest |= 0; rest > 127; rest >>= 7) this.byte(rest & 127 | 128);
+    return this.byte(rest);
+  }
+
+  /** Starts a protobuf field of unknown length. Returns the start of its value, for `close`. */
+  open(tag: number): number {
+    return this.byte(tag).byte(0).length;
+  }
+
+  /** Writes the length of the field whose value begins at `start`. */
+  close(start: number): this {
+    const size = this.length - start;
+    if (size < 128) {
+      this.bytes[start - 1] = size;
+      return this;
+    }
+    const more = (31 - Math.clz32(size)) / 7 | 0;
+    this.reserve(more).copyWithin(start + more, start, this.length);
+    this.length = start - 1;
+    this.varint(size).length += size;
+    return this;
+  }
+
+  #digits(value: number, count: number): this {
+    const bytes = this.reserve(count);
+    const to = this.length;
+    for (let at = to + count - 1, rest = value; at >= to; at--) {
+      const next = rest / 10 | 0;
+      bytes[at] = 48 + rest - next * 10;
+      rest = next;
+    }
+    this.length = to + count;
+    return this;
+  }
+
+  #grow(size: number): void {
+    // The reserve keeps the fields after one large value from doubling the buffer.
+    const larger = new Uint8Array(
+      Math.max(this.length + size + 256, 2 * this.bytes.length),
+    );
+    larger.set(this.written);
+    this.bytes = larger;
+    this.view = viewOf(larger);
+  }
+}
+
+export function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
+  return new DataView(buffer, byteOffset, length);
+}

@@ -1,0 +1,8 @@
+/**
+ * The limits of `lib/data/`. Each name contains the unit, and each comment says what happens at the
+ * limit.
+ */
+
+/** Released batches whose memory is kept for the next ones, and the bytes of each. More is freed. */
+export const spareBatchesMax = 4;
+export const spareBatchBytesMax = 4 * 1024 * 1024;

@@ -1,0 +1,23 @@
+/**
+ * The limits of `lib/function/`. Each name contains the unit, and each comment says what happens
+ * at the limit. If users can set a limit, this is the default of the option.
+ */
+
+/** Processes of one function, if the machine has that many cores. Further lanes share them. */
+export const functionProcessesMax = 8;
+/** Time for a function's module to load. After it, the code is refused. */
+export const functionLoadTimeoutMs = 5_000;
+/** Time between two checks of a function's time and memory. */
+export const functionWatchMs = 20;
+/** A function's process that has not answered this long after its timeout is killed. */
+export const functionSilenceMsMax = 30_000;
+/** Time and output of one call of a function. The remaining records go into the next call. */
+export const functionBatchMsMax = 1_000;
+export const functionBatchBytesMax = 4 * 1024 * 1024;
+/** The time limit of a call whose records run one by one after a crash. */
+export const functionSearchMsMax = 3_000;
+/** Output of a function for one record. With more, the record fails. */
+export const functionResultBytesMax = 60 * 1024 * 1024;
+/** What a function can print to the log. Further lines are dropped, and longer ones are cut. */
+export const functionLinesPerSecondMax = 100;
+export const functionLineCharsMax = 2_000;
