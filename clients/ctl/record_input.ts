@@ -14,9 +14,9 @@ import {
   formats,
   isEncoding,
   type ReadOptions,
-} from "../../lib/connector/builtin/format/options.ts";
-import { RowReader } from "../../lib/connector/builtin/format/row_reader.ts";
-import { rowsOfWholeFile } from "../../lib/connector/builtin/format/whole_file.ts";
+} from "../../lib/formats/format.ts";
+import { RowReader } from "../../lib/formats/row_reader.ts";
+import { rowsOfWholeFile } from "../../lib/formats/whole_file.ts";
 import {
   fieldNamed,
   fieldText,
@@ -175,8 +175,6 @@ function readOptions(flags: Flags): ReadOptions {
     encoding,
     delimiter,
     skip_lines: integerFlag(flags, "skip-lines", 0) ?? 0,
-    columns: undefined,
-    record_type: "",
   };
 }
 

@@ -2,11 +2,11 @@
  * CRC-32C (Castagnoli), the checksum of all data that is stored or sent between nodes. It detects
  * every burst of up to 32 damaged bits. The runtime has only the CRC-32 of zip. Packages for
  * CRC-32C use native code or process one byte at a time. This implementation uses a table to process
- * eight bytes at a time.
+ * 16 bytes at a time.
  */
 
 /** Number of bytes per step. */
-const stride = 8;
+const stride = 16;
 /** 0x1EDC6F41 with its bits reversed. */
 const polynomial = 0x82f6_3b78;
 const table = makeTable();
@@ -16,15 +16,31 @@ const table = makeTable();
  * `before`.
  */
 export function crc32c(bytes: Uint8Array, before: number = 0): number {
-  const { length } = bytes;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, length);
+  const { buffer, byteOffset, length } = bytes;
+  return crc32cIn(new DataView(buffer, byteOffset, length), 0, length, before);
+}
+
+/** As `crc32c`, for a range. It creates no object, so it can run for each record. */
+export function crc32cIn(
+  view: DataView,
+  start: number,
+  end: number,
+  before: number = 0,
+): number {
   let crc = ~before;
-  let at = 0;
-  for (; at + stride <= length; at += stride) {
-    crc = effectOf(crc ^ view.getInt32(at, true), 4) ^
-      effectOf(view.getInt32(at + 4, true), 0);
+  let at = start;
+  for (; at + stride <= end; at += stride) {
+    crc = effectOf(view.getInt32(at + 12, true), 0) ^
+      effectOf(view.getInt32(at + 8, true), 4) ^
+      effectOf(view.getInt32(at + 4, true), 8) ^
+      effectOf(crc ^ view.getInt32(at, true), 12);
   }
-  for (; at < length; at++) crc = table[(crc ^ bytes[at]!) & 255]! ^ crc >>> 8;
+  for (; at + 4 <= end; at += 4) {
+    crc = effectOf(crc ^ view.getInt32(at, true), 0);
+  }
+  for (; at < end; at++) {
+    crc = table[(crc ^ view.getUint8(at)) & 255]! ^ crc >>> 8;
+  }
   return ~crc >>> 0;
 }
 

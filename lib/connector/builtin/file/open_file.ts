@@ -7,11 +7,15 @@ import { sameBytes } from "../../../base/same_bytes.ts";
 import type { CursorRecord } from "../../kit/cursor_record.ts";
 import type { StageContext } from "../../contract.ts";
 import { fileCheckBytes, fileQuietMs, readChunkBytes } from "../../limits.ts";
-import { FileRecords } from "../format/file_records.ts";
+import { FileRecords } from "../../parts/file_records.ts";
 import { formatOfName } from "../format/options.ts";
-import type { Row } from "../format/row.ts";
-import { RowReader } from "../format/row_reader.ts";
-import { DamagedFile, isGzip, rowsOfWholeFile } from "../format/whole_file.ts";
+import type { Row } from "../../../formats/row.ts";
+import { RowReader } from "../../../formats/row_reader.ts";
+import {
+  DamagedFile,
+  isGzip,
+  rowsOfWholeFile,
+} from "../../../formats/whole_file.ts";
 import { readAt } from "./disk.ts";
 import { type Bookmark, bookmarkText, firstBookmark } from "./file_cursor.ts";
 import type { FileSourceOptions } from "./definition.ts";

@@ -6,7 +6,7 @@ import type { StageContext } from "../../contract.ts";
 import type { SinkDriver } from "../../record_contract.ts";
 import { digest } from "../../parts/digest.ts";
 import { extensionOf } from "../format/options.ts";
-import { joinRows, rowWriter } from "../format/row_writer.ts";
+import { joinRows, rowWriter } from "../../../formats/row_writer.ts";
 import { writeEncoded } from "../write_encoded.ts";
 import { diskError, ifFound, readAt, writeAll } from "./disk.ts";
 import { type FileSinkOptions, sinkFolder, sinkFormat } from "./definition.ts";

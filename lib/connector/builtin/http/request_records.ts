@@ -4,14 +4,11 @@ import { gunzipSync } from "node:zlib";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
-import {
-  readChunkBytes,
-  recordsAtOnceMax,
-  requestBytesMax,
-} from "../../limits.ts";
+import { readChunkBytes } from "../../../formats/limits.ts";
+import { recordsAtOnceMax, requestBytesMax } from "../../limits.ts";
 import { digest } from "../../parts/digest.ts";
 import { type Format, isEncoding, mediaTypes } from "../format/options.ts";
-import { RowReader } from "../format/row_reader.ts";
+import { RowReader } from "../../../formats/row_reader.ts";
 import { payloadJson } from "../record_field.ts";
 import type { HttpSourceOptions } from "./definition.ts";
 

@@ -5,7 +5,7 @@ import { Code } from "../../../base/errors.ts";
 import type { OpenSink, SinkDriver } from "../../record_contract.ts";
 import { digest } from "../../parts/digest.ts";
 import { mediaTypes } from "../format/options.ts";
-import { joinRows, rowWriter } from "../format/row_writer.ts";
+import { joinRows, rowWriter } from "../../../formats/row_writer.ts";
 import { type Deadline, deadlineOf, sendEach } from "../sink_requests.ts";
 import { writeEncoded } from "../write_encoded.ts";
 import { answerError } from "../../parts/http_answer.ts";

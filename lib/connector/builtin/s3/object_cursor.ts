@@ -8,7 +8,7 @@
  */
 import { objectsRemembered, objectsRememberedMax } from "../../limits.ts";
 import { digest } from "../../parts/digest.ts";
-import { beginning, type Position } from "../format/line_splitter.ts";
+import { beginning, type Position } from "../../../formats/line_splitter.ts";
 import type { ListedObject } from "./bucket.ts";
 
 /** Names one content of one key. It begins with the object's time. */

@@ -11,7 +11,7 @@ import { notTried } from "../../kit/record_order.ts";
 import { nameFor } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";
 import { extensionOf, mediaTypes } from "../format/options.ts";
-import { joinRows, rowWriter } from "../format/row_writer.ts";
+import { joinRows, rowWriter } from "../../../formats/row_writer.ts";
 import { type Deadline, deadlineOf } from "../sink_requests.ts";
 import { writeEncoded } from "../write_encoded.ts";
 import { Bucket, errorName, s3Error } from "./bucket.ts";

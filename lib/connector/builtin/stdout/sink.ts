@@ -1,7 +1,7 @@
 /** Writes records to the standard output of the router, whose log goes to standard error. */
 import type { SinkDriver } from "../../record_contract.ts";
 import { diskError, writeAll } from "../file/disk.ts";
-import { joinRows, rowWriter } from "../format/row_writer.ts";
+import { joinRows, rowWriter } from "../../../formats/row_writer.ts";
 import { writeEncoded } from "../write_encoded.ts";
 import type { StdoutOptions } from "./definition.ts";
 

@@ -4,10 +4,10 @@
  * not swallow the rows after it.
  */
 import { Buffer } from "node:buffer";
-import { quote } from "../../../base/errors.ts";
-import { csvNameCharsMax, csvRowLinesMax, lineBytesMax } from "../../limits.ts";
+import { quote } from "../base/errors.ts";
+import { csvNameCharsMax, csvRowLinesMax, lineBytesMax } from "./limits.ts";
 import type { Line } from "./line_splitter.ts";
-import type { ReadOptions } from "./options.ts";
+import type { ReadOptions } from "./format.ts";
 import { type Row, type RowParser, unreadableRow } from "./row.ts";
 
 const openQuote = "has a quote that is not closed";

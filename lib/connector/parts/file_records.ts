@@ -1,8 +1,8 @@
 /** Makes records of the rows of one file or object, and logs the rows that are unreadable. */
-import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { StageContext } from "../../contract.ts";
-import { sourceKey } from "../../parts/source_key.ts";
-import { type Row, unreadableType } from "./row.ts";
+import type { CursorRecord } from "../kit/cursor_record.ts";
+import type { StageContext } from "../contract.ts";
+import { sourceKey } from "./source_key.ts";
+import { type Row, unreadableType } from "../../formats/row.ts";
 
 export class FileRecords {
   readonly #file: string;

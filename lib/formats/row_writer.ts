@@ -1,9 +1,13 @@
 /** Writes records as JSON lines, CSV or text. A record that does not fit throws InvalidArgument. */
 import { Buffer } from "node:buffer";
-import type { Record } from "../../../../proto/messages/common.ts";
-import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import { fieldNamed, fieldText, payloadJson } from "../record_field.ts";
-import type { Format, WriteOptions } from "./options.ts";
+import type { Record } from "../../proto/messages/common.ts";
+import { Code, ConveyorError, quote } from "../base/errors.ts";
+import {
+  fieldNamed,
+  fieldText,
+  payloadJson,
+} from "../connector/builtin/record_field.ts";
+import type { Format, WriteOptions } from "./format.ts";
 import { unreadableType } from "./row.ts";
 
 export interface RowWriter {

@@ -3,10 +3,10 @@
  * again, which has the byte order mark and the header.
  */
 import { Buffer } from "node:buffer";
-import { messageOf } from "../../../base/errors.ts";
+import { messageOf } from "../base/errors.ts";
 import { CsvParser } from "./csv_parser.ts";
 import { beginning, LineSplitter, type Position } from "./line_splitter.ts";
-import type { Format, ReadOptions } from "./options.ts";
+import type { Format, ReadOptions } from "./format.ts";
 import { type Row, type RowParser, unreadableRow } from "./row.ts";
 
 export class RowReader {

@@ -1,8 +1,8 @@
 /** Reads the rows of a complete file or object, which may be compressed with gzip. */
 import { pipeline, Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
-import { messageOf } from "../../../base/errors.ts";
-import { readChunkBytes } from "../../limits.ts";
+import { messageOf } from "../base/errors.ts";
+import { readChunkBytes } from "./limits.ts";
 import type { Row } from "./row.ts";
 import type { RowReader } from "./row_reader.ts";
 

@@ -1,20 +1,13 @@
 import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch } from "@std/assert";
-import { seededRandom } from "../../../../../lib/base/random.ts";
-import { fileSource } from "../../../../../lib/connector/builtin/file/definition.ts";
-import type { Position } from "../../../../../lib/connector/builtin/format/line_splitter.ts";
-import type { Format } from "../../../../../lib/connector/builtin/format/options.ts";
-import type { Row } from "../../../../../lib/connector/builtin/format/row.ts";
-import { RowReader } from "../../../../../lib/connector/builtin/format/row_reader.ts";
-import {
-  csvRowLinesMax,
-  lineBytesMax,
-} from "../../../../../lib/connector/limits.ts";
-import {
-  bytesOf,
-  optionsOf,
-  textOf,
-} from "../../../../connectors/direct_stage.ts";
+import { seededRandom } from "../../../lib/base/random.ts";
+import { fileSource } from "../../../lib/connector/builtin/file/definition.ts";
+import type { Position } from "../../../lib/formats/line_splitter.ts";
+import type { Format } from "../../../lib/connector/builtin/format/options.ts";
+import type { Row } from "../../../lib/formats/row.ts";
+import { RowReader } from "../../../lib/formats/row_reader.ts";
+import { csvRowLinesMax, lineBytesMax } from "../../../lib/connector/limits.ts";
+import { bytesOf, optionsOf, textOf } from "../../connectors/direct_stage.ts";
 
 function readerOf(format: Format, given = {}, from?: Position): RowReader {
   return new RowReader(

@@ -2,8 +2,8 @@
  * Splits bytes into lines that end with LF, CRLF or CR. It splits before it decodes, so each line
  * has an exact byte position, and invalid bytes cost only their own line.
  */
-import { lineBytesMax } from "../../limits.ts";
-import { joined } from "../../parts/node_buffer.ts";
+import { lineBytesMax } from "./limits.ts";
+import { joined } from "../connector/parts/node_buffer.ts";
 
 /** A position between two lines: the bytes and the lines before it. */
 export interface Position {
