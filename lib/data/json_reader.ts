@@ -1,0 +1,98 @@
+/**
+ * The JSON reader of functions, conditions and sinks. `JSON.parse` builds the value. The caller gets
+ * the text of each number whose digits a double may not give back, and decides what it becomes.
+ */
+import { decodeUtf8 } from "../../proto/utf8.ts";
+import { messageOf } from "../base/errors.ts";
+import { JsonFlag, scanJson } from "./json_scan.ts";
+
+/** Bytes in two forms, as a BatchView and a ByteWriter have them. */
+export interface JsonSource {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+}
+
+/** An object or an array. */
+export type Holder = { [name: string | number]: unknown };
+
+/** Returns the value for an odd number (see `JsonFlag`), which becomes `holder[name]`. */
+export type NumberReader = (
+  text: string,
+  holder: Holder,
+  name: string | number,
+) => unknown;
+
+/** While a text is parsed, this number plus n stands for its nth odd number. No other is as large. */
+const firstMark = 1e15;
+
+/** Parses a range of bytes. Undefined if it is not JSON. */
+export function readJson(
+  { bytes, view }: JsonSource,
+  start: number,
+  end: number,
+  readNumber: NumberReader,
+): unknown {
+  const odd: number[] = [];
+  const flags = scanJson(view, start, end, undefined, odd);
+  if (flags === 0) return undefined;
+  const text = decodeUtf8(bytes, start, end)!;
+  if (odd.length === 0) return JSON.parse(text);
+  const numbers: string[] = [];
+  let marked = "";
+  let done = 0;
+  for (let i = 0, at = start; i < odd.length; at = odd[i + 1]!, i += 2) {
+    const from = done +
+      (flags & JsonFlag.NonAscii
+        ? charCount(bytes, at, odd[i]!)
+        : odd[i]! - at);
+    marked += text.slice(done, from) + (firstMark + numbers.length);
+    done = from + odd[i + 1]! - odd[i]!;
+    numbers.push(text.slice(from, done));
+  }
+  const root = { "": JSON.parse(marked + text.slice(done)) };
+  eachNumber(root, (value, holder, name) => {
+    if (value < firstMark) return;
+    holder[name] = readNumber(numbers[value - firstMark]!, holder, name);
+  });
+  return root[""];
+}
+
+/** Visits the numbers in a result of `JSON.parse`, at any depth. */
+export function eachNumber(
+  root: Holder,
+  visit: (value: number, holder: Holder, name: string | number) => void,
+): void {
+  const open = [root];
+  const step = (
+    value: unknown,
+    holder: Holder,
+    name: string | number,
+  ): void => {
+    if (typeof value === "number") visit(value, holder, name);
+    else if (typeof value === "object" && value) open.push(value as Holder);
+  };
+  for (let holder; (holder = open.pop());) {
+    if (Array.isArray(holder)) {
+      for (let i = 0; i < holder.length; i++) step(holder[i], holder, i);
+    } else for (const name in holder) step(holder[name], holder, name);
+  }
+}
+
+/** Why a text is not JSON, in the words of `JSON.parse`. */
+export function syntaxFault(text: string): string | undefined {
+  try {
+    JSON.parse(text);
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+/** The length of a range of UTF-8 as a string. */
+function charCount(bytes: Uint8Array, start: number, end: number): number {
+  let count = 0;
+  for (let at = start; at < end; at++) {
+    const byte = bytes[at]!;
+    if ((byte & 0xc0) !== 0x80) count += byte < 0xf0 ? 1 : 2;
+  }
+  return count;
+}
