@@ -117,7 +117,7 @@ Deno.test("publish: users get the dependencies of package.json, and a connector'
   assertEquals(
     [...new Set(imported)].sort(),
     declared,
-    "add a package to package.json, or load its driver with withLibrary()",
+    "add a package to package.json, or load its driver with driverAt()",
   );
 });
 

@@ -12,35 +12,11 @@
  */
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
-import type { BatchPolicy } from "../../proto/messages/router.ts";
 import type { Log } from "../base/log.ts";
 import type { BatchBuilder } from "../data/batch_builder.ts";
 import type { BatchView } from "../data/batch_view.ts";
-import type { Option } from "./option.ts";
 
 export type Role = "source" | "sink";
-
-/** Describes a connector in one role. */
-export interface Spec<Options = unknown> {
-  readonly options: Option<Options>;
-  /** The operator must have allowed all of these. Secrets in `options` are resolved. */
-  uses(options: Options): Uses;
-  /**
-   * Names what the connector creates on its server: `replication slot "orders"`. Only then are the
-   * driver's `holds` and `remove` called. Secrets in `options` are not resolved.
-   */
-  creates?(options: Options, stage: StageName): string | undefined;
-  /** The batches of a sink whose stage sets none. Secrets in `options` are not resolved. */
-  batch?(options: Options): MessageInit<BatchPolicy>;
-}
-
-/** The hosts and files that a connector uses. */
-export interface Uses {
-  /** Each `host:port` that it dials or listens on. */
-  readonly hosts?: readonly string[];
-  /** Files and folders that it reads or writes. */
-  readonly paths?: readonly string[];
-}
 
 export interface StageName {
   readonly pipelineId: string;

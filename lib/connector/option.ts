@@ -1,24 +1,133 @@
 /**
- * The schema of a connector's options. An option reads a JSON value and reports each fault with its
- * path. After a fault the result is not used, so it need not have the promised type.
+ * The options of connectors, as data. The checks of `apply`, the tables of the manual,
+ * `conveyor connectors` and `conveyor schema` all come from one declaration.
  */
 import { durationRule, readDuration } from "../../proto/time_text.ts";
 import { nearest } from "../base/nearest.ts";
 import { msOf } from "../base/wire_time.ts";
-import type { Faults } from "../records/pipeline/faults.ts";
+import { Faults } from "../records/pipeline/faults.ts";
 import { hasReference } from "./host/secret_references.ts";
 
-/** Reads one option. `value` is undefined if the option is not set. */
-export type Option<T> = (value: unknown, path: string, faults: Faults) => T;
+/** A type of value in the options of a connector. */
+export interface Option<T> {
+  readonly type: OptionType;
+  /**
+   * Reads a JSON value, which is undefined if the option is not set, and reports each fault with its
+   * path. After a fault the result is not used, so it need not have the promised type.
+   */
+  readonly read: (value: unknown, path: string, faults: Faults) => T;
+}
+
+export type OptionType =
+  | { readonly kind: "text" | "flag" | "duration" | "scalar" }
+  /** The name of a part of the record, such as `json.id`. */
+  | { readonly kind: "part" }
+  | { readonly kind: "integer"; readonly min: number; readonly max: number }
+  | { readonly kind: "choice"; readonly names: readonly string[] }
+  | { readonly kind: "list" | "mapping"; readonly item: OptionType }
+  | GroupType;
+
+export interface GroupType {
+  readonly kind: "group";
+  readonly fields: Fields;
+}
+
+/** An option that has a name in a group. */
+export interface Field<T = unknown> extends Option<T>, Unset<T> {
+  /** Whole sentences, with code in backticks and without links. */
+  readonly help: string;
+  readonly required: boolean;
+  readonly secret?: boolean;
+}
+
+/** Describes an option that is left out. */
+interface Unset<T> {
+  /** The value that applies, as a file would have it. */
+  readonly default?: string | number | boolean;
+  /** Describes a default that is no such value: "the record's key". @default "none" */
+  readonly unset?: string;
+  /** Without `default`, the driver gets this value in place of undefined. */
+  readonly readAs?: T;
+}
+
+export type Fields = { readonly [name: string]: Field };
+
+export interface Group<T> extends Option<T> {
+  readonly type: GroupType;
+}
 
 /** The type that an option is read as. */
 export type ValueOf<O> = O extends Option<infer T> ? T : never;
 
-/** An option that must be set. `parse` returns undefined for a value that breaks the rule. */
+export type ValuesOf<F extends Fields> = {
+  readonly [Name in keyof F]: ReturnType<F[Name]["read"]>;
+};
+
+export function required<T>(option: Option<T>, help: string): Field<T> {
+  return { ...option, help, required: true };
+}
+
+export function optional<T>(
+  option: Option<T>,
+  help: string,
+  absent:
+    | { readonly default: string | number | boolean }
+    | { readonly unset?: string; readonly readAs: NoInfer<T> },
+): Field<T>;
+export function optional<T>(
+  option: Option<T>,
+  help: string,
+  absent?: { readonly unset: string },
+): Field<T | undefined>;
+export function optional<T>(
+  { type, read }: Option<T>,
+  help: string,
+  absent: Unset<T> = {},
+): Field<T | undefined> {
+  return {
+    ...absent,
+    type,
+    help,
+    required: false,
+    read: (value = absent.default, path, faults) =>
+      value === undefined ? absent.readAs : read(value, path, faults),
+  };
+}
+
+/** Marks a value that belongs in `${env:…}` or `${file:…}`. Its faults do not show it. */
+export function secret<T>(field: Field<T>): Field<T> {
+  return {
+    ...field,
+    secret: true,
+    read: (value, path, faults) => {
+      const own = new Faults();
+      const found = field.read(value, path, own);
+      for (const fault of own.list()) {
+        faults.addDescription(fault.field, withoutValue(fault.description));
+      }
+      return found;
+    },
+  };
+}
+
+/** The rule in the description of a fault. */
+export function withoutValue(description: string): string {
+  return description.replace(/, found .*/s, "");
+}
+
+/** `parse` returns undefined for a value that breaks the rule. */
 export function parsed<T>(
   rule: string,
   parse: (value: unknown) => T | undefined,
+  type: OptionType = { kind: "text" },
 ): Option<T> {
+  return { type, read: reader(rule, parse) };
+}
+
+function reader<T>(
+  rule: string,
+  parse: (value: unknown) => T | undefined,
+): Option<T>["read"] {
   return (value, path, faults) => {
     const found = value === undefined ? undefined : parse(value);
     if (value === undefined) {
@@ -27,6 +136,22 @@ export function parsed<T>(
       faults.add(path, rule, withoutPassword(value));
     }
     return found as T;
+  };
+}
+
+/** Adds a check, which runs only if the value is valid by the option's own rules. */
+export function checked<T>(
+  { type, read }: Option<T>,
+  check: (value: T, path: string, faults: Faults) => void,
+): Option<T> {
+  return {
+    type,
+    read: (value, path, faults) => {
+      const before = faults.count;
+      const found = read(value, path, faults);
+      if (faults.count === before) check(found, path, faults);
+      return found;
+    },
   };
 }
 
@@ -83,12 +208,14 @@ export function integer(min: number, max: number): Option<number> {
         value >= min && value <= max
         ? value
         : undefined,
+    { kind: "integer", min, max },
   );
 }
 
 export const flag: Option<boolean> = parsed(
   "must be true or false",
   (value) => typeof value === "boolean" ? value : undefined,
+  { kind: "flag" },
 );
 
 export function choice<const T extends string>(
@@ -97,6 +224,7 @@ export function choice<const T extends string>(
   return parsed(
     `must be one of ${names.join(", ")}`,
     (value) => names.find((name) => name === value),
+    { kind: "choice", names },
   );
 }
 
@@ -107,33 +235,25 @@ export function duration(minMs: number, maxMs: number): Option<number> {
     return typeof ms === "number" && ms >= minMs && ms <= maxMs
       ? ms
       : undefined;
-  });
+  }, { kind: "duration" });
 }
 
-/** An option that may be left out. */
-export function optional<T>(option: Option<T>): Option<T | undefined>;
-export function optional<T>(option: Option<T>, fallback: NoInfer<T>): Option<T>;
-export function optional<T>(
-  option: Option<T>,
-  fallback?: T,
-): Option<T | undefined> {
-  return (value, path, faults) =>
-    value === undefined ? fallback : option(value, path, faults);
-}
-
-const anyList = parsed<readonly unknown[]>(
+const anyList = reader<readonly unknown[]>(
   "must be a list that is not empty",
   (value) => Array.isArray(value) && value.length > 0 ? value : undefined,
 );
 
 export function list<T>(item: Option<T>): Option<readonly T[]> {
-  return (value, path, faults) =>
-    anyList(value, path, faults)?.map((each, at) =>
-      item(each, `${path}[${at}]`, faults)
-    );
+  return {
+    type: { kind: "list", item: item.type },
+    read: (value, path, faults) =>
+      anyList(value, path, faults)?.map((each, at) =>
+        item.read(each, `${path}[${at}]`, faults)
+      ),
+  };
 }
 
-const anyMapping = parsed<ReadonlyMap<string, unknown>>(
+const anyMapping = reader<ReadonlyMap<string, unknown>>(
   "must be a mapping",
   (value) =>
     typeof value === "object" && value !== null && !Array.isArray(value)
@@ -143,17 +263,17 @@ const anyMapping = parsed<ReadonlyMap<string, unknown>>(
 
 /** A mapping whose names the user chooses, such as headers or columns. */
 export function mapping<T>(item: Option<T>): Option<ReadonlyMap<string, T>> {
-  return (value, path, faults) =>
-    new Map(
-      Array.from(anyMapping(value, path, faults) ?? [], ([name, each]) => [
-        name,
-        item(each, `${path}[${JSON.stringify(name)}]`, faults),
-      ]),
-    );
+  return {
+    type: { kind: "mapping", item: item.type },
+    read: (value, path, faults) =>
+      new Map(
+        Array.from(anyMapping(value, path, faults) ?? [], ([name, each]) => [
+          name,
+          item.read(each, `${path}[${JSON.stringify(name)}]`, faults),
+        ]),
+      ),
+  };
 }
-
-type Fields = { readonly [name: string]: Option<unknown> };
-type Group<F extends Fields> = { readonly [Name in keyof F]: ValueOf<F[Name]> };
 
 /**
  * A mapping with fixed names. `conflict` describes options that do not fit together. It is called
@@ -161,10 +281,10 @@ type Group<F extends Fields> = { readonly [Name in keyof F]: ValueOf<F[Name]> };
  */
 export function group<F extends Fields>(
   fields: F,
-  conflict?: (options: Group<F>) => string | undefined,
-): Option<Group<F>> {
+  conflict?: (options: ValuesOf<F>) => string | undefined,
+): Group<ValuesOf<F>> {
   const known = Object.keys(fields);
-  return (value, path, faults) => {
+  const read: Option<ValuesOf<F>>["read"] = (value, path, faults) => {
     const before = faults.count;
     const given = anyMapping(value, path, faults);
     if (given === undefined) return given;
@@ -175,14 +295,19 @@ export function group<F extends Fields>(
     }
     const options = Object.fromEntries(known.map((name) => [
       name,
-      fields[name]!(given.get(name) ?? undefined, `${path}.${name}`, faults),
-    ])) as Group<F>;
+      fields[name]!.read(
+        given.get(name) ?? undefined,
+        `${path}.${name}`,
+        faults,
+      ),
+    ])) as ValuesOf<F>;
     const description = faults.count === before
       ? conflict?.(options)
       : undefined;
     if (description !== undefined) faults.addDescription(path, description);
     return options;
   };
+  return { type: { kind: "group", fields }, read };
 }
 
 /** Describes a name that is not known, with the nearest known one. */

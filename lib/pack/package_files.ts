@@ -27,9 +27,9 @@ export function readSource(path: string): string {
   return Deno.readTextFileSync(resolve(checkout, path));
 }
 
-/** The modules that Deno does not find by itself: entries of Workers, and drivers with a library. */
+/** The modules that Deno does not find by itself: entries of Workers, and drivers. */
 export function lateModules(): string[] {
-  const url = /(?:new URL|withLibrary)\(\s*"(\.[^"]+\.ts)"/g;
+  const url = /new URL\(\s*"(\.[^"]+\.ts)"/g;
   return sourceFiles().flatMap((path) =>
     Array.from(
       readSource(path).matchAll(url),

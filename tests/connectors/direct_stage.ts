@@ -7,9 +7,9 @@ import type {
   Reader,
   ReadEvent,
   SinkDriver,
-  Spec,
   StageContext,
 } from "../../lib/connector/contract.ts";
+import type { Spec } from "../../lib/connector/definition.ts";
 import { Faults } from "../../lib/records/pipeline/faults.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { batchOf, recordsOf } from "../fixtures/batches.ts";
@@ -22,7 +22,7 @@ export const textOf = (bytes?: Uint8Array): string =>
 /** Reads valid options as they stand in a pipeline file. */
 export function optionsOf<T>(spec: Spec<T>, given: object): T {
   const faults = new Faults();
-  const options = spec.options(given, "options", faults);
+  const options = spec.options.read(given, "options", faults);
   assertEquals(faults.list(), []);
   return options;
 }

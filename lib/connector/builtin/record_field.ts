@@ -6,7 +6,7 @@ import type { Record } from "../../../proto/messages/common.ts";
 import { writeTimestamp } from "../../../proto/time_text.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
-import { mapping, type Option, parsed } from "../option.ts";
+import { checked, mapping, type Option, parsed } from "../option.ts";
 
 /**
  * Reads a part of a record as a value for `JSON.stringify`. Undefined if the record does not have
@@ -35,21 +35,17 @@ export const recordField: Option<RecordField> = parsed(
     [...plainFields.keys()].join(", ")
   }`,
   (name) => typeof name === "string" ? fieldNamed(name) : undefined,
+  { kind: "part" },
 );
 
 /** Columns or fields, each with the part of the record that it gets. */
-export const recordFields: Option<ReadonlyMap<string, RecordField>> = (
-  value,
-  path,
-  faults,
-) => {
-  const before = faults.count;
-  const fields = mapping(recordField)(value, path, faults);
-  if (fields.size === 0 && faults.count === before) {
+export const recordFields: Option<ReadonlyMap<string, RecordField>> = checked(
+  mapping(recordField),
+  ({ size }, path, faults) => {
+    if (size > 0) return;
     faults.addDescription(path, "must have at least one name, found none");
-  }
-  return fields;
-};
+  },
+);
 
 export function fieldNamed(name: string): RecordField | undefined {
   const [, part, rest] = /^(json|metadata)\.(.+)$/.exec(name) ?? [];

@@ -2,15 +2,15 @@
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
 import type { ConnectorSettings } from "../../records/pipeline/types.ts";
-import { specs } from "../builtin/specs.ts";
-import type { Spec } from "../contract.ts";
-import { unknownName } from "../option.ts";
+import { connectorNamed, connectors } from "../builtin/connectors.ts";
+import { namesOf, type Spec } from "../definition.ts";
+import { unknownName, withoutValue } from "../option.ts";
 import { type Secrets, withSecrets } from "./secret_references.ts";
 
 export type NamedConnector = Omit<ConnectorSettings, "kind">;
 
 export function specOf({ name, role }: NamedConnector): Spec | undefined {
-  return Object.hasOwn(specs, name) ? specs[name]![role] : undefined;
+  return connectorNamed(name)?.[role];
 }
 
 /** Reads the options of the connector at `path`. Without `secrets`, references stay as they are. */
@@ -24,7 +24,7 @@ export function readOptions(
   const at = `${path}.${name}`;
   const spec = specOf(connector);
   if (spec === undefined) {
-    const names = Object.keys(specs);
+    const names = connectors.flatMap(namesOf).sort();
     const edge = role === "sink" ? "an edge" : "no edge";
     return faults.addDescription(
       at,
@@ -39,7 +39,7 @@ export function readOptions(
   } catch {
     return faults.add(`${path}.options`, "must be a JSON object", options);
   }
-  return spec.options(value, at, faults);
+  return spec.options.read(value, at, faults);
 }
 
 /** The options of a stored pipeline. Throws FailedPrecondition, without the values. */
@@ -51,7 +51,7 @@ export function resolvedOptions(
   const options = readOptions(connector, "connector", faults, secrets);
   if (faults.none) return options;
   const rules = faults.list().map(({ field, description }) =>
-    `${field} ${description.replace(/, found .*/s, "")}`
+    `${field} ${withoutValue(description)}`
   );
   throw new ConveyorError(Code.FailedPrecondition, rules.join("; "));
 }

@@ -1,9 +1,8 @@
 /** Runs a driver inside of its Worker, as a service of the kit without a server. */
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import type { Log, LogFields } from "../../base/log.ts";
-import { sinkDrivers, sourceDrivers } from "../builtin/drivers.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
-import { resolvedOptions } from "./connector_options.ts";
+import { resolvedOptions, specOf } from "./connector_options.ts";
 import type { Driver, Listener, StageContext } from "../contract.ts";
 import type { OpenSink, Reader } from "../record_contract.ts";
 import type { Link } from "./link.ts";
@@ -44,10 +43,9 @@ export class DriverHost implements WorkerCalls {
   }
 
   async load(setup: WorkerSetup): Promise<void> {
-    const { name, role, secrets, pipelineId, stageId, nodeId } = setup;
-    const drivers = role === "sink" ? sinkDrivers : sourceDrivers;
+    const { secrets, pipelineId, stageId, nodeId } = setup;
     this.#loaded = {
-      driver: (await drivers[name]!()).driver as Loaded["driver"],
+      driver: (await specOf(setup)!.load()).driver as Loaded["driver"],
       options: resolvedOptions(setup, secrets),
       stage: { pipelineId, stageId, nodeId, log: logOf(this.#router) },
       hide: secretHider(secrets),

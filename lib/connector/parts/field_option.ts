@@ -4,23 +4,19 @@ import {
   plainFieldNames,
   type RecordField,
 } from "../../data/field.ts";
-import { mapping, type Option, parsed } from "../option.ts";
+import { checked, mapping, type Option, parsed } from "../option.ts";
 
 export const recordField: Option<RecordField> = parsed(
   `must be json.PATH, metadata.NAME, or one of ${plainFieldNames.join(", ")}`,
   (name) => typeof name === "string" ? fieldNamed(name) : undefined,
+  { kind: "part" },
 );
 
 /** Columns or fields, each with the part of the record that it gets. */
-export const recordFields: Option<ReadonlyMap<string, RecordField>> = (
-  value,
-  path,
-  faults,
-) => {
-  const before = faults.count;
-  const fields = mapping(recordField)(value, path, faults);
-  if (fields.size === 0 && faults.count === before) {
+export const recordFields: Option<ReadonlyMap<string, RecordField>> = checked(
+  mapping(recordField),
+  ({ size }, path, faults) => {
+    if (size > 0) return;
     faults.addDescription(path, "must have at least one name, found none");
-  }
-  return fields;
-};
+  },
+);

@@ -1,16 +1,19 @@
 /** The options that all HTTP connectors share. */
 import {
   address,
+  checked,
+  type Field,
   group,
   integer,
   mapping,
-  type Option,
   optional,
+  required,
+  secret,
   text,
-  type ValueOf,
+  type ValuesOf,
 } from "../option.ts";
 import { requestBytes, requestBytesMax } from "../limits.ts";
-import { loginConflict, type loginFields } from "./login_option.ts";
+import { loginConflict, loginFields } from "./login_option.ts";
 import { pem, tls } from "./tls_option.ts";
 
 export const httpUrl = text(
@@ -28,21 +31,45 @@ export const headerValue = text(
   (value) => /^[ -~]+$/.test(value),
 );
 
-const headers: Option<ReadonlyMap<string, string>> = (value, path, faults) => {
-  const found = mapping(headerValue)(value, path, faults);
-  for (const name of found.keys()) headerName(name, path, faults);
-  return found;
+const headers = checked(mapping(headerValue), (found, path, faults) => {
+  for (const name of found.keys()) headerName.read(name, path, faults);
+});
+
+export function headersField(help: string): ClientFields["headers"] {
+  return optional(headers, help, { readAs: new Map() });
+}
+
+export const httpsField = optional(
+  tls,
+  "Certificates for a URL with `https://`.",
+);
+
+/** The options of a client, with the help that differs between connectors. */
+export function clientFields(
+  help: { readonly url: string; readonly headers: string },
+): ClientFields {
+  return {
+    url: required(httpUrl, help.url),
+    headers: headersField(help.headers),
+    tls: httpsField,
+  };
+}
+
+type ClientFields = {
+  readonly url: Field<string>;
+  readonly headers: Field<ReadonlyMap<string, string>>;
+  readonly tls: typeof httpsField;
 };
 
-export const clientFields = {
-  url: httpUrl,
-  headers: optional(headers, new Map()),
-  tls: optional(tls),
+export const basicLoginFields = {
+  ...loginFields,
+  username: {
+    ...loginFields.username,
+    help: "The user for basic authentication.",
+  },
 };
 
-export type ClientOptions = ValueOf<
-  ReturnType<typeof group<typeof clientFields & typeof loginFields>>
->;
+export type ClientOptions = ValuesOf<ClientFields & typeof loginFields>;
 
 export function clientConflict(options: ClientOptions): string | undefined {
   return loginConflict(options) ?? tlsConflict(options.url, options.tls);
@@ -59,8 +86,23 @@ export function tlsConflict(
 }
 
 export const listenFields = {
-  listen: address,
-  token: optional(headerValue),
-  tls: optional(group({ cert: pem, key: pem })),
-  max_bytes: optional(integer(1, requestBytesMax), requestBytes),
+  listen: required(
+    address,
+    "The `host:port`. Each router of a cluster listens on it.",
+  ),
+  token: secret(
+    optional(headerValue, "Requests need `Authorization: Bearer TOKEN`."),
+  ),
+  tls: optional(
+    group({
+      cert: required(pem, "The server's certificate, as PEM text."),
+      key: secret(required(pem, "The key of `cert`, as PEM text.")),
+    }),
+    "Turns TLS on.",
+  ),
+  max_bytes: optional(
+    integer(1, requestBytesMax),
+    "The largest request body, before and after gzip.",
+    { default: requestBytes },
+  ),
 };

@@ -1,9 +1,11 @@
 /** The options `username` and `password` of connectors. */
-import { optional, text } from "../option.ts";
+import { optional, secret, text } from "../option.ts";
 
 export const loginFields = {
-  username: optional(text()),
-  password: optional(text("must be a text", () => true)),
+  username: optional(text(), "The user to log in as."),
+  password: secret(
+    optional(text("must be a text", () => true), "The password of the user."),
+  ),
 };
 
 export function loginConflict(

@@ -7,11 +7,6 @@ import {
 } from "../../../clients/ctl/pipeline_file.ts";
 import { writeForm } from "../../../clients/ctl/write_form.ts";
 import { ConveyorError } from "../../../lib/base/errors.ts";
-import {
-  sinkDrivers,
-  sourceDrivers,
-} from "../../../lib/connector/builtin/drivers.ts";
-import { specs } from "../../../lib/connector/builtin/specs.ts";
 import { inFolder } from "../../fixtures/in_folder.ts";
 
 function faultsOf(text: string): string[] {
@@ -89,15 +84,6 @@ edges: [a > b]`),
       'f:7: edges[0] must be a mapping, or stages such as "a -> b", found "a > b"',
     ],
   );
-});
-
-Deno.test("every connector that a file can name has a driver", () => {
-  for (const [name, { source, sink }] of Object.entries(specs)) {
-    assertEquals([name in sourceDrivers, name in sinkDrivers], [
-      !!source,
-      !!sink,
-    ], name);
-  }
 });
 
 Deno.test("a fault in a short form is reported once, at the field that the file has", () => {

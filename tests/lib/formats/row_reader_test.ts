@@ -3,7 +3,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { seededRandom } from "../../../lib/base/random.ts";
 import { fileSource } from "../../../lib/connector/builtin/file/definition.ts";
 import type { Position } from "../../../lib/formats/line_splitter.ts";
-import type { Format } from "../../../lib/connector/builtin/format/options.ts";
+import type { Format } from "../../../lib/formats/format.ts";
 import type { Row } from "../../../lib/formats/row.ts";
 import { RowReader } from "../../../lib/formats/row_reader.ts";
 import { csvRowLinesMax, lineBytesMax } from "../../../lib/connector/limits.ts";

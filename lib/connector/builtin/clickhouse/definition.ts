@@ -1,39 +1,67 @@
-/** The options of `clickhouse`. */
-import type { Spec } from "../../contract.ts";
+/** Defines `clickhouse`. */
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import {
   group,
   hostOf,
   mapping,
   optional,
   parsed,
+  required,
   text,
   type ValueOf,
 } from "../../option.ts";
 import { bulkBatch } from "../../parts/bulk_batch.ts";
-import { clientConflict, clientFields } from "../../parts/http_options.ts";
-import { loginFields } from "../../parts/login_option.ts";
-import { recordFields } from "../record_field.ts";
+import {
+  basicLoginFields,
+  clientConflict,
+  clientFields,
+} from "../../parts/http_options.ts";
+import { recordFields } from "../../parts/field_option.ts";
 
 const setting = parsed(
   "must be a text, a number, true or false",
   (value) => typeof value === "object" ? undefined : String(value),
+  { kind: "scalar" },
 );
 
 const options = group({
-  ...clientFields,
-  ...loginFields,
-  database: optional(text(), "default"),
-  table: text(),
-  columns: optional(recordFields),
-  id_column: optional(text()),
-  settings: optional(mapping(setting), new Map()),
+  ...clientFields({
+    url: "The URL of the HTTP port.",
+    headers: "Further headers of each request.",
+  }),
+  ...basicLoginFields,
+  database: optional(text(), "The database of the table.", {
+    default: "default",
+  }),
+  table: required(text(), "An existing table."),
+  columns: optional(
+    recordFields,
+    "The value of each column: `{ total: json.order.total, at: event_time, body: text }`.",
+    { unset: "the fields of the payload" },
+  ),
+  id_column: optional(
+    text(),
+    "A `String` column that gets the idempotency key.",
+  ),
+  settings: optional(
+    mapping(setting),
+    "Settings of the queries: `{ insert_quorum: 2 }`.",
+    { readAs: new Map() },
+  ),
 }, (options) => clientConflict(options));
 
 export type ClickHouseOptions = ValueOf<typeof options>;
 
 export const clickHouseSink: Spec<ClickHouseOptions> = {
   options,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses: ({ url }) => ({ hosts: [hostOf(url)] }),
   // Each insert makes a part on the server's disk, so inserts must be few and large.
   batch: () => bulkBatch(1_000),
+};
+
+export const clickhouse: Connector = {
+  name: "clickhouse",
+  summary: "Inserts rows into a ClickHouse table.",
+  sink: clickHouseSink,
 };

@@ -6,7 +6,7 @@ import type { SinkDriver } from "../../record_contract.ts";
 import { documentIdBytesMax } from "../../limits.ts";
 import { nameFor, timePlaceholder } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";
-import { mediaTypes } from "../format/options.ts";
+import { mediaTypes } from "../../../formats/format.ts";
 import { joinRows, jsonLine, payloadObject } from "../format/row_writer.ts";
 import {
   type Answer,

@@ -1,33 +1,42 @@
-/** The options of `file`. */
+/** Defines `file`. */
 import { dirname } from "node:path";
-import type { Spec } from "../../contract.ts";
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import {
   choice,
   duration,
   flag,
   group,
   optional,
+  required,
   text,
   type ValueOf,
 } from "../../option.ts";
 import { bulkBatch } from "../../parts/bulk_batch.ts";
+import { type Format, formatOfName, formats } from "../../../formats/format.ts";
 import {
   columnsConflict,
-  type Format,
-  formatOfName,
-  formats,
   readFields,
   writeFields,
-} from "../format/options.ts";
+} from "../../parts/format_options.ts";
 
 const sourceOptions = group({
-  path: text(
-    "must be the path of a file, with * only after the last /",
-    (path) => /[^/]$/.test(path) && !dirname(path).includes("*"),
+  path: required(
+    text(
+      "must be the path of a file, with * only after the last /",
+      (path) => /[^/]$/.test(path) && !dirname(path).includes("*"),
+    ),
+    "A file. `*` in its name stands for any text, but matches no hidden file.",
   ),
-  follow: optional(flag, false),
-  last_line_after: optional(duration(0, 86_400_000), Infinity),
-  format: optional(choice(...formats)),
+  follow: optional(
+    flag,
+    "`true` waits for new lines and files. `false` reads what is new when the stage starts, and nothing later.",
+    { default: false },
+  ),
+  last_line_after: optional(
+    duration(0, 86_400_000),
+    "With `follow`, a last line without a line end is taken after this time without a change, such as `5s`.",
+    { unset: "never", readAs: Infinity },
+  ),
   ...readFields,
 });
 
@@ -35,15 +44,24 @@ export type FileSourceOptions = ValueOf<typeof sourceOptions>;
 
 export const fileSource: Spec<FileSourceOptions> = {
   options: sourceOptions,
+  load: driverAt(new URL("./source.ts", import.meta.url)),
   // A rotated file has another name in the same folder. The file can be a link to another folder.
   uses: ({ path }) => ({ paths: [dirname(path), path] }),
 };
 
 const sinkOptions = group({
-  folder: optional(text()),
-  path: optional(text()),
-  format: optional(choice(...formats)),
-  gzip: optional(flag, false),
+  folder: optional(
+    text(),
+    "Each batch becomes a new file in this folder. Set either `folder` or `path`.",
+  ),
+  path: optional(
+    text(),
+    "Each batch is appended to this file, which may be rotated.",
+  ),
+  format: optional(choice(...formats), "The format of the files.", {
+    unset: "`jsonl`, or by the name in `path`",
+  }),
+  gzip: optional(flag, "Compresses the files in `folder`.", { default: false }),
   ...writeFields,
 }, (options) => {
   if ((options.folder === undefined) === (options.path === undefined)) {
@@ -57,10 +75,18 @@ export type FileSinkOptions = ValueOf<typeof sinkOptions>;
 
 export const fileSink: Spec<FileSinkOptions> = {
   options: sinkOptions,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses: (options) => ({
     paths: [sinkFolder(options), ...options.path ? [options.path] : []],
   }),
   batch: ({ folder }) => folder === undefined ? {} : bulkBatch(1_000),
+};
+
+export const file: Connector = {
+  name: "file",
+  summary: "Follows files or reads them once, and writes files.",
+  source: fileSource,
+  sink: fileSink,
 };
 
 export function sinkFolder({ folder, path }: FileSinkOptions): string {

@@ -8,7 +8,7 @@ import type { CursorRecord } from "../../kit/cursor_record.ts";
 import type { StageContext } from "../../contract.ts";
 import { fileCheckBytes, fileQuietMs, readChunkBytes } from "../../limits.ts";
 import { FileRecords } from "../../parts/file_records.ts";
-import { formatOfName } from "../format/options.ts";
+import { formatOfName } from "../../../formats/format.ts";
 import type { Row } from "../../../formats/row.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import {

@@ -5,7 +5,7 @@ import { systemClock } from "../../../base/clock.ts";
 import type { StageContext } from "../../contract.ts";
 import type { SinkDriver } from "../../record_contract.ts";
 import { digest } from "../../parts/digest.ts";
-import { extensionOf } from "../format/options.ts";
+import { extensionOf } from "../../../formats/format.ts";
 import { joinRows, rowWriter } from "../../../formats/row_writer.ts";
 import { writeEncoded } from "../write_encoded.ts";
 import { diskError, ifFound, readAt, writeAll } from "./disk.ts";

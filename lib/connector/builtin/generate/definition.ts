@@ -1,5 +1,5 @@
-/** The options of `generate`. */
-import type { Spec } from "../../contract.ts";
+/** Defines `generate`. */
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import { group, integer, optional, text, type ValueOf } from "../../option.ts";
 
 export const placeholder = /\{\{(\w+)\}\}/g;
@@ -17,16 +17,36 @@ const template = text(
 );
 
 const options = group({
-  rate: optional(integer(1, 10_000_000), 1),
-  count: optional(integer(1, Number.MAX_SAFE_INTEGER), Infinity),
-  template: optional(template, '{"n":{{n}},"time":"{{time}}"}'),
-  key: optional(template, ""),
-  record_type: optional(text(), ""),
+  rate: optional(integer(1, 10_000_000), "Records a second.", { default: 1 }),
+  count: optional(
+    integer(1, Number.MAX_SAFE_INTEGER),
+    "Records in all, over restarts and updates.",
+    { unset: "no end", readAs: Infinity },
+  ),
+  template: optional(
+    template,
+    "The payload, with `{{n}}`, `{{time}}`, `{{uuid}}` and `{{random}}` (0 to 999).",
+    { default: '{"n":{{n}},"time":"{{time}}"}' },
+  ),
+  key: optional(template, "The key, with the placeholders of `template`.", {
+    readAs: "",
+  }),
+  record_type: optional(text(), "The type of all records.", {
+    unset: "empty",
+    readAs: "",
+  }),
 });
 
 export type GenerateOptions = ValueOf<typeof options>;
 
 export const generateSource: Spec<GenerateOptions> = {
   options,
+  load: driverAt(new URL("./source.ts", import.meta.url)),
   uses: () => ({}),
+};
+
+export const generate: Connector = {
+  name: "generate",
+  summary: "Makes records from a template.",
+  source: generateSource,
 };

@@ -1,5 +1,5 @@
-/** The options of `http`. */
-import type { Spec } from "../../contract.ts";
+/** Defines `http`. */
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import {
   choice,
   group,
@@ -7,17 +7,19 @@ import {
   integer,
   list,
   optional,
+  required,
+  secret,
   text,
   type ValueOf,
 } from "../../option.ts";
+import { formats } from "../../../formats/format.ts";
 import {
   columnsConflict,
-  formats,
   readFields,
   writeFields,
-} from "../format/options.ts";
-import { loginFields } from "../../parts/login_option.ts";
+} from "../../parts/format_options.ts";
 import {
+  basicLoginFields,
   clientConflict,
   clientFields,
   headerName,
@@ -28,31 +30,77 @@ const format = choice("raw", "json", ...formats);
 
 const sourceOptions = group({
   ...listenFields,
-  path: optional(text(
-    'must be a path such as "/orders"',
-    (path) => /^\/[!-~]*$/.test(path) && !/[?#]/.test(path),
-  )),
-  signature: optional(group({ header: headerName, secret: text() })),
-  id_header: optional(headerName, "Idempotency-Key"),
-  keep_headers: optional(list(headerName), []),
-  format: optional(format),
+  path: optional(
+    text(
+      'must be a path such as "/orders"',
+      (path) => /^\/[!-~]*$/.test(path) && !/[?#]/.test(path),
+    ),
+    "The only path that is accepted.",
+    { unset: "any" },
+  ),
+  signature: optional(
+    group({
+      header: required(
+        headerName,
+        "The header with the HMAC, in hex or base64, with or without `sha256=`.",
+      ),
+      secret: secret(required(text(), "The key of the HMAC.")),
+    }),
+    "Requests need the HMAC-SHA256 of their body.",
+  ),
+  id_header: optional(
+    headerName,
+    "Requests with the same value of this header, path and body get the same idempotency keys.",
+    { default: "Idempotency-Key" },
+  ),
+  keep_headers: optional(
+    list(headerName),
+    "Headers to copy into the metadata, in lower case.",
+    { readAs: [] },
+  ),
   ...readFields,
+  format: optional(
+    format,
+    "With `raw`, the body is one record. With `json`, each element of an array is one.",
+    { unset: "by `Content-Type`" },
+  ),
 });
 
 export type HttpSourceOptions = ValueOf<typeof sourceOptions>;
 
 export const httpSource: Spec<HttpSourceOptions> = {
   options: sourceOptions,
+  load: driverAt(new URL("./source.ts", import.meta.url)),
   uses: ({ listen }) => ({ hosts: [listen] }),
 };
 
 const sinkOptions = group({
-  ...clientFields,
-  ...loginFields,
-  method: optional(choice("POST", "PUT", "PATCH"), "POST"),
-  format: optional(format, "raw"),
-  dead_letter_statuses: optional(list(integer(400, 599)), []),
-  concurrency: optional(integer(1, 256), 1),
+  ...clientFields({
+    url: "The URL that gets the requests.",
+    headers:
+      'Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. `raw` is sent as `application/json` unless `Content-Type` is set.',
+  }),
+  ...basicLoginFields,
+  method: optional(
+    choice("POST", "PUT", "PATCH"),
+    "The method of the requests.",
+    { default: "POST" },
+  ),
+  format: optional(
+    format,
+    "`raw` makes a request for each payload, and the others for each batch. `json` is an array.",
+    { default: "raw" },
+  ),
+  dead_letter_statuses: optional(
+    list(integer(400, 599)),
+    "Further statuses that blame the record, such as `[500]` for a server that fails on bad input.",
+    { readAs: [] },
+  ),
+  concurrency: optional(
+    integer(1, 256),
+    "`raw` requests at a time, in no order. To keep the order of each key, use the stage's `parallelism`.",
+    { default: 1 },
+  ),
   ...writeFields,
 }, (options) => clientConflict(options) ?? columnsConflict(options));
 
@@ -60,5 +108,13 @@ export type HttpSinkOptions = ValueOf<typeof sinkOptions>;
 
 export const httpSink: Spec<HttpSinkOptions> = {
   options: sinkOptions,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses: ({ url }) => ({ hosts: [hostOf(url)] }),
+};
+
+export const http: Connector = {
+  name: "http",
+  summary: "Receives webhooks, and sends requests to a URL.",
+  source: httpSource,
+  sink: httpSink,
 };

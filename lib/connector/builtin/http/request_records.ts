@@ -7,7 +7,11 @@ import { messageOf, quote } from "../../../base/errors.ts";
 import { readChunkBytes } from "../../../formats/limits.ts";
 import { recordsAtOnceMax, requestBytesMax } from "../../limits.ts";
 import { digest } from "../../parts/digest.ts";
-import { type Format, isEncoding, mediaTypes } from "../format/options.ts";
+import {
+  type Format,
+  isEncoding,
+  mediaTypes,
+} from "../../../formats/format.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import { payloadJson } from "../record_field.ts";
 import type { HttpSourceOptions } from "./definition.ts";

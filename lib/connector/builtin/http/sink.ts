@@ -4,7 +4,7 @@ import type { Record } from "../../../../proto/messages/common.ts";
 import { Code } from "../../../base/errors.ts";
 import type { OpenSink, SinkDriver } from "../../record_contract.ts";
 import { digest } from "../../parts/digest.ts";
-import { mediaTypes } from "../format/options.ts";
+import { mediaTypes } from "../../../formats/format.ts";
 import { joinRows, rowWriter } from "../../../formats/row_writer.ts";
 import { type Deadline, deadlineOf, sendEach } from "../sink_requests.ts";
 import { writeEncoded } from "../write_encoded.ts";

@@ -1,5 +1,5 @@
-/** The options of the durable buffer `jetstream`. Its sink writes the stream, and its source reads it. */
-import type { Spec } from "../../contract.ts";
+/** Defines the durable buffer `jetstream`. Its sink writes the stream, and its source reads it. */
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import {
   flag,
   group,
@@ -7,6 +7,7 @@ import {
   integer,
   list,
   optional,
+  required,
   url,
   type ValueOf,
 } from "../../option.ts";
@@ -19,27 +20,51 @@ import {
 import {
   connectionConflict,
   connectionFields,
+  natsLibraries,
   streamName,
 } from "../nats/definition.ts";
 
 const options = group({
   ...connectionFields,
-  stream: streamName,
-  partitions: optional(integer(1, bufferPartitionsMax), 4),
-  replicas: optional(integer(1, 5)),
+  stream: required(
+    streamName,
+    "A name that no other pipeline, cluster or program uses.",
+  ),
+  partitions: optional(
+    integer(1, bufferPartitionsMax),
+    "Partitions for each source stage. The routers share them.",
+    { default: 4 },
+  ),
+  replicas: optional(
+    integer(1, 5),
+    "Copies of the stream. The default applies only when the stream is created.",
+    { unset: "3 with three or more `servers`, else 1" },
+  ),
   max_bytes: optional(
     integer(2 * bufferMessageBytes, Number.MAX_SAFE_INTEGER),
-    bufferStreamBytes,
+    "The size of the stream. An update can raise it, but not lower it.",
+    { default: bufferStreamBytes },
   ),
-  monitoring: optional(list(url("http", "https")), []),
-  id_metadata: optional(flag, false),
-  drain: optional(flag, false),
+  monitoring: optional(
+    list(url("http", "https")),
+    "URLs of the monitoring ports. Unless they show `sync_interval: always`, `apply` and the log warn.",
+    { readAs: [] },
+  ),
+  id_metadata: optional(
+    flag,
+    "Adds the metadata `conveyor.source_id`, `conveyor.partition` and `conveyor.sequence`.",
+    { default: false },
+  ),
+  drain: optional(flag, "Sources wait, and the stages empty the stream.", {
+    default: false,
+  }),
 }, (options) => connectionConflict(options));
 
 export type BufferOptions = ValueOf<typeof options>;
 
 export const bufferReader: Spec<BufferOptions> = {
   options,
+  load: driverAt(new URL("./source.ts", import.meta.url)),
   uses: ({ servers, monitoring }) => ({
     hosts: [...servers, ...monitoring.map((each) => hostOf(each))],
   }),
@@ -47,9 +72,18 @@ export const bufferReader: Spec<BufferOptions> = {
 
 export const bufferWriter: Spec<BufferOptions> = {
   ...bufferReader,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
   creates: ({ stream }) => `stream "${stream}"`,
   batch: () => ({
     maxRecords: 4 * bufferMessageRecords,
     maxBytes: 4 * bufferMessageBytes,
   }),
+};
+
+export const jetstream: Connector = {
+  name: "jetstream",
+  summary: "Keeps the records of a pipeline in a NATS JetStream stream.",
+  libraries: natsLibraries,
+  source: bufferReader,
+  sink: bufferWriter,
 };

@@ -1,7 +1,12 @@
-/** The options of `kafka`. */
+/** Defines `kafka`. */
 import { readTimestamp } from "../../../../proto/time_text.ts";
 import { msOf } from "../../../base/wire_time.ts";
-import type { Spec, Uses } from "../../contract.ts";
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+  type Uses,
+} from "../../definition.ts";
 import {
   address,
   choice,
@@ -9,45 +14,79 @@ import {
   list,
   optional,
   parsed,
+  required,
+  secret,
   text,
   type ValueOf,
 } from "../../option.ts";
-import { recordField } from "../record_field.ts";
+import { recordField } from "../../parts/field_option.ts";
 import { tls } from "../../parts/tls_option.ts";
 
 const topic = {
-  brokers: list(address),
-  topic: text(
-    'must have 1 to 249 letters, digits, ".", "_" and "-"',
-    (text) => /^[\w.-]{1,249}$/.test(text),
+  brokers: required(
+    list(address),
+    "The `host:port` of brokers. One of them must answer.",
   ),
-  tls: optional(tls),
-  sasl: optional(group({
-    mechanism: choice("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"),
-    username: text(),
-    password: text(),
-  })),
+  topic: required(
+    text(
+      'must have 1 to 249 letters, digits, ".", "_" and "-"',
+      (text) => /^[\w.-]{1,249}$/.test(text),
+    ),
+    "The name of the topic.",
+  ),
+  tls: optional(tls, "Turns TLS on. `{}` is enough.", { unset: "no TLS" }),
+  sasl: optional(
+    group({
+      mechanism: required(
+        choice("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"),
+        "The mechanism of the login.",
+      ),
+      username: required(text(), "The user to log in as."),
+      password: secret(required(text(), "The password of the user.")),
+    }),
+    "A login.",
+    { unset: "no login" },
+  ),
 };
 
 const sourceOptions = group({
   ...topic,
-  since: optional(parsed(
-    'must be a time such as "2026-01-31T08:00:00Z"',
-    (value) =>
-      typeof value === "string" ? msOf(readTimestamp(value)) : undefined,
-  )),
-  tombstones: optional(choice("keep", "skip"), "keep"),
-  record_type: optional(text(), ""),
+  since: optional(
+    parsed(
+      'must be a time such as "2026-01-31T08:00:00Z"',
+      (value) =>
+        typeof value === "string" ? msOf(readTimestamp(value)) : undefined,
+    ),
+    'A partition without a cursor starts at this time: `"2026-01-31T08:00:00Z"`.',
+    { unset: "the oldest message" },
+  ),
+  tombstones: optional(
+    choice("keep", "skip"),
+    "`skip` drops messages without a value.",
+    { default: "keep" },
+  ),
+  record_type: optional(text(), "The type of all records.", {
+    unset: "empty",
+    readAs: "",
+  }),
 });
 
 const sinkOptions = group({
   ...topic,
-  key: optional(recordField),
+  key: optional(
+    recordField,
+    "The key of the message, such as `json.customer`.",
+    { unset: "the record's key" },
+  ),
   compression: optional(
     choice("none", "gzip", "snappy", "lz4", "zstd"),
-    "none",
+    "The compression of the messages. The source reads all of these.",
+    { default: "none" },
   ),
-  idempotency_header: optional(text()),
+  idempotency_header: optional(
+    text(),
+    "The name of a header for the idempotency key, in hex.",
+  ),
 });
 
 export type SourceOptions = ValueOf<typeof sourceOptions>;
@@ -56,9 +95,22 @@ export type TopicOptions = Pick<SinkOptions, keyof typeof topic>;
 
 export const kafkaSource: Spec<SourceOptions> = {
   options: sourceOptions,
+  load: driverAt(new URL("./source.ts", import.meta.url)),
   uses,
 };
-export const kafkaSink: Spec<SinkOptions> = { options: sinkOptions, uses };
+export const kafkaSink: Spec<SinkOptions> = {
+  options: sinkOptions,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
+  uses,
+};
+
+export const kafka: Connector = {
+  name: "kafka",
+  summary: "Reads and writes a Kafka topic.",
+  libraries: ["@platformatic/kafka"],
+  source: kafkaSource,
+  sink: kafkaSink,
+};
 
 function uses({ brokers }: TopicOptions): Uses {
   return { hosts: brokers };

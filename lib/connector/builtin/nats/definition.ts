@@ -1,32 +1,43 @@
-/** The options of `nats`. */
-import type { Spec } from "../../contract.ts";
+/** Defines `nats`. */
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import {
   address,
   group,
   list,
   optional,
+  required,
+  secret,
   text,
   type ValueOf,
+  type ValuesOf,
 } from "../../option.ts";
 import { natsSubjectCharsMax } from "../../limits.ts";
 import { loginConflict, loginFields } from "../../parts/login_option.ts";
-import { recordField } from "../record_field.ts";
+import { recordField } from "../../parts/field_option.ts";
 import { tls } from "../../parts/tls_option.ts";
 
 /** The options that `nats` shares with the durable buffer. */
 export const connectionFields = {
-  servers: list(address),
+  servers: required(
+    list(address),
+    "The `host:port` of each server. The connector dials no others.",
+  ),
   ...loginFields,
-  token: optional(text()),
-  credentials: optional(text()),
-  tls: optional(tls),
+  token: secret(optional(text(), "A login by token.")),
+  credentials: secret(
+    optional(
+      text(),
+      'The text of a `.creds` file: `"${file:/run/secrets/nats.creds}"`.',
+    ),
+  ),
+  tls: optional(tls, "Requires TLS. `{}` is enough.", {
+    unset: "if the server offers it",
+  }),
 };
 
-export type ConnectionOptions = {
-  readonly [Name in keyof typeof connectionFields]: ValueOf<
-    typeof connectionFields[Name]
-  >;
-};
+export type ConnectionOptions = ValuesOf<typeof connectionFields>;
+
+export const natsLibraries = ["@nats-io/jetstream", "@nats-io/transport-node"];
 
 export function connectionConflict(
   { username, password, token, credentials }: ConnectionOptions,
@@ -52,21 +63,30 @@ export function isSubject(subject: string): boolean {
 
 const sourceOptions = group({
   ...connectionFields,
-  stream: streamName,
-  record_type: optional(text()),
+  stream: required(streamName, "The stream. Its retention must be `limits`."),
+  record_type: optional(text(), "The type of all records.", {
+    unset: "the subject",
+  }),
   subject: optional(
     text(
       'must be a subject such as "orders.paid", "orders.*" or "orders.>"',
       (filter) => isSubject(filter.replace(/(?<=^|\.)(\*(?=\.|$)|>$)/g, "x")),
     ),
-    ">",
+    "Reads only these subjects. `*` and `>` are wildcards.",
+    { default: ">" },
   ),
 }, (options) => connectionConflict(options));
 
 const sinkOptions = group({
   ...connectionFields,
-  subject: text(subjectRule, isSubject),
-  subject_suffix: optional(recordField),
+  subject: required(
+    text(subjectRule, isSubject),
+    "The subject of the messages. A stream must have it.",
+  ),
+  subject_suffix: optional(
+    recordField,
+    "Follows `subject` after a dot: `type`, `json.country`.",
+  ),
 }, (options) => connectionConflict(options));
 
 export type NatsSourceOptions = ValueOf<typeof sourceOptions>;
@@ -74,10 +94,20 @@ export type NatsSinkOptions = ValueOf<typeof sinkOptions>;
 
 export const natsSource: Spec<NatsSourceOptions> = {
   options: sourceOptions,
+  load: driverAt(new URL("./source.ts", import.meta.url)),
   uses: ({ servers }) => ({ hosts: servers }),
 };
 
 export const natsSink: Spec<NatsSinkOptions> = {
   options: sinkOptions,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses: ({ servers }) => ({ hosts: servers }),
+};
+
+export const nats: Connector = {
+  name: "nats",
+  summary: "Reads a NATS JetStream stream, and publishes to a subject.",
+  libraries: natsLibraries,
+  source: natsSource,
+  sink: natsSink,
 };

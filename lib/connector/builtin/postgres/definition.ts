@@ -1,45 +1,67 @@
-/** The options of `postgres`. */
+/** Defines `postgres`. */
 import { crc32c } from "../../../base/crc32c.ts";
-import type { Spec, StageName, Uses } from "../../contract.ts";
+import type { StageName } from "../../contract.ts";
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+  type Uses,
+} from "../../definition.ts";
 import {
   choice,
   group,
   hostOf,
   list,
   optional,
+  required,
   text,
   type ValueOf,
 } from "../../option.ts";
-import { recordFields } from "../record_field.ts";
+import { recordFields } from "../../parts/field_option.ts";
 import { tls } from "../../parts/tls_option.ts";
 
 /** These parameters of a URL name hosts and files, which `uses` would not report. */
 const refusedParameters = ["host", "port", "sslrootcert", "sslcert", "sslkey"];
 
 const server = {
-  url: text(
-    `must be a URL such as "postgres://user:password@host:5432/database", with one host and without the parameters ${
-      refusedParameters.join(", ")
-    }`,
-    (text) => {
-      if (!/^postgres(ql)?:\/\//.test(text) || !URL.canParse(text)) {
-        return false;
-      }
-      const { hostname, searchParams } = new URL(text);
-      return /^[^,%]+$/.test(hostname) &&
-        !refusedParameters.some((name) => searchParams.has(name));
-    },
+  url: required(
+    text(
+      `must be a URL such as "postgres://user:password@host:5432/database", with one host and without the parameters ${
+        refusedParameters.join(", ")
+      }`,
+      (text) => {
+        if (!/^postgres(ql)?:\/\//.test(text) || !URL.canParse(text)) {
+          return false;
+        }
+        const { hostname, searchParams } = new URL(text);
+        return /^[^,%]+$/.test(hostname) &&
+          !refusedParameters.some((name) => searchParams.has(name));
+      },
+    ),
+    '`postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`.',
   ),
-  tls: optional(tls),
+  tls: optional(tls, "Requires TLS and verifies the server. `{}` is enough.", {
+    unset: "by the URL's `sslmode`",
+  }),
 };
 
 const sinkOptions = group(
   {
     ...server,
-    table: text(),
-    columns: optional(recordFields),
-    on_conflict: optional(choice("error", "nothing", "update"), "error"),
-    key: optional(list(text())),
+    table: required(text(), "An existing table."),
+    columns: optional(recordFields, "The value of each column.", {
+      unset: "the payload's fields, by name",
+    }),
+    on_conflict: optional(
+      choice("error", "nothing", "update"),
+      "If the row exists, `nothing` keeps it, `update` changes it, and `error` makes a dead letter.",
+      { default: "error" },
+    ),
+    key: optional(
+      list(text()),
+      "The columns of the unique key for `on_conflict`.",
+      { unset: "by the table's unique keys" },
+    ),
   },
   ({ key, on_conflict }) =>
     key && on_conflict === "error"
@@ -50,12 +72,22 @@ const sinkOptions = group(
 const sourceOptions = group(
   {
     ...server,
-    tables: optional(list(text())),
-    publication: optional(text()),
-    slot: optional(text(
-      "must have 1 to 63 lower-case letters, digits and underscores",
-      (text) => /^[a-z\d_]{1,63}$/.test(text),
-    )),
+    tables: optional(
+      list(text()),
+      "The source creates a publication for these tables. The user must own them, and have `CREATE` on the database.",
+    ),
+    publication: optional(
+      text(),
+      "An existing publication, which must be older than the slot. Set either `tables` or `publication`.",
+    ),
+    slot: optional(
+      text(
+        "must have 1 to 63 lower-case letters, digits and underscores",
+        (text) => /^[a-z\d_]{1,63}$/.test(text),
+      ),
+      "The name of the replication slot. Set it if two clusters run the same pipeline on one server.",
+      { unset: "`conveyor_PIPELINE_STAGE_…`" },
+    ),
   },
   ({ tables, publication }) =>
     (tables === undefined) === (publication === undefined)
@@ -67,12 +99,25 @@ export type SourceOptions = ValueOf<typeof sourceOptions>;
 export type SinkOptions = ValueOf<typeof sinkOptions>;
 export type ServerOptions = Pick<SinkOptions, keyof typeof server>;
 
-export const postgresSink: Spec<SinkOptions> = { options: sinkOptions, uses };
+export const postgresSink: Spec<SinkOptions> = {
+  options: sinkOptions,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
+  uses,
+};
 
 export const postgresSource: Spec<SourceOptions> = {
   options: sourceOptions,
+  load: driverAt(new URL("./source.ts", import.meta.url)),
   uses,
   creates: (options, stage) => `replication slot "${slotOf(options, stage)}"`,
+};
+
+export const postgres: Connector = {
+  name: "postgres",
+  summary: "Reads the changes of PostgreSQL tables, and writes rows.",
+  libraries: ["postgres"],
+  source: postgresSource,
+  sink: postgresSink,
 };
 
 /** The name of the slot. The checksum separates ids that differ only in case or punctuation. */

@@ -1,36 +1,69 @@
-/** The options of `redis`. */
-import type { Spec, StageName, Uses } from "../../contract.ts";
+/** Defines `redis`. */
+import type { StageName } from "../../contract.ts";
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+  type Uses,
+} from "../../definition.ts";
 import {
   group,
   hostOf,
   integer,
   optional,
+  required,
   text,
   url,
   type ValueOf,
 } from "../../option.ts";
 import { redisRememberedKeys } from "../../limits.ts";
 import { loginFields } from "../../parts/login_option.ts";
-import { recordField, recordFields } from "../record_field.ts";
+import { recordField, recordFields } from "../../parts/field_option.ts";
 import { tls } from "../../parts/tls_option.ts";
 
 export const redisPort = 6379;
 
 const fields = {
-  url: url("redis", "rediss"),
-  ...loginFields,
-  tls: optional(tls),
-  stream: text(),
+  url: required(
+    url("redis", "rediss"),
+    "`redis://user:password@host:port/database`, or `rediss://` for TLS.",
+  ),
+  username: { ...loginFields.username, unset: "from `url`" },
+  password: { ...loginFields.password, unset: "from `url`" },
+  tls: optional(tls, "Turns TLS on. `{}` is enough."),
+  stream: required(text(), "The key of the stream."),
 };
 
-const sourceOptions = group({ ...fields, record_type: optional(text(), "") });
+const sourceOptions = group({
+  ...fields,
+  record_type: optional(text(), "The type of a record whose entry sets none.", {
+    unset: "empty",
+    readAs: "",
+  }),
+});
 
 const sinkOptions = group({
   ...fields,
-  fields: optional(recordFields),
-  id: optional(recordField),
-  max_length: optional(integer(1, Number.MAX_SAFE_INTEGER)),
-  remembered_keys: optional(integer(0, 100_000_000), redisRememberedKeys),
+  fields: optional(
+    recordFields,
+    "The fields of an entry. Missing parts are left out.",
+    { unset: "the whole record" },
+  ),
+  id: optional(
+    recordField,
+    "The entry's id: `json.number`, `metadata.redis.id`.",
+    { unset: "chosen by Redis" },
+  ),
+  max_length: optional(
+    integer(1, Number.MAX_SAFE_INTEGER),
+    "Deletes the oldest entries above this length, read or not.",
+    { unset: "no limit" },
+  ),
+  remembered_keys: optional(
+    integer(0, 100_000_000),
+    "How many of the latest idempotency keys Redis keeps. 0 keeps none.",
+    { default: redisRememberedKeys },
+  ),
 });
 
 export type RedisOptions = Pick<RedisSourceOptions, keyof typeof fields>;
@@ -39,6 +72,7 @@ export type RedisSinkOptions = ValueOf<typeof sinkOptions>;
 
 export const redisSource: Spec<RedisSourceOptions> = {
   options: sourceOptions,
+  load: driverAt(new URL("./source.ts", import.meta.url)),
   uses,
   creates: ({ stream }, stage) =>
     `consumer group "${groupPrefix(stage)}…" of Redis stream "${stream}"`,
@@ -46,8 +80,17 @@ export const redisSource: Spec<RedisSourceOptions> = {
 
 export const redisSink: Spec<RedisSinkOptions> = {
   options: sinkOptions,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses,
   creates: ({ stream }, stage) => `Redis key "${keysName(stream, stage)}"`,
+};
+
+export const redis: Connector = {
+  name: "redis",
+  summary: "Reads and writes a Redis stream.",
+  libraries: ["ioredis"],
+  source: redisSource,
+  sink: redisSink,
 };
 
 function uses({ url }: RedisOptions): Uses {

@@ -1,5 +1,10 @@
-/** The options of `s3`. Credentials come from the options alone. */
-import type { Spec, Uses } from "../../contract.ts";
+/** Defines `s3`. Credentials come from the options alone. */
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+  type Uses,
+} from "../../definition.ts";
 import {
   choice,
   duration,
@@ -7,42 +12,60 @@ import {
   group,
   hostOf,
   optional,
+  required,
+  secret,
   text,
   type ValueOf,
+  type ValuesOf,
 } from "../../option.ts";
 import { bulkBatch } from "../../parts/bulk_batch.ts";
 import { datedName } from "../../parts/dated_name.ts";
+import { formats } from "../../../formats/format.ts";
 import {
   columnsConflict,
-  formats,
   readFields,
   writeFields,
-} from "../format/options.ts";
-import { headerValue, httpUrl, tlsConflict } from "../../parts/http_options.ts";
-import { tls } from "../../parts/tls_option.ts";
+} from "../../parts/format_options.ts";
+import {
+  headerValue,
+  httpsField,
+  httpUrl,
+  tlsConflict,
+} from "../../parts/http_options.ts";
 
 const bucketFields = {
-  bucket: text(
-    'must be the name of a bucket, such as "orders"',
-    (name) => /^[a-z\d][a-z\d._-]+[a-z\d]$/.test(name),
+  bucket: required(
+    text(
+      'must be the name of a bucket, such as "orders"',
+      (name) => /^[a-z\d][a-z\d._-]+[a-z\d]$/.test(name),
+    ),
+    "The name of the bucket.",
   ),
-  endpoint: optional(httpUrl),
+  endpoint: optional(
+    httpUrl,
+    "The URL of another server. The bucket is added as a path.",
+    { unset: "Amazon's, by `region`" },
+  ),
   region: optional(
     text(
       'must be a region such as "eu-west-1"',
       (name) => /^[\w-]+$/.test(name),
     ),
-    "us-east-1",
+    "The region of the bucket.",
+    { default: "us-east-1" },
   ),
-  access_key_id: headerValue,
-  secret_access_key: text(),
-  session_token: optional(headerValue),
-  tls: optional(tls),
+  access_key_id: required(headerValue, "The id of the access key."),
+  secret_access_key: secret(required(text(), "The secret of the access key.")),
+  session_token: secret(
+    optional(
+      headerValue,
+      "For temporary credentials, which the connector does not renew.",
+    ),
+  ),
+  tls: httpsField,
 };
 
-export type BucketOptions = ValueOf<
-  ReturnType<typeof group<typeof bucketFields>>
->;
+export type BucketOptions = ValuesOf<typeof bucketFields>;
 
 /** The URL of the bucket, without a final slash. */
 export function bucketUrl({ endpoint, bucket, region }: BucketOptions): string {
@@ -68,10 +91,13 @@ const sinkOptions = group(
     ...bucketFields,
     prefix: optional(
       datedName('must be a text without the folders "." and ".."', fitsUrl),
-      "",
+      "The start of each key. `{{date}}` and `{{hour}}` are the record's event time in UTC, or else its time of ingestion.",
+      { readAs: "" },
     ),
-    format: optional(choice(...formats), "jsonl"),
-    gzip: optional(flag, false),
+    format: optional(choice(...formats), "The format of the objects.", {
+      default: "jsonl",
+    }),
+    gzip: optional(flag, "Compresses the objects.", { default: false }),
     ...writeFields,
   },
   (options) =>
@@ -82,19 +108,39 @@ export type S3SinkOptions = ValueOf<typeof sinkOptions>;
 
 export const s3Sink: Spec<S3SinkOptions> = {
   options: sinkOptions,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses,
   batch: () => bulkBatch(5_000),
 };
 
 const sourceOptions = group({
   ...bucketFields,
-  prefix: optional(text("must be a text", () => true), ""),
-  suffix: optional(text(), ""),
-  poll: optional(duration(10, 86_400_000), 10_000),
-  format: optional(choice(...formats)),
+  prefix: optional(
+    text("must be a text", () => true),
+    "Only keys that begin with this text are read.",
+    { readAs: "" },
+  ),
+  suffix: optional(text(), "Only keys that end with this text are read.", {
+    readAs: "",
+  }),
+  poll: optional(duration(10, 86_400_000), "The pause between listings.", {
+    default: "10s",
+  }),
   ...readFields,
 }, ({ endpoint, tls }) => tlsConflict(endpoint, tls));
 
 export type S3SourceOptions = ValueOf<typeof sourceOptions>;
 
-export const s3Source: Spec<S3SourceOptions> = { options: sourceOptions, uses };
+export const s3Source: Spec<S3SourceOptions> = {
+  options: sourceOptions,
+  load: driverAt(new URL("./source.ts", import.meta.url)),
+  uses,
+};
+
+export const s3: Connector = {
+  name: "s3",
+  summary: "Reads and writes objects in Amazon S3 or a compatible server.",
+  libraries: ["aws4fetch"],
+  source: s3Source,
+  sink: s3Sink,
+};

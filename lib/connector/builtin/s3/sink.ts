@@ -10,7 +10,7 @@ import type { SinkDriver } from "../../record_contract.ts";
 import { notTried } from "../../kit/record_order.ts";
 import { nameFor } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";
-import { extensionOf, mediaTypes } from "../format/options.ts";
+import { extensionOf, mediaTypes } from "../../../formats/format.ts";
 import { joinRows, rowWriter } from "../../../formats/row_writer.ts";
 import { type Deadline, deadlineOf } from "../sink_requests.ts";
 import { writeEncoded } from "../write_encoded.ts";

@@ -5,7 +5,7 @@ import type { StageContext } from "../../contract.ts";
 import type { SourceDriver } from "../../record_contract.ts";
 import { objectRangeBytes, objectsListedMax } from "../../limits.ts";
 import { FileRecords } from "../../parts/file_records.ts";
-import { formatOfName } from "../format/options.ts";
+import { formatOfName } from "../../../formats/format.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import { DamagedFile, rowsOfWholeFile } from "../../../formats/whole_file.ts";
 import { answerError } from "../../parts/http_answer.ts";

@@ -1,5 +1,5 @@
 import { assertMatch } from "@std/assert";
-import { specs } from "../../../../lib/connector/builtin/specs.ts";
+import { connectorNamed } from "../../../../lib/connector/builtin/connectors.ts";
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 
 const url = "http://127.0.0.1:1";
@@ -26,7 +26,11 @@ function assertRefused(
 ): void {
   for (const name of sinks) {
     const faults = new Faults();
-    specs[name]!.sink!.options({ ...validSinks[name], ...given }, name, faults);
+    connectorNamed(name)!.sink!.options.read(
+      { ...validSinks[name], ...given },
+      name,
+      faults,
+    );
     assertMatch(JSON.stringify(faults.list()), says);
   }
 }

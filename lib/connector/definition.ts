@@ -1,0 +1,56 @@
+/**
+ * The definition of a connector: all that is known about it without its drivers. `ctl` and each
+ * Worker import all definitions, so a definition imports no library and nothing that needs Deno.
+ */
+import type { MessageInit } from "../../proto/codec.ts";
+import type { BatchPolicy } from "../../proto/messages/router.ts";
+import type { Driver, StageName } from "./contract.ts";
+import type { Group } from "./option.ts";
+
+export interface Connector {
+  /** The name in a pipeline file. */
+  readonly name: string;
+  readonly aliases?: readonly string[];
+  /** One sentence. */
+  readonly summary: string;
+  /** The npm packages that only its drivers import. deno.json has their versions. */
+  readonly libraries?: readonly string[];
+  readonly source?: Spec;
+  readonly sink?: Spec;
+}
+
+/** Describes a connector in one role. */
+export interface Spec<Options = unknown> {
+  readonly options: Group<Options>;
+  /** Imports the driver and its libraries. Only Workers do this. */
+  load(): Promise<{ readonly driver: Driver<Options, unknown> }>;
+  /** The operator must have allowed all of these. Secrets in `options` are resolved. */
+  uses(options: Options): Uses;
+  /**
+   * Names what the connector creates on its server: `replication slot "orders"`. Only then are the
+   * driver's `holds` and `remove` called. Secrets in `options` are not resolved.
+   */
+  creates?(options: Options, stage: StageName): string | undefined;
+  /** The batches of a sink whose stage sets none. Secrets in `options` are not resolved. */
+  batch?(options: Options): MessageInit<BatchPolicy>;
+}
+
+/** The hosts and files that a connector uses. */
+export interface Uses {
+  /** Each `host:port` that it dials or listens on. */
+  readonly hosts?: readonly string[];
+  /** Files and folders that it reads or writes. */
+  readonly paths?: readonly string[];
+}
+
+/**
+ * Makes a `load`. Deno reads and downloads all that it finds behind a literal `import()`, so every
+ * user would get every library. `lib/pack/` finds the module by its `new URL`.
+ */
+export function driverAt<Options>(module: URL): Spec<Options>["load"] {
+  return () => import(module.href);
+}
+
+export function namesOf({ name, aliases = [] }: Connector): readonly string[] {
+  return [name, ...aliases];
+}
