@@ -1,108 +1,92 @@
 /** Writes records as JSON lines, CSV or text. A record that does not fit throws InvalidArgument. */
-import { Buffer } from "node:buffer";
-import type { Record } from "../../proto/messages/common.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
-import {
-  fieldNamed,
-  fieldText,
-  payloadJson,
-} from "../connector/builtin/record_field.ts";
-import type { Format, WriteOptions } from "./format.ts";
-import { unreadableType } from "./row.ts";
+import type { BatchView } from "../data/batch_view.ts";
+import { ByteWriter } from "../data/byte_writer.ts";
+import { payloadJson, scanPayload } from "../data/field.ts";
+import { JsonFlag, JsonParts } from "../data/json_scan.ts";
+import { CsvWriter } from "./csv_writer.ts";
+import { type Format, unreadableType, type WriteOptions } from "./format.ts";
 
 export interface RowWriter {
   /** The start of each file: the byte order mark and the header. */
   readonly head: Uint8Array;
-  /** The row of a record, without a line end. */
-  readonly row: (record: Record) => Uint8Array;
+  /** Appends the row of record `i`, with its line end. */
+  readonly row: (batch: BatchView, i: number, out: ByteWriter) => void;
 }
 
 export function rowWriter(format: Format, options: WriteOptions): RowWriter {
-  const mark = options.encoding === "utf-8-bom" ? "\ufeff" : "";
-  if (format !== "csv") {
-    return {
-      head: Buffer.from(mark),
-      row: format === "jsonl" ? jsonLine : ({ payload }) => payload,
-    };
+  const head = new ByteWriter();
+  if (options.encoding === "utf-8-bom") head.text("\ufeff");
+  switch (format) {
+    case "text":
+      return { head: head.written, row: textLine };
+    case "jsonl":
+      return { head: head.written, row: jsonLine };
+    case "csv": {
+      const csv = new CsvWriter(options);
+      const members = new JsonParts();
+      return {
+        head: head.text(csv.header).written,
+        row: (batch, i, out) =>
+          csv.row(batch, i, scanObject(batch, i, members), members, out),
+      };
+    }
   }
-  const columns = options.columns!;
-  const nested = columns.map((name) => fieldNamed(`json.${name}`));
-  return {
-    head: Buffer.from(`${mark}${csvLine(columns, options)}\n`),
-    row: (record) => {
-      const object = payloadObject(record);
-      const values = columns.map((name, at) =>
-        Object.hasOwn(object, name) ? object[name] : nested[at]?.(record)
-      );
-      if (values.every((value) => value === undefined)) {
-        throw new ConveyorError(
-          Code.InvalidArgument,
-          `The payload has none of the columns ${columns.join(", ")}`,
-        );
-      }
-      return Buffer.from(csvLine(values, options));
-    },
-  };
 }
 
-/** Joins rows, each with a line end. */
-export function joinRows(
-  rows: readonly Uint8Array[],
-  head: Uint8Array = new Uint8Array(0),
-): Uint8Array {
-  let at = head.length;
-  const bytes = new Uint8Array(
-    rows.reduce((sum, row) => sum + row.length + 1, at),
-  );
-  bytes.set(head);
-  for (const row of rows) {
-    bytes.set(row, at);
-    at += row.length;
-    bytes[at++] = 10;
-  }
-  return bytes;
+/** Appends the payload as one line of JSON, with its line end. */
+export function jsonLine(batch: BatchView, i: number, out: ByteWriter): void {
+  requireReadable(batch, i);
+  oneLine(batch, i, scanPayload(batch, i), out);
 }
 
-/** The payload as one line of JSON. In valid JSON, a line end can only be white space. */
-export function jsonLine(record: Record): Uint8Array {
-  readableJson(record);
-  const { payload } = record;
-  return payload.includes(10) || payload.includes(13)
-    ? payload.filter((byte) => byte !== 10 && byte !== 13)
-    : payload;
+/** As `jsonLine`, for a payload that must be an object. */
+export function objectLine(batch: BatchView, i: number, out: ByteWriter): void {
+  oneLine(batch, i, scanObject(batch, i), out);
 }
 
-export function payloadObject(
-  record: Record,
-): { readonly [name: string]: unknown } {
-  const json = readableJson(record);
-  if (json instanceof Object && !Array.isArray(json)) {
-    return json as { readonly [name: string]: unknown };
-  }
+/** As `scanPayload`, for a payload that must be an object. */
+export function scanObject(
+  batch: BatchView,
+  i: number,
+  members?: JsonParts,
+): number {
+  requireReadable(batch, i);
+  const flags = scanPayload(batch, i, members);
+  if (flags & JsonFlag.Object) return flags;
   throw new ConveyorError(
     Code.InvalidArgument,
-    `The payload must be a JSON object, found ${quote(json)}`,
+    `The payload must be a JSON object, found ${quote(payloadJson(batch, i))}`,
   );
 }
 
-function readableJson(record: Record): unknown {
-  if (record.recordType !== unreadableType) return payloadJson(record);
+function textLine(
+  { view, payloads }: BatchView,
+  i: number,
+  out: ByteWriter,
+): void {
+  out.range(view, payloads.starts[i]!, payloads.ends[i]!).byte(10);
+}
+
+/** In valid JSON, a line end can only be white space. */
+function oneLine(
+  batch: BatchView,
+  i: number,
+  flags: number,
+  out: ByteWriter,
+): void {
+  if (!(flags & JsonFlag.LineEnds)) return textLine(batch, i, out);
+  const { bytes, payloads } = batch;
+  for (let at = payloads.starts[i]!, end = payloads.ends[i]!; at < end; at++) {
+    if (bytes[at] !== 10 && bytes[at] !== 13) out.byte(bytes[at]!);
+  }
+  out.byte(10);
+}
+
+function requireReadable(batch: BatchView, i: number): void {
+  if (batch.recordType(i) !== unreadableType) return;
   throw new ConveyorError(
     Code.InvalidArgument,
-    record.metadata["error"] ?? "The source could not read the record",
+    batch.metadata(i)["error"] ?? "The source could not read the record",
   );
-}
-
-/** A text that a spreadsheet would run. A signed number is harmless. */
-const formula = /^(?![+-]\d[\d.,]*(e[+-]?\d+)?$)(\s*[=+\-@]|[\t\r])/i;
-
-function csvLine(values: readonly unknown[], options: WriteOptions): string {
-  return values.map((value) => {
-    let text = fieldText(value) ?? "";
-    if (options.escape_formulas && formula.test(text)) text = `'${text}`;
-    // A spreadsheet may split at another delimiter than ours, so all usual ones are quoted.
-    return /[",;\t\r\n]/.test(text) || text.includes(options.delimiter)
-      ? `"${text.replaceAll('"', '""')}"`
-      : text;
-  }).join(options.delimiter) || '""';
 }

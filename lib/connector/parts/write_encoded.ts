@@ -2,6 +2,7 @@
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
+import { spareBatchBytesMax } from "../../data/limits.ts";
 import type { Failure } from "../contract.ts";
 
 /** Appends record `i` to `out`. Throws if the record does not fit the format. */
@@ -15,15 +16,22 @@ export interface Encoded {
   readonly ends: readonly number[];
 }
 
+/** The buffer of an earlier batch. New memory costs more than filling it does. */
+let spare: ByteWriter | undefined;
+
 /**
  * If `write` throws InvalidArgument for several records, the router sends the batch again in halves.
+ * If it resolves without a failure, its bytes are reused.
  */
 export async function writeEncoded(
   batch: BatchView,
   encode: Encode,
   write: (encoded: Encoded) => Promise<readonly Failure[] | void> | void,
 ): Promise<readonly Failure[]> {
-  const out = new ByteWriter(new Uint8Array(batch.bytes.length));
+  const out = spare ?? new ByteWriter();
+  spare = undefined;
+  out.length = 0;
+  out.reserve(batch.bytes.length);
   const indexes: number[] = [];
   const ends: number[] = [];
   const refusals: Failure[] = [];
@@ -40,6 +48,9 @@ export async function writeEncoded(
   if (indexes.length === 0) return refusals;
   try {
     const failures = await write({ bytes: out.written, indexes, ends });
+    if (!failures?.length && out.bytes.length <= spareBatchBytesMax) {
+      spare = out;
+    }
     return refusals.concat(failures ?? []);
   } catch (error) {
     if (indexes.length > 1) throw error;
