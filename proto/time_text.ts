@@ -20,10 +20,13 @@ const yearMax = 253_402_300_799n;
 export const durationRule =
   'must be a time with its unit, such as "5s", "200ms", "2m", "1h" or "7d"';
 
+/** The sign, the whole part, the fraction and the unit of a duration. */
+export const durationPattern: RegExp =
+  /^(-?)(\d{1,15})(?:\.(\d{1,9}))?(ns|us|ms|s|m|h|d)$/;
+
 /** Parses a duration. Undefined if it is invalid. */
 export function readDuration(text: string): Duration | undefined {
-  const [, sign, whole, rest = "", unit] =
-    /^(-?)(\d{1,15})(?:\.(\d{1,9}))?(ns|us|ms|s|m|h|d)$/.exec(text) ?? [];
+  const [, sign, whole, rest = "", unit] = durationPattern.exec(text) ?? [];
   if (whole === undefined) return undefined;
   const scaled = BigInt(whole + rest) * nanosOf[unit!]!;
   const parts = 10n ** BigInt(rest.length);

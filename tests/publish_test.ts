@@ -3,7 +3,10 @@
  * this test beside it.
  */
 import { assert, assertEquals } from "@std/assert";
+import { posix } from "node:path";
 import manifest from "../deno.json" with { type: "json" };
+import { builtins } from "../lib/connector/builtin/connectors.ts";
+import { rolesOf } from "../lib/connector/definition.ts";
 import { lateModules } from "../lib/pack/package_files.ts";
 import packageJson from "../package.json" with { type: "json" };
 
@@ -128,4 +131,32 @@ Deno.test("publish: a Worker may read all of its modules with the permissions of
     paths.filter((path) => !read.some((each) => `./${path}`.startsWith(each))),
     [],
   );
+});
+
+Deno.test("publish: each connector has its drivers, and names the libraries that they import", () => {
+  for (const connector of builtins) {
+    const { name, libraries = [] } = connector;
+    const paths = new Set(
+      rolesOf(connector).map((role) =>
+        `lib/connector/builtin/${name}/${role}.ts`
+      ),
+    );
+    const imported = new Set<string>();
+    for (const path of paths) {
+      assert(modules.has(path), `no definition loads ${path}`);
+      for (const { specifier } of modules.get(path)!.dependencies ?? []) {
+        if (specifier.startsWith(".")) {
+          paths.add(posix.join(path, "..", specifier));
+        } else if (!/^(node:|@std\/)/.test(specifier)) {
+          imported.add(/^(@[^/]+\/)?[^/]+/.exec(specifier)![0]);
+        }
+      }
+    }
+    assertEquals(
+      [...imported].filter((each) => !(each in packageJson.dependencies))
+        .sort(),
+      libraries.toSorted(),
+      name,
+    );
+  }
 });

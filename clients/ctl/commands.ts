@@ -4,8 +4,10 @@ import type { Flag } from "../../lib/cli/flags.ts";
 import type { Command } from "./command.ts";
 import * as backups from "./backups.ts";
 import * as cluster from "./cluster.ts";
+import { connectorsCommand } from "./connectors.ts";
 import * as letters from "./letters.ts";
 import * as offsets from "./offsets.ts";
+import { schemaCommand } from "./pipeline_schema.ts";
 import { disable, enable, get, list, remove } from "./pipelines.ts";
 import { pushCommand } from "./push.ts";
 import { runCommand } from "./run.ts";
@@ -244,4 +246,6 @@ export const commands: readonly Command[] = [
     run: backups.restore,
   },
   createToken,
+  connectorsCommand,
+  schemaCommand,
 ];

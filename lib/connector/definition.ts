@@ -4,7 +4,7 @@
  */
 import type { MessageInit } from "../../proto/codec.ts";
 import type { BatchPolicy } from "../../proto/messages/router.ts";
-import type { Driver, StageName } from "./contract.ts";
+import type { Driver, Role, StageName } from "./contract.ts";
 import type { Group } from "./option.ts";
 
 export interface Connector {
@@ -53,4 +53,8 @@ export function driverAt<Options>(module: URL): Spec<Options>["load"] {
 
 export function namesOf({ name, aliases = [] }: Connector): readonly string[] {
   return [name, ...aliases];
+}
+
+export function rolesOf(connector: Connector): readonly Role[] {
+  return (["source", "sink"] as const).filter((role) => connector[role]);
 }

@@ -1,5 +1,14 @@
 import { assertEquals } from "@std/assert";
-import { flag, group, required, url } from "../../../lib/connector/option.ts";
+import {
+  duration,
+  flag,
+  group,
+  optional,
+  required,
+  secret,
+  text,
+  url,
+} from "../../../lib/connector/option.ts";
 import { Faults } from "../../../lib/records/pipeline/faults.ts";
 
 Deno.test("options report all faults at once, without the password of a URL", () => {
@@ -16,4 +25,23 @@ Deno.test("options report all faults at once, without the password of a URL", ()
       "c.on is missing: it must be true or false",
     ],
   );
+});
+
+Deno.test("options read a default like a value of a file, and show no secret in a fault", () => {
+  const faults = new Faults();
+  const options = group({
+    poll: optional(duration(1, 60_000), "Poll.", { default: "10s" }),
+    end: optional(duration(1, 60_000), "End.", { readAs: Infinity }),
+    pin: secret(optional(text(), "PIN.")),
+  });
+  assertEquals(options.read({ poll: null }, "a", faults), {
+    poll: 10_000,
+    end: Infinity,
+    pin: undefined,
+  });
+  options.read({ pin: 1234 }, "a", faults);
+  assertEquals(faults.list(), [{
+    field: "a.pin",
+    description: "must be a text that is not empty",
+  }]);
 });
