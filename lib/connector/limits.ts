@@ -121,3 +121,9 @@ export const objectsRemembered = 2_000;
 export const objectsRememberedMax = 2_500;
 /** Bytes of a document's id in Elasticsearch. A record with a longer one becomes a dead letter. */
 export const documentIdBytesMax = 512;
+
+/**
+ * Time for the requests of an `otlp` source that closes. Then it cuts its connections, before the
+ * router stops waiting.
+ */
+export const otlpDrainMs = 1_000;

@@ -82,6 +82,37 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
     );
   });
 
+  await step("sink adds the id to payloads of any spelling", async () => {
+    await sql(
+      "CREATE TABLE spelt (id String, n UInt64, s String) ENGINE MergeTree ORDER BY id",
+    );
+    await using sink = await openSink(
+      driver,
+      options("spelt", { id_column: "id" }),
+    );
+    const rows = [
+      ["{}", "0,"],
+      [' { "n" : 7.0 ,\n"s": "é😀" }', "7,é😀"],
+      ['{"n":18446744073709551615,"s":"\\u00e9"}', "18446744073709551615,é"],
+      ['{"n":1,"n":2}', "2,"],
+      ['{"n":1,"n":3}', "3,"],
+      ['{"id":"own","n":4}', "4,"],
+      ['{"\\u0069d":"own"}', "0,"],
+      ['{"s":{ "a":\n[1] }}', '0,{"a":[1]}'],
+    ] as const;
+    const results = await sink.write([
+      ...rows.map(([payload]) => payload),
+      "[]",
+    ]);
+    assertMatch(results.join(), /^(ok,){8}.*must be a JSON object/);
+    assertEquals(
+      await sql(
+        "SELECT concat(unhex(id), ',', toString(n), ',', s) FROM spelt ORDER BY id",
+      ),
+      rows.map(([, stored], at) => `${at},${stored}`).join("\n"),
+    );
+  });
+
   await step("sink blames a row that the server refuses", async () => {
     await using sink = await openSink(driver, options("plain"));
     const names = [

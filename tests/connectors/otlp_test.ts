@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
+import { inTime } from "../../lib/base/pause.ts";
 import { driver as sinkDriver } from "../../lib/connector/builtin/otlp/sink.ts";
 import { driver as sourceDriver } from "../../lib/connector/builtin/otlp/source.ts";
 import {
@@ -7,6 +8,7 @@ import {
   otlpSource,
 } from "../../lib/connector/builtin/otlp/definition.ts";
 import type { Deliver, Listener } from "../../lib/connector/contract.ts";
+import { drainTimeoutMs } from "../../lib/net/limits.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { freePort } from "../fixtures/free_ports.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
@@ -156,3 +158,53 @@ edges: [make -> send]`);
   assertEquals(warnings, "");
   await until(() => requests === 1);
 });
+
+Deno.test("otlp source frees its port, an open request and a silent connection when it closes", async () => {
+  const [ca, cert, key] = ["ca.pem", "server.pem", "server.key"]
+    .map((name) => Deno.readTextFileSync(`${tlsFolder}/${name}`));
+  await Promise.all([false, true].map(async (hasTls) => {
+    const delivered = Promise.withResolvers<void>();
+    await using source = await listening(
+      hasTls ? { tls: { cert, key } } : {},
+      () => {
+        delivered.resolve();
+        return new Promise(() => {});
+      },
+    );
+    const address = { hostname: "127.0.0.1", port: source.port };
+    using silent =
+      await (hasTls ? handshaken(source.port, ca!) : Deno.connect(address));
+    await using sink = await openSink(
+      sinkDriver,
+      optionsOf(otlpSink, {
+        url: `${hasTls ? "https" : "http"}://localhost:${source.port}`,
+        ...hasTls && { tls: { ca } },
+        signal: "logs",
+      }),
+    );
+    const refused = rejection(sink.write(["x1"]), Code.Unavailable);
+    await delivered.promise;
+    const closed = source[Symbol.asyncDispose]().then(async () => {
+      while (await silent.read(new Uint8Array(256)).catch(() => null));
+      return true;
+    });
+    assertEquals(
+      await inTime(drainTimeoutMs / 2, closed),
+      true,
+      `TLS: ${hasTls}`,
+    );
+    await refused;
+    Deno.listen(address).close();
+  }));
+});
+
+async function handshaken(port: number, ca: string): Promise<Deno.Conn> {
+  const connection = await Deno.connectTls({
+    hostname: "localhost",
+    port,
+    caCerts: [ca],
+    alpnProtocols: ["h2"],
+  });
+  await connection.handshake();
+  return connection;
+}

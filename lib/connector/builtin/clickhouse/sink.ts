@@ -1,13 +1,10 @@
 /** Inserts each batch as JSON lines. The table's engine drops repeats by their id. */
-import { Buffer } from "node:buffer";
-import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../record_contract.ts";
+import type { SinkDriver } from "../../contract.ts";
 import { unknownName } from "../../option.ts";
 import { digest } from "../../parts/digest.ts";
-import { joinRows, jsonLine, payloadObject } from "../format/row_writer.ts";
-import { deadlineOf } from "../sink_requests.ts";
-import { writeEncoded } from "../write_encoded.ts";
+import { writeEncoded } from "../../parts/write_encoded.ts";
+import { rowEncoder } from "./rows.ts";
 import { ClickHouse } from "./server.ts";
 import type { ClickHouseOptions } from "./definition.ts";
 
@@ -20,35 +17,17 @@ export const driver: SinkDriver<ClickHouseOptions> = {
     const server = new ClickHouse(options);
     // A missing column would make a dead letter of every record.
     await checkTable(server, options).finally(() => server.close());
-    const encode = (record: Record): Uint8Array => rowOf(record, options);
+    const encode = rowEncoder(options);
     return {
-      writeBatch: (records, context) =>
-        writeEncoded(records, encode, (rows, encoded) => {
-          const body = joinRows(rows);
-          const keys = encoded.map(({ id }) => id!.idempotencyKey);
-          return server.insert(digest([...keys, body]), {
-            body,
-            ...deadlineOf(context),
-          });
+      write: (batch, call) =>
+        writeEncoded(batch, encode, ({ bytes: body, indexes }) => {
+          const keys = indexes.map((i) => batch.idempotencyKey(i));
+          return server.insert(digest([...keys, body]), { ...call, body });
         }),
       close: () => server.close(),
     };
   },
 };
-
-function rowOf(
-  record: Record,
-  { columns, id_column: idColumn }: ClickHouseOptions,
-): Uint8Array {
-  const row = columns === undefined
-    ? payloadObject(record)
-    : Object.fromEntries(
-      Array.from(columns, ([name, field]) => [name, field(record)]),
-    );
-  if (columns === undefined && idColumn === undefined) return jsonLine(record);
-  const id = idColumn && { [idColumn]: record.id!.idempotencyKey.toHex() };
-  return Buffer.from(JSON.stringify({ ...row, ...id }));
-}
 
 /** Returns warnings. */
 async function checkTable(

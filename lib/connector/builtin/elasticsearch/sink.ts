@@ -1,13 +1,14 @@
 /** Writes each batch with one `_bulk` request. Each document has an id, so a repeat adds nothing. */
 import { Buffer } from "node:buffer";
-import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../record_contract.ts";
-import { documentIdBytesMax } from "../../limits.ts";
-import { nameFor, timePlaceholder } from "../../parts/dated_name.ts";
-import { digest } from "../../parts/digest.ts";
+import type { BatchView } from "../../../data/batch_view.ts";
+import { fieldText, type RecordField } from "../../../data/field.ts";
 import { mediaTypes } from "../../../formats/format.ts";
-import { joinRows, jsonLine, payloadObject } from "../format/row_writer.ts";
+import { objectLine, scanObject } from "../../../formats/row_writer.ts";
+import type { SinkDriver } from "../../contract.ts";
+import { documentIdBytesMax } from "../../limits.ts";
+import { namesFor, timePlaceholder } from "../../parts/dated_name.ts";
+import { digest } from "../../parts/digest.ts";
 import {
   type Answer,
   answerError,
@@ -16,22 +17,25 @@ import {
   textOf,
 } from "../../parts/http_answer.ts";
 import { HttpClient, urlBelow } from "../../parts/http_client.ts";
-import { fieldText, type RecordField } from "../record_field.ts";
-import { deadlineOf } from "../sink_requests.ts";
-import { asRefusal, writeEncoded } from "../write_encoded.ts";
+import {
+  asRefusal,
+  type Encode,
+  failureAt,
+  writeEncoded,
+} from "../../parts/write_encoded.ts";
 import type { ElasticsearchOptions } from "./definition.ts";
 
 type Action = "create" | "index";
 
-interface Failure {
+interface ItemError {
   readonly type: string;
   readonly reason: string;
-  readonly caused_by?: Failure;
+  readonly caused_by?: ItemError;
 }
 
 interface Item {
   readonly status: number;
-  readonly error?: Failure;
+  readonly error?: ItemError;
 }
 
 export const driver: SinkDriver<ElasticsearchOptions> = {
@@ -54,43 +58,57 @@ export const driver: SinkDriver<ElasticsearchOptions> = {
     return [`Cannot check the index "${index}": ${error.message}`];
   },
   open(options) {
-    const { index, id, pipeline } = options;
+    const { id, pipeline } = options;
     const onConflict = options.on_conflict ?? (id ? "replace" : "nothing");
     const action = onConflict === "replace" ? "index" : "create";
     const client = new HttpClient(options);
     const url = urlBelow(options.url, "_bulk");
     url.searchParams.set("filter_path", "error,items.*.status,items.*.error");
     if (pipeline !== undefined) url.searchParams.set("pipeline", pipeline);
-    const linesOf = (record: Record): Uint8Array[] => {
-      payloadObject(record);
-      const target = { _index: nameFor(index, record), _id: idOf(record, id) };
-      return [
-        Buffer.from(JSON.stringify({ [action]: target })),
-        jsonLine(record),
-      ];
-    };
+    const encode = documentEncoder(options, action);
     return {
-      writeBatch: (records, context) =>
-        writeEncoded(records, linesOf, async (documents) => {
+      write: (batch, call) =>
+        writeEncoded(batch, encode, async ({ bytes, indexes }) => {
           const answer = await client.send(url, {
             method: "POST",
             headers: { "content-type": mediaTypes.jsonl },
-            body: joinRows(documents.flat()),
-            ...deadlineOf(context),
+            body: bytes,
+            ...call,
           });
-          return itemsOf(answer, documents.length).map((item) =>
-            resultOf(item, action, answer)
-          );
+          return itemsOf(answer, indexes.length).flatMap((item, at) => {
+            const refusal = resultOf(item, action, answer);
+            return refusal ? failureAt(indexes[at]!, refusal) : [];
+          });
         }),
       close: () => client.close(),
     };
   },
 };
 
+/** Writes two lines for each record: the action and the document. */
+function documentEncoder(
+  { index, id }: ElasticsearchOptions,
+  action: Action,
+): Encode {
+  const indexOf = namesFor(index);
+  const start = `{"${action}":{"_index":`;
+  return (batch, i, out) => {
+    // A payload that is no document has no id either, and its own fault says more.
+    if (id) scanObject(batch, i);
+    out.text(start).text(JSON.stringify(indexOf(batch, i)));
+    out.text(',"_id":').text(JSON.stringify(idOf(batch, i, id))).text("}}\n");
+    objectLine(batch, i, out);
+  };
+}
+
 /** The server refuses a whole request for one bad id, so the sink checks each. */
-function idOf(record: Record, field: RecordField | undefined): string {
-  if (field === undefined) return digest([record.id!.idempotencyKey]);
-  const id = fieldText(field(record));
+function idOf(
+  batch: BatchView,
+  i: number,
+  field: RecordField | undefined,
+): string {
+  if (field === undefined) return digest([batch.idempotencyKey(i)]);
+  const id = fieldText(field(batch, i));
   if (id?.isWellFormed() && id && Buffer.byteLength(id) <= documentIdBytesMax) {
     return id;
   }
@@ -133,6 +151,6 @@ function resultOf(
   return asRefusal(answerError({ ...answer, status }, code, words));
 }
 
-function wordsOf({ type, reason, caused_by: cause }: Failure): string {
+function wordsOf({ type, reason, caused_by: cause }: ItemError): string {
   return `${type}: ${reason}${cause ? `; ${wordsOf(cause)}` : ""}`;
 }

@@ -1,5 +1,4 @@
 /** Sends each record as one OTLP request over gRPC. */
-import type { Record } from "../../../../proto/messages/common.ts";
 import { systemClock } from "../../../base/clock.ts";
 import {
   asConveyorError,
@@ -9,10 +8,10 @@ import {
   UnansweredError,
 } from "../../../base/errors.ts";
 import { Channel } from "../../../net/channel.ts";
-import type { SinkDriver } from "../../record_contract.ts";
+import type { SinkDriver, WriteCall } from "../../contract.ts";
 import { hostOf } from "../../option.ts";
 import { httpRequestMs } from "../../limits.ts";
-import { type Deadline, sendEach } from "../sink_requests.ts";
+import { sendEach } from "../../parts/send_each.ts";
 import {
   countItems,
   exportMethod,
@@ -45,15 +44,19 @@ export const driver: SinkDriver<OtlpSinkOptions> = {
     const { url, concurrency } = options;
     const channel = await channelTo(options);
     let lastWarning = "";
-    const send = async (record: Record, deadline: Deadline): Promise<void> => {
-      const signal = signalOf(record, options.signal);
+    const send = async (
+      recordType: string,
+      payload: Uint8Array,
+      call: WriteCall,
+    ): Promise<void> => {
+      const signal = signalOf(recordType, options.signal);
       // Many servers answer Internal to malformed bytes, which would look like an outage.
-      const items = countItems(signal, record.payload);
-      const leftMs = deadline.deadlineMs - systemClock.monotonicMs();
+      const items = countItems(signal, payload);
+      const leftMs = call.deadlineMs - systemClock.monotonicMs();
       const { rejected, message } = await channel.unary(
         exportMethod(signal),
-        record.payload,
-        { signal: deadline.signal, timeoutMs: Math.max(1, Math.ceil(leftMs)) },
+        payload,
+        { signal: call.signal, timeoutMs: Math.max(1, Math.ceil(leftMs)) },
       ).then(({ message }) => readAnswer(message)).catch((error) => {
         throw exportError(url, error);
       });
@@ -69,8 +72,13 @@ export const driver: SinkDriver<OtlpSinkOptions> = {
       log.warn("Request accepted with a warning", { warning: message });
     };
     return {
-      writeBatch: (records, context) =>
-        sendEach(records, context, concurrency, send),
+      write: (batch, call) =>
+        sendEach(
+          batch,
+          call,
+          concurrency,
+          (i) => send(batch.recordType(i), batch.payload(i), call),
+        ),
       close: () => channel.close(),
     };
   },
@@ -89,7 +97,7 @@ function channelTo({ url, headers, tls }: OtlpSinkOptions): Promise<Channel> {
 }
 
 function signalOf(
-  { recordType }: Record,
+  recordType: string,
   fallback: Signal | undefined,
 ): Signal {
   const signal = signals.find((each) => recordTypeOf(each) === recordType) ??

@@ -2,6 +2,7 @@
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { RpcServer } from "../../../net/rpc/server.ts";
 import type { Deliver, SourceDriver } from "../../contract.ts";
+import { otlpDrainMs } from "../../limits.ts";
 import { hasToken } from "../../parts/http_credentials.ts";
 import {
   countItems,
@@ -44,7 +45,7 @@ export const driver: SourceDriver<OtlpSourceOptions> = {
         }
         await server.listen(listen, "listen");
       },
-      close: () => server?.close(),
+      close: () => server?.close(otlpDrainMs),
     };
   },
 };
