@@ -18,12 +18,33 @@ export const bulkBatchBytes = 16 * 1024 * 1024;
 export const postgresConnectTimeoutMs = 5_000;
 /** Time for PostgreSQL to describe tables, or to create or drop a slot. Then the step fails. */
 export const postgresSetupTimeoutMs = 20_000;
+/**
+ * After this many rows without a conflict, a sink omits ON CONFLICT DO NOTHING for batches of at least
+ * this size. If such a batch fails, it is written again with the clause, and the first number doubles.
+ */
+export const postgresNewRowsMin = 20_000;
+export const postgresPlainInsertRowsMin = 100;
+/** Bytes of parameters whose memory a sink keeps for its next batch. More are freed. */
+export const postgresKeptBytesMax = 2 * 1024 * 1024;
 /** Time between status messages to a slot. A cursor without records moves at most this often. */
 export const postgresStatusMs = 1_000;
 /** Silence on a replication connection. Then both sides close it, and the source reconnects. */
 export const postgresSilenceMs = 30_000;
 /** Changes that are received and not yet read. With more, the source stops reading its socket. */
-export const postgresReadAheadBytes = 256 * 1024;
+export const postgresReadAheadBytes = 384 * 1024;
+/** Bytes of one read from a replication connection. More come with the next read. */
+export const postgresReadBytes = 128 * 1024;
+/** Records and payload bytes that a source yields at a time. More go into its next event. */
+export const postgresEventRecords = 2_500;
+export const postgresEventBytes = 1024 * 1024;
+/** With this many changes in about this time, a source is busy. Below it, no change waits. */
+export const postgresBusyChanges = 250;
+export const postgresBusyWindowMs = 100;
+/** Time for which a busy source collects changes. Then it yields them. */
+export const postgresGatherMs = 25;
+/** A busy source pauses after a read below this size, so that packets collect in the kernel. */
+export const postgresSmallReadBytes = 32 * 1024;
+export const postgresReadPauseMs = 10;
 /** Time for a Kafka broker to accept a connection. Then the next broker is tried. */
 export const kafkaConnectTimeoutMs = 5_000;
 /** Time for a Kafka broker to answer a request. Then the connection is closed. */

@@ -3,10 +3,17 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
 import { driver } from "../../lib/connector/builtin/postgres/sink.ts";
 import { postgresSink } from "../../lib/connector/builtin/postgres/definition.ts";
+import { postgresNewRowsMin } from "../../lib/connector/limits.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { TcpProxy } from "../fixtures/tcp_proxy.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
-import { bytesOf, openSink, optionsOf, stageOf } from "./direct_stage.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  stageOf,
+  textOf,
+} from "./direct_stage.ts";
 import { postgresMissing, PostgresServer } from "./servers/postgres.ts";
 
 testOrSkip(postgresMissing, "postgres sink", async (t) => {
@@ -111,6 +118,86 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
       await sql`create function broken() returns trigger language plpgsql as $$ begin execute 'no sql'; end $$`;
       await sql`create trigger broken before insert on words for each row execute function broken()`;
       await rejection(sink.write(['{"n":1}']), Code.FailedPrecondition);
+    },
+  );
+
+  await t.step(
+    "converts values as the server reads them from JSON",
+    async () => {
+      const types =
+        "id int, t text, c char(3), n numeric, j jsonb, a int[], i interval day";
+      await sql.unsafe(`create table odd (${types})`);
+      await using sink = await open({ table: "odd" });
+      const records = [
+        String.raw` {"id":1, "t":"", "c":"ab", "n":1.10, "j":"a\"b"} `,
+        String.raw`{"id":2,"t":"first","\u0074":"ü\n\\\ud83d\ude00","j":null}`,
+        String.raw`{"id":3,"t":"null","c":"\u0001","a":[[1],[null]],"i":"3"}`,
+        String.raw`{"id":4,"t":{"a":[1]},"c":"\u0002","a":"{5}","j":[1.0]}`,
+      ];
+      const wanted = await rows(
+        `(select * from json_to_recordset('[${records}]') as r(${types}))`,
+      );
+      for (const batches of [[records], records.map((record) => [record])]) {
+        await sql`delete from odd`;
+        for (const batch of batches) await sink.write(batch);
+        assertEquals(await rows("odd"), wanted);
+      }
+      assertEquals(await sink.write(['{"id":7.0,"a":[1e1]}']), ["ok"]);
+    },
+  );
+
+  await t.step("follows paths through objects and arrays", async () => {
+    await sql`create table paths (a text, b int default 9, c int)`;
+    const columns = { a: "json.x", b: "json.x.y", c: "json.x.1" };
+    await using sink = await open({ table: "paths", columns });
+    await sink.write(['{"x":{"y": 1}}', '{"x":[2,3]}', '{"x":{"y":4},"x":5}']);
+    assertEquals(await rows("paths"), [
+      '("[2,3]",9,3)',
+      '("{""y"":1}",1,)',
+      "(5,9,)",
+    ]);
+    await sql`alter table paths alter c set default 8`;
+    await sink.write(['{"x":[0,1]}', '{"x":6}']);
+    assertEquals((await rows("paths")).at(-1), "(6,9,8)");
+  });
+
+  await t.step(
+    "drops a repeat after many rows without a conflict",
+    async () => {
+      await sql`create table many (id int primary key)`;
+      await using sink = await open({ table: "many", on_conflict: "nothing" });
+      const ids = (from: number, length: number) =>
+        Array.from({ length }, (_, i) => `{"id":${from + i}}`);
+      await sink.write(ids(0, postgresNewRowsMin));
+      assertEquals(new Set(await sink.write(ids(-499, 500))), new Set(["ok"]));
+      assertEquals(await server.count("many"), postgresNewRowsMin + 499);
+    },
+  );
+
+  await t.step(
+    "sends all shapes at once, and notices a cut before the commit",
+    async () => {
+      await sql`create table shapes (id int primary key, n int)`;
+      await using proxy = new TcpProxy(server.port);
+      let sends = 0, cuts = false;
+      proxy.tamper = (bytes) => {
+        sends++;
+        if (cuts && textOf(bytes).includes("commit\0")) proxy.cut();
+      };
+      await using sink = await open({
+        url: `${
+          url.replace(`${server.port}`, `${proxy.port}`)
+        }?sslmode=disable`,
+        table: "shapes",
+        on_conflict: "update",
+      });
+      await sink.write(['{"id":1}']);
+      sends = 0;
+      await sink.write(['{"id":1,"n":null}', '{"id":2}', '{"id":1,"n":2}']);
+      assertEquals(sends, 2);
+      cuts = true;
+      await rejection(sink.write(['{"id":3}']), Code.Unavailable);
+      assertEquals(await rows("shapes"), ["(1,2)", "(2,)"]);
     },
   );
 

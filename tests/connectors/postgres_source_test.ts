@@ -7,7 +7,7 @@ import {
   slotOf,
 } from "../../lib/connector/builtin/postgres/definition.ts";
 import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
-import type { Reader } from "../../lib/connector/record_contract.ts";
+import type { Reader } from "../../lib/connector/contract.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
@@ -155,8 +155,13 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
       const records = await source.take(3);
       assertEquals(idsOf(records), [1, 2, 3]);
       assertEquals(records[0]!.recordType, "public.events.insert");
-      assertEquals(await source.take(2, records[0]!.cursor), records.slice(1));
-      assertEquals(await source.take(1, records[1]!.cursor), records.slice(2));
+      const keyOf = ({ id }: CursorRecord) => textOf(id!.idempotencyKey);
+      const keys = records.map(({ cursor }) => `test/stage/0/${cursor}`);
+      for (const done of [1, 2]) {
+        const rest = await source.take(3 - done, records[done - 1]!.cursor);
+        assertEquals(idsOf(rest), [1, 2, 3].slice(done));
+        assertEquals(rest.map(keyOf), keys.slice(done));
+      }
     },
   );
 
@@ -183,6 +188,29 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
         return replies.add(sender!.reply_time).size > 3;
       });
       assertEquals(idsOf(await reading.take(999)).at(-1), 1_000);
+    },
+  );
+
+  await t.step(
+    "escapes texts, and reads a large change without TLS",
+    async () => {
+      await sql`create table texts (id serial primary key, body text)`;
+      await using source = await open({
+        url: `${url}?sslmode=disable`,
+        tables: ["texts"],
+      });
+      const texts = ["", "😀".repeat(500_000)];
+      for (let i = 4; i < 1_024; i++) {
+        texts.push(`${"a".repeat(i % 4)}${String.fromCharCode(i >> 2)}ü€`);
+      }
+      await sql`insert into texts ${sql(texts.map((body) => ({ body })))}`;
+      await using reading = await source.read();
+      const records = await reading.take(texts.length);
+      assertEquals(records.map((record) => jsonOf(record).after.body), texts);
+
+      await using second = new Reading(source.reader);
+      const { message } = await rejection(second.next(), Code.Unavailable);
+      assertStringIncludes(message, "is active for PID");
     },
   );
 

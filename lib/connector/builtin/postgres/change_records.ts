@@ -2,133 +2,235 @@
  * Turns the messages of a slot into records. A transaction is never held in memory: each change has
  * its own position, and after a restart the changes up to the cursor are skipped.
  */
-import { Buffer } from "node:buffer";
-import type { CursorRecord } from "../../kit/cursor_record.ts";
+import { BatchBuilder, metadataName } from "../../../data/batch_builder.ts";
+import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
+import type { ReadEvent, ReadRecords, StageName } from "../../contract.ts";
+import { postgresEventBytes, postgresEventRecords } from "../../limits.ts";
+import { sourceKey } from "../../parts/source_key.ts";
 import {
-  type Change,
-  Pgoutput,
+  constant,
+  epochMicros,
+  notSent,
+  type PrimaryKeys,
+  readRelation,
+  readTuple,
+  type RecordHead,
   type Relation,
   type Tuple,
 } from "./pgoutput.ts";
 import {
-  between,
+  advance,
   cursorOf,
-  isAfter,
-  lsnText,
+  firstPosition,
+  moveBetween,
+  moveToChange,
   type Position,
+  positionBytes,
+  writeCommitLsn,
+  writePosition,
 } from "./position.ts";
-import type { WalMessage } from "./wal_stream.ts";
+import { writeRow } from "./row_json.ts";
 
-/** The columns of each table's primary key, by the id of the table. */
-export type PrimaryKeys = ReadonlyMap<number, readonly string[]>;
-
-interface Transaction {
-  readonly lsn: string;
-  readonly time: { readonly seconds: bigint; readonly nanos: number };
-  position: Position;
-}
+/** The letters that start messages and their parts. */
+const tag = {
+  walData: 119,
+  begin: 66,
+  commit: 67,
+  relation: 82,
+  insert: 73,
+  update: 85,
+  delete: 68,
+  truncate: 84,
+  newRow: 78,
+} as const;
+/** A message of pgoutput follows a tag, two LSNs and a time. */
+const walHeadBytes = 25;
+const lsnName = viewOf(metadataName("postgres.lsn"));
+const afterLabel = constant(',"after":');
+const unchangedLabel = constant(',"unchanged":[');
 
 export class ChangeRecords {
-  readonly #pgoutput = new Pgoutput();
   readonly #origin: string;
+  readonly #keyHead: DataView;
   readonly #primaryKeys: PrimaryKeys;
-  /** The position of the last cursor that was returned. */
-  #returned: Position;
+  /** The server describes each table before its first change. */
+  readonly #relations = new Map<number, Relation>();
+  /** The position of the last record or progress. */
+  readonly #returned = firstPosition();
   /** The latest position between transactions. */
-  #complete = between(0n);
-  #open: Transaction | undefined;
+  readonly #complete = firstPosition();
+  /** The position in the open transaction, and the time of its commit. */
+  readonly #position = firstPosition();
+  #seconds = 0;
+  #nanos = 0;
+  #inTransaction = false;
+  #batch: BatchBuilder | undefined;
+  /** The position of each record in the batch. */
+  readonly #positions = new ByteWriter();
 
-  constructor(origin: string, start: Position, primaryKeys: PrimaryKeys) {
+  constructor(
+    stage: StageName,
+    origin: string,
+    start: Position,
+    primaryKeys: PrimaryKeys,
+  ) {
     this.#origin = origin;
-    this.#returned = start;
+    this.#keyHead = viewOf(sourceKey(stage, `0/${origin}@`));
     this.#primaryKeys = primaryKeys;
+    advance(this.#returned, start);
   }
 
-  read(messages: readonly WalMessage[]): CursorRecord[] {
-    const records: CursorRecord[] = [];
-    for (const { lsn, data } of messages) {
-      if (!data && !this.#open) this.#complete = between(lsn);
-      for (const message of data ? this.#pgoutput.decode(data) : []) {
-        if (message.kind === "begin") {
-          const { commitLsn, micros } = message;
-          const nanos = Number(micros % 1_000_000n) * 1_000;
-          this.#open = {
-            lsn: lsnText(commitLsn),
-            time: { seconds: micros / 1_000_000n, nanos },
-            position: between(commitLsn),
-          };
-        } else if (message.kind === "commit") {
-          this.#open = undefined;
-          this.#complete = between(message.endLsn);
-        } else {
-          const record = this.#record(message, lsn, this.#open!);
-          if (record) records.push(record);
-        }
-      }
+  /** Reads the message at `at`. Returns false if the batch is full. */
+  readonly add = (view: DataView, at: number): boolean => {
+    if (view.getUint8(at) === tag.walData) {
+      this.#message(view, at + walHeadBytes, at + 1);
+    } else if (!this.#inTransaction) {
+      // A keepalive says how far the server has read the WAL.
+      moveBetween(this.#complete, view, at + 1);
     }
-    return records;
+    const batch = this.#batch;
+    return !batch ||
+      batch.count < postgresEventRecords &&
+        batch.payload.length < postgresEventBytes;
+  };
+
+  /** The records since the last call, if there are any. */
+  take(): ReadRecords | undefined {
+    const batch = this.#batch;
+    if (!batch) return undefined;
+    const { buffer } = this.#positions.written.slice();
+    this.#batch = undefined;
+    this.#positions.length = 0;
+    const origin = this.#origin;
+    const cursorAfter = (i: number): string =>
+      cursorOf(origin, new DataView(buffer, i * positionBytes));
+    return { kind: "records", batch, cursorAfter };
   }
 
   /** A cursor behind WAL that had no changes. Without it, the slot of an idle table holds all WAL. */
-  progress(): readonly CursorRecord[] {
-    const cursor = this.#advance(this.#complete);
-    return cursor ? [{ cursor, skip: true }] : [];
+  progress(): ReadEvent {
+    return advance(this.#returned, this.#complete)
+      ? { kind: "progress", cursor: cursorOf(this.#origin, this.#complete) }
+      : { kind: "idle" };
   }
 
-  #advance(position: Position): string | undefined {
-    if (!isAfter(position, this.#returned)) return undefined;
-    this.#returned = position;
-    return cursorOf(this.#origin, position);
+  /** Names of types and origins are not needed. */
+  #message(view: DataView, start: number, lsnAt: number): void {
+    const type = view.getUint8(start);
+    const at = start + 1;
+    switch (type) {
+      case tag.begin: {
+        const micros = view.getInt32(at + 8) * 2 ** 32 +
+          view.getUint32(at + 12) + epochMicros;
+        this.#seconds = Math.floor(micros / 1e6);
+        this.#nanos = (micros - this.#seconds * 1e6) * 1_000;
+        this.#inTransaction = true;
+        return moveBetween(this.#position, view, at);
+      }
+      case tag.commit:
+        this.#inTransaction = false;
+        // Flags and the start of the commit come before its end.
+        return moveBetween(this.#complete, view, at + 9);
+      case tag.insert:
+      case tag.update:
+      case tag.delete:
+        if (this.#nextIsNew(view, lsnAt)) this.#rowChange(type, view, at);
+        return;
+      case tag.relation:
+        this.#relations.set(
+          view.getInt32(at),
+          readRelation(view, at, this.#primaryKeys),
+        );
+        return;
+      case tag.truncate:
+        // The ids of the tables follow their number and a byte of options.
+        for (let i = 0; i < view.getUint32(at); i++) {
+          if (!this.#nextIsNew(view, lsnAt)) continue;
+          const relation = this.#relations.get(view.getInt32(at + 5 + 4 * i))!;
+          this.#record(view, relation, relation.truncate);
+        }
+    }
+  }
+
+  /** Moves to the next change. Returns false if the cursor covers it. */
+  #nextIsNew(view: DataView, lsnAt: number): boolean {
+    moveToChange(this.#position, view, lsnAt);
+    return advance(this.#returned, this.#position);
+  }
+
+  #rowChange(type: number, view: DataView, at: number): void {
+    const relation = this.#relations.get(view.getInt32(at))!;
+    const { columns, before, after } = relation;
+    if (view.getUint8(at + 4) === tag.newRow) {
+      readTuple(view, at + 5, after);
+      const head = type === tag.insert ? relation.insert : relation.update;
+      return this.#record(view, relation, head, undefined, after);
+    }
+    const end = readTuple(view, at + 5, before);
+    for (const { index, inIdentity } of columns) {
+      if (!inIdentity) before[index] = notSent;
+    }
+    if (type === tag.delete) {
+      return this.#record(view, relation, relation.delete, before);
+    }
+    readTuple(view, end + 1, after);
+    // An update omits large values (TOAST) that it did not change. The old row may have them.
+    for (let i = 0; i < after.length; i++) {
+      if (after[i] === notSent) after[i] = before[i]!;
+    }
+    this.#record(view, relation, relation.update, before, after);
   }
 
   #record(
-    change: Change,
-    lsn: bigint,
-    transaction: Transaction,
-  ): CursorRecord | undefined {
-    const { commitLsn, changeLsn, nth } = transaction.position;
-    transaction.position = lsn > changeLsn
-      ? { commitLsn, changeLsn: lsn, nth: 0 }
-      : { commitLsn, changeLsn, nth: nth + 1 };
-    const cursor = this.#advance(transaction.position);
-    if (!cursor) return undefined;
-    const { kind, relation } = change;
-    return {
-      cursor,
-      recordType: `${relation.name}.${kind}`,
-      key: Buffer.from(this.#key(change)),
-      payload: Buffer.from(payloadOf(change)),
-      metadata: { "postgres.lsn": transaction.lsn },
-      eventTime: transaction.time,
-    };
-  }
+    view: DataView,
+    relation: Relation,
+    head: RecordHead,
+    before?: Tuple,
+    after?: Tuple,
+  ): void {
+    const batch = this.#batch ??= new BatchBuilder();
+    const { key, payload, fields } = batch;
+    const position = this.#position;
+    this.#positions.range(position, 0, positionBytes);
+    writePosition(append(batch.idempotencyKey, this.#keyHead), position);
 
-  /** A full identity changes with every update, so it would not keep the changes of a row in order. */
-  #key({ relation, before, after }: Change): string {
-    const primaryKey = this.#primaryKeys.get(relation.id);
-    const key = relation.columns.map(({ name, inIdentity }, at) =>
-      (relation.hasFullIdentity ? primaryKey?.includes(name) : inIdentity)
-        ? (after ?? before)?.[at]
-        : undefined
-    );
-    return key.some(Boolean) ? objectOf(relation, key) : "";
+    const row = after ?? before;
+    if (row && writeRow(key, view, relation.keyColumns, row) === 0) {
+      key.length -= "{}".length;
+    }
+    writeRows(append(payload, head.payload), view, relation, before, after);
+
+    const entry = append(fields, head.type).open(0x2a);
+    const value = append(fields, lsnName).open(0x12);
+    writeCommitLsn(fields, position).close(value).close(entry);
+    batch.eventTime(this.#seconds, this.#nanos);
+    batch.end();
   }
 }
 
-function payloadOf({ kind, relation, before, after }: Change): string {
-  const unchanged = relation.columns.filter((_, at) => after && !after[at]).map(
-    ({ name }) => name,
-  );
-  return `{"op":"${kind}","table":${JSON.stringify(relation.name)}` +
-    `,"before":${objectOf(relation, before)}` +
-    `,"after":${objectOf(relation, after)}` +
-    (unchanged.length > 0 ? `,"unchanged":${JSON.stringify(unchanged)}}` : "}");
+/** Writes the payload from the value of `before` to its end. */
+function writeRows(
+  out: ByteWriter,
+  view: DataView,
+  { columns }: Relation,
+  before?: Tuple,
+  after?: Tuple,
+): void {
+  if (before) writeRow(out, view, columns, before);
+  else out.text("null");
+  append(out, afterLabel);
+  if (!after) out.text("null");
+  else if (writeRow(out, view, columns, after) < columns.length) {
+    const start = append(out, unchangedLabel).length;
+    for (const { index, label } of columns) {
+      if (after[index] !== notSent) continue;
+      out.range(label, out.length === start ? 1 : 0, label.byteLength - 1);
+    }
+    out.text("]");
+  }
+  out.text("}");
 }
 
-function objectOf({ columns }: Relation, tuple: Tuple | undefined): string {
-  if (!tuple) return "null";
-  const members = tuple.map((json, at) =>
-    json && `${JSON.stringify(columns[at]!.name)}:${json}`
-  );
-  return `{${members.filter(Boolean)}}`;
+function append(out: ByteWriter, bytes: DataView): ByteWriter {
+  return out.range(bytes, 0, bytes.byteLength);
 }

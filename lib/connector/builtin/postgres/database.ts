@@ -5,18 +5,29 @@ import {
   postgresConnectTimeoutMs,
   postgresSetupTimeoutMs,
 } from "../../limits.ts";
-import { answerOf } from "../session_sink.ts";
-import type { PausableSocket } from "./pausable_socket.ts";
+import { answerOf } from "../../parts/session_writer.ts";
+import type { ReplicationSocket } from "./replication_socket.ts";
 import { addressOf, type ServerOptions } from "./definition.ts";
 
 export type Sql = postgres.Sql;
 type Settings = { readonly [name: string]: string };
 
+const textType = 25;
+const same = (value: string): string => value;
+
+/** With a declared type, the library needs no round trip to ask for it. */
+export function textParameter(
+  sql: Pick<Sql, "typed">,
+  value: string | Uint8Array | null,
+): postgres.Parameter {
+  return sql.typed(value, textType);
+}
+
 /** A client with one connection, which it opens at the first query. */
 export function connect(
   { url, tls }: ServerOptions,
   settings: Settings = {},
-  socket?: PausableSocket,
+  socket?: ReplicationSocket,
 ): Sql {
   const { username, searchParams } = new URL(url);
   const hasSslMode = searchParams.has("sslmode") || searchParams.has("ssl");
@@ -24,13 +35,15 @@ export function connect(
     // The library would ask the system for the name of the router's user.
     ...!username && !searchParams.has("user") && { user: "postgres" },
     ...tls ? { ssl: tls } : !hasSslMode && { ssl: "prefer" },
-    socket: socket && ((_, host, port) => socket.dial(host, port)),
+    socket: socket?.dial.bind(socket),
     max: 1,
     max_lifetime: null,
     connect_timeout: postgresConnectTimeoutMs / 1_000,
     // Poolers do not keep prepared statements.
     prepare: false,
     fetch_types: false,
+    // A text parameter can be UTF-8 already.
+    types: { text: { to: textType, from: [], serialize: same, parse: same } },
     onnotice: () => {},
     connection: { application_name: "conveyor", ...settings },
   });

@@ -1,117 +1,68 @@
 /**
- * Makes INSERT statements from records. The rows of a statement are one JSON parameter, and the
- * server converts each value to the type of its column. No text of a record becomes SQL.
+ * Makes the text of INSERT statements. The values of each column are one parameter, which the server
+ * splits and converts. That costs it much less than rows in JSON. No text of a record becomes SQL.
  */
-import type { Record } from "../../../../proto/messages/common.ts";
-import { Code, ConveyorError } from "../../../base/errors.ts";
-import { payloadJson } from "../record_field.ts";
 import { identifier } from "./database.ts";
-import type { SinkOptions } from "./definition.ts";
 import type { Column, Table } from "./table.ts";
 
-export interface Row {
-  /** The columns that the row has values for. */
-  readonly columns: readonly Column[];
-  /** The values, as a JSON object. */
-  readonly json: string;
-  /** Rows of the same shape can share a statement. */
-  readonly shape: string;
-  /** The value of the unique key, if the row may update another. */
-  readonly key: string | undefined;
+/** The values of one column in one statement. */
+export interface Parameter {
+  readonly column: Column;
+  readonly input: Column["input"];
+  readonly count: number;
+  readonly bytes: Uint8Array;
 }
 
-export interface Insert {
-  readonly text: string;
-  /** The query within `text` that converts the values. */
-  readonly conversion: string;
-  readonly parameter: string;
-}
+/** In a parameter, the byte between two values, and the byte for NULL. */
+export const separator = 1;
+export const nullMark = 2;
 
-/** Throws InvalidArgument if the record has no value for any column. */
-export function rowOf(record: Record, table: Table, options: SinkOptions): Row {
-  const updates = options.on_conflict === "update";
-  const values: { [column: string]: unknown } = Object.create(null);
-  const columns: Column[] = [];
-  let shape = "";
-  for (const column of table.columns) {
-    const { name, hasDefault } = column;
-    const value = options.columns
-      ? options.columns.get(name)!(record)
-      : payloadField(record, name);
-    // In other columns a missing value is the same as null.
-    if (updates || hasDefault) shape += value === undefined ? "-" : "+";
-    if (value === undefined) continue;
-    values[name] = value;
-    columns.push(column);
-  }
-  if (columns.length === 0) {
-    throw new ConveyorError(
-      Code.InvalidArgument,
-      `The record must have a value for a column of ${table.name}: ${
-        table.columns.map(({ name }) => name).join(", ")
-      }`,
-    );
-  }
-  const key = updates
-    ? JSON.stringify(table.key.map((name) => values[name]))
-    : undefined;
-  return { columns, json: JSON.stringify(values), shape, key };
-}
-
-function payloadField(record: Record, name: string): unknown {
-  const json = payloadJson(record);
-  const isObject = typeof json === "object" && json && !Array.isArray(json);
-  return isObject && Object.hasOwn(json, name)
-    ? Reflect.get(json, name)
-    : undefined;
-}
-
-/** The statements for these rows, in order. One statement cannot update a row twice. */
-export function insertsOf(
-  rows: readonly Row[],
-  table: Table,
-  options: SinkOptions,
-): readonly Insert[] {
-  const runs: Row[][] = [];
-  const keys = new Set<string | undefined>();
-  for (const row of rows) {
-    if (runs.at(-1)?.[0]?.shape !== row.shape || keys.has(row.key)) {
-      runs.push([]);
-      keys.clear();
-    }
-    runs.at(-1)!.push(row);
-    if (row.key !== undefined) keys.add(row.key);
-  }
-  return runs.map((run) => {
-    const columns = table.columns.filter((column) =>
-      run.some((row) => row.columns.includes(column))
-    );
-    const names = columns.map(({ name }) => name);
-    const typed = columns.map(({ name, type }) =>
-      `${identifier(name)} ${type}`
-    );
-    const conversion =
-      `select * from json_to_recordset($1::text::json) as r(${typed})`;
-    return {
-      conversion,
-      text:
-        `insert into ${table.name} (${names.map(identifier)}) ${conversion} ` +
-        conflictClause(names, table, options),
-      parameter: `[${run.map(({ json }) => json)}]`,
-    };
-  });
-}
-
-function conflictClause(
-  names: readonly string[],
-  { key }: Table,
-  { on_conflict: action }: SinkOptions,
+export function insertOf(
+  parameters: readonly Parameter[],
+  { name, key }: Table,
+  onConflict: Table["onConflict"],
 ): string {
-  if (action === "error") return "";
+  const names = parameters.map(({ column }) => column.name);
+  const insert = `insert into ${name} (${names.map(identifier)}) ${
+    selectOf(parameters)
+  }`;
+  if (onConflict === "error") return insert;
   const target = key.length > 0 ? `(${key.map(identifier)})` : "";
   const assignments = names.filter((name) => !key.includes(name))
     .map(identifier).map((name) => `${name} = excluded.${name}`);
-  return action === "update" && assignments.length > 0
-    ? `on conflict ${target} do update set ${assignments}`
-    : `on conflict ${target} do nothing`;
+  return onConflict === "update" && assignments.length > 0
+    ? `${insert} on conflict ${target} do update set ${assignments}`
+    : `${insert} on conflict ${target} do nothing`;
+}
+
+/** A query that converts the values, and does not use the table. */
+export function conversionOf(parameters: readonly Parameter[]): string {
+  return `select count(converted.*) from (${
+    selectOf(parameters)
+  }) as converted`;
+}
+
+/** What to send for a parameter. A single value is not split, so its NULL needs no mark. */
+export function argumentOf({ count, bytes }: Parameter): Uint8Array | null {
+  return count === 1 && bytes[0] === nullMark ? null : bytes;
+}
+
+function selectOf(parameters: readonly Parameter[]): string {
+  if (parameters[0]!.count === 1) {
+    return `select ${parameters.map((each, k) => typed(each, `$${k + 1}`))}`;
+  }
+  const texts = parameters.map((_, k) =>
+    `unnest(string_to_array($${
+      k + 1
+    }, e'\\${separator}', e'\\${nullMark}')) as c${k}`
+  );
+  const values = parameters.map((each, k) => typed(each, `c${k}`));
+  return `select ${values} from (select ${texts}) as texts`;
+}
+
+/** A cast to `varchar(2)` would cut a value. With the bare type, the INSERT refuses the value. */
+function typed({ column, input }: Parameter, text: string): string {
+  return input === "member"
+    ? `(select v from json_to_record(('{"v":' || coalesce(${text}, 'null') || '}')::json) as r(v ${column.type}))`
+    : `${text}::${column.bareType}`;
 }

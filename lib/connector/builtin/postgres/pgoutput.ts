@@ -1,187 +1,105 @@
-/**
- * Decodes version 1 of PostgreSQL's logical replication messages. Values go from the server's text
- * straight to JSON text, so numbers keep their digits and times keep their microseconds.
- */
-import type { Buffer } from "node:buffer";
+/** Reads the tables and rows in version 1 of PostgreSQL's logical replication messages. */
+import { Buffer } from "node:buffer";
+import { sharedFields } from "../../../data/batch_builder.ts";
+import { viewOf } from "../../../data/byte_writer.ts";
 
-export type Message =
-  | {
-    readonly kind: "begin";
-    readonly commitLsn: bigint;
-    readonly micros: bigint;
-  }
-  | { readonly kind: "commit"; readonly endLsn: bigint }
-  | Change;
+export type Operation = "insert" | "update" | "delete" | "truncate";
 
-export interface Change {
-  readonly kind: "insert" | "update" | "delete" | "truncate";
-  readonly relation: Relation;
-  /** Only the columns of the replica identity have values. */
-  readonly before?: Tuple | undefined;
-  readonly after?: Tuple | undefined;
+/** The columns of each table's primary key, by the id of the table. */
+export type PrimaryKeys = ReadonlyMap<number, readonly string[]>;
+
+/** A table, with the bytes that its records repeat. */
+export interface Relation extends Record<Operation, RecordHead> {
+  readonly columns: readonly Column[];
+  readonly keyColumns: readonly Column[];
+  /** The rows of the current change. Only the replica identity has values in `before`. */
+  readonly before: Tuple;
+  readonly after: Tuple;
 }
 
-/** The JSON text of each column. Undefined if the server did not send the value. */
-export type Tuple = readonly (string | undefined)[];
+export interface RecordHead {
+  /** The serialized type of the record. */
+  readonly type: DataView;
+  /** The payload, up to the value of `before`. */
+  readonly payload: DataView;
+}
 
-export interface Relation {
-  readonly id: number;
-  /** `schema.table` */
+export interface Column {
+  readonly index: number;
   readonly name: string;
-  readonly hasFullIdentity: boolean;
-  readonly columns: readonly {
-    readonly name: string;
-    readonly type: number;
-    readonly inIdentity: boolean;
-  }[];
+  /** `,"name":` */
+  readonly label: DataView;
+  readonly type: number;
+  readonly inIdentity: boolean;
 }
+
+/** For each column, the position of its value: a length of 4 bytes, and the server's text. */
+export type Tuple = Int32Array;
+/** The entries of a tuple that are no positions. */
+export const notSent = 0;
+export const sqlNull = -1;
 
 /** PostgreSQL counts time from the year 2000. */
-export const epochMicros = 946_684_800_000_000n;
+export const epochMicros = 946_684_800_000_000;
 
-/** Decodes the messages of one connection. */
-export class Pgoutput {
-  readonly #relations = new Map<number, Relation>();
+const letter = { fullIdentity: 102, text: 116, null: 110 };
 
-  decode(bytes: Buffer): readonly Message[] {
-    const input = new Input(bytes);
-    switch (input.letter()) {
-      case "B":
-        return [{
-          kind: "begin",
-          commitLsn: input.uint64(),
-          micros: input.uint64() + epochMicros,
-        }];
-      case "C":
-        // Flags and the start of the commit come first.
-        return [{ kind: "commit", endLsn: input.skip(9).uint64() }];
-      case "R": {
-        const relation = readRelation(input);
-        this.#relations.set(relation.id, relation);
-        return [];
-      }
-      case "I":
-        return [this.#change("insert", input)];
-      case "U":
-        return [this.#change("update", input)];
-      case "D":
-        return [this.#change("delete", input)];
-      case "T": {
-        const length = input.uint(4);
-        input.skip(1); // CASCADE and RESTART IDENTITY
-        return Array.from(
-          { length },
-          () => ({ kind: "truncate", relation: this.#relation(input) }),
-        );
-      }
-      default:
-        // Names of types and origins are not needed.
-        return [];
-    }
-  }
-
-  #relation(input: Input): Relation {
-    // The server describes each table before its first change.
-    return this.#relations.get(input.uint(4))!;
-  }
-
-  #change(kind: Change["kind"], input: Input): Change {
-    const relation = this.#relation(input);
-    const part = input.letter();
-    const tuple = readTuple(input, relation);
-    if (part === "N") return { kind, relation, after: tuple };
-    const before = tuple.map((value, at) =>
-      relation.columns[at]!.inIdentity ? value : undefined
-    );
-    if (kind === "delete") return { kind, relation, before };
-    // An update omits large values (TOAST) that it did not change. The old row may have them.
-    const after = readTuple(input.skip(1), relation).map((value, at) =>
-      value ?? before[at]
-    );
-    return { kind, relation, before, after };
-  }
+export function constant(text: string): DataView {
+  return viewOf(new TextEncoder().encode(text));
 }
 
-function readRelation(input: Input): Relation {
+/** Reads the description of a table, which starts with its id. */
+export function readRelation(
+  view: DataView,
+  start: number,
+  primaryKeys: PrimaryKeys,
+): Relation {
+  const bytes = Buffer.from(view.buffer, view.byteOffset, view.byteLength);
+  let at = start;
+  const uint = (size: number): number =>
+    bytes.readUIntBE((at += size) - size, size);
+  const text = (): string =>
+    bytes.toString("utf8", at, (at = bytes.indexOf(0, at) + 1) - 1);
+
+  const primaryKey = primaryKeys.get(uint(4));
+  const table = `${text()}.${text()}`;
+  const hasFullIdentity = uint(1) === letter.fullIdentity;
+  const columns = Array.from({ length: uint(2) }, (_, index) => {
+    const [inIdentity, name, type] = [uint(1) === 1, text(), uint(4)];
+    at += 4; // the modifier of the type
+    const label = constant(`,${JSON.stringify(name)}:`);
+    return { index, name, label, type, inIdentity };
+  });
+  const head = (op: Operation): RecordHead => ({
+    type: viewOf(sharedFields({ recordType: `${table}.${op}` })),
+    payload: constant(
+      `{"op":"${op}","table":${JSON.stringify(table)},"before":`,
+    ),
+  });
   return {
-    id: input.uint(4),
-    name: `${input.name()}.${input.name()}`,
-    hasFullIdentity: input.letter() === "f",
-    columns: Array.from({ length: input.uint(2) }, () => {
-      const inIdentity = input.uint(1) === 1;
-      const column = { inIdentity, name: input.name(), type: input.uint(4) };
-      input.skip(4); // the modifier of the type
-      return column;
-    }),
+    columns,
+    // A full identity changes with every update, so it would not keep the changes of a row in order.
+    keyColumns: columns.filter(({ name, inIdentity }) =>
+      hasFullIdentity ? primaryKey?.includes(name) : inIdentity
+    ),
+    before: new Int32Array(columns.length),
+    after: new Int32Array(columns.length),
+    insert: head("insert"),
+    update: head("update"),
+    delete: head("delete"),
+    truncate: head("truncate"),
   };
 }
 
-function readTuple(input: Input, { columns }: Relation): Tuple {
-  input.skip(2); // the number of columns
-  return columns.map(({ type }) => {
-    const form = input.letter();
-    if (form !== "t") return form === "n" ? "null" : undefined;
-    return jsonOf(type, input.text(input.uint(4)));
-  });
-}
-
-function jsonOf(type: number, text: string): string {
-  switch (type) {
-    case 16: // boolean
-      return `${text === "t"}`;
-    case 20: // bigint
-    case 21: // smallint
-    case 23: // integer
-    case 3802: // jsonb
-      return text;
-    case 700: // real
-    case 701: // double precision
-    case 1700: // numeric
-      return /\d$/.test(text) ? text : `"${text}"`;
-    case 114: // json
-      return text.replace(/[\r\n]/g, " ");
-    case 1114: // timestamp
-    case 1184: // timestamp with time zone, in UTC
-      return `"${text.replace(" ", "T").replace("+00", "Z")}"`;
-    default:
-      return JSON.stringify(text);
+/** Fills the tuple, and returns the end of the row. */
+export function readTuple(view: DataView, start: number, tuple: Tuple): number {
+  let at = start + 2; // the number of columns
+  for (let i = 0; i < tuple.length; i++) {
+    const form = view.getUint8(at++);
+    if (form === letter.text) {
+      tuple[i] = at;
+      at += 4 + view.getInt32(at);
+    } else tuple[i] = form === letter.null ? sqlNull : notSent;
   }
-}
-
-/** Reads the fields of a message in order. */
-class Input {
-  readonly #bytes: Buffer;
-  #at = 0;
-
-  constructor(bytes: Buffer) {
-    this.#bytes = bytes;
-  }
-
-  skip(length: number): this {
-    this.#at += length;
-    return this;
-  }
-
-  uint(length: number): number {
-    return this.#bytes.readUIntBE(this.skip(length).#at - length, length);
-  }
-
-  uint64(): bigint {
-    return this.#bytes.readBigUInt64BE(this.skip(8).#at - 8);
-  }
-
-  letter(): string {
-    return String.fromCharCode(this.uint(1));
-  }
-
-  text(length: number): string {
-    return this.#bytes.toString("utf8", this.#at, this.skip(length).#at);
-  }
-
-  /** A text that ends with a zero byte. */
-  name(): string {
-    const name = this.text(this.#bytes.indexOf(0, this.#at) - this.#at);
-    this.skip(1);
-    return name;
-  }
+  return at;
 }

@@ -1,11 +1,21 @@
 /**
- * Writes each batch to a table in one transaction. If the server refuses a row, the sink writes the
- * batch in halves until that row fails alone.
+ * Writes each batch to a table in one transaction, with two round trips. If the server refuses a row,
+ * the sink writes the batch in halves until that row fails alone.
  */
-import { quote } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../record_contract.ts";
-import { type SessionBatch, sessionSink } from "../session_sink.ts";
-import { encodingFault } from "../write_encoded.ts";
+import { Code, quote } from "../../../base/errors.ts";
+import type { BatchView } from "../../../data/batch_view.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
+import type { SinkDriver } from "../../contract.ts";
+import {
+  postgresKeptBytesMax,
+  postgresNewRowsMin,
+  postgresPlainInsertRowsMin,
+} from "../../limits.ts";
+import {
+  type Session,
+  type SessionCall,
+  sessionWriter,
+} from "../../parts/session_writer.ts";
 import {
   connect,
   disconnect,
@@ -13,26 +23,24 @@ import {
   serverFault,
   serverOf,
   type Sql,
+  textParameter,
   withDatabase,
 } from "./database.ts";
-import { type Insert, insertsOf, type Row, rowOf } from "./inserts.ts";
 import type { SinkOptions } from "./definition.ts";
-import { readTable } from "./table.ts";
+import {
+  argumentOf,
+  conversionOf,
+  insertOf,
+  type Parameter,
+} from "./inserts.ts";
+import { Rows } from "./rows.ts";
+import { readTable, type Table, versionSql } from "./table.ts";
 
 export const driver: SinkDriver<SinkOptions> = {
   check,
   open: async (options) => {
     await check(options);
-    return sessionSink(serverOf(options), () => {
-      const sql = connect(options);
-      return {
-        write: (batch) =>
-          write(sql, options, batch).catch((error) => {
-            throw serverFault(options, error);
-          }),
-        close: () => disconnect(sql),
-      };
-    });
+    return sessionWriter(serverOf(options), () => new TableSession(options));
   },
 };
 
@@ -45,59 +53,149 @@ async function check(options: SinkOptions): Promise<readonly string[]> {
   ];
 }
 
-async function write(
-  sql: Sql,
-  options: SinkOptions,
-  { records, settle, timeoutMs }: SessionBatch,
-): Promise<void> {
-  // A cached description would lose the values of a column that was just added.
-  const table = await readTable(sql, options);
-  const writeRows = async (rows: (Row & { at: number })[]): Promise<void> => {
-    const inserts = insertsOf(rows, table, options);
-    try {
-      await commit(sql, inserts, timeoutMs);
-      for (const { at } of rows) settle(at);
-    } catch (error) {
-      const refusal = await rowFault(error, () => convert(sql, inserts));
-      if (!refusal) throw error;
-      if (rows.length === 1) return settle(rows[0]!.at, refusal);
-      await writeRows(rows.slice(0, rows.length >> 1));
-      await writeRows(rows.slice(rows.length >> 1));
-    }
-  };
-  const rows = records.flatMap((record, at) => {
-    try {
-      return { at, ...rowOf(record, table, options) };
-    } catch (error) {
-      settle(at, encodingFault(error));
-      return [];
-    }
-  });
-  if (rows.length > 0) await writeRows(rows);
-}
-
-async function convert(sql: Sql, inserts: readonly Insert[]): Promise<void> {
-  for (const { conversion, parameter } of inserts) {
-    await sql.unsafe(`select count(*) from (${conversion}) as converted`, [
-      parameter,
-    ]);
-  }
-}
-
 /** The timeouts make the server release the locks of a sink that has lost its connection. */
-async function commit(
-  sql: Sql,
-  inserts: readonly Insert[],
-  timeoutMs: number,
-): Promise<void> {
-  await sql.begin((transaction) => [
-    transaction`
-      select set_config('statement_timeout', ${`${timeoutMs}`}, true),
-        set_config('idle_in_transaction_session_timeout', ${`${timeoutMs}`}, true),
-        case current_setting('synchronous_commit')
-          when 'off' then set_config('synchronous_commit', 'on', true) end`,
-    ...inserts.map(({ text, parameter }) =>
-      transaction.unsafe(text, [parameter])
-    ),
-  ]);
+const openingSql = `
+  select ${versionSql} as version,
+    set_config('statement_timeout', $2, true),
+    set_config('idle_in_transaction_session_timeout', $2, true),
+    case current_setting('synchronous_commit')
+      when 'off' then set_config('synchronous_commit', 'on', true) end`;
+
+/** What a transaction takes for granted. If the version is wrong, the transaction is rolled back. */
+interface Guess {
+  readonly version: string;
+  readonly allRowsAreNew: boolean;
+}
+
+class TableSession implements Session {
+  readonly #options: SinkOptions;
+  readonly #sql: Sql;
+  /** The table as the last batch found it. */
+  #table: Table | undefined;
+  #parameterBytes = new ByteWriter();
+  /** The rows since the last conflict, and the number from which no conflict is expected. */
+  #newRows = 0;
+  #newRowsMin = postgresNewRowsMin;
+
+  constructor(options: SinkOptions) {
+    this.#options = options;
+    this.#sql = connect(options);
+  }
+
+  async write(batch: BatchView, call: SessionCall): Promise<void> {
+    try {
+      let rows = this.#table && new Rows(batch, this.#table);
+      if (!rows || !await this.#writeAsBefore(rows, call)) {
+        this.#table = await readTable(this.#sql, this.#options);
+        rows = new Rows(batch, this.#table);
+        await this.#writeInHalves(rows, rows.accepted, call);
+      }
+      for (const [i, refusal] of rows.refusals) call.settle(i, refusal);
+    } catch (error) {
+      throw serverFault(this.#options, error);
+    }
+  }
+
+  close(): Promise<void> {
+    return disconnect(this.#sql);
+  }
+
+  /**
+   * Guesses that the table is unchanged, and returns false if nothing was written. ON CONFLICT DO
+   * NOTHING is a third of the server's work, so the clause is omitted while no row needs it.
+   */
+  async #writeAsBefore(rows: Rows, call: SessionCall): Promise<boolean> {
+    const { accepted, table: { version, onConflict } } = rows;
+    const allRowsAreNew = onConflict === "nothing" &&
+      this.#newRows >= this.#newRowsMin &&
+      accepted.length >= postgresPlainInsertRowsMin;
+    try {
+      return await this.#commit(rows, accepted, call, {
+        version,
+        allRowsAreNew,
+      });
+    } catch (error) {
+      if (serverFault(this.#options, error).code === Code.Unavailable) {
+        throw error;
+      }
+      if (allRowsAreNew) this.#newRowsMin *= 2;
+      return false;
+    }
+  }
+
+  async #writeInHalves(
+    rows: Rows,
+    indexes: readonly number[],
+    call: SessionCall,
+  ): Promise<void> {
+    try {
+      await this.#commit(rows, indexes, call);
+    } catch (error) {
+      const convert = () =>
+        this.#sql.batch(this.#queries(rows, indexes, conversionOf));
+      const refusal = indexes.length > 0 && await rowFault(error, convert);
+      if (!refusal) throw error;
+      if (indexes.length === 1) return call.settle(indexes[0]!, refusal);
+      const half = indexes.length >> 1;
+      await this.#writeInHalves(rows, indexes.slice(0, half), call);
+      await this.#writeInHalves(rows, indexes.slice(half), call);
+    }
+  }
+
+  /** COMMIT has its own round trip, so a write that has timed out cannot commit after its retry. */
+  async #commit(
+    rows: Rows,
+    indexes: readonly number[],
+    { timeoutMs, settle }: SessionCall,
+    guess?: Guess,
+  ): Promise<boolean> {
+    const { table } = rows;
+    const onConflict = guess?.allRowsAreNew ? "error" : table.onConflict;
+    // A client that is not reserved could reconnect, and then commit nothing without an error.
+    using sql = await this.#sql.reserve();
+    const settings = [this.#options.table, `${timeoutMs}`];
+    const [, [opening], ...inserts] = await sql.batch([
+      sql`begin`,
+      sql.unsafe(openingSql, settings.map((text) => textParameter(sql, text))),
+      ...this.#queries(
+        rows,
+        indexes,
+        (each) => insertOf(each, table, onConflict),
+      ),
+    ]).catch(async (error) => {
+      // If the connection is closed, the first error has the reason.
+      await sql`rollback`.catch(() => {});
+      throw error;
+    });
+    if (guess && opening!.version !== guess.version) {
+      await sql`rollback`;
+      return false;
+    }
+    await sql`commit`;
+    for (const i of indexes) settle(i);
+    const added = inserts.reduce((sum, { count }) => sum + count, 0);
+    this.#newRows = added === indexes.length ? this.#newRows + added : 0;
+    return true;
+  }
+
+  /** The queries must be sent before the next call, which reuses their memory. */
+  #queries(
+    rows: Rows,
+    indexes: readonly number[],
+    textOf: (parameters: readonly Parameter[]) => string,
+  ): ReturnType<Sql["unsafe"]>[] {
+    const sql = this.#sql;
+    const out = this.#parameterBytes;
+    out.length = 0;
+    const statements = rows.statements(indexes, out);
+    if (out.length > postgresKeptBytesMax) {
+      this.#parameterBytes = new ByteWriter();
+    }
+    return statements.map((parameters) =>
+      sql.unsafe(
+        textOf(parameters),
+        parameters.map((each) => textParameter(sql, argumentOf(each))),
+      )
+    );
+  }
 }

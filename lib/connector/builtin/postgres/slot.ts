@@ -1,7 +1,8 @@
 /** Checks, creates and removes the replication slot and the publication of a source. */
+import { abortable } from "../../../base/abortable.ts";
 import { quote } from "../../../base/errors.ts";
 import { postgresSetupTimeoutMs } from "../../limits.ts";
-import type { PrimaryKeys } from "./change_records.ts";
+import type { PrimaryKeys } from "./pgoutput.ts";
 import { identifier, misfit, type Sql, withDatabase } from "./database.ts";
 import type { SourceOptions } from "./definition.ts";
 
@@ -115,8 +116,9 @@ async function publishable(sql: Sql, table: string): Promise<string> {
 export function prepareSlot(
   options: SourceOptions,
   slot: string,
+  signal: AbortSignal,
 ): Promise<{ readonly isNew: boolean; readonly primaryKeys: PrimaryKeys }> {
-  return withDatabase(options, async (sql) => {
+  const prepare = async (sql: Sql) => {
     const { hasSlot, publish } = await inspect(sql, options, slot);
     const keys = await sql<{ id: number; columns: string[] }[]>`
       select c.oid::bigint::float8 as id, json_agg(attname) as columns
@@ -135,7 +137,10 @@ export function prepareSlot(
     }
     const primaryKeys = new Map(keys.map(({ id, columns }) => [id, columns]));
     return { isNew: !hasSlot, primaryKeys };
-  }, { statement_timeout: `${postgresSetupTimeoutMs * 0.75}` });
+  };
+  return withDatabase(options, (sql) => abortable(prepare(sql), signal), {
+    statement_timeout: `${postgresSetupTimeoutMs * 0.75}`,
+  });
 }
 
 const queryCanceled = "57014";

@@ -2,15 +2,17 @@
  * Reads the changes of tables from a replication slot. The slot advances only to cursors whose
  * records are settled, so the server keeps every change that the pipeline may still need.
  */
-import type { Duplex } from "node:stream";
 import { abortable } from "../../../base/abortable.ts";
 import { systemClock } from "../../../base/clock.ts";
-import type { Log } from "../../../base/log.ts";
-import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { ReadStart } from "../../contract.ts";
-import type { Reader, SourceDriver } from "../../record_contract.ts";
+import type {
+  Reader,
+  ReadEvent,
+  ReadStart,
+  SourceDriver,
+  StageContext,
+} from "../../contract.ts";
 import { postgresSilenceMs, postgresStatusMs } from "../../limits.ts";
-import { answerOf } from "../session_sink.ts";
+import { answerOf } from "../../parts/session_writer.ts";
 import { ChangeRecords } from "./change_records.ts";
 import {
   connect,
@@ -21,8 +23,15 @@ import {
   type Sql,
   withDatabase,
 } from "./database.ts";
-import { PausableSocket } from "./pausable_socket.ts";
-import { between, lsnOf, lsnText, positionOf } from "./position.ts";
+import { ReplicationSocket } from "./replication_socket.ts";
+import {
+  commitLsnOf,
+  commitLsnText,
+  firstPosition,
+  lsnOf,
+  type Position,
+  positionOf,
+} from "./position.ts";
 import { inspect, prepareSlot, removeSlot } from "./slot.ts";
 import { slotOf, type SourceOptions } from "./definition.ts";
 import { WalStream } from "./wal_stream.ts";
@@ -47,25 +56,24 @@ export const driver: SourceDriver<SourceOptions> = {
     await withDatabase(options, identify, replication);
     return [];
   },
-  open: (options, stage) =>
-    new SlotReader(options, slotOf(options, stage), stage.log),
+  open: (options, stage) => new SlotReader(options, stage),
   remove: (options, stage) => removeSlot(options, slotOf(options, stage)),
 };
 
 class SlotReader implements Reader {
   readonly #options: SourceOptions;
   readonly #slot: string;
-  readonly #log: Log;
+  readonly #stage: StageContext;
   #latest: { readonly origin: string; readonly wal: WalStream } | undefined;
 
-  constructor(options: SourceOptions, slot: string, log: Log) {
+  constructor(options: SourceOptions, stage: StageContext) {
     this.#options = options;
-    this.#slot = slot;
-    this.#log = log;
+    this.#slot = slotOf(options, stage);
+    this.#stage = stage;
   }
 
-  async *read(start: ReadStart): AsyncGenerator<readonly CursorRecord[]> {
-    const socket = new PausableSocket();
+  async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
+    const socket = new ReplicationSocket();
     const sql = connect(this.#options, replication, socket);
     const close = (): Promise<void> => {
       socket.close();
@@ -85,23 +93,23 @@ class SlotReader implements Reader {
 
   stored(_partition: number, cursor: string): void {
     const position = this.#latest && positionOf(this.#latest.origin, cursor);
-    if (position) this.#latest?.wal.confirm(position.commitLsn);
+    if (position) this.#latest?.wal.confirm(commitLsnOf(position));
   }
 
   async *#changes(
     sql: Sql,
-    socket: PausableSocket,
+    socket: ReplicationSocket,
     { cursor, signal }: ReadStart,
-  ): AsyncGenerator<readonly CursorRecord[]> {
+  ): AsyncGenerator<ReadEvent> {
     const options = this.#options;
     const slot = this.#slot;
     const answer = <T>(work: Promise<T>): Promise<T> =>
       answerOf(serverOf(options), postgresSilenceMs, abortable(work, signal));
 
     const { database, endLsn } = await answer(identify(sql));
-    const { isNew, primaryKeys } = await prepareSlot(options, slot);
+    const { isNew, primaryKeys } = await prepareSlot(options, slot, signal);
     if (isNew && cursor?.includes(`:${slot}@`)) {
-      this.#log.error(
+      this.#stage.log.error(
         "Replication slot was missing: changes since the cursor are lost",
         { slot, cursor },
       );
@@ -109,27 +117,24 @@ class SlotReader implements Reader {
     const origin = `postgres:${database}:${slot}`;
     const known = positionOf(origin, cursor);
     // A cursor is beyond the end of the WAL if the server was restored from a copy.
-    const start = known && known.commitLsn <= endLsn ? known : between(0n);
-    const changes = new ChangeRecords(origin, start, primaryKeys);
-    const wal = new WalStream(
-      await answer(
-        replicate(sql, slot, options.publication ?? slot, start.commitLsn),
-      ),
-      socket,
-      start.commitLsn,
-    );
+    const start = known && commitLsnOf(known) <= endLsn
+      ? known
+      : firstPosition();
+    const changes = new ChangeRecords(this.#stage, origin, start, primaryKeys);
+    const command = startCommand(slot, options.publication ?? slot, start);
+    signal.throwIfAborted();
+    const wal = new WalStream(socket, command, commitLsnOf(start));
     this.#latest = { origin, wal };
-    try {
-      for (let progressDueMs = 0;;) {
-        const records = changes.read(await answer(wal.next()));
-        if (systemClock.monotonicMs() >= progressDueMs) {
-          progressDueMs = systemClock.monotonicMs() + postgresStatusMs;
-          records.push(...changes.progress());
-        }
-        yield records;
+    for (let progressDueMs = 0, count = 0; !signal.aborted;) {
+      await wal.ready(count);
+      if (!wal.read(changes.add)) continue;
+      const records = changes.take();
+      count = records?.batch.count ?? 0;
+      if (records) yield records;
+      if (systemClock.monotonicMs() >= progressDueMs) {
+        progressDueMs = systemClock.monotonicMs() + postgresStatusMs;
+        yield changes.progress();
       }
-    } finally {
-      wal.close();
     }
   }
 }
@@ -146,17 +151,15 @@ async function identify(
   };
 }
 
-/** The server starts at `lsn` or at the position of the slot, whichever is later. */
-function replicate(
-  sql: Sql,
+/** The server starts at `start` or at the position of the slot, whichever is later. */
+function startCommand(
   slot: string,
   publication: string,
-  lsn: bigint,
-): Promise<Duplex> {
+  start: Position,
+): string {
   // Replication commands take no parameters.
   const names = identifier(publication).replaceAll("'", "''");
-  return sql.unsafe(
-    `START_REPLICATION SLOT ${identifier(slot)} LOGICAL ${lsnText(lsn)} ` +
-      `(proto_version '1', publication_names '${names}')`,
-  ).writable() as Promise<Duplex>;
+  const lsn = commitLsnText(start);
+  return `START_REPLICATION SLOT ${identifier(slot)} LOGICAL ${lsn} ` +
+    `(proto_version '1', publication_names '${names}')`;
 }

@@ -1,68 +1,96 @@
 /**
  * A replication connection that streams. It stops reading under backpressure, but it keeps sending
- * its status, so the server does not close it.
+ * its status, so the server does not close it. The server sends each message in its own packet, so
+ * a busy stream lets them collect. A quiet stream passes each message on at once.
  */
-import { Buffer } from "node:buffer";
-import type { Duplex } from "node:stream";
+import postgres from "postgres";
 import { systemClock } from "../../../base/clock.ts";
-import { postgresReadAheadBytes, postgresStatusMs } from "../../limits.ts";
-import type { PausableSocket } from "./pausable_socket.ts";
+import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
+import {
+  postgresBusyChanges,
+  postgresBusyWindowMs,
+  postgresGatherMs,
+  postgresReadAheadBytes,
+  postgresReadPauseMs,
+  postgresSilenceMs,
+  postgresSmallReadBytes,
+  postgresStatusMs,
+} from "../../limits.ts";
 import { epochMicros } from "./pgoutput.ts";
+import type { ReplicationSocket } from "./replication_socket.ts";
 
-/** A message of pgoutput. Without `data` it says that the server has read the WAL up to `lsn`. */
-export interface WalMessage {
-  readonly lsn: bigint;
-  readonly data: Buffer | undefined;
-}
+/** Gets the message that starts at `at`. Returns false if it has no room for another message. */
+export type WalVisitor = (view: DataView, at: number) => boolean;
 
-const walDataTag = "w".charCodeAt(0);
-const walDataHeaderBytes = 25;
+/** A frame starts with its type and its length. */
+const headBytes = 5;
+const frame = { query: 81, data: 100, done: 99, complete: 67, error: 69 };
 
 export class WalStream {
-  readonly #stream: Duplex;
-  readonly #socket: PausableSocket;
-  readonly #timer = setInterval(() => this.#sendStatus(), postgresStatusMs);
-  #received: WalMessage[] = [];
-  #receivedBytes = 0;
+  readonly #socket: ReplicationSocket;
+  readonly #statusTimer = setInterval(() => this.#tick(), postgresStatusMs);
+  readonly #forData = new Wait();
+  readonly #forRoom = new Wait();
+  readonly #betweenReads = new Wait();
+  #received = new ByteWriter();
+  /** The start of the first unread frame in `#received`. */
+  #at = 0;
   #confirmedLsn: bigint;
   #failure: Error | undefined;
-  #wake = (): void => {};
+  #silentMs = 0;
+  /** A count that fades with time, and the time of its last update. */
+  #recentChanges = 0;
+  #countedAtMs = 0;
+  #isGathering = false;
 
-  /** Each chunk of `stream` is one message. */
-  constructor(stream: Duplex, socket: PausableSocket, confirmedLsn: bigint) {
+  /** `command` starts the replication. The stream ends when the socket is closed. */
+  constructor(socket: ReplicationSocket, command: string, startLsn: bigint) {
     this.#socket = socket;
-    this.#stream = stream;
-    this.#confirmedLsn = confirmedLsn;
-    const end = (
-      error = new Error("the server ended the replication"),
-    ): void => {
-      clearInterval(this.#timer);
-      this.#failure ??= error;
-      this.#wake();
-    };
-    stream.on("error", end).on("end", end).on("close", end);
-    stream.on("data", (bytes: Buffer) => {
-      this.#received.push({
-        lsn: bytes.readBigUInt64BE(1),
-        data: bytes[0] === walDataTag
-          ? bytes.subarray(walDataHeaderBytes)
-          : undefined,
-      });
-      this.#receivedBytes += bytes.length;
-      if (this.#receivedBytes >= postgresReadAheadBytes) socket.pause();
-      this.#wake();
+    this.#confirmedLsn = startLsn;
+    socket.takeOver({
+      data: (bytes) => this.#receive(bytes),
+      pace: (size) => this.#pace(size),
+      end: (error) => this.#end(error),
     });
+    this.#send(frame.query, new TextEncoder().encode(`${command}\0`));
   }
 
-  /** Waits for messages. A healthy server answers each status, so this does not take long. */
-  async next(): Promise<readonly WalMessage[]> {
-    if (this.#received.length === 0 && !this.#failure) {
-      await new Promise<void>((resolve) => this.#wake = resolve);
+  /** Waits for a frame, or throws at the end. `changes` counts the changes of the last `read`. */
+  async ready(changes: number): Promise<void> {
+    const nowMs = systemClock.monotonicMs();
+    const kept = Math.exp((this.#countedAtMs - nowMs) / postgresBusyWindowMs);
+    this.#recentChanges = this.#recentChanges * kept + changes;
+    this.#countedAtMs = nowMs;
+    if (this.#isBusy && !this.#hasFrame && !this.#failure) {
+      this.#isGathering = true;
+      await this.#forData.start(postgresGatherMs);
+      this.#isGathering = false;
     }
-    if (this.#failure) throw this.#failure;
-    this.#receivedBytes = 0;
-    this.#socket.resume();
-    return this.#received.splice(0);
+    while (!this.#hasFrame) {
+      if (this.#failure) throw this.#failure;
+      await this.#forData.start();
+    }
+  }
+
+  /** Visits the received messages. Returns false if the server has only sent other frames. */
+  read(visit: WalVisitor): boolean {
+    const { view, bytes } = this.#received;
+    let hasVisited = false;
+    for (let hasRoom = true; hasRoom && this.#hasFrame;) {
+      const start = this.#at + headBytes;
+      const type = bytes[this.#at];
+      this.#at += 1 + view.getUint32(this.#at + 1);
+      if (type === frame.data) {
+        hasRoom = visit(view, start);
+        hasVisited = true;
+      } else if (type === frame.done || type === frame.complete) this.#end();
+      else if (type === frame.error) {
+        // The server's reason replaces the error of a closed connection.
+        this.#end(this.#failure = errorOf(bytes.subarray(start, this.#at)));
+      }
+    }
+    if (!this.#hasFrame) this.#makeRoom();
+    return hasVisited;
   }
 
   /** Lets the server forget the transactions that committed before this LSN. */
@@ -70,22 +98,110 @@ export class WalStream {
     if (lsn > this.#confirmedLsn) this.#confirmedLsn = lsn;
   }
 
-  /** Stops sending. The owner of the connection closes it. */
-  close(): void {
-    clearInterval(this.#timer);
+  get #hasFrame(): boolean {
+    const { view, length } = this.#received;
+    const size = length - this.#at;
+    return size >= headBytes && size > view.getUint32(this.#at + 1);
   }
 
-  #sendStatus(): void {
-    const status = Buffer.alloc(34);
-    status.write("r");
-    // Written, flushed and applied are the same position.
-    for (const at of [1, 9, 17]) {
-      status.writeBigUInt64BE(this.#confirmedLsn, at);
-    }
-    const micros = BigInt(Math.floor(systemClock.nowMs())) * 1_000n;
-    status.writeBigInt64BE(micros - epochMicros, 25);
-    const wantsAnswer = this.#receivedBytes < postgresReadAheadBytes;
-    status[33] = Number(wantsAnswer);
-    this.#stream.write(status);
+  get #isFull(): boolean {
+    return this.#received.length >= postgresReadAheadBytes && this.#hasFrame;
   }
+
+  get #isBusy(): boolean {
+    return this.#recentChanges >= postgresBusyChanges;
+  }
+
+  #receive(bytes: Uint8Array): void {
+    this.#silentMs = 0;
+    this.#received.raw(bytes);
+    if (!this.#isGathering || this.#isFull) this.#forData.end();
+  }
+
+  #makeRoom(): void {
+    const rest = this.#received.written.subarray(this.#at);
+    // The memory of a very large change is not kept.
+    if (this.#at > 4 * postgresReadAheadBytes) {
+      this.#received = new ByteWriter();
+    }
+    this.#at = this.#received.length = 0;
+    this.#received.raw(rest);
+    this.#forRoom.end();
+  }
+
+  #pace(size: number): Promise<void> | undefined {
+    if (this.#failure) return undefined;
+    if (this.#isFull) return this.#forRoom.start();
+    return this.#isBusy && size < postgresSmallReadBytes
+      ? this.#betweenReads.start(postgresReadPauseMs)
+      : undefined;
+  }
+
+  #end(error: Error = ended()): void {
+    clearInterval(this.#statusTimer);
+    this.#failure ??= error;
+    this.#forData.end();
+    this.#forRoom.end();
+    this.#betweenReads.end();
+  }
+
+  /** Sends the status. A healthy server answers, unless the stream is full and asks for no answer. */
+  #tick(): void {
+    const wantsAnswer = !this.#isFull;
+    if (wantsAnswer) this.#silentMs += postgresStatusMs;
+    if (this.#silentMs > postgresSilenceMs) {
+      this.#end(new Error(`it did not answer within ${postgresSilenceMs} ms`));
+      return this.#socket.close();
+    }
+    const status = new Uint8Array(34);
+    const view = viewOf(status);
+    status[0] = "r".charCodeAt(0);
+    // Written, flushed and applied are the same position.
+    for (const at of [1, 9, 17]) view.setBigUint64(at, this.#confirmedLsn);
+    const micros = Math.floor(systemClock.nowMs()) * 1_000;
+    view.setBigInt64(25, BigInt(micros - epochMicros));
+    status[33] = Number(wantsAnswer);
+    this.#send(frame.data, status);
+  }
+
+  #send(type: number, body: Uint8Array): void {
+    const bytes = new Uint8Array(headBytes + body.length);
+    bytes[0] = type;
+    viewOf(bytes).setUint32(1, bytes.length - 1);
+    bytes.set(body, headBytes);
+    this.#socket.write(bytes);
+  }
+}
+
+/** One task waits here until another task ends the wait, or until its time is up. */
+class Wait {
+  #resolve: (() => void) | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  start(ms?: number): Promise<void> {
+    if (ms) this.#timer = setTimeout(() => this.end(), ms);
+    return new Promise((resolve) => this.#resolve = resolve);
+  }
+
+  end(): void {
+    clearTimeout(this.#timer);
+    this.#resolve?.();
+    this.#resolve = this.#timer = undefined;
+  }
+}
+
+function ended(): Error {
+  return new Error("the server ended the replication");
+}
+
+/** Each field of an error is a letter, a text and a zero byte. */
+function errorOf(body: Uint8Array): Error {
+  const fields = new TextDecoder().decode(body).split("\0");
+  const field = (letter: string): string =>
+    fields.find((text) => text[0] === letter)?.slice(1) ?? "";
+  return new postgres.PostgresError({
+    code: field("C"),
+    message: field("M"),
+    detail: field("D"),
+  });
 }

@@ -1,0 +1,133 @@
+/**
+ * Writes the rows of changes as JSON. Values go from the server's text straight to JSON text, so
+ * numbers keep their digits and times keep their microseconds.
+ */
+import type { ByteWriter } from "../../../data/byte_writer.ts";
+import { type Column, notSent, sqlNull, type Tuple } from "./pgoutput.ts";
+
+const char = {
+  space: 32,
+  quote: 34,
+  plus: 43,
+  T: 84,
+  Z: 90,
+  t: 116,
+  open: 123,
+  close: 125,
+};
+
+/** Writes the columns that have a value, as an object. Returns their number. */
+export function writeRow(
+  out: ByteWriter,
+  view: DataView,
+  columns: readonly Column[],
+  tuple: Tuple,
+): number {
+  let count = 0;
+  out.byte(char.open);
+  for (let i = 0; i < columns.length; i++) {
+    const { index, label, type } = columns[i]!;
+    const at = tuple[index]!;
+    if (at === notSent) continue;
+    out.range(label, count++ === 0 ? 1 : 0, label.byteLength);
+    if (at === sqlNull) out.text("null");
+    else writeValue(out, type, view, at + 4, at + 4 + view.getInt32(at));
+  }
+  out.byte(char.close);
+  return count;
+}
+
+function writeValue(
+  out: ByteWriter,
+  type: number,
+  view: DataView,
+  start: number,
+  end: number,
+): void {
+  switch (type) {
+    case 16: // boolean
+      return void out.text(view.getUint8(start) === char.t ? "true" : "false");
+    case 20: // bigint
+    case 21: // smallint
+    case 23: // integer
+    case 3802: // jsonb
+      return void out.range(view, start, end);
+    case 700: // real
+    case 701: // double precision
+    case 1700: // numeric
+      // NaN and Infinity end with a letter.
+      if (view.getUint8(end - 1) > 57) break;
+      return void out.range(view, start, end);
+    case 114: // json
+      return writeOneLine(out, view, start, end);
+    case 1114: // timestamp
+    case 1184: // timestamp with time zone
+      return writeTimestamp(out, view, start, end);
+  }
+  writeJsonString(out, view, start, end);
+}
+
+function writeOneLine(
+  out: ByteWriter,
+  view: DataView,
+  start: number,
+  end: number,
+): void {
+  const from = out.length;
+  const { bytes, length } = out.range(view, start, end);
+  for (let at = from; at < length; at++) {
+    if (bytes[at] === 10 || bytes[at] === 13) bytes[at] = char.space;
+  }
+}
+
+/** The first space becomes `T`, and the zone `+00` becomes `Z`. */
+function writeTimestamp(
+  out: ByteWriter,
+  view: DataView,
+  start: number,
+  end: number,
+): void {
+  out.byte(char.quote);
+  for (let at = start, spaces = 0; at < end; at++) {
+    const byte = view.getUint8(at);
+    if (byte === char.plus && view.getUint16(at + 1) === 0x3030) {
+      out.byte(char.Z);
+      at += 2;
+    } else out.byte(byte === char.space && spaces++ === 0 ? char.T : byte);
+  }
+  out.byte(char.quote);
+}
+
+/** The escape of `JSON.stringify` for each byte that has one. */
+const escapes = Array.from({ length: 256 }, (_, byte) => {
+  const text = JSON.stringify(String.fromCharCode(byte)).slice(1, -1);
+  return text.length > 1 ? text : undefined;
+});
+
+/** The server has checked that the text is UTF-8. */
+function writeJsonString(
+  out: ByteWriter,
+  view: DataView,
+  start: number,
+  end: number,
+): void {
+  out.byte(char.quote);
+  let copied = start;
+  for (let at = start; at < end;) {
+    while (at + 4 <= end && isPlain(view.getInt32(at, true))) at += 4;
+    for (const last = Math.min(at + 4, end); at < last; at++) {
+      const escape = escapes[view.getUint8(at)];
+      if (escape === undefined) continue;
+      out.range(view, copied, at).text(escape);
+      copied = at + 1;
+    }
+  }
+  out.range(view, copied, end).byte(char.quote);
+}
+
+/** True if none of four bytes is a quote, a control character or a backslash. */
+function isPlain(word: number): boolean {
+  const borrows = (word ^ 0x02020202) - 0x21212121 |
+    (word ^ 0x5c5c5c5c) - 0x01010101;
+  return (borrows & ~word & 0x80808080) === 0;
+}
