@@ -141,8 +141,8 @@ test(
     assertEquals(results, [
       "ok",
       "ok",
-      "Symbol(not tried)",
-      "Symbol(not tried)",
+      "not tried",
+      "not tried",
     ]);
     assertMatch(
       (await rejection(writer.write([large]), Code.Unavailable)).message,

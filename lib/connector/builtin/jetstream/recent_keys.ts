@@ -2,8 +2,6 @@
  * Recognises records that were written to a partition twice, by their idempotency keys. Message ids
  * cannot do that, because a source that sends records again forms other batches.
  */
-import type { Record } from "../../../../proto/messages/common.ts";
-import { crc32c } from "../../../base/crc32c.ts";
 import { bufferRepeatKeyBytesMax, bufferRepeatMs } from "../../limits.ts";
 
 /** Keeps two generations of keys, each with the checksum of its payload, and drops the older one whole. */
@@ -18,17 +16,20 @@ export class RecentKeys {
   }
 
   /** Remembers a record that the stream stored at `atMs`. Returns true if it is a repeat. */
-  isRepeat({ id, payload }: Record, atMs: number): boolean {
-    if (id!.idempotencyKey.length > bufferRepeatKeyBytesMax) return false;
+  isRepeat(
+    idempotencyKey: Uint8Array,
+    checksum: number,
+    atMs: number,
+  ): boolean {
+    if (idempotencyKey.length > bufferRepeatKeyBytesMax) return false;
     const ageMs = atMs - this.#newerSinceMs;
     if (ageMs > bufferRepeatMs || this.#newer.size >= this.#keysMax) {
       this.#older = ageMs > 2 * bufferRepeatMs ? new Map() : this.#newer;
       this.#newer = new Map();
       this.#newerSinceMs = atMs;
     }
-    const key = id!.idempotencyKey.toBase64();
+    const key = idempotencyKey.toBase64();
     // After a reset of its offsets, a source can use a number again for another record.
-    const checksum = crc32c(payload) | 0;
     if ((this.#newer.get(key) ?? this.#older.get(key)) === checksum) {
       return true;
     }

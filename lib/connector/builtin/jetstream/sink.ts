@@ -2,21 +2,25 @@
  * The writing side of the durable buffer. A record counts as written when the stream has confirmed
  * its message. Each partition has one publish at a time, so no message overtakes a failed one.
  */
-import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { KeyedMutex } from "../../../base/keyed_mutex.ts";
-import type { StageName } from "../../contract.ts";
-import type { OpenSink, SinkDriver } from "../../record_contract.ts";
+import type { BatchView } from "../../../data/batch_view.ts";
+import type {
+  Failure,
+  SinkDriver,
+  StageName,
+  WriteCall,
+  Writer,
+} from "../../contract.ts";
 import { bufferMessageBytes } from "../../limits.ts";
-import { notTried } from "../../kit/record_order.ts";
-import type { SinkContext } from "../../kit/serve_sink.ts";
 import {
   type Nats,
   natsConnection,
   unlessMissing,
 } from "../nats/connection.ts";
 import type { Redialer } from "../../parts/redialer.ts";
-import { pack, partitionOf, subjectOf } from "./messages.ts";
+import { failureAt } from "../../parts/write_encoded.ts";
+import { pack, sharesOf, subjectOf } from "./messages.ts";
 import type { BufferOptions } from "./definition.ts";
 import { checkStream, ownStream, prepareStream } from "./stream.ts";
 import { syncWarning } from "./sync_interval.ts";
@@ -54,10 +58,16 @@ export const driver: SinkDriver<BufferOptions> = {
   },
 };
 
-/** The records of a batch that are written, or refused with an error. */
-type Results = Map<Record, Error | undefined>;
+/** One call of `write`. */
+interface Writing {
+  readonly batch: BatchView;
+  readonly signal: AbortSignal;
+  /** 1 for each record that is written or refused. */
+  readonly settled: Uint8Array;
+  readonly refusals: Failure[];
+}
 
-class BufferWriter implements OpenSink {
+class BufferWriter implements Writer {
   readonly #options: BufferOptions;
   readonly #stage: StageName;
   readonly #connection: Redialer<Nats>;
@@ -71,11 +81,8 @@ class BufferWriter implements OpenSink {
     this.#connection = natsConnection(options);
   }
 
-  readonly writeBatch = (
-    records: readonly Record[],
-    { signal }: SinkContext,
-  ): Promise<(Error | typeof notTried | undefined)[]> =>
-    this.#connection.use(async (nats) => {
+  write(batch: BatchView, { signal }: WriteCall): Promise<readonly Failure[]> {
+    return this.#connection.use(async (nats) => {
       const { stream, partitions, drain } = this.#options;
       if (drain) {
         throw new ConveyorError(
@@ -86,30 +93,27 @@ class BufferWriter implements OpenSink {
       if (!this.#isPrepared) {
         await prepareStream(nats, this.#options, this.#stage);
       }
-      const results: Results = new Map();
-      const shares = Map.groupBy(
-        records,
-        (each) => partitionOf(each, partitions),
-      );
+      const settled = new Uint8Array(batch.count);
+      const writing: Writing = { batch, signal, settled, refusals: [] };
       const outcomes = await Promise.allSettled(
-        Array.from(shares, ([partition, share]) => {
+        sharesOf(batch, partitions).map((share, partition) => {
+          if (share.length === 0) return;
           const subject = subjectOf(stream, this.#stage.stageId, partition);
           return this.#publishing.run(
             [subject],
-            () => this.#publish(nats, subject, share, results, signal),
+            () => this.#publish(nats, subject, share, writing),
           );
         }),
       );
       const failure = outcomes.find((each) => each.status === "rejected");
       this.#isPrepared = failure === undefined;
-      if (failure && results.size === 0) {
-        throw this.#explainFull(failure.reason);
-      }
+      if (!failure) return writing.refusals;
+      if (!settled.includes(1)) throw this.#explainFull(failure.reason);
       // If the whole batch were sent again, its repeats could keep a nearly full stream full.
-      return records.map((each) =>
-        results.has(each) ? results.get(each) : notTried
-      );
+      const rest = [...settled.keys()].filter((i) => !settled[i]);
+      return writing.refusals.concat(rest.map((i) => failureAt(i)));
     });
+  }
 
   close(): Promise<void> {
     return this.#connection.close();
@@ -118,16 +122,11 @@ class BufferWriter implements OpenSink {
   async #publish(
     { client, payloadBytesMax }: Nats,
     subject: string,
-    share: readonly Record[],
-    results: Results,
-    signal: AbortSignal,
+    share: readonly number[],
+    { batch, signal, settled, refusals }: Writing,
   ): Promise<void> {
-    for (
-      const { records, bytes } of pack(
-        share,
-        Math.min(payloadBytesMax, bufferMessageBytes),
-      )
-    ) {
+    const bytesMax = Math.min(payloadBytesMax, bufferMessageBytes);
+    for (const { indexes, bytes } of pack(batch, share, bytesMax)) {
       signal.throwIfAborted();
       const refusal =
         tooLarge(bytes, '"max_payload" of the NATS server', payloadBytesMax) ??
@@ -137,7 +136,10 @@ class BufferWriter implements OpenSink {
             Math.floor(this.#options.max_bytes / 2),
           );
       if (!refusal) await client.publish(subject, bytes);
-      for (const record of records) results.set(record, refusal);
+      for (const i of indexes) {
+        settled[i] = 1;
+        if (refusal) refusals.push(failureAt(i, refusal));
+      }
     }
   }
 

@@ -3,12 +3,18 @@
  * cursor behind it. So a read starts at the first message of its partition, and skips the few
  * records that are settled but not deleted yet.
  */
-import type { Record } from "../../../../proto/messages/common.ts";
+import type { RecordId } from "../../../../proto/messages/common.ts";
+import { crc32cIn } from "../../../base/crc32c.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
-import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { ReadStart, StageContext } from "../../contract.ts";
-import type { Reader, SourceDriver } from "../../record_contract.ts";
+import { BatchBuilder } from "../../../data/batch_builder.ts";
+import type {
+  Reader,
+  ReadEvent,
+  ReadStart,
+  SourceDriver,
+  StageContext,
+} from "../../contract.ts";
 import { bufferRepeatKeys, bufferTrimMs } from "../../limits.ts";
 import {
   type Nats,
@@ -23,7 +29,7 @@ import {
   type Position,
 } from "../nats/position.ts";
 import type { Redialer } from "../../parts/redialer.ts";
-import { subjectOf, unpack } from "./messages.ts";
+import { subjectOf, Unpacked } from "./messages.ts";
 import { RecentKeys } from "./recent_keys.ts";
 import type { BufferOptions } from "./definition.ts";
 import { ownStream, prepareStream } from "./stream.ts";
@@ -44,6 +50,15 @@ interface Cursor extends Position {
   readonly createdNs: bigint;
   /** The number of later records in the same message. */
   readonly left: number;
+}
+
+/** Decides which records of a message are new. */
+interface Novelty {
+  /** The number of records at the end of the message that lie after the cursor. */
+  readonly unread: number;
+  readonly recent: RecentKeys;
+  /** When the stream stored the message. */
+  readonly atMs: number;
 }
 
 class BufferReader implements Reader {
@@ -68,7 +83,7 @@ class BufferReader implements Reader {
 
   async *read(
     { partition, cursor, signal }: ReadStart,
-  ): AsyncGenerator<readonly CursorRecord[]> {
+  ): AsyncGenerator<ReadEvent> {
     const { stream, partitions } = this.#options;
     const info = await this.#connection.use((nats) =>
       ownStream(nats, this.#options, this.#stage)
@@ -86,28 +101,36 @@ class BufferReader implements Reader {
     for await (
       const messages of orderedMessages(this.#connection, selection, signal)
     ) {
-      if (messages.length === 0) yield [];
+      if (messages.length === 0) yield { kind: "idle" };
       for (const each of messages) {
         const { message, sequence, timeNs } = each;
         if (last && !covers(last, each)) last = undefined;
         const prefix = `buffer ${createdNs} ${sequence} ${timeNs} `;
         const atMs = Number(timeNs / 1_000_000n);
-        const records = unpack(message.data).map((record, at, { length }) => {
-          const cursor = prefix + (length - 1 - at);
-          return recent.isRepeat(record, atMs)
-            ? { cursor, skip: true }
-            : this.#withCursor(record, cursor);
-        });
-        if (records.length === 0) {
+        const records = Unpacked.of(message.data);
+        if (!records) {
           this.#stage.log.warn("Skipping a message that no router wrote", {
             stream,
             sequence,
           });
-          records.push({ cursor: `${prefix}0`, skip: true });
         }
-        if (!last) yield records;
-        else if (last.sequence === sequence && last.left > 0) {
-          yield records.slice(-last.left);
+        const unread = !last
+          ? Infinity
+          : last.sequence === sequence
+          ? last.left
+          : 0;
+        const batch = new BatchBuilder();
+        const lefts = records
+          ? this.#addNew(batch, records, { unread, recent, atMs })
+          : [];
+        if (batch.count === 0) batch.release();
+        else {yield {
+            kind: "records",
+            batch,
+            cursorAfter: cursorsOf(prefix, lefts),
+          };}
+        if (unread > 0 && lefts.at(-1) !== 0) {
+          yield { kind: "progress", cursor: `${prefix}0` };
         }
       }
     }
@@ -124,15 +147,27 @@ class BufferReader implements Reader {
     await this.#connection.close();
   }
 
-  #withCursor(record: Record, cursor: string): CursorRecord {
-    const { id, recordType, key, payload, eventTime } = record;
-    const metadata = !this.#options.id_metadata ? record.metadata : {
-      ...record.metadata,
-      "conveyor.source_id": id!.sourceId,
-      "conveyor.partition": `${id!.partition}`,
-      "conveyor.sequence": `${id!.sequenceNumber}`,
-    };
-    return { id, recordType, key, payload, metadata, eventTime, cursor };
+  /** Adds the unread records of a message, without repeats. Returns `left` of each one's cursor. */
+  #addNew(
+    batch: BatchBuilder,
+    records: Unpacked,
+    { unread, recent, atMs }: Novelty,
+  ): number[] {
+    const { view, count, payloads: { starts, ends } } = records;
+    const lefts: number[] = [];
+    for (let i = 0, left = count - 1; i < count; i++, left--) {
+      const key = records.idempotencyKey(i);
+      const checksum = crc32cIn(view, starts[i]!, ends[i]!) | 0;
+      // Settled records are remembered too, because their repeats can follow.
+      if (recent.isRepeat(key, checksum, atMs) || left >= unread) continue;
+      lefts.push(left);
+      batch.idempotencyKey.raw(key);
+      records.copy(i, batch);
+      if (this.#options.id_metadata) {
+        batch.add({ metadata: idMetadata(records.id(i)) });
+      } else batch.end();
+    }
+    return lefts;
   }
 
   /** Retries failed deletions. If the stream is full, no later cursor would cause another attempt. */
@@ -171,6 +206,22 @@ class BufferReader implements Reader {
     const filter = subjectOf(stream, this.#stage.stageId, partition);
     await nats.manager.streams.purge(stream, { filter, seq: firstKept });
   }
+}
+
+function idMetadata(id: RecordId): Record<string, string> {
+  return {
+    "conveyor.source_id": id.sourceId,
+    "conveyor.partition": `${id.partition}`,
+    "conveyor.sequence": `${id.sequenceNumber}`,
+  };
+}
+
+/** A closure inside `read` could keep the message in memory. */
+function cursorsOf(
+  prefix: string,
+  lefts: readonly number[],
+): (i: number) => string {
+  return (i) => prefix + lefts[i];
 }
 
 function parseCursor(text = ""): Cursor | undefined {

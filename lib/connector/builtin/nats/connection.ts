@@ -7,12 +7,14 @@ import {
   jetstreamManager,
 } from "@nats-io/jetstream";
 import {
-  connect,
   credsAuthenticator,
   errors,
   type NatsConnection,
+  NatsConnectionImpl,
+  setTransportFactory,
   type TlsOptions,
 } from "@nats-io/transport-node";
+import { NodeTransport } from "@nats-io/transport-node/lib/node_transport.js";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { inTime } from "../../../base/pause.ts";
 import { systemRandom } from "../../../base/random.ts";
@@ -39,6 +41,14 @@ export function natsConnection(options: ConnectionOptions): Redialer<Nats> {
   });
 }
 
+/** The transport of the library leaves its socket open if the server accepts it and never greets. */
+class ClosingTransport extends NodeTransport {
+  override async close(error?: Error): Promise<void> {
+    await super.close(error);
+    this.discard();
+  }
+}
+
 /** Tries each server once. A random start spreads the connections. */
 async function dialAny(options: ConnectionOptions): Promise<Nats> {
   const { servers } = options;
@@ -60,7 +70,8 @@ async function dial(
 ): Promise<Nats> {
   // Without "host", the library checks the certificate of an IP address against "localhost".
   const host = server.replace(/^\[|\]?:\d+$/g, "");
-  const core = await connect({
+  setTransportFactory({ factory: () => new ClosingTransport() });
+  const core = await NatsConnectionImpl.connect({
     name: "conveyor",
     servers: server,
     // The operator has allowed the servers by these names, and no others.

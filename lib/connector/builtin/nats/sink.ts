@@ -1,11 +1,10 @@
 /** Publishes each record to JetStream. Its message id lets the stream drop repeats. */
 import { headers, type MsgHdrs } from "@nats-io/transport-node";
-import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../record_contract.ts";
-import { notTried } from "../../kit/record_order.ts";
-import { fieldText } from "../record_field.ts";
-import { writeEncoded } from "../write_encoded.ts";
+import type { BatchView } from "../../../data/batch_view.ts";
+import { fieldText } from "../../../data/field.ts";
+import type { Failure, SinkDriver } from "../../contract.ts";
+import { encodingFault, failureAt } from "../../parts/write_encoded.ts";
 import {
   hasCode,
   type Nats,
@@ -18,6 +17,8 @@ import { isSubject, type NatsSinkOptions, subjectRule } from "./definition.ts";
 const tooLarge = [10054, 10097];
 
 interface Message {
+  /** The index of its record in the batch. */
+  readonly i: number;
   readonly subject: string;
   readonly payload: Uint8Array;
   readonly msgID: string;
@@ -33,13 +34,21 @@ export const driver: SinkDriver<NatsSinkOptions> = {
   open: (options) => {
     const connection = natsConnection(options);
     return {
-      writeBatch: (records) =>
-        writeEncoded(
-          records,
-          (record) => messageFor(record, options),
-          (messages) =>
-            connection.use((nats) => publishAll(nats, messages, options)),
-        ),
+      write: async (batch) => {
+        const messages: Message[] = [];
+        const refusals: Failure[] = [];
+        for (let i = 0; i < batch.count; i++) {
+          try {
+            messages.push(messageFor(batch, i, options));
+          } catch (error) {
+            refusals.push(failureAt(i, encodingFault(error)));
+          }
+        }
+        if (messages.length === 0) return refusals;
+        return refusals.concat(
+          await connection.use((nats) => publishAll(nats, messages, options)),
+        );
+      },
       close: () => connection.close(),
     };
   },
@@ -66,22 +75,32 @@ async function publishAll(
   nats: Nats,
   messages: readonly Message[],
   options: NatsSinkOptions,
-): Promise<(Error | typeof notTried | undefined)[]> {
-  const outcomes = await Promise.allSettled(
-    messages.map((message) => publish(nats, message)),
+): Promise<Failure[]> {
+  const failures: Failure[] = [];
+  const outages: unknown[] = [];
+  await Promise.all(
+    messages.map(async ({ i, subject, payload, msgID, headers }) => {
+      try {
+        await nats.client.publish(subject, payload, { msgID, headers });
+      } catch (error) {
+        const refused = isRecordFault(error)
+          ? refusal(messageOf(error))
+          : undefined;
+        if (!refused) outages.push(error);
+        failures.push(failureAt(i, refused));
+      }
+    }),
   );
-  if (outcomes.some(({ status }) => status === "fulfilled")) {
-    return outcomes.map((each) =>
-      each.status === "fulfilled" ? each.value : notTried
-    );
-  }
+  if (outages.length < messages.length) return failures;
   // A subject that no stream has looks like an outage, but no retry would help.
   const { subject: first } = messages[0]!;
   if (options.subject_suffix && await isOutsideStreams(nats, first, options)) {
     const error = refusal(`no stream has the subject ${quote(first)}`);
-    return messages.map(({ subject }) => subject === first ? error : notTried);
+    return messages.map(({ i, subject }) =>
+      failureAt(i, subject === first ? error : undefined)
+    );
   }
-  throw (outcomes[0] as PromiseRejectedResult).reason;
+  throw outages[0];
 }
 
 /** Throws if the sink has no stream at all, before or after the subject is looked up. Then records wait. */
@@ -96,29 +115,20 @@ async function isOutsideStreams(
   return true;
 }
 
-/** Resolves with an error if the record is at fault. Rejects if the server is. */
-async function publish(
-  { client }: Nats,
-  { subject, payload, ...rest }: Message,
-): Promise<Error | undefined> {
-  try {
-    await client.publish(subject, payload, rest);
-  } catch (error) {
-    if (!isRecordFault(error)) throw error;
-    return refusal(messageOf(error));
-  }
-}
-
-function messageFor(record: Record, options: NatsSinkOptions): Message {
-  const subject = subjectOf(record, options);
+function messageFor(
+  batch: BatchView,
+  i: number,
+  options: NatsSinkOptions,
+): Message {
+  const subject = subjectOf(batch, i, options);
   const sent = headers();
-  for (const [name, value] of Object.entries(record.metadata)) {
+  for (const [name, value] of Object.entries(batch.metadata(i))) {
     // Such headers are commands to the server. "Nats-Rollup" would empty the stream.
     if (!/^nats-/i.test(name)) sent.append(name, value);
   }
   // A stream compares the ids of all its subjects, and two sinks can get the same record.
-  const msgID = `${subject}:${record.id!.idempotencyKey.toBase64()}`;
-  return { subject, payload: record.payload, msgID, headers: sent };
+  const msgID = `${subject}:${batch.idempotencyKey(i).toBase64()}`;
+  return { i, subject, payload: batch.payload(i), msgID, headers: sent };
 }
 
 function isRecordFault(error: unknown): boolean {
@@ -127,11 +137,12 @@ function isRecordFault(error: unknown): boolean {
 }
 
 function subjectOf(
-  record: Record,
+  batch: BatchView,
+  i: number,
   { subject, subject_suffix: suffix }: NatsSinkOptions,
 ): string {
   if (!suffix) return subject;
-  const whole = `${subject}.${fieldText(suffix(record)) ?? ""}`;
+  const whole = `${subject}.${fieldText(suffix(batch, i)) ?? ""}`;
   if (isSubject(whole)) return whole;
   throw refusal(
     `"subject" with "subject_suffix" ${subjectRule}, found ${quote(whole)}`,

@@ -2,9 +2,14 @@
 import { RetentionPolicy, type StreamInfo } from "@nats-io/jetstream";
 import type { Msg } from "@nats-io/transport-node";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
-import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { ReadStart, StageContext } from "../../contract.ts";
-import type { SourceDriver } from "../../record_contract.ts";
+import { BatchBuilder } from "../../../data/batch_builder.ts";
+import type {
+  ReadEvent,
+  ReadRecords,
+  ReadStart,
+  SourceDriver,
+  StageContext,
+} from "../../contract.ts";
 import type { Redialer } from "../../parts/redialer.ts";
 import { sourceKey } from "../../parts/source_key.ts";
 import {
@@ -13,7 +18,7 @@ import {
   requireJetStream,
   unlessMissing,
 } from "./connection.ts";
-import { orderedMessages } from "./ordered_consumer.ts";
+import { orderedMessages, type StreamMessage } from "./ordered_consumer.ts";
 import { covers, hasMessage, nanosOf, type Position } from "./position.ts";
 import type { NatsSourceOptions } from "./definition.ts";
 
@@ -52,11 +57,13 @@ async function* read(
   { stream, subject, record_type: recordType }: NatsSourceOptions,
   { cursor, signal }: ReadStart,
   stage: StageContext,
-): AsyncGenerator<readonly CursorRecord[]> {
+): AsyncGenerator<ReadEvent> {
   const { created, state } = await connection.use((nats) =>
     readableStream(nats, stream)
   );
   const identity = `nats ${stream} ${nanosOf(created)} ${subject}`;
+  // Unlike the cursor, the key stays the same if the option "subject" changes.
+  const keyStart = sourceKey(stage, `${stream}:`);
   const last = positionIn(identity, cursor);
   // With a filter, the deleted messages may have had other subjects.
   const readsAll = subject === ">";
@@ -91,22 +98,38 @@ async function* read(
       reportLost(kept - next - arrived.length);
     }
     next = end;
-    yield messages.filter((each) => !last || !covers(last, each))
-      .map(({ message, sequence, timeNs }) => ({
-        cursor: `${identity} ${sequence} ${timeNs}`,
-        // Unlike the cursor, the key stays the same if the option "subject" changes.
-        id: {
-          idempotencyKey: sourceKey(stage, `${stream}:${sequence}:${timeNs}`),
-        },
-        recordType: recordType ?? message.subject,
-        payload: message.data,
-        metadata: metadataOf(message),
-        eventTime: {
-          seconds: timeNs / nanosPerSecond,
-          nanos: Number(timeNs % nanosPerSecond),
-        },
-      }));
+    const fresh = messages.filter((each) => !last || !covers(last, each));
+    yield fresh.length === 0
+      ? { kind: "idle" }
+      : recordsOf(fresh, identity, keyStart, recordType);
   }
+}
+
+function recordsOf(
+  messages: readonly StreamMessage[],
+  identity: string,
+  keyStart: Uint8Array,
+  recordType: string | undefined,
+): ReadRecords {
+  const batch = new BatchBuilder();
+  const sequences: number[] = [];
+  const timesNs: bigint[] = [];
+  for (const { message, sequence, timeNs } of messages) {
+    sequences.push(sequence);
+    timesNs.push(timeNs);
+    batch.idempotencyKey.raw(keyStart).decimal(sequence).text(`:${timeNs}`);
+    batch.eventTime(timeNs / nanosPerSecond, Number(timeNs % nanosPerSecond));
+    batch.add({
+      recordType: recordType ?? message.subject,
+      payload: message.data,
+      metadata: metadataOf(message),
+    });
+  }
+  return {
+    kind: "records",
+    batch,
+    cursorAfter: (i) => `${identity} ${sequences[i]} ${timesNs[i]}`,
+  };
 }
 
 function positionIn(identity: string, cursor = ""): Position | undefined {
@@ -116,11 +139,11 @@ function positionIn(identity: string, cursor = ""): Position | undefined {
     : undefined;
 }
 
-function metadataOf(message: Msg): Record<string, string> {
+function metadataOf(message: Msg): Record<string, string> | undefined {
   try {
-    return Object.fromEntries(
+    return message.headers && Object.fromEntries(
       Array.from(
-        message.headers ?? [],
+        message.headers,
         ([name, values]) => [name, values.join(", ")],
       ),
     );

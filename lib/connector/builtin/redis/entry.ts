@@ -3,30 +3,36 @@ import type { Buffer } from "node:buffer";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { decodeUtf8 } from "../../../../proto/utf8.ts";
-import { bufferOf } from "../../parts/node_buffer.ts";
-import { fieldText, type RecordField } from "../record_field.ts";
+import type { BatchView } from "../../../data/batch_view.ts";
+import { fieldText, type RecordField } from "../../../data/field.ts";
+import type { PackedList } from "./packed_list.ts";
 
 const metadataPrefix = "metadata.";
 const encoder = new TextEncoder();
 
-/** The entry of a record. Without `fields`, `recordOf` reads the entry back as the same record. */
-export function entryOf(
-  record: Record,
+/** Appends the entry of record `i`. Without `fields`, `recordOf` reads the entry back as the same record. */
+export function writeEntry(
+  batch: BatchView,
+  i: number,
   fields: ReadonlyMap<string, RecordField> | undefined,
-): (string | Buffer)[] {
+  entry: PackedList,
+): void {
   if (fields) {
-    return [...fields].flatMap(([name, field]) => {
-      const value = fieldText(field(record));
-      return value === undefined ? [] : [name, value];
-    });
+    for (const [name, field] of fields) {
+      const value = fieldText(field(batch, i));
+      if (value !== undefined) entry.add(name).add(value);
+    }
+    return;
   }
-  const entry = ["payload", bufferOf(record.payload)];
-  if (record.key.length > 0) entry.push("key", bufferOf(record.key));
-  if (record.recordType !== "") entry.push("type", record.recordType);
-  for (const [name, value] of Object.entries(record.metadata)) {
-    entry.push(metadataPrefix + name, value);
+  const key = batch.key(i);
+  const type = batch.recordType(i);
+  const metadata = batch.metadata(i);
+  entry.add("payload").add(batch.payload(i));
+  if (key.length > 0) entry.add("key").add(key);
+  if (type !== "") entry.add("type").add(type);
+  for (const name in metadata) {
+    entry.add(metadataPrefix + name).add(metadata[name]!);
   }
-  return entry;
 }
 
 /** The record of an entry. An entry without the field "payload" becomes a JSON object. */

@@ -3,30 +3,33 @@
  * idempotency keys, so a repeated batch adds nothing. Ids made from sequence numbers could not do
  * that: ids must rise, but records come from several partitions and routers.
  */
-import type { Buffer } from "node:buffer";
-import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import type { SinkDriver } from "../../record_contract.ts";
+import { fieldText } from "../../../data/field.ts";
+import type { SinkDriver } from "../../contract.ts";
 import { redisEntryFieldsMax } from "../../limits.ts";
 import { bufferOf } from "../../parts/node_buffer.ts";
-import { fieldText } from "../record_field.ts";
-import { writeEncoded } from "../write_encoded.ts";
+import {
+  type Encode,
+  failureAt,
+  writeEncoded,
+} from "../../parts/write_encoded.ts";
 import { hasStream, redisConnection } from "./connection.ts";
-import { entryOf } from "./entry.ts";
+import { writeEntry } from "./entry.ts";
+import { listOfLists, PackedList } from "./packed_list.ts";
 import { keysName, type RedisSinkOptions } from "./definition.ts";
 
 /**
- * ARGV has the number of keys to remember, the length of the stream or 0, and then `argumentsOf`
- * each record. The answer has a text for each record: the error of Redis, or "".
+ * ARGV has the number of keys to remember, the length of the stream or 0, and the records from
+ * `encoder`. The answer has the index and the error of each record that Redis refused.
  */
 const append = `
 local stream, keys, remembered = KEYS[1], KEYS[2], tonumber(ARGV[1])
 
-local function is_stored(id, first, last)
+local function is_stored(id, record)
   local entry = redis.pcall('XRANGE', stream, id, id, 'COUNT', 1)[1]
-  if not entry or #entry[2] ~= last - first + 1 then return false end
+  if not entry or #entry[2] ~= #record - 2 then return false end
   for i, value in ipairs(entry[2]) do
-    if value ~= ARGV[first + i - 1] then return false end
+    if value ~= record[i + 2] then return false end
   end
   return true
 end
@@ -35,27 +38,24 @@ if redis.call('EXISTS', stream) == 0 and redis.call('EXISTS', keys) == 1 then
   redis.call('UNLINK', keys)
 end
 local rank = tonumber(redis.call('ZRANGE', keys, -1, -1, 'WITHSCORES')[2] or 0)
-local answers, at = {}, 3
-while at <= #ARGV do
-  local key, id, first, last = ARGV[at], ARGV[at + 1], at + 3, at + 2 + ARGV[at + 2]
-  local answer = ''
+local refused = {}
+for at, record in ipairs(cmsgpack.unpack(ARGV[3])) do
+  local key, id = record[1], record[2]
   if not redis.call('ZSCORE', keys, key) then
-    local added = redis.pcall('XADD', stream, id, unpack(ARGV, first, last))
+    local added = redis.pcall('XADD', stream, id, unpack(record, 3))
     if type(added) == 'string' then
       rank = rank + 1
       if remembered > 0 then redis.call('ZADD', keys, rank, key) end
     elseif not added.err:find('ID specified') then
       return added
-    elseif not is_stored(id, first, last) then
-      answer = added.err
+    elseif not is_stored(id, record) then
+      refused[#refused + 1] = { at - 1, added.err }
     end
   end
-  answers[#answers + 1] = answer
-  at = last + 1
 end
 redis.call('ZREMRANGEBYRANK', keys, 0, -remembered - 1)
 if ARGV[2] ~= '0' then redis.call('XTRIM', stream, 'MAXLEN', ARGV[2]) end
-return answers
+return refused
 `;
 
 export const driver: SinkDriver<RedisSinkOptions> = {
@@ -76,14 +76,17 @@ export const driver: SinkDriver<RedisSinkOptions> = {
       length,
     ];
     const connection = redisConnection(options);
-    const encode = (record: Record): Arguments => argumentsOf(record, options);
+    const encode = encoder(options);
     return {
-      writeBatch: (records) =>
-        writeEncoded(records, encode, async (entries) => {
-          const answers = await connection.use((redis) =>
-            redis.call("EVAL", [...head, ...entries.flat()])
-          ) as string[];
-          return answers.map((answer) => answer ? refusal(answer) : undefined);
+      write: (batch) =>
+        writeEncoded(batch, encode, async ({ bytes, indexes }) => {
+          const records = bufferOf(listOfLists(indexes.length, bytes));
+          const refused = await connection.use((redis) =>
+            redis.call("EVAL", [...head, records])
+          ) as [at: number, reason: string][];
+          return refused.map(([at, reason]) =>
+            failureAt(indexes[at]!, refusal(reason))
+          );
         }),
       close: () => connection.close(),
     };
@@ -96,29 +99,27 @@ export const driver: SinkDriver<RedisSinkOptions> = {
   },
 };
 
-/** The key, the id, the length of the entry, and the entry. */
-type Arguments = (string | number | Buffer)[];
-
-function argumentsOf(
-  record: Record,
-  { fields, id: idField }: RedisSinkOptions,
-): Arguments {
-  const entry = entryOf(record, fields);
-  if (entry.length === 0 || entry.length > 2 * redisEntryFieldsMax) {
-    throw refusal(
-      `it must have 1 to ${redisEntryFieldsMax} fields, found ${
-        entry.length / 2
-      }`,
-    );
-  }
-  const id = idField ? fieldText(idField(record)) ?? "" : "*";
-  // XADD would read a word in this place as one of its options.
-  if (idField && !/^\d+(-\d+)?$/.test(id)) {
-    throw refusal(
-      `"id" must be a number, or two numbers as in "17-0", found ${quote(id)}`,
-    );
-  }
-  return [bufferOf(record.id!.idempotencyKey), id, entry.length, ...entry];
+/** A record becomes a list of its idempotency key, its id, and the names and values of its entry. */
+function encoder({ fields, id: idField }: RedisSinkOptions): Encode {
+  return (batch, i, out) => {
+    const id = idField ? fieldText(idField(batch, i)) ?? "" : "*";
+    // XADD would read a word in this place as one of its options.
+    if (idField && !/^\d+(-\d+)?$/.test(id)) {
+      throw refusal(
+        `"id" must be a number, or two numbers as in "17-0", found ${
+          quote(id)
+        }`,
+      );
+    }
+    const list = new PackedList(out).add(batch.idempotencyKey(i)).add(id);
+    writeEntry(batch, i, fields, list);
+    const count = list.length / 2 - 1;
+    if (count === 0 || count > redisEntryFieldsMax) {
+      throw refusal(
+        `it must have 1 to ${redisEntryFieldsMax} fields, found ${count}`,
+      );
+    }
+  };
 }
 
 function refusal(reason: string): ConveyorError {

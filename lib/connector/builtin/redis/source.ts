@@ -7,9 +7,14 @@
 import type { Buffer } from "node:buffer";
 import type { Redis } from "ioredis";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { ReadStart, StageContext, StageName } from "../../contract.ts";
-import type { SourceDriver } from "../../record_contract.ts";
+import { BatchBuilder } from "../../../data/batch_builder.ts";
+import type {
+  ReadEvent,
+  ReadStart,
+  SourceDriver,
+  StageContext,
+  StageName,
+} from "../../contract.ts";
 import {
   redisBlockMs,
   redisReadBytes,
@@ -48,7 +53,7 @@ async function* read(
   options: RedisSourceOptions,
   stage: StageContext,
   { cursor = "", signal }: ReadStart,
-): AsyncGenerator<readonly CursorRecord[]> {
+): AsyncGenerator<ReadEvent> {
   const { stream } = options;
   await using connection = redisConnection(options);
   // Only the end of its connection ends a blocked read.
@@ -65,8 +70,8 @@ async function* read(
     let passed = mark === lastMark && lastPassed
       ? Number(lastPassed)
       : undefined;
-    const cursorNow = (): string =>
-      `redis ${mark} ${after}${passed === undefined ? "" : ` ${passed}`}`;
+    // Unlike the cursor, the key stays the same if earlier entries are deleted.
+    const keyStart = sourceKey(stage, `0/redis ${mark} `);
     let count = 1;
     let mayCount = true;
     while (!signal.aborted) {
@@ -105,24 +110,44 @@ async function* read(
           "Messages lost: Redis deleted them before they were read",
           { stream, messages: lost },
         );
-        yield [{ cursor: cursorNow(), skip: true }];
+        yield { kind: "progress", cursor: cursorOf(mark, after, passed) };
       }
-      yield entries.map(([, fields], at) => {
-        after = ids[at]!;
-        if (passed !== undefined) passed++;
-        return {
-          ...recordOf(after, fields, options.record_type),
-          // Unlike the cursor, the key stays the same if earlier entries are deleted.
-          id: { idempotencyKey: sourceKey(stage, `0/redis ${mark} ${after}`) },
-          cursor: cursorNow(),
-        };
-      });
+      if (entries.length === 0) {
+        yield { kind: "idle" };
+        continue;
+      }
+      const batch = new BatchBuilder();
+      for (let i = 0; i < entries.length; i++) {
+        batch.idempotencyKey.raw(keyStart).text(ids[i]!);
+        batch.add(recordOf(ids[i]!, entries[i]![1], options.record_type));
+      }
+      yield {
+        kind: "records",
+        batch,
+        cursorAfter: cursorsOf(mark, ids, passed),
+      };
+      after = ids.at(-1)!;
+      if (passed !== undefined) passed += ids.length;
     }
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
     signal.removeEventListener("abort", stop);
   }
+}
+
+function cursorOf(mark: string, id: string, passed?: number): string {
+  return `redis ${mark} ${id}${passed === undefined ? "" : ` ${passed}`}`;
+}
+
+/** The cursors of the entries `ids`, which follow `passed` other entries. */
+function cursorsOf(
+  mark: string,
+  ids: readonly string[],
+  passed?: number,
+): (i: number) => string {
+  return (i) =>
+    cursorOf(mark, ids[i]!, passed === undefined ? undefined : passed + i + 1);
 }
 
 /** XREAD has no limit in bytes, so the size of the last entries decides how many to ask for. */
