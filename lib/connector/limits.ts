@@ -96,6 +96,10 @@ export const bufferRepeatKeyBytesMax = 512;
 
 /** Pause between two saves of a cursor. After a crash, the records of this time are repeated. */
 export const cursorSaveMs = 200;
+/** Saves of all cursors in a thread. With many busy partitions, the pauses get longer. */
+export const cursorSavesPerSecond = 500;
+/** A larger batch moves to another thread without a copy. A smaller one can share its buffer. */
+export const movedBytesMin = 16 * 1024;
 /** Time to load or save a cursor. After it the attempt fails. */
 export const cursorTimeoutMs = 5_000;
 /** Sequence numbers that a read with cursors reserves. When they are used, a new read starts. */

@@ -6,7 +6,6 @@
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { varintSize, WireWriter } from "../../proto/wire_writer.ts";
-import { takeBytes } from "../base/byte_pool.ts";
 import { ByteWriter } from "./byte_writer.ts";
 import { spareBatchBytesMax, spareBatchesMax } from "./limits.ts";
 
@@ -17,8 +16,8 @@ export interface FirstId {
   readonly sequenceNumber: bigint;
 }
 
-/** The tags and lengths of a record, and its sequence number, take at most this many bytes. */
-const framingBytesMax = 41;
+/** The tags and lengths of a record, its partition and its number take at most this many bytes. */
+const framingBytesMax = 46;
 /** A sequence number is written in two parts. Only the low part changes with each record. */
 const lowBits = 28n;
 const lowEnd = 2 ** 28;
@@ -86,11 +85,17 @@ export class BatchBuilder {
     return sum;
   }
 
+  /** An upper bound for the bytes of `serialize`. */
+  serializedMax(sourceId: string, from: number, to: number): number {
+    const { length } = idHead({ sourceId, partition: 0 });
+    return this.byteLength(from, to) + (to - from) * (length + framingBytesMax);
+  }
+
   /** The records from `from` to before `to`, as a serialized RecordBatch in a buffer of its own. */
   serialize(first: FirstId, from = 0, to: number = this.count): Uint8Array {
+    const size = this.serializedMax(first.sourceId, from, to);
+    const out = new ByteWriter(new Uint8Array(size));
     const head = idHead(first);
-    const framing = (to - from) * (head.length + framingBytesMax);
-    const out = new ByteWriter(takeBytes(this.byteLength(from, to) + framing));
     for (let i = from; i < to;) {
       const number = first.sequenceNumber + BigInt(i - from);
       const high = Number(number >> lowBits);
@@ -154,8 +159,10 @@ export function metadataName(name: string): Uint8Array {
   return writeText(new ByteWriter(), 0x0a, name).written;
 }
 
-/** The fields of a RecordId, up to the tag of the sequence number. */
-function idHead({ sourceId, partition }: FirstId): ByteWriter {
+/** The fields of a RecordId, up to the tag of the sequence number. Valid until the next call. */
+function idHead(
+  { sourceId, partition }: Omit<FirstId, "sequenceNumber">,
+): ByteWriter {
   head.length = 0;
   writeText(head, 0x0a, sourceId);
   if (partition > 0) head.byte(0x10).varint(partition);

@@ -74,7 +74,7 @@ export const waitingWordMs = 10_000;
 export const troubleLogMs = 2_000;
 
 /**
- * Connectors and functions in all pipelines. Each is a thread or a process on every router. A
+ * Connectors and functions in all pipelines. Each can be a thread or a process on every router. A
  * pipeline that would exceed the number is refused.
  */
 export const hostedStagesMax = 256;
@@ -84,10 +84,20 @@ export const connectorBackoffMsMax = 30_000;
 export const connectorStepMs = 12_000;
 /** Time for a Worker to answer a ping after a call has timed out. After it the Worker restarts. */
 export const connectorPingMs = 10_000;
-/** Time for a connector to close its connections. After it the Worker is ended. */
+/** Time for a connector to close its connections. After it the Worker takes no further stage. */
 export const connectorCloseMs = 2_000;
 /** Pause between two requests for the partitions of a hosted source. */
 export const partitionsLookMs = 3_000;
+/** The same for a source with a port. The request only shows that its thread is not blocked. */
+export const listenerLookMs = 15_000;
+/** Partitions of a hosted source. With more, the source waits and says why. */
+export const hostedPartitionsMax = 10_000;
+/** Time between log lines for the failed partitions of a hosted source. The status shows the others. */
+export const failedPullLogMs = 1_000;
+/** Workers for one connector in one role, if the machine has twice as many cores. Further stages share them. */
+export const groupWorkersMax = 4;
+/** A Worker ends after this time without a stage. */
+export const emptyWorkerMs = 5_000;
 /** A sink or function of an old pipeline version stops after this time without a call. */
 export const replacedStageIdleMs = 6_000;
 /** Largest file with a secret. A larger one is refused. */

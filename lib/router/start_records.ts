@@ -17,6 +17,7 @@ import { exporterOf } from "../records/traces/span_exporter.ts";
 import { DistantProducers } from "./distant_producers.ts";
 import { FlowActivity } from "./flow_activity.ts";
 import { TroubleLog } from "./handlers/trouble_log.ts";
+import { ConnectorWorkers } from "./hosted/connector_workers.ts";
 import { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
 import { HostedStages } from "./hosted/hosted_stages.ts";
 import { replicatedCursors } from "./hosted/replicated_cursors.ts";
@@ -128,7 +129,13 @@ async function openTargets(
     }),
   );
   const outlets = await PulledStages.open(nodeId, dataDir);
-  const host = { nodeId, grants, cursors: replicatedCursors(replicated) };
+  const workers = started.add(new ConnectorWorkers(grants));
+  const host = {
+    nodeId,
+    grants,
+    workers,
+    cursors: replicatedCursors(replicated),
+  };
   const { messageBytesMax } = dial;
   const hosted = started.add(
     new HostedStages({ ...host, messageBytesMax, pullsChanged }),

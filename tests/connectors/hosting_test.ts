@@ -116,7 +116,7 @@ Deno.test("a connector gets only the secrets that the operator has granted, and 
   );
 });
 
-Deno.test("a connector that crashes or blocks shows in the status, and restarts without a loss", () =>
+Deno.test("a connector that crashes or blocks shows in the status, restarts without a loss, and leaves the Worker of the others", () =>
   inFolder(async (folder) => {
     const driver = import.meta.resolve(
       "../../lib/connector/builtin/log/sink.ts",
@@ -129,6 +129,22 @@ Deno.test("a connector that crashes or blocks shows in the status, and restarts 
     await using router = await HostedRouter.start({
       deno: [...onLoopback, "--frozen", `--import-map=${folder}/map.json`],
     });
+    const others = ["a", "b", "c"];
+    await router.apply(
+      others.map((id) =>
+        ticks(`rate: 20, template: "${id}{{n}}"`).replace("ticks", id)
+      ).join("---\n"),
+    );
+    const arrived = (
+      id: string,
+    ) => [
+      ...new Set(
+        router.logged.flatMap((text) =>
+          new RegExp(`^${id}(\\d+)$`).exec(text)?.[1] ?? []
+        ),
+      ),
+    ];
+    await until(() => others.every((id) => arrived(id).length > 0));
     await Deno.writeTextFile(`${router.folder}/crash`, "");
     await router.apply(
       ticks('rate: 1000, count: 2, template: "{{n}}"').replace(
@@ -137,7 +153,9 @@ Deno.test("a connector that crashes or blocks shows in the status, and restarts 
       ),
     );
     await until(() =>
-      router.process.lines.filter((line) => line.includes("Connector restarts"))
+      router.process.lines.filter((line) =>
+        line.includes("Connector restarts stage=ticks/")
+      )
         .length >= 5
     );
     assertStringIncludes(
@@ -145,10 +163,21 @@ Deno.test("a connector that crashes or blocks shows in the status, and restarts 
       "Connector log crashed: a bug in a library",
     );
     await Deno.rename(`${router.folder}/crash`, `${router.folder}/block`);
+    const before = router.process.lines.length;
     await router.process.line("its thread was blocked");
     await Deno.remove(`${router.folder}/block`);
-    await until(() => router.logged.length === 2);
-    assertEquals(router.logged, upTo(2));
+    await until(() => arrived("").length === 2);
+    assertEquals(arrived(""), upTo(2));
+    for (const id of others) {
+      await until(() => arrived(id).length >= 200);
+      assertEquals(arrived(id), upTo(arrived(id).length));
+    }
+    assertEquals(
+      router.process.lines.slice(before).filter((line) =>
+        /Connector restarts stage=[abc]/.test(line)
+      ),
+      [],
+    );
   }));
 
 Deno.test("a router fetches the library of a connector only when a pipeline names it", () =>

@@ -28,9 +28,8 @@ for (const flag of ["--max-message-bytes", "--buffer-total-bytes"]) {
     await router.apply(
       pipeline("connector: { file: { path: in.txt, format: text } }"),
     );
-    const place = flag.includes("message") ? "in.txt:2" : "partition 0";
     const trouble = new RegExp(
-      `${place}.*too large.* 3000\\d+ bytes.*raise ${flag}`,
+      `in.txt:2.*too large.* 3000\\d+ bytes.*raise ${flag}`,
     );
     await until(async () =>
       trouble.test((await router.ctl("status", "large")).stdout)
@@ -58,7 +57,7 @@ for (const flag of ["--max-message-bytes", "--buffer-total-bytes"]) {
     );
     assertMatch(
       await post(`${large}\nbb\n`),
-      /^422.*(the limit is 2097152|larger than the buffer)/,
+      /^422.*the limit is 2097152/,
     );
     await until(() => router.logged.includes("2"));
     assertEquals(router.logged, ["1", "2"]);

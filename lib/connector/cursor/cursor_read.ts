@@ -3,14 +3,15 @@
  * number may be used twice. Each read therefore reserves its numbers in the checkpoint before it
  * sends a record.
  */
-import type { MessageInit } from "../../../proto/codec.ts";
-import type { Record } from "../../../proto/messages/common.ts";
-import { AckStatus, type RecordAck } from "../../../proto/messages/source.ts";
 import { abortable } from "../../base/abortable.ts";
-import { requiredString } from "../../base/options.ts";
 import { pause } from "../../base/pause.ts";
-import type { CursorRecord, CursorSource } from "../kit/cursor_record.ts";
-import { cursorLagRecordsMax, cursorNumbers, cursorSaveMs } from "../limits.ts";
+import type { CursorSource, CursorStart } from "../kit/cursor_record.ts";
+import {
+  cursorLagRecordsMax,
+  cursorNumbers,
+  cursorSaveMs,
+  cursorSavesPerSecond,
+} from "../limits.ts";
 import { CursorLedger } from "./cursor_ledger.ts";
 import {
   type CursorStore,
@@ -19,46 +20,64 @@ import {
 } from "./cursor_store.ts";
 
 export interface CursorReadParts {
-  readonly source: CursorSource & {
-    /** False if a cursor never lies beyond a later record. Comparing large cursors is slow. */
-    readonly sharesCursors?: boolean;
-  };
+  readonly source: Pick<CursorSource, "stored">;
   readonly store: CursorStore;
   readonly report: (error: unknown) => void;
   readonly sourceId: string;
   readonly partition: number;
+  /** Above all numbers that the router knows. */
+  readonly position: bigint;
 }
 
-const encoder = new TextEncoder();
+/** The reads of this thread whose cursors are moving. They share the rate of saves. */
+let savers = 0;
 
 export class CursorRead {
   readonly #parts: CursorReadParts;
-  readonly #ledger: CursorLedger;
+  readonly ledger: CursorLedger;
   /** Aborts when the read takes no more records. Acks can still arrive. */
   readonly #ending = new AbortController();
   #saved: SavedCursor;
   /** The end of the numbers that earlier reads had reserved when this one started. */
   readonly #reservedBefore: bigint;
   #isReserved = false;
-  /** The cursor of the last record, and how many records before it have the same one. */
-  #lastCursor: string | undefined;
-  #repeats = 0;
   #saving: Promise<void> | undefined;
   #wake: () => void = () => {};
 
-  /** `position` is above all numbers that the router knows. */
-  constructor(parts: CursorReadParts, saved: SavedCursor, position: bigint) {
+  private constructor(parts: CursorReadParts, saved: SavedCursor) {
+    const { position } = parts;
     const first = saved.reserved > position ? saved.reserved : position;
     this.#parts = parts;
     this.#reservedBefore = saved.reserved;
-    this.#lastCursor = saved.cursor;
-    this.#ledger = new CursorLedger(saved.cursor, first);
+    this.ledger = new CursorLedger(saved.cursor, first);
     this.#saved = { ...saved, reserved: first + cursorNumbers };
   }
 
-  /** Yields the numbered records until the source ends or `pulling` aborts. */
-  async *records(pulling: AbortSignal): AsyncGenerator<MessageInit<Record>[]> {
-    const { source, partition } = this.#parts;
+  /** Loads the stored cursor. */
+  static async start(parts: CursorReadParts): Promise<CursorRead> {
+    const { store, sourceId, partition } = parts;
+    const latest = await store.load(sourceId, partition);
+    const epoch = await store.epoch(sourceId, partition);
+    const cursor = latest?.epoch === epoch ? latest.cursor : undefined;
+    const reserved = latest?.reserved ?? firstNumber;
+    return new CursorRead(parts, { cursor, reserved, epoch });
+  }
+
+  /** True if the read takes no more records. */
+  get isEnding(): boolean {
+    return this.#ending.signal.aborted;
+  }
+
+  /**
+   * Yields the items of the source until it ends or `pulling` aborts. An item comes when numbers are
+   * reserved for its cursors. The caller adds its records to the ledger.
+   */
+  async *items<Item>(
+    source: { read(start: CursorStart): AsyncIterable<Item> },
+    cursorsIn: (item: Item) => number,
+    pulling: AbortSignal,
+  ): AsyncGenerator<Item> {
+    const { partition } = this.#parts;
     const { signal } = this.#ending;
     const end = (): void => this.#ending.abort();
     if (pulling.aborted) return;
@@ -67,14 +86,12 @@ export class CursorRead {
       const { cursor } = this.#saved;
       const items = source.read({ partition, cursor, signal });
       for await (const item of untilAborted(items, signal)) {
-        const records: readonly CursorRecord[] = Array.isArray(item)
-          ? item
-          : [item];
-        const next = this.#ledger.next + BigInt(records.length);
+        const count = cursorsIn(item);
+        const next = this.ledger.next + BigInt(count);
         if (signal.aborted || next > this.#saved.reserved) break;
-        if (records.length > 0 && !this.#isReserved) await this.#reserve();
+        if (count > 0 && !this.#isReserved) await this.#reserve();
         if (signal.aborted) break;
-        yield this.#numbered(records);
+        yield item;
         await this.#settledBut(cursorLagRecordsMax);
       }
     } catch (error) {
@@ -88,22 +105,17 @@ export class CursorRead {
     }
   }
 
-  async acknowledge(acks: readonly RecordAck[]): Promise<void> {
-    const settled: bigint[] = [];
-    for (const ack of acks) {
-      const number = ack.recordId!.sequenceNumber;
-      if (ack.status === AckStatus.Accepted) {
-        settled.push(number);
-      } else if (this.#ledger.isInFlight(number)) {
-        // A duplicate is not settled either: another record had its number.
-        this.#ending.abort();
-      }
-    }
-    this.#ledger.settle(settled);
+  /** As in CursorLedger. The new cursor is saved soon. */
+  settle(base: bigint, borders: readonly number[]): void {
+    this.ledger.settle(base, borders);
     this.#wake();
     this.#saveSoon();
-    // A router that stops waits for its last acks, and so for the last cursor.
-    if (this.#ending.signal.aborted) await this.#saving;
+  }
+
+  /** As in CursorLedger. The new cursor is saved soon. */
+  skip(cursor: string): void {
+    this.ledger.skip(cursor);
+    this.#saveSoon();
   }
 
   /** Stops reading, and saves the cursor. Idempotent. */
@@ -123,64 +135,39 @@ export class CursorRead {
     this.#isReserved = true;
   }
 
-  #numbered(records: readonly CursorRecord[]): MessageInit<Record>[] {
-    const { sourceId, partition, source: { sharesCursors = true } } =
-      this.#parts;
-    for (const record of records) requiredString("cursor", record?.cursor);
-    const numbered: MessageInit<Record>[] = [];
-    for (const { cursor, skip, id, ...record } of records) {
-      this.#repeats = !skip && sharesCursors && cursor === this.#lastCursor
-        ? this.#repeats + 1
-        : 0;
-      this.#lastCursor = cursor;
-      if (skip) {
-        this.#ledger.skip(cursor);
-        continue;
-      }
-      const repeat = this.#repeats > 0 ? `#${this.#repeats}` : "";
-      const idempotencyKey = id?.idempotencyKey?.length
-        ? id.idempotencyKey
-        : encoder.encode(`${sourceId}/${partition}${repeat}/${cursor}`);
-      const sequenceNumber = this.#ledger.add(cursor, this.#repeats > 0);
-      numbered.push({
-        id: { sourceId, partition, sequenceNumber, idempotencyKey },
-        ...record,
-      });
-    }
-    this.#saveSoon();
-    return numbered;
-  }
-
   /** Waits until at most `count` records follow the cursor, or the read ends. */
   async #settledBut(count: number): Promise<void> {
     const { signal } = this.#ending;
-    while (this.#ledger.size > count && !signal.aborted) {
+    while (this.ledger.size > count && !signal.aborted) {
       const acked = new Promise<void>((resolve) => this.#wake = resolve);
       await abortable(acked, signal).catch(() => {});
     }
   }
 
   #saveSoon(): void {
-    if (this.#isUnsaved) this.#saving ??= this.#keepSaving();
+    if (!this.#saving && this.#isUnsaved) this.#saving = this.#keepSaving();
   }
 
   get #isUnsaved(): boolean {
-    return this.#isReserved && this.#ledger.cursor !== this.#saved.cursor;
+    return this.#isReserved && this.ledger.cursor !== this.#saved.cursor;
   }
 
   async #keepSaving(): Promise<void> {
     const { signal } = this.#ending;
     let hasFailed = false;
+    savers++;
     while (this.#isUnsaved) {
       try {
-        await this.#save(this.#ledger.cursor!);
+        await this.#save(this.ledger.cursor!);
       } catch (error) {
         if (!hasFailed) this.#parts.report(error);
         hasFailed = true;
         if (signal.aborted) break;
       }
-      await pause(cursorSaveMs, signal);
+      const shareMs = savers * 1_000 / cursorSavesPerSecond;
+      await pause(Math.max(cursorSaveMs, shareMs), signal);
     }
+    savers--;
     this.#saving = undefined;
   }
 

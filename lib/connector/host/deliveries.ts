@@ -1,121 +1,119 @@
 /**
- * Makes a source with a port look like a source that the router pulls from. A delivery waits until
- * its records are settled. Nothing is stored, because the sender repeats what has no answer.
+ * One read of a source with a port. It collects the records of requests in batches, and a delivery
+ * waits until its records are settled. Nothing is stored, because the sender repeats what has no answer.
  */
-import { recordBytes } from "../../../clients/record_bytes.ts";
-import type { MessageInit } from "../../../proto/codec.ts";
-import type { Record } from "../../../proto/messages/common.ts";
-import { AckStatus, type RecordAck } from "../../../proto/messages/source.ts";
-import { abortable } from "../../base/abortable.ts";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
-import type { Yielded } from "../kit/batched_records.ts";
+import { PassingMap } from "../../base/passing_map.ts";
+import { BatchBuilder } from "../../data/batch_builder.ts";
+import type { Deliver } from "../contract.ts";
 import { deliveredBytesMax, deliveredRecordsMax } from "../limits.ts";
-import type { PullStart } from "../kit/serve_source.ts";
-import { isNeverAccepted, type NumberedSource } from "../kit/source_service.ts";
-import type { Deliver, Listener } from "../contract.ts";
 
-interface Delivery extends PromiseWithResolvers<readonly string[]> {
+interface Delivery {
+  readonly answer: PromiseWithResolvers<readonly string[]>;
   readonly reasons: string[];
+  bytes: number;
   unsettled: number;
 }
 
-const encoder = new TextEncoder();
-
-export class Deliveries implements NumberedSource {
-  readonly #listener: Listener;
-  #isListening = false;
-  #pull: PullStart | undefined;
-  #queue: MessageInit<Record>[] = [];
-  /** By sequence number. */
-  readonly #unsettled: Map<bigint, Delivery> = new Map();
+export class Deliveries {
+  /** The first sequence number. */
+  readonly #first: bigint;
+  /** The delivery of each unsettled record, by its index in this read. */
+  readonly #unsettled: PassingMap<number, Delivery> = new PassingMap();
+  #count = 0;
   #bytes = 0;
-  /** Starts at the time in µs, so that a restarted Worker does not use a number again. */
-  #next = BigInt(systemClock.nowMs()) * 1_000n;
+  #batch: BatchBuilder | undefined;
+  #isOpen: boolean;
   #wake: () => void = () => {};
 
-  constructor(listener: Listener) {
-    this.#listener = listener;
+  /** `position` is above all numbers that the router knows. After `signal`, deliveries are refused. */
+  constructor(position: bigint, signal: AbortSignal) {
+    // With the time in µs, a restarted router does not use a number again.
+    const time = BigInt(systemClock.nowMs()) * 1_000n;
+    this.#first = position > time ? position : time;
+    this.#isOpen = !signal.aborted;
+    signal.addEventListener("abort", () => this.#stop());
   }
 
-  async *pull(start: PullStart): AsyncGenerator<Yielded> {
-    const { positions, signal } = start;
-    this.close();
-    this.#pull = start;
-    for (const position of positions.values()) {
-      if (position > this.#next) this.#next = position;
+  readonly deliver: Deliver = (records) => {
+    if (!this.#isOpen) return Promise.reject(notTaken());
+    if (records.length === 0) return Promise.resolve([]);
+    if (
+      this.#unsettled.size >= deliveredRecordsMax ||
+      this.#bytes >= deliveredBytesMax
+    ) return Promise.reject(tooMany());
+    // The requests of one turn of the event loop go together.
+    if (this.#batch === undefined) setImmediate(this.#wake);
+    const batch = this.#batch ??= new BatchBuilder();
+    const delivery: Delivery = {
+      answer: Promise.withResolvers(),
+      reasons: [],
+      bytes: 0,
+      unsettled: records.length,
+    };
+    for (const record of records) {
+      if (!record.id?.idempotencyKey?.length) {
+        batch.idempotencyKey.text(crypto.randomUUID());
+      }
+      batch.add(record);
+      this.#unsettled.set(this.#count++, delivery);
     }
-    if (!this.#isListening) await this.#listener.listen(this.#deliver);
-    this.#isListening = true;
-    while (!signal.aborted) {
-      yield this.#queue.splice(0);
-      if (this.#queue.length > 0) continue;
-      const delivered = new Promise<void>((resolve) => this.#wake = resolve);
-      await abortable(delivered, signal).catch(() => {});
+    delivery.bytes = batch.byteLength(batch.count - records.length);
+    this.#bytes += delivery.bytes;
+    return delivery.answer.promise;
+  };
+
+  /** Waits for records, and returns them with the number of the first. Undefined at the end of the read. */
+  async next(): Promise<{ batch: BatchBuilder; first: bigint } | undefined> {
+    while (this.#isOpen && this.#batch === undefined) {
+      await new Promise<void>((resolve) => this.#wake = resolve);
     }
+    if (!this.#isOpen) return undefined;
+    const batch = this.#batch!;
+    this.#batch = undefined;
+    return { batch, first: this.#first + BigInt(this.#count - batch.count) };
   }
 
-  acknowledge(acks: readonly RecordAck[]): void {
-    for (const ack of acks) {
-      const number = ack.recordId!.sequenceNumber;
-      const delivery = this.#unsettled.get(number);
-      if (delivery === undefined) continue;
-      this.#unsettled.delete(number);
-      if (isNeverAccepted(ack)) delivery.reasons.push(ack.errorMessage);
-      else if (ack.status !== AckStatus.Accepted) delivery.reject(notTaken());
-      if (--delivery.unsettled === 0) delivery.resolve(delivery.reasons);
+  /** Settles ranges, as CursorLedger does. With a `reason`, their records can never be accepted. */
+  settle(base: bigint, borders: readonly number[], reason?: string): void {
+    const offset = Number(base - this.#first);
+    for (let at = 0; at < borders.length; at += 2) {
+      for (let i = borders[at]!; i < borders[at + 1]!; i++) {
+        const delivery = this.#unsettled.get(offset + i);
+        if (delivery === undefined) continue;
+        this.#unsettled.delete(offset + i);
+        if (reason) delivery.reasons.push(reason);
+        if (--delivery.unsettled > 0) continue;
+        this.#bytes -= delivery.bytes;
+        delivery.answer.resolve(delivery.reasons);
+      }
     }
   }
 
   /** Fails the open deliveries, because their acks will not arrive. */
   close(): void {
+    this.#stop();
     const error = notTaken();
-    for (const { reject } of this.#unsettled.values()) reject(error);
-    this.#unsettled.clear();
-    this.#queue = [];
-    this.#pull = undefined;
+    for (const { answer } of this.#unsettled.values()) answer.reject(error);
   }
 
-  readonly #deliver: Deliver = async (records) => {
-    if (this.#pull === undefined || this.#pull.signal.aborted) throw notTaken();
-    if (records.length === 0) return [];
-    if (
-      this.#unsettled.size >= deliveredRecordsMax ||
-      this.#bytes >= deliveredBytesMax
-    ) {
-      throw new ConveyorError(
-        Code.ResourceExhausted,
-        "Too many records wait for the pipeline: send them again later",
-      );
-    }
-    const { sourceId, partitions: [partition] } = this.#pull;
-    const delivery: Delivery = {
-      ...Promise.withResolvers(),
-      reasons: [],
-      unsettled: records.length,
-    };
-    let bytes = 0;
-    for (const record of records) {
-      const sequenceNumber = this.#next++;
-      const idempotencyKey = record.id?.idempotencyKey?.length
-        ? record.id.idempotencyKey
-        : encoder.encode(crypto.randomUUID());
-      this.#queue.push({
-        ...record,
-        id: { sourceId, partition, sequenceNumber, idempotencyKey },
-      });
-      this.#unsettled.set(sequenceNumber, delivery);
-      bytes += recordBytes(record);
-    }
-    this.#bytes += bytes;
+  #stop(): void {
+    this.#isOpen = false;
     this.#wake();
-    return await delivery.promise.finally(() => this.#bytes -= bytes);
-  };
+  }
 }
 
-function notTaken(): ConveyorError {
+export function notTaken(): ConveyorError {
   return new ConveyorError(
     Code.Unavailable,
     "The pipeline takes no records now: send them again later",
+  );
+}
+
+function tooMany(): ConveyorError {
+  return new ConveyorError(
+    Code.ResourceExhausted,
+    "Too many records wait for the pipeline: send them again later",
   );
 }

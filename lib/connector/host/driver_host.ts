@@ -1,48 +1,58 @@
-/** Runs a driver inside of its Worker, as a service of the kit without a server. */
+/** Runs the driver of one stage inside a Worker, and answers the calls of the router. */
+import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import type { Log, LogFields } from "../../base/log.ts";
-import type { CursorStore } from "../cursor/cursor_store.ts";
-import { resolvedOptions, specOf } from "./connector_options.ts";
-import type { Driver, Listener, StageContext } from "../contract.ts";
-import type { OpenSink, Reader } from "../record_contract.ts";
-import type { Link } from "./link.ts";
-import { secretHider } from "./secret_references.ts";
-import { ServedSink } from "./served_sink.ts";
-import { ServedSource } from "./served_source.ts";
+import { BatchView } from "../../data/batch_view.ts";
 import type {
+  ReadRequest,
+  SettledRanges,
+} from "../../records/pull/local_source.ts";
+import type {
+  Driver,
+  Listener,
+  Reader,
+  StageContext,
+  Writer,
+} from "../contract.ts";
+import type { CursorStore } from "../cursor/cursor_store.ts";
+import { writeTimeoutShare } from "../limits.ts";
+import { inBatches } from "../record_contract.ts";
+import { resolvedOptions, specOf } from "./connector_options.ts";
+import { Link, type LinkPort } from "./link.ts";
+import { secretHider } from "./secret_references.ts";
+import { SourceReads } from "./source_reads.ts";
+import type {
+  DriverCalls,
+  DriverSetup,
   LogLine,
+  OfRead,
   RouterCalls,
   Sharing,
-  WorkerCalls,
-  WorkerSetup,
+  WriteRequest,
 } from "./worker_calls.ts";
+import { writeResults } from "./write_results.ts";
 
-type Router = Pick<Link<WorkerCalls, RouterCalls>, "call">;
+type Router = Link<DriverCalls, RouterCalls>;
 
 interface Loaded {
-  readonly driver: Driver<unknown, OpenSink | Reader | Listener>;
+  readonly driver: Driver<unknown, Writer | Reader | Listener>;
   readonly options: unknown;
   readonly stage: StageContext;
   readonly hide: (message: string) => string;
 }
 
-interface Pull {
-  readonly batches: AsyncGenerator<Uint8Array, undefined>;
-  readonly ending: AbortController;
-}
-
-export class DriverHost implements WorkerCalls {
+export class DriverHost implements DriverCalls {
   readonly #router: Router;
   #loaded!: Loaded;
-  #opening: Promise<ServedSink | ServedSource> | undefined;
-  readonly #pulls: Map<number, Pull> = new Map();
-  #lastPull = 0;
+  #opening: Promise<Writer | SourceReads> | undefined;
+  #reads: SourceReads | undefined;
+  #isClosed = false;
 
-  constructor(router: Router) {
-    this.#router = router;
+  constructor(port: LinkPort) {
+    this.#router = new Link<DriverCalls, RouterCalls>(port, this);
   }
 
-  async load(setup: WorkerSetup): Promise<void> {
+  async load(setup: DriverSetup): Promise<void> {
     const { secrets, pipelineId, stageId, nodeId } = setup;
     this.#loaded = {
       driver: (await specOf(setup)!.load()).driver as Loaded["driver"],
@@ -50,10 +60,6 @@ export class DriverHost implements WorkerCalls {
       stage: { pipelineId, stageId, nodeId, log: logOf(this.#router) },
       hide: secretHider(secrets),
     };
-  }
-
-  ping(): true {
-    return true;
   }
 
   async check(): Promise<readonly string[]> {
@@ -73,53 +79,61 @@ export class DriverHost implements WorkerCalls {
     return warning ? hide(warning) : undefined;
   }
 
-  async write(request: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
-    return await (await this.#served() as ServedSink).write(request, signal);
+  async write(
+    request: WriteRequest,
+    signal: AbortSignal,
+  ): Promise<Uint8Array | undefined> {
+    const writer = await this.#opened() as Writer;
+    const batch = BatchView.ofRequest(request.bytes);
+    const timeoutMs = Math.ceil(request.timeoutMs * writeTimeoutShare);
+    const deadlineMs = systemClock.monotonicMs() + timeoutMs;
+    // The retry of a call that has timed out may have been written already.
+    signal.throwIfAborted();
+    const failures = await writer.write(batch, {
+      signal,
+      timeoutMs,
+      deadlineMs,
+    }).catch((thrown) => {
+      if (thrown instanceof ConveyorError) throw thrown;
+      return [{
+        from: 0,
+        to: batch.count,
+        error: new Error(messageOf(thrown)),
+      }];
+    });
+    if (failures.length > 0) {
+      return writeResults(batch, failures, this.#loaded.hide);
+    }
+    // Frees the memory at once. A sink makes little garbage, so collections are rare.
+    (request.bytes.buffer as ArrayBuffer).transfer(0);
+    return undefined;
   }
 
   async sharing(): Promise<Sharing> {
-    return await (await this.#source()).sharing();
+    return await (await this.#opened() as SourceReads).sharing();
   }
 
-  pull(request: Uint8Array): number {
-    const ending = new AbortController();
-    const batches = this.#batches(request, ending.signal);
-    this.#pulls.set(++this.#lastPull, { batches, ending });
-    return this.#lastPull;
+  async read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void> {
+    await (await this.#opened() as SourceReads).read(request, signal);
   }
 
-  async next(pull: number): Promise<Uint8Array | undefined> {
-    return (await this.#pulls.get(pull)?.batches.next())?.value;
+  settled(acks: readonly OfRead<SettledRanges>[]): void {
+    for (const ack of acks) this.#reads?.settled(ack);
   }
 
-  endPull(number: number): void {
-    const pull = this.#pulls.get(number);
-    this.#pulls.delete(number);
-    pull?.ending.abort();
-    pull?.batches.return(undefined).catch(() => {});
-  }
-
-  async acknowledge(
-    request: Uint8Array,
-    signal: AbortSignal,
-  ): Promise<Uint8Array> {
-    return await (await this.#source()).acknowledge(request, signal);
+  async endRead(read: number): Promise<void> {
+    await this.#reads?.endRead(read);
   }
 
   async close(): Promise<void> {
-    for (const pull of this.#pulls.keys()) this.endPull(pull);
-    await (await this.#opening)?.close();
+    this.#isClosed = true;
+    await this.#opening?.then((open) => open.close?.(), () => {});
   }
 
-  async *#batches(request: Uint8Array, signal: AbortSignal): Pull["batches"] {
-    yield* (await this.#source()).pull(request, signal);
-  }
-
-  #source(): Promise<ServedSource> {
-    return this.#served() as Promise<ServedSource>;
-  }
-
-  #served(): Promise<ServedSink | ServedSource> {
+  #opened(): Promise<Writer | SourceReads> {
+    if (this.#isClosed) {
+      throw new ConveyorError(Code.Unavailable, "The connector was stopped");
+    }
     return this.#opening ??= this.#open().catch((error) => {
       this.#opening = undefined;
       // No record is at fault if the driver cannot open.
@@ -129,12 +143,15 @@ export class DriverHost implements WorkerCalls {
     });
   }
 
-  async #open(): Promise<ServedSink | ServedSource> {
-    const { driver, options, stage, hide } = this.#loaded;
-    const open = await driver.open(options, stage);
-    return "writeBatch" in open
-      ? new ServedSink(open, hide)
-      : new ServedSource(open, cursorsOf(this.#router), stage.log);
+  async #open(): Promise<Writer | SourceReads> {
+    const { driver, options, stage } = this.#loaded;
+    const open = inBatches(await driver.open(options, stage), stage);
+    if ("write" in open) return open;
+    return this.#reads = new SourceReads(open, {
+      store: cursorsOf(this.#router),
+      log: stage.log,
+      admit: (batch) => this.#router.call("admit", batch),
+    });
   }
 }
 
@@ -156,7 +173,7 @@ function logOf(router: Router): Log {
         [name, messageOf(value)] as const
       );
       if (lines.push({ level, message, fields }) > 1) return;
-      queueMicrotask(() => void router.call("log", lines.splice(0)));
+      queueMicrotask(() => router.notify("log", lines.splice(0)));
     };
   return {
     debug: at("debug"),

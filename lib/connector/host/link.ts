@@ -1,11 +1,8 @@
 /** Calls between a router and a Worker, in both directions. Errors keep their code. */
 import { abortable } from "../../base/abortable.ts";
-import {
-  asConveyorError,
-  type Code,
-  ConveyorError,
-} from "../../base/errors.ts";
+import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { PassingMap } from "../../base/passing_map.ts";
+import { movedBytesMin } from "../limits.ts";
 
 /** The signal of a method aborts when its caller no longer waits. */
 type Method = (request: never, signal: AbortSignal) => unknown;
@@ -15,11 +12,11 @@ export type LinkMessage =
   & { readonly id: number }
   & (
     | {
-      readonly kind: "call";
+      readonly kind: "call" | "notice";
       readonly name: string;
       readonly request: unknown;
     }
-    | { readonly kind: "cancel" }
+    | { readonly kind: "cancel" | "close" }
     | { readonly kind: "answer"; readonly value: unknown }
     | {
       readonly kind: "error";
@@ -29,11 +26,14 @@ export type LinkMessage =
     }
   );
 
-/** A Worker, or the global scope inside of one. */
+/** A MessagePort, a Worker, or the global scope inside of one. */
 export interface LinkPort {
-  postMessage(message: LinkMessage): void;
+  postMessage(message: LinkMessage, moved: Transferable[]): void;
+  close?(): void;
   onmessage: ((event: MessageEvent<LinkMessage>) => void) | null;
 }
+
+const neverAborted = new AbortController().signal;
 
 export class Link<
   Local extends Methods<Local>,
@@ -52,6 +52,7 @@ export class Link<
     port.onmessage = ({ data }) => this.#receive(data);
   }
 
+  /** If the request has `bytes`, they belong to the other side afterwards. */
   async call<Name extends keyof Remote & string>(
     name: Name,
     request: Parameters<Remote[Name]>[0],
@@ -62,7 +63,7 @@ export class Link<
     const answer = Promise.withResolvers<unknown>();
     this.#outgoing.set(id, answer);
     try {
-      this.#send({ kind: "call", id, name, request });
+      this.#send({ kind: "call", id, name, request }, movedOf(request));
       const value =
         await (signal ? abortable(answer.promise, signal) : answer.promise);
       return value as Awaited<ReturnType<Remote[Name]>>;
@@ -72,15 +73,27 @@ export class Link<
     }
   }
 
-  /** Fails all open and later calls with `error`. Idempotent. */
+  /** Calls a method that has no answer and does not throw. */
+  notify<Name extends keyof Remote & string>(
+    name: Name,
+    request: Parameters<Remote[Name]>[0],
+    moved?: Transferable[],
+  ): void {
+    this.#send({ kind: "notice", id: 0, name, request }, moved);
+  }
+
+  /** Fails all open and later calls with `error`, and closes the other side too. Idempotent. */
   close(error: ConveyorError): void {
-    this.#closedBy ??= error;
+    if (this.#closedBy) return;
+    this.#send({ kind: "close", id: 0 });
+    this.#closedBy = error;
+    this.#port.close?.();
     for (const { reject } of this.#outgoing.values()) reject(error);
     for (const call of this.#incoming.values()) call.abort(error);
   }
 
-  #send(message: LinkMessage): void {
-    if (!this.#closedBy) this.#port.postMessage(message);
+  #send(message: LinkMessage, moved: Transferable[] = []): void {
+    if (!this.#closedBy) this.#port.postMessage(message, moved);
   }
 
   #receive(message: LinkMessage): void {
@@ -88,6 +101,15 @@ export class Link<
     switch (message.kind) {
       case "call":
         return void this.#answer(id, message.name, message.request);
+      case "notice":
+        return void this.#local[message.name as keyof Local](
+          message.request as never,
+          neverAborted,
+        );
+      case "close":
+        return this.close(
+          new ConveyorError(Code.Unavailable, "The connector was stopped"),
+        );
       case "cancel":
         return this.#incoming.get(id)?.abort();
       case "answer":
@@ -117,4 +139,9 @@ export class Link<
       this.#incoming.delete(id);
     }
   }
+}
+
+function movedOf(request: unknown): Transferable[] {
+  const { bytes } = (request ?? {}) as { bytes?: Uint8Array<ArrayBuffer> };
+  return bytes && bytes.length >= movedBytesMin ? [bytes.buffer] : [];
 }

@@ -45,7 +45,9 @@ function parseWith(
 }
 
 /** Returns a function that replaces secrets in a message by their references. */
-export function secretHider(secrets: Secrets): (message: string) => string {
+export function secretHider(
+  secrets: Iterable<readonly [reference: string, value: string]>,
+): (message: string) => string {
   const references = new Map(
     [...secrets].flatMap(([text, value]) =>
       spellingsOf(value).map((each) => [each, text])

@@ -1,10 +1,31 @@
-/** The calls between a router and the Worker of a connector. Records cross as serialized messages. */
+/**
+ * The calls between a router and the Workers of its connectors. A Worker has one link for itself, and
+ * one for each of its stages. Records cross as serialized batches.
+ */
 import type { Log } from "../../base/log.ts";
-import type { SavedCursor } from "../cursor/cursor_store.ts";
+import type {
+  ReadRequest,
+  SentBatch,
+  SettledRanges,
+} from "../../records/pull/local_source.ts";
 import type { Role, StageName } from "../contract.ts";
+import type { SavedCursor } from "../cursor/cursor_store.ts";
 import type { Secrets } from "./secret_references.ts";
 
-export interface WorkerSetup extends StageName {
+/** The methods of a Worker. */
+export interface WorkerCalls {
+  /** Answers `DriverCalls` on this port. */
+  addStage(port: MessagePort): void;
+  ping(): true;
+}
+
+/** The methods of the router for a Worker. */
+export interface CrashCalls {
+  /** An error was thrown outside of any call, so the state of the drivers is unknown. */
+  crashed(reason: string): void;
+}
+
+export interface DriverSetup extends StageName {
   readonly nodeId: number;
   readonly name: string;
   readonly role: Role;
@@ -16,24 +37,33 @@ export interface WorkerSetup extends StageName {
 /** The number of partitions that routers share, or "local" for a source that runs on each. */
 export type Sharing = number | "local";
 
-/** The methods of the Worker. */
-export interface WorkerCalls {
+/** A value for one read of a partition. The router numbers the reads. */
+export type OfRead<T> = T & { readonly read: number };
+
+export interface WriteRequest {
+  /** A serialized WriteBatchRequest. */
+  readonly bytes: Uint8Array;
+  readonly timeoutMs: number;
+}
+
+/** The methods of a stage in a Worker. */
+export interface DriverCalls {
   /** Loads the driver. It is the first call. */
-  load(setup: WorkerSetup): Promise<void>;
-  ping(): true;
+  load(setup: DriverSetup): Promise<void>;
   check(): Promise<readonly string[]>;
   holds(): Promise<string | undefined>;
   remove(): Promise<string | undefined>;
-  /** SinkService.WriteBatch. */
-  write(request: Uint8Array, signal: AbortSignal): Promise<Uint8Array>;
+  /** Resolves with a serialized WriteBatchResponse, unless all records are written. */
+  write(
+    request: WriteRequest,
+    signal: AbortSignal,
+  ): Promise<Uint8Array | undefined>;
   sharing(): Promise<Sharing>;
-  /** Starts SourceService.PullRecords, and returns the number of the pull. */
-  pull(request: Uint8Array): number;
-  /** The next batch of a pull. Undefined at its end. */
-  next(pull: number): Promise<Uint8Array | undefined>;
-  endPull(pull: number): void;
-  /** SourceService.Acknowledge. */
-  acknowledge(request: Uint8Array, signal: AbortSignal): Promise<Uint8Array>;
+  /** Calls `admit` for each batch, until the source ends or `signal` aborts. */
+  read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void>;
+  settled(acks: readonly OfRead<SettledRanges>[]): void;
+  /** No further acks come for this read. Resolves when its cursor is stored. */
+  endRead(read: number): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -43,14 +73,14 @@ export interface LogLine {
   readonly fields: readonly (readonly [string, string])[];
 }
 
-/** The methods of the router. */
+/** The methods of the router for a stage. */
 export interface RouterCalls {
   log(lines: readonly LogLine[]): void;
+  /** Resolves when the batch is in the flow, or its read has ended. */
+  admit(batch: OfRead<SentBatch>): Promise<void> | undefined;
   loadCursor(partition: number): Promise<SavedCursor | undefined>;
   epoch(partition: number): Promise<number>;
   saveCursor(
     cursor: SavedCursor & { readonly partition: number },
   ): Promise<void>;
-  /** An error was thrown outside of any call, so the state of the driver is unknown. */
-  crashed(reason: string): void;
 }

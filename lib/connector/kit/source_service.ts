@@ -25,7 +25,7 @@ import {
   pullBatchRecords,
   recordsInFlightMax,
 } from "../../records/limits.ts";
-import { isLastingMessage } from "../../records/flow/acks/rejection.ts";
+import { largeRecordMessage } from "../cursor/large_record.ts";
 import { batchedRecords, type Yielded } from "./batched_records.ts";
 import type { ResolvedConnectorOptions } from "./serve.ts";
 import type { PullStart, SourceHandlers } from "./serve_source.ts";
@@ -45,14 +45,6 @@ export interface NumberedSource
   /** True if a pull fails at a record that is too large, so that the record stays in the source. */
   readonly waitsAtLargeRecord?: boolean;
 }
-
-/** True if a record was rejected, and sending it again does not help. */
-export function isNeverAccepted({ status, errorMessage }: RecordAck): boolean {
-  return status === AckStatus.Rejected &&
-    (isLastingMessage(errorMessage) || errorMessage.includes(skipped));
-}
-
-const skipped = "skipped: it needs a message of";
 
 interface SourceParts extends Pick<ResolvedConnectorOptions, "id" | "report"> {
   readonly source: NumberedSource;
@@ -134,9 +126,9 @@ async function* pullBatches(
         continue;
       }
       const record = records[0]!;
-      const sizes = `${bytes} bytes, and the limit is ${bytesMax}`;
       if (!source.waitsAtLargeRecord) {
-        const reason = `Record ${recordKey(record.id)} ${skipped} ${sizes}`;
+        const reason = `Record ${recordKey(record.id)} skipped: ` +
+          `it needs a message of ${bytes} bytes, and the limit is ${bytesMax}`;
         report(
           methods.pullRecords.path,
           new ConveyorError(Code.OutOfRange, reason),
@@ -144,8 +136,7 @@ async function* pullBatches(
         await source.acknowledge?.([rejected(record, reason)]);
         continue;
       }
-      const reason = `Record ${nameOf(record)} is too large: ` +
-        `it needs a message of ${sizes}`;
+      const reason = largeRecordMessage(record, bytes, bytesMax);
       await source.acknowledge?.([rejected(record, reason)]);
       // The error ends the acks too, and the next pull would repeat the records in flight.
       await window.drain();
@@ -183,14 +174,6 @@ function bytesAbove(
   if (recordBytes(record) <= pullBatchBytes) return;
   const { length } = batchCodec.encode(batch);
   return length > bytesMax ? length : undefined;
-}
-
-/** Names a record so that an operator can find it. Its number changes with each pull. */
-function nameOf(
-  { id, metadata: { file, line } = {} }: MessageInit<Record>,
-): string {
-  const key = JSON.stringify(new TextDecoder().decode(id!.idempotencyKey));
-  return file && line ? `${key} (${file}:${line})` : key;
 }
 
 function rejected(

@@ -32,10 +32,10 @@ import {
   Replayer,
   type ReplayOutcome,
 } from "./admission/replayer.ts";
+import type { SourceListener } from "./admission/source_listener.ts";
 import {
   type PulledSource,
   type SessionHost,
-  type SourceListener,
   SourceSession,
 } from "./admission/source_session.ts";
 import { Sources, type UsedNumbers } from "./admission/sources.ts";

@@ -1,6 +1,5 @@
 /** A source inside of the router. It is not registered, and every router has its own replica. */
 import type { ConveyorError } from "../../base/errors.ts";
-import type { PullPorts } from "./source_pull.ts";
 
 export interface LocalSource {
   readonly sourceId: string;
@@ -15,7 +14,53 @@ export interface LocalSource {
   readonly partitions: number | "local";
   /** Why the partitions are not known now. */
   readonly trouble: ConveyorError | undefined;
-  readonly channels: PullPorts["channels"];
+  /** The largest record that the source may send. */
+  readonly messageBytesMax: number;
+  /**
+   * Reads a partition until `signal` aborts. Over all partitions, the source sends its next records only
+   * after `admit` has resolved.
+   */
+  read(
+    request: ReadRequest,
+    admit: (batch: SentBatch) => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<LocalRead>;
+  /** False if a failed pull must not be logged now, because thousands of partitions can fail together. */
+  mayLog(): boolean;
   /** Keeps the source open until a pull has ended. */
   keepUntil(ended: Promise<void>): void;
+}
+
+export interface ReadRequest {
+  readonly sourceId: string;
+  readonly partition: number;
+  /** Above all sequence numbers that the router knows. */
+  readonly position: bigint;
+  /** The limits of a batch. A larger record comes alone. */
+  readonly batchRecords: number;
+  readonly batchBytes: number;
+  /** The limit of a record, and the flag that raises it. */
+  readonly recordLimit: { readonly bytes: number; readonly flag: string };
+}
+
+export interface SentBatch {
+  /** A serialized RecordBatch with consecutive numbers, at the start of a buffer of its own. */
+  readonly bytes: Uint8Array;
+  readonly count: number;
+}
+
+/** The settled records of a batch. */
+export interface SettledRanges {
+  /** The number of the first record in the batch. */
+  readonly first: bigint;
+  /** For each range, the index of its first record and the index after its last one. */
+  readonly borders: readonly number[];
+}
+
+export interface LocalRead {
+  /** Resolves after the last batch. Rejects with OutOfRange at a record that is too large. */
+  readonly ended: Promise<void>;
+  settle(ranges: SettledRanges): void;
+  /** Ends the acks, and waits until the cursor is stored or `signal` aborts. Never rejects. */
+  close(signal: AbortSignal): Promise<void>;
 }

@@ -20,14 +20,12 @@ import {
   rejectionMessage,
 } from "../flow/acks/rejection.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import type {
-  SourceListener,
-  SourceSession,
-} from "../flow/admission/source_session.ts";
+import type { SourceListener } from "../flow/admission/source_listener.ts";
+import type { SourceSession } from "../flow/admission/source_session.ts";
 import { callTimeoutMs } from "../../net/limits.ts";
 import { pullBatchRecords } from "../limits.ts";
 import { PullAcks } from "./pull_acks.ts";
-import type { PullPorts, PullTarget } from "./source_pull.ts";
+import type { Attempt, PullPorts, PullTarget } from "./source_pull.ts";
 
 const { methods } = serviceOf<SourceServiceMethods>(
   "conveyor.source.SourceService",
@@ -47,10 +45,8 @@ export interface PullSignals {
 }
 
 /** One attempt at a pull. */
-export class PullAttempt implements SourceListener {
-  /** Number of records that this attempt brought and that are settled. */
+export class PullAttempt implements Attempt, SourceListener {
   settled = 0;
-  /** True if the source has sent a batch. */
   hasReceived = false;
   readonly #target: PullTarget;
   readonly #ports: PullPorts;
@@ -82,10 +78,6 @@ export class PullAttempt implements SourceListener {
     });
   }
 
-  /**
-   * Resolves when the stream has ended and all its records are acked. Rejects with the error that
-   * broke the stream.
-   */
   async run(): Promise<void> {
     const { draining, closing } = this.#signals;
     const { signal: failing } = this.#failing;
@@ -108,7 +100,6 @@ export class PullAttempt implements SourceListener {
     throw failing.reason;
   }
 
-  /** Ends the stream. Its records are still processed, but not acked. Idempotent. */
   close(): void {
     this.#session.close();
     this.#acks.close();
@@ -150,19 +141,9 @@ export class PullAttempt implements SourceListener {
   }
 
   async #read(signal: AbortSignal): Promise<void> {
-    const { url, inFlightMax, renumbers, sourceId, partition = 0 } =
-      this.#target;
+    const { url, inFlightMax } = this.#target;
     const { channels } = this.#ports;
     const request = await this.#request(signal);
-    if (renumbers) {
-      // Rejected numbers never come again, so they must not hold the offset back.
-      this.#session.giveUp({
-        sourceId,
-        partition,
-        first: 0n,
-        last: 2n ** 64n - 1n,
-      });
-    }
     await this.#waitForRoom(signal);
     const batches = channels.stream(url, pullRecords, request, signal);
     for await (const batch of batches) {
@@ -188,12 +169,14 @@ export class PullAttempt implements SourceListener {
     const { channels, progress, intake } = this.#ports;
     const positions = new Map(await progress.positions(sourceId, signal));
     if (this.#target.renumbers) {
-      // After a restore, this router knows numbers above the offset and above the checkpoint.
       const own = partition ?? 0;
-      const { lastNumber = -1n } = intake.numbers(sourceId, own, consumerId);
-      if (lastNumber >= (positions.get(own) ?? 0n)) {
-        positions.set(own, lastNumber + 1n);
-      }
+      const next = freshPosition(
+        this.#target,
+        intake,
+        this.#session,
+        positions.get(own) ?? 0n,
+      );
+      if (next > 0n) positions.set(own, next);
     }
     return pullRequest.encode({
       sourceId,
@@ -236,6 +219,23 @@ export class PullAttempt implements SourceListener {
     this.#wake = resolve;
     await abortable(promise, signal);
   }
+}
+
+/**
+ * Prepares the partition of a source that gives new numbers to repeated records. Returns the first
+ * number that it may use. `next` follows the committed offset.
+ */
+export function freshPosition(
+  { sourceId, partition = 0, consumerId }: PullTarget,
+  intake: PullPorts["intake"],
+  session: SourceSession,
+  next: bigint,
+): bigint {
+  // After a restore, this router knows numbers above the offset and above the checkpoint.
+  const { lastNumber = -1n } = intake.numbers(sourceId, partition, consumerId);
+  // Rejected numbers never come again, so they must not hold the offset back.
+  session.giveUp({ sourceId, partition, first: 0n, last: 2n ** 64n - 1n });
+  return lastNumber < next ? next : lastNumber + 1n;
 }
 
 function rejected({ sourceId }: PullTarget, reason: Rejection): ConveyorError {

@@ -204,18 +204,27 @@ export class PullSupervisor {
       renumbers,
       waitsAtLargeRecord: renumbers,
     };
-    return this.#begin(target, of, this.#ports);
+    return this.#begin(target, of);
   }
 
   #pullLocal(source: LocalSource, partition: number): SourcePull {
-    const { sourceId, url, partitions, channels } = source;
-    // A listener reports the rejection to the sender of the record.
-    const waitsAtLargeRecord = partitions !== "local";
-    const pull = this.#begin(
-      { sourceId, partition, url, renumbers: true, waitsAtLargeRecord },
-      partitions === "local" ? 1 : partitions,
-      { ...this.#ports, channels },
-    );
+    const { sourceId, url } = source;
+    const { replicated, flow } = this.#parts;
+    const local = {
+      source,
+      bounds: resolveFlowOptions(flow).bounds,
+      offset: async (signal: AbortSignal) =>
+        (await replicated.upToDate(signal)).position(sourceId, partition)
+          ?.offset,
+    };
+    const pull = this.#begin({
+      sourceId,
+      partition,
+      url,
+      renumbers: true,
+      waitsAtLargeRecord: true,
+      local,
+    }, 1);
     source.keepUntil(pull.ended);
     return pull;
   }
@@ -223,7 +232,6 @@ export class PullSupervisor {
   #begin(
     target: Omit<PullTarget, "consumerId" | "inFlightMax">,
     shares: number,
-    ports: PullPorts,
   ): SourcePull {
     const { sourceId, partition } = target;
     this.#pulledHere.add(sourceId);
@@ -240,7 +248,7 @@ export class PullSupervisor {
           : `${consumer}/${partition}`,
         inFlightMax: Math.max(1, Math.floor(this.#windowRecords / shares)),
       },
-      ports,
+      this.#ports,
       earlier,
     );
   }

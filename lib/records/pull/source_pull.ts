@@ -17,6 +17,7 @@ import { log } from "../../base/log.ts";
 import { systemRandom } from "../../base/random.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import type { ChannelPool } from "../../net/channel_pool.ts";
+import { LocalAttempt, type LocalPull } from "./local_attempt.ts";
 import { PullAttempt } from "./pull_attempt.ts";
 import type { PullProgress } from "./pull_progress.ts";
 import { followWatermarks } from "./pull_watermarks.ts";
@@ -39,6 +40,20 @@ export interface PullTarget {
   readonly renumbers?: boolean;
   /** True if the pull fails at a record that is too large, so that the record stays in the source. */
   readonly waitsAtLargeRecord?: boolean;
+  /** Defined for a source inside the router. Then `inFlightMax` is for all its partitions together. */
+  readonly local?: LocalPull;
+}
+
+/** One stream of a pull. */
+export interface Attempt {
+  /** Number of records that this attempt brought and that are settled. */
+  readonly settled: number;
+  /** True if the source has sent a batch. */
+  readonly hasReceived: boolean;
+  /** Resolves when the stream has ended and all its records are acked. Rejects with the error that broke it. */
+  run(): Promise<void>;
+  /** Ends the stream. Its records are still processed, but not acked. Idempotent. */
+  close(): void;
 }
 
 /** The dependencies of pulls. */
@@ -62,7 +77,7 @@ export class SourcePull {
   /** Aborts to stop all work. */
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
-  #current: PullAttempt | undefined;
+  #current: Attempt | undefined;
   /** The error of the last attempt. Undefined if it succeeded. */
   #trouble: ConveyorError | undefined;
   #failures = 0;
@@ -106,7 +121,7 @@ export class SourcePull {
     const { signal } = this.#draining;
     await pause(pullBeginMs, signal, this.#ports.scheduler);
     // The pull of the first share reads the watermarks of all partitions.
-    const asks = !this.target.partition;
+    const asks = !this.target.partition && !this.target.local;
     await Promise.all([
       this.#run(signal),
       asks && followWatermarks(this.target, this.#ports, signal),
@@ -130,10 +145,11 @@ export class SourcePull {
     const { signal: draining } = this.#draining;
     const { signal: closing } = this.#closing;
     try {
-      this.#current = new PullAttempt(this.target, this.#ports, {
-        draining,
-        closing,
-      });
+      const { target } = this;
+      const signals = { draining, closing };
+      this.#current = target.local
+        ? new LocalAttempt(target, target.local, this.#ports.intake, signals)
+        : new PullAttempt(target, this.#ports, signals);
       await this.#current.run();
       this.#trouble = undefined;
     } catch (thrown) {
@@ -147,9 +163,12 @@ export class SourcePull {
   }
 
   #failed(error: ConveyorError): void {
-    const { sourceId, partition, url } = this.target;
+    const { sourceId, partition, url, local } = this.target;
     // Each reason is logged once, because a source can be unavailable for days.
-    if (error.message !== this.#trouble?.message) {
+    if (
+      error.message !== this.#trouble?.message &&
+      (local?.source.mayLog() ?? true)
+    ) {
       log.warn("Pull from source failed, retrying", {
         source: sourceId,
         ...partition === undefined ? {} : { partition },

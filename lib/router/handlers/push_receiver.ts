@@ -5,10 +5,8 @@
  * records are settled, so that no ack is lost.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
-import type {
-  SourceListener,
-  SourceSession,
-} from "../../records/flow/admission/source_session.ts";
+import type { SourceListener } from "../../records/flow/admission/source_listener.ts";
+import type { SourceSession } from "../../records/flow/admission/source_session.ts";
 import { producerPingMs, pushAnswersBytesMax } from "../limits.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { varintSize } from "../../../proto/wire_writer.ts";

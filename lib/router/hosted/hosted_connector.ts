@@ -1,5 +1,5 @@
 /**
- * Keeps a Worker for the connector of one stage. The first call starts it. After a crash a later
+ * Keeps the driver of one stage running. The first call starts it. After a crash a later
  * call starts it again, with backoff.
  */
 import { systemClock } from "../../base/clock.ts";
@@ -8,14 +8,16 @@ import { log } from "../../base/log.ts";
 import { systemRandom } from "../../base/random.ts";
 import { backoffMs, resolveRetryPolicy } from "../../base/retry.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
-import type { WorkerCalls } from "../../connector/host/worker_calls.ts";
+import type { DriverCalls } from "../../connector/host/worker_calls.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import type { LocalSource } from "../../records/pull/local_source.ts";
 import { connectorBackoffMsMax } from "../limits.ts";
+import type { Crash } from "./connector_workers.ts";
 import {
   type ConnectorHost,
   type ConnectorStage,
-  ConnectorWorker,
-} from "./connector_worker.ts";
+  RemoteDriver,
+} from "./remote_driver.ts";
 import { readSecrets } from "./secrets.ts";
 
 const policy = resolveRetryPolicy({ maxBackoffMs: connectorBackoffMsMax });
@@ -23,32 +25,35 @@ const policy = resolveRetryPolicy({ maxBackoffMs: connectorBackoffMsMax });
 export class HostedConnector {
   readonly #stage: ConnectorStage;
   readonly #host: ConnectorHost;
-  #worker: Promise<ConnectorWorker> | undefined;
+  #driver: Promise<RemoteDriver> | undefined;
   /** Calls fail with this error until that time. */
   #down:
     | { readonly error: ConveyorError; readonly untilMs: number }
     | undefined;
   #crashes = 0;
+  /** Stages of one group share Workers. */
+  #group: string;
 
   constructor(stage: ConnectorStage, host: ConnectorHost) {
     this.#stage = stage;
     this.#host = host;
+    this.#group = `${stage.name} ${stage.role}`;
   }
 
-  async call<Name extends keyof WorkerCalls>(
+  async call<Name extends keyof DriverCalls>(
     name: Name,
-    request: Parameters<WorkerCalls[Name]>[0],
+    request: Parameters<DriverCalls[Name]>[0],
     { timeoutMs, signal }: {
       readonly timeoutMs: number | undefined;
       readonly signal?: AbortSignal;
     },
-  ): Promise<Awaited<ReturnType<WorkerCalls[Name]>>> {
-    const worker = await this.#started();
+  ): Promise<Awaited<ReturnType<DriverCalls[Name]>>> {
+    const driver = await this.#started();
     const call = new AbortController();
     const abort = (): void => call.abort();
     const cancel = timeoutMs &&
       systemScheduler.after(timeoutMs, () => {
-        void worker.endIfBlocked();
+        void driver.endIfBlocked();
         call.abort(
           new ConveyorError(
             Code.DeadlineExceeded,
@@ -59,9 +64,9 @@ export class HostedConnector {
     if (signal?.aborted) abort();
     signal?.addEventListener("abort", abort);
     try {
-      return await worker.call(name, request, call.signal);
+      return await driver.call(name, request, call.signal);
     } catch (error) {
-      await this.#followSecrets(worker, error);
+      await this.#followSecrets(driver, error);
       throw error;
     } finally {
       signal?.removeEventListener("abort", abort);
@@ -69,24 +74,15 @@ export class HostedConnector {
     }
   }
 
-  /** The serialized batches of a pull. */
-  async *pull(
-    request: Uint8Array,
-    signal: AbortSignal,
-  ): AsyncGenerator<Uint8Array, void, void> {
-    const worker = await this.#started();
-    const pull = await worker.call("pull", request, signal);
-    try {
-      for (let batch; (batch = await worker.call("next", pull, signal));) {
-        yield batch;
-      }
-    } catch (error) {
-      await this.#followSecrets(worker, error);
+  readonly read: LocalSource["read"] = async (...request) => {
+    const driver = await this.#started();
+    const read = driver.read(...request);
+    const ended = read.ended.catch(async (error) => {
+      await this.#followSecrets(driver, error);
       throw error;
-    } finally {
-      worker.call("endPull", pull).catch(() => {});
-    }
-  }
+    });
+    return { ...read, ended };
+  };
 
   /** Idempotent. */
   async close(): Promise<void> {
@@ -95,57 +91,59 @@ export class HostedConnector {
       "The connector was stopped",
     );
     this.#down = { error, untilMs: Infinity };
-    await this.#worker?.then((worker) => worker.close(), () => {});
+    await this.#driver?.then((driver) => driver.close(), () => {});
   }
 
-  #started(): Promise<ConnectorWorker> {
+  #started(): Promise<RemoteDriver> {
     if (this.#down && systemClock.monotonicMs() < this.#down.untilMs) {
       return Promise.reject(this.#down.error);
     }
-    return this.#worker ??= this.#start();
+    return this.#driver ??= this.#start();
   }
 
-  async #start(): Promise<ConnectorWorker> {
+  async #start(): Promise<RemoteDriver> {
     try {
       const secrets = await readSecrets(this.#stage.options, this.#host.grants);
-      return new ConnectorWorker(
+      return new RemoteDriver(
         this.#stage,
         secrets,
         this.#host,
-        (error) => this.#crashed(error),
+        this.#group,
+        (error, crash) => this.#crashed(error, crash),
       );
     } catch (error) {
-      this.#worker = undefined;
+      this.#driver = undefined;
       throw error;
     }
   }
 
-  #crashed(error: ConveyorError): void {
+  #crashed(error: ConveyorError, { group, isShared }: Crash): void {
     const sinceMs = this.#down?.untilMs ?? -Infinity;
     if (sinceMs === Infinity) return;
     const nowMs = systemClock.monotonicMs();
-    this.#crashes = nowMs - sinceMs > connectorBackoffMsMax
+    this.#group = group;
+    this.#crashes = isShared || nowMs - sinceMs > connectorBackoffMsMax
       ? 1
       : this.#crashes + 1;
     const pauseMs = Math.round(backoffMs(policy, this.#crashes, systemRandom));
     this.#down = { error, untilMs: nowMs + pauseMs };
-    this.#worker = undefined;
+    this.#driver = undefined;
     const stage = hostedName(this.#stage.pipelineId, this.#stage.stageId);
     log.error("Connector restarts", { stage, pauseMs, reason: error.message });
   }
 
-  /** If a call failed and a secret has changed, the next call gets a Worker with the new secret. */
-  async #followSecrets(worker: ConnectorWorker, error: unknown): Promise<void> {
+  /** If a call failed and a secret has changed, the next call gets a driver with the new secret. */
+  async #followSecrets(driver: RemoteDriver, error: unknown): Promise<void> {
     if (asConveyorError(error).code === Code.Canceled) return;
-    const started = this.#worker;
+    const started = this.#driver;
     const now = await readSecrets(this.#stage.options, this.#host.grants).catch(
-      () => worker.secrets,
+      () => driver.secrets,
     );
-    if ([...now].every(([name, value]) => worker.secrets.get(name) === value)) {
+    if ([...now].every(([name, value]) => driver.secrets.get(name) === value)) {
       return;
     }
-    await worker.close();
-    const isCurrent = await started?.catch(() => {}) === worker;
-    if (isCurrent && this.#worker === started) this.#worker = undefined;
+    await driver.close();
+    const isCurrent = await started?.catch(() => {}) === driver;
+    if (isCurrent && this.#driver === started) this.#driver = undefined;
   }
 }

@@ -1,6 +1,6 @@
 /**
  * The steps of connectors and functions when an operator applies, disables or deletes their
- * pipeline. They run on the router that got the command, each in a Worker of its own.
+ * pipeline. They run on the router that got the command.
  */
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import {
@@ -18,7 +18,7 @@ import {
   specOf,
 } from "../../connector/host/connector_options.ts";
 import { runnableConfig } from "../../connector/host/hosted_config.ts";
-import type { WorkerCalls } from "../../connector/host/worker_calls.ts";
+import type { DriverCalls } from "../../connector/host/worker_calls.ts";
 import {
   hostedCount,
   hostedName,
@@ -27,7 +27,7 @@ import { runnablePipeline } from "../../records/flow/pipelines/runnable_pipeline
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
 import type { StageName } from "../../connector/contract.ts";
 import { connectorStepMs } from "../limits.ts";
-import type { ConnectorHost, ConnectorStage } from "./connector_worker.ts";
+import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 
 type HostedStage = ConnectorStage | StageName & FunctionSettings;
@@ -147,7 +147,7 @@ export class HostedLifecycle {
   async #step<Name extends "check" | "holds" | "remove">(
     stage: ConnectorStage,
     name: Name,
-  ): Promise<Awaited<ReturnType<WorkerCalls[Name]>>> {
+  ): Promise<Awaited<ReturnType<DriverCalls[Name]>>> {
     const connector = new HostedConnector(stage, this.#host);
     try {
       return await connector.call(name, undefined, {

@@ -1,8 +1,10 @@
 /** A hosted connector as the sink of a stage. */
+import { WriteStatus } from "../../../proto/messages/sink.ts";
 import { asConveyorError, Code, UnansweredError } from "../../base/errors.ts";
 import type { CallLimits } from "../../records/flow/ports.ts";
+import { attemptTimeoutMs } from "../../records/limits.ts";
 import { HostedConnector } from "./hosted_connector.ts";
-import type { ConnectorHost, ConnectorStage } from "./connector_worker.ts";
+import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 
 /** These errors say nothing about the records, so the stage waits and makes no dead letter. */
 const outages: ReadonlySet<Code> = new Set([
@@ -13,6 +15,9 @@ const outages: ReadonlySet<Code> = new Set([
   Code.Unavailable,
 ]);
 
+/** A serialized WriteBatchResponse for a whole batch. */
+const written = Uint8Array.of(0x10, WriteStatus.Success);
+
 export class HostedSink {
   readonly #connector: HostedConnector;
 
@@ -20,9 +25,13 @@ export class HostedSink {
     this.#connector = new HostedConnector(stage, host);
   }
 
-  async call(request: Uint8Array, limits: CallLimits): Promise<Uint8Array> {
+  async call(bytes: Uint8Array, limits: CallLimits): Promise<Uint8Array> {
     try {
-      return await this.#connector.call("write", request, limits);
+      const request = {
+        bytes,
+        timeoutMs: limits.timeoutMs ?? attemptTimeoutMs,
+      };
+      return await this.#connector.call("write", request, limits) ?? written;
     } catch (thrown) {
       const { code, message, retryDelayMs } = asConveyorError(thrown);
       // The stage halves a batch that timed out, which helps a slow server.

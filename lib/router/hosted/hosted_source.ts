@@ -1,15 +1,19 @@
 /** A hosted connector as a source that the router pulls from. It follows the number of partitions. */
+import { systemClock } from "../../base/clock.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
-import { sourceService } from "../../connector/kit/source_service.ts";
-import { pullPartitionsMax } from "../../metadata/limits.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { callTimeoutMs } from "../../net/limits.ts";
 import { readerSuffix } from "../../records/pipeline/buffer_stages.ts";
 import type { LocalSource } from "../../records/pull/local_source.ts";
-import { partitionsLookMs } from "../limits.ts";
-import type { ConnectorHost, ConnectorStage } from "./connector_worker.ts";
+import {
+  failedPullLogMs,
+  hostedPartitionsMax,
+  listenerLookMs,
+  partitionsLookMs,
+} from "../limits.ts";
+import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 
 export interface SourceHost extends ConnectorHost {
@@ -21,36 +25,35 @@ export interface SourceHost extends ConnectorHost {
 export class HostedSource implements LocalSource {
   readonly sourceId: string;
   readonly url: string;
-  readonly channels: LocalSource["channels"];
+  readonly messageBytesMax: number;
+  readonly read: LocalSource["read"];
   readonly key: string = crypto.randomUUID();
   partitions: LocalSource["partitions"] = 0;
   trouble: ConveyorError | undefined;
   readonly #connector: HostedConnector;
   readonly #closing = new AbortController();
   readonly #pulls: Set<Promise<void>> = new Set();
+  #loggedMs = -Infinity;
 
   constructor(stage: ConnectorStage, host: SourceHost) {
     const connector = this.#connector = new HostedConnector(stage, host);
     this.sourceId = hostedName(stage.pipelineId, stage.stageId);
     this.url = `connector:${stage.name}`;
-    this.channels = {
-      // A buffer must deliver each acked record, though its new id makes it larger. 0 is no limit.
-      messageBytesMax: stage.stageId.endsWith(readerSuffix)
-        ? 0
-        : host.messageBytesMax,
-      stream: (_url, _method, request, signal) =>
-        connector.pull(request, signal),
-      call: (_url, { path }, request, limits) =>
-        path === sourceService.methods.acknowledge.path
-          ? connector.call("acknowledge", request, limits)
-          : Promise.reject(
-            new ConveyorError(
-              Code.Unimplemented,
-              `A connector does not have ${path}`,
-            ),
-          ),
-    };
+    // A buffer must deliver each acked record, though its new id makes it larger.
+    this.messageBytesMax = stage.stageId.endsWith(readerSuffix)
+      ? Infinity
+      : host.messageBytesMax;
+    this.read = connector.read;
     void this.#followPartitions(host);
+  }
+
+  mayLog(): boolean {
+    const nowMs = systemClock.monotonicMs();
+    if (this.#pulls.size > 1 && nowMs - this.#loggedMs < failedPullLogMs) {
+      return false;
+    }
+    this.#loggedMs = nowMs;
+    return true;
   }
 
   keepUntil(ended: Promise<void>): void {
@@ -73,10 +76,10 @@ export class HostedSource implements LocalSource {
           signal,
           timeoutMs: callTimeoutMs,
         });
-        if (found !== "local" && found > pullPartitionsMax) {
+        if (found !== "local" && found > hostedPartitionsMax) {
           throw new ConveyorError(
             Code.FailedPrecondition,
-            `A source can have ${pullPartitionsMax} partitions, found ${found}`,
+            `A source can have ${hostedPartitionsMax} partitions, found ${found}`,
           );
         }
         const isChanged = found !== this.partitions;
@@ -86,7 +89,8 @@ export class HostedSource implements LocalSource {
       } catch (error) {
         if (!signal.aborted) this.#failed(asConveyorError(error));
       }
-      await pause(partitionsLookMs, signal);
+      const isListening = this.partitions === "local" && !this.trouble;
+      await pause(isListening ? listenerLookMs : partitionsLookMs, signal);
     }
   }
 

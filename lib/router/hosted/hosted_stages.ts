@@ -17,7 +17,6 @@ import type {
 } from "../../records/pipeline/types.ts";
 import type { LocalSource } from "../../records/pull/local_source.ts";
 import { replacedStageIdleMs } from "../limits.ts";
-import { tryWorkerOptions } from "./connector_worker.ts";
 import { HostedSink } from "./hosted_sink.ts";
 import { HostedSource, type SourceHost } from "./hosted_source.ts";
 
@@ -42,7 +41,6 @@ export class HostedStages {
 
   constructor(host: SourceHost) {
     this.#host = host;
-    tryWorkerOptions(host.grants);
   }
 
   sources(): Iterable<LocalSource> {

@@ -2,10 +2,15 @@
 import { systemClock } from "../../../base/clock.ts";
 import { pause } from "../../../base/pause.ts";
 import { systemRandom } from "../../../base/random.ts";
+import { BatchBuilder, sharedFields } from "../../../data/batch_builder.ts";
 import { pullBatchRecords } from "../../../records/limits.ts";
-import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { ReadStart } from "../../contract.ts";
-import type { SourceDriver } from "../../record_contract.ts";
+import type {
+  ReadEvent,
+  ReadStart,
+  SourceDriver,
+  StageName,
+} from "../../contract.ts";
+import { sourceKey } from "../../parts/source_key.ts";
 import {
   type GenerateOptions,
   type Placeholder,
@@ -13,13 +18,18 @@ import {
 } from "./definition.ts";
 
 export const driver: SourceDriver<GenerateOptions> = {
-  open: (options) => ({ read: (start) => generate(options, start) }),
+  open: (options, stage) => ({
+    read: (start) => generate(options, start, stage),
+  }),
 };
 
 async function* generate(
   { rate, count, template, key, record_type: recordType }: GenerateOptions,
   { cursor, signal }: ReadStart,
-): AsyncGenerator<readonly CursorRecord[]> {
+  stage: StageName,
+): AsyncGenerator<ReadEvent> {
+  const keyStart = sourceKey(stage, "0/generate:");
+  const fields = sharedFields({ recordType });
   let made = Number(/^generate:(\d+)$/.exec(cursor ?? "")?.[1] ?? 0);
   let dueMs = systemClock.monotonicMs();
   while (made < count && !signal.aborted) {
@@ -29,12 +39,20 @@ async function* generate(
       pullBatchRecords,
       count - made,
     );
-    yield Array.from({ length }, () => ({
-      cursor: `generate:${++made}`,
-      recordType,
-      key: filled(key, made),
-      payload: filled(template, made),
-    }));
+    const first = made + 1;
+    const batch = new BatchBuilder();
+    while (batch.count < length) {
+      batch.idempotencyKey.raw(keyStart).decimal(++made);
+      batch.key.text(filled(key, made));
+      batch.payload.text(filled(template, made));
+      batch.fields.raw(fields);
+      batch.end();
+    }
+    yield {
+      kind: "records",
+      batch,
+      cursorAfter: (i) => `generate:${first + i}`,
+    };
     const nowMs = systemClock.monotonicMs();
     // After backpressure the source catches up by one second at most.
     dueMs = Math.max(dueMs, nowMs - 1_000) + length * 1_000 / rate;
@@ -42,7 +60,6 @@ async function* generate(
   }
 }
 
-const encoder = new TextEncoder();
 const values: Record<Placeholder, (n: number) => string> = {
   n: (n) => `${n}`,
   time: () => new Date(systemClock.nowMs()).toISOString(),
@@ -50,8 +67,9 @@ const values: Record<Placeholder, (n: number) => string> = {
   random: () => `${Math.floor(systemRandom() * 1_000)}`,
 };
 
-function filled(template: string, n: number): Uint8Array {
-  return encoder.encode(
-    template.replace(placeholder, (_, name: Placeholder) => values[name](n)),
+function filled(template: string, n: number): string {
+  return template.replace(
+    placeholder,
+    (_, name: Placeholder) => values[name](n),
   );
 }

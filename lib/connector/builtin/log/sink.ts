@@ -1,5 +1,5 @@
 /** Writes one line for each record to the log of the router. */
-import type { SinkDriver } from "../../record_contract.ts";
+import type { SinkDriver } from "../../contract.ts";
 import type { LogOptions } from "./definition.ts";
 
 const decoder = new TextDecoder();
@@ -10,8 +10,9 @@ export const driver: SinkDriver<LogOptions> = {
       decoder.decode(bytes.subarray(0, bytesMax)) +
       (bytes.length > bytesMax ? `… (${bytes.length} bytes)` : "");
     return {
-      writeBatch: (records) => {
-        for (const { id, recordType, key, payload } of records) {
+      write: (batch) => {
+        for (let i = 0; i < batch.count; i++) {
+          const { id, recordType, key, payload } = batch.record(i);
           log[level]("Record", {
             id: `${id!.sourceId}:${id!.partition}:${id!.sequenceNumber}`,
             ...recordType !== "" && { type: recordType },
@@ -19,7 +20,7 @@ export const driver: SinkDriver<LogOptions> = {
             payload: shown(payload),
           });
         }
-        return Promise.resolve();
+        return Promise.resolve([]);
       },
     };
   },

@@ -24,6 +24,7 @@ import type { Pipelines } from "../pipelines/pipelines.ts";
 import type { Source, Sources } from "./sources.ts";
 import { stopping } from "../failure.ts";
 import { arrivalOf, measureSettled } from "./settlement_latency.ts";
+import { answerRefusedLate, type SourceListener } from "./source_listener.ts";
 import { StreamCredit } from "./stream_credit.ts";
 import {
   readBatch,
@@ -31,31 +32,13 @@ import {
   WaitingBatches,
 } from "./waiting_batches.ts";
 
-/** Gets the messages for a source. The functions must not throw or call `accept`. */
-export interface SourceListener {
-  /**
-   * Reports the outcome of the records in `batch.fresh`, up to `freshCount`. The batch is valid during the call. If
-   * `held` is given, the records were refused, and the source must get the answer only if `held` resolves with true.
-   */
-  acked(batch: InboundBatch, held?: Promise<boolean>): void;
-  /** Grants credit for more records, which expires at `untilMs`, in ms since the epoch. */
-  granted(records: number, untilMs: number): void;
-  /** Reports a new backpressure level. If `pause` is true, the source must stop sending, for `pauseMs` if given. */
-  pressed(level: BackpressureLevel, pause: boolean, pauseMs?: number): void;
-  /** Called when `mayRead` becomes true again. */
-  readable(): void;
-  /**
-   * Pings the client. Resolves with false if it does not answer in time. Without this function, the client counts as
-   * connected until the session closes.
-   */
-  answersPing?(): Promise<boolean>;
-}
-
 /** A source that the router pulls from. It needs no credit. */
 export interface PulledSource {
   readonly sourceId: string;
   /** Largest expected batch, in records. */
   readonly batchRecords: number;
+  /** The limit for the records in flight of all streams of the source together. */
+  readonly window?: { readonly records: number; readonly bytes: number };
 }
 
 /** The parts of the flow that a session uses. */
@@ -78,6 +61,7 @@ export class SourceSession implements BatchSender, Producer {
   readonly #host: SessionHost;
   readonly #listener: SourceListener;
   readonly #pulledFrom: string | undefined;
+  readonly #window: PulledSource["window"];
   readonly #credit: StreamCredit;
   readonly #batches: WaitingBatches;
   /** The source of the latest batch. */
@@ -115,6 +99,7 @@ export class SourceSession implements BatchSender, Producer {
     this.#credit = new StreamCredit(host.context);
     this.#batches = new WaitingBatches(host, this, pulled !== undefined);
     this.#pulledFrom = pulled?.sourceId;
+    this.#window = pulled?.window;
     if (pulled) {
       this.#source = host.sources.get(pulled.sourceId, host.pipelineId);
       this.#largestRecords = pulled.batchRecords;
@@ -139,6 +124,12 @@ export class SourceSession implements BatchSender, Producer {
   get unclaimed(): boolean {
     return this.#source === undefined ||
       this.#host.pipelines.entriesFor(this.#source).length === 0;
+  }
+
+  /** Sets the size of the next batch for `mayRead`, which otherwise expects the largest one so far. */
+  expect(records: number, bytes: number): void {
+    this.#largestRecords = records;
+    this.#largestBytes = bytes;
   }
 
   /** True if the router can read another batch from the stream. */
@@ -368,28 +359,14 @@ export class SourceSession implements BatchSender, Producer {
     if (this.#source === undefined) return budget.mayRead;
     const { account } = this.#source;
     const records = account.records === 0 ? 1 : this.#largestRecords;
+    const window = this.#window;
+    if (
+      window &&
+      (account.records + records > window.records ||
+        account.bytes >= window.bytes)
+    ) return false;
     return (budget.mayRead || account.hasReserve) &&
       budget.recordRoom(account) >= records &&
       budget.fits(account, this.#largestBytes);
-  }
-}
-
-/** Sends the acks of accepted records now. Sends the refusals only if `held` resolves with true. */
-function answerRefusedLate(
-  listener: SourceListener,
-  batch: InboundBatch,
-  held: Promise<boolean>,
-): void {
-  const { fresh, freshCount, outcomes } = batch;
-  const { refused = [], taken = [] } = Object.groupBy(
-    fresh.slice(0, freshCount),
-    (place) => outcomes[place] === Outcome.Rejected ? "refused" : "taken",
-  );
-  for (const places of [taken, refused]) {
-    if (places.length === 0) continue;
-    fresh.set(places);
-    batch.freshCount = places.length;
-    if (places === taken) listener.acked(batch);
-    else listener.acked(batch, held);
   }
 }

@@ -1,0 +1,184 @@
+/**
+ * The reads of one source in its Worker. They send one batch at a time, in the order in which the
+ * partitions had records. So a busy partition can use all the room of the source, and no partition starves.
+ */
+import { Code, ConveyorError } from "../../base/errors.ts";
+import type { Log } from "../../base/log.ts";
+import type { BatchBuilder } from "../../data/batch_builder.ts";
+import { BatchView } from "../../data/batch_view.ts";
+import type {
+  ReadRequest,
+  SentBatch,
+  SettledRanges,
+} from "../../records/pull/local_source.ts";
+import type { Listener, Reader, ReadEvent } from "../contract.ts";
+import { CursorRead } from "../cursor/cursor_read.ts";
+import type { CursorStore } from "../cursor/cursor_store.ts";
+import { largeRecordMessage } from "../cursor/large_record.ts";
+import { Deliveries, notTaken } from "./deliveries.ts";
+import type { OfRead, Sharing } from "./worker_calls.ts";
+
+export interface SourceParts {
+  readonly store: CursorStore;
+  readonly log: Log;
+  readonly admit: (batch: OfRead<SentBatch>) => Promise<unknown>;
+}
+
+type Request = OfRead<ReadRequest>;
+
+export class SourceReads {
+  readonly #source: Reader | Listener;
+  readonly #parts: SourceParts;
+  readonly #reads: Map<number, CursorRead | Deliveries> = new Map();
+  /** The latest read of a listener. Undefined until its port is open. */
+  #deliveries: Deliveries | undefined;
+  /** Resolves when the router has admitted all batches so far. */
+  #admitted: Promise<unknown> = Promise.resolve();
+
+  constructor(source: Reader | Listener, parts: SourceParts) {
+    this.#source = source;
+    this.#parts = parts;
+  }
+
+  async sharing(): Promise<Sharing> {
+    const source = this.#source;
+    return "listen" in source ? "local" : await source.partitions?.() ?? 1;
+  }
+
+  async read(request: Request, signal: AbortSignal): Promise<void> {
+    const source = this.#source;
+    if ("listen" in source) await this.#listen(source, request, signal);
+    else await this.#fetch(source, request, signal);
+  }
+
+  settled({ read, first, borders }: OfRead<SettledRanges>): void {
+    this.#reads.get(read)?.settle(first, borders);
+  }
+
+  async endRead(read: number): Promise<void> {
+    await this.#reads.get(read)?.close();
+    this.#reads.delete(read);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#reads.keys().map((read) => this.endRead(read)));
+    await this.#source.close?.();
+  }
+
+  async #fetch(
+    source: Reader,
+    request: Request,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { store, log } = this.#parts;
+    const report = (reason: unknown): void =>
+      log.warn("Cannot save the cursor of a source", { reason });
+    const read = await CursorRead.start({ ...request, source, store, report });
+    if (signal.aborted) return;
+    this.#reads.set(request.read, read);
+    const tooLarge = (_i: number, reason: string): never => {
+      throw new ConveyorError(
+        Code.OutOfRange,
+        `${reason}. The source waits at this record: raise ${request.recordLimit.flag}`,
+      );
+    };
+    let isFirst = true;
+    let admitted: Promise<unknown> | undefined;
+    try {
+      for await (const event of read.items(source, cursorsIn, signal)) {
+        if (event.kind === "records" && event.batch.count > 0) {
+          const first = read.ledger.add(event.batch.count, event.cursorAfter);
+          await this.#send(request, event.batch, first, tooLarge)
+            .finally(() => admitted = this.#admitted);
+        } else if (isFirst) this.#showWorking(request);
+        if (event.kind === "progress") read.skip(event.cursor);
+        isFirst = false;
+      }
+    } finally {
+      await admitted;
+    }
+  }
+
+  async #listen(
+    source: Listener,
+    request: Request,
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (this.#deliveries === undefined) {
+      await source.listen((records) =>
+        this.#deliveries?.deliver(records) ?? Promise.reject(notTaken())
+      );
+    }
+    const deliveries = new Deliveries(request.position, signal);
+    this.#deliveries = deliveries;
+    if (signal.aborted) return;
+    this.#reads.set(request.read, deliveries);
+    this.#showWorking(request);
+    for (let next; (next = await deliveries.next());) {
+      const { batch, first } = next;
+      await this.#send(request, batch, first, (i, reason) => {
+        this.#parts.log.error("Record rejected", { reason });
+        deliveries.settle(first, [i, i + 1], reason);
+      });
+      // The requests that arrive meanwhile make one batch.
+      await this.#admitted;
+    }
+  }
+
+  /** Resolves when the last part is on its way, so the driver reads on while the router admits it. */
+  async #send(
+    request: Request,
+    batch: BatchBuilder,
+    first: bigint,
+    tooLarge: (i: number, reason: string) => void,
+  ): Promise<void> {
+    const { read, sourceId, partition, recordLimit } = request;
+    for (let from = 0, to; from < batch.count; from = to) {
+      to = partEnd(batch, from, request);
+      const count = to - from;
+      const id = { sourceId, partition, sequenceNumber: first + BigInt(from) };
+      const bytes = batch.serialize(id, from, to);
+      if (to === batch.count) batch.release();
+      if (count === 1 && bytes.length > recordLimit.bytes) {
+        const record = new BatchView(bytes).record(0);
+        tooLarge(
+          from,
+          largeRecordMessage(record, bytes.length, recordLimit.bytes),
+        );
+        continue;
+      }
+      const turn = this.#admitted;
+      this.#admitted = turn.then(() => this.#admit({ read, bytes, count }));
+      await turn;
+    }
+  }
+
+  /** An empty batch clears the previous error from the status. */
+  #showWorking({ read }: Request): void {
+    void this.#admit({ read, bytes: new Uint8Array(0), count: 0 });
+  }
+
+  /** The call fails only if the link is closed, which also aborts all reads. */
+  #admit(batch: OfRead<SentBatch>): Promise<unknown> {
+    return this.#parts.admit(batch).catch(() => {});
+  }
+}
+
+function cursorsIn(event: ReadEvent): number {
+  if (event.kind === "records") return event.batch.count;
+  return event.kind === "progress" ? 1 : 0;
+}
+
+/** The end of the records from `from` on that fit into one batch. A larger record goes alone. */
+function partEnd(
+  batch: BatchBuilder,
+  from: number,
+  { sourceId, batchRecords, batchBytes }: Request,
+): number {
+  const left = batch.count - from;
+  let count = Math.ceil(left / Math.ceil(left / batchRecords));
+  while (
+    count > 1 && batch.serializedMax(sourceId, from, from + count) > batchBytes
+  ) count = Math.ceil(count / 2);
+  return from + count;
+}

@@ -1,0 +1,186 @@
+/**
+ * One read of a partition of a source inside the router. Each batch waits until the source has room in
+ * the flow, and acks go back as ranges. If a record is not accepted, the attempt ends, and the next one
+ * gets that record again under a new number.
+ */
+import { abortable } from "../../base/abortable.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  quote,
+} from "../../base/errors.ts";
+import type { BudgetLimits } from "../flow/acks/budget.ts";
+import { type InboundBatch, Outcome } from "../flow/acks/inbound_batch.ts";
+import { rejectionMessage } from "../flow/acks/rejection.ts";
+import type { SourceListener } from "../flow/admission/source_listener.ts";
+import type { SourceSession } from "../flow/admission/source_session.ts";
+import {
+  batchRecordsWaiting,
+  localBytesShare,
+  pullBatchBytes,
+} from "../limits.ts";
+import type {
+  LocalRead,
+  LocalSource,
+  ReadRequest,
+  SentBatch,
+} from "./local_source.ts";
+import { freshPosition, type PullSignals } from "./pull_attempt.ts";
+import type { Attempt, PullPorts, PullTarget } from "./source_pull.ts";
+
+export interface LocalPull {
+  readonly source: LocalSource;
+  readonly bounds: BudgetLimits;
+  /** The committed offset of the partition. The read sees every commit that was answered. */
+  readonly offset: (signal: AbortSignal) => Promise<bigint | undefined>;
+}
+
+export class LocalAttempt implements Attempt, SourceListener {
+  settled = 0;
+  hasReceived = false;
+  readonly #target: PullTarget;
+  readonly #local: LocalPull;
+  readonly #intake: PullPorts["intake"];
+  readonly #signals: PullSignals;
+  readonly #session: SourceSession;
+  /** Aborts when the attempt takes no further batch. */
+  readonly #reading = new AbortController();
+  #read: LocalRead | undefined;
+  #failure: ConveyorError | undefined;
+  #wakeBatch: () => void = () => {};
+  #wakeEnd: () => void = () => {};
+
+  constructor(
+    target: PullTarget,
+    local: LocalPull,
+    intake: PullPorts["intake"],
+    signals: PullSignals,
+  ) {
+    this.#target = target;
+    this.#local = local;
+    this.#intake = intake;
+    this.#signals = signals;
+    const { sourceId, inFlightMax: records } = target;
+    const bytes = local.bounds.sourceBytesMax * localBytesShare;
+    this.#session = intake.openSource(this, {
+      pulled: { sourceId, batchRecords: 1, window: { records, bytes } },
+    });
+  }
+
+  async run(): Promise<void> {
+    const { draining, closing } = this.#signals;
+    const { signal } = this.#reading;
+    const stop = (): void => this.#stop();
+    draining.addEventListener("abort", stop);
+    try {
+      const request = await this.#request(signal);
+      this.#read = await this.#local.source.read(request, this.#admit, signal);
+      await this.#read.ended.catch((error) => {
+        if (signal.aborted) return;
+        // The cursor must first pass the records before a record that is too large.
+        if (asConveyorError(error).code !== Code.OutOfRange) throw error;
+        this.#stop(error);
+      });
+      while (this.#session.inFlight > 0) {
+        const acked = new Promise<void>((resolve) => this.#wakeEnd = resolve);
+        await abortable(acked, closing);
+      }
+      if (this.#failure) throw this.#failure;
+    } finally {
+      draining.removeEventListener("abort", stop);
+      stop();
+      await this.#read?.close(closing);
+    }
+  }
+
+  close(): void {
+    this.#session.close();
+  }
+
+  acked({ fresh, freshCount, outcomes, reasons, ids }: InboundBatch): void {
+    const borders: number[] = [];
+    for (let n = 0, end = -1; n < freshCount; n++) {
+      const place = fresh[n]!;
+      if (outcomes[place] !== Outcome.Accepted) {
+        this.#refused(rejectionMessage(reasons[place]!));
+        continue;
+      }
+      if (place === end) borders[borders.length - 1] = ++end;
+      else borders.push(place, end = place + 1);
+      this.settled++;
+    }
+    this.#read!.settle({ first: ids.sequence(0), borders });
+    this.#wakeEnd();
+  }
+
+  granted(): void {}
+
+  pressed(): void {}
+
+  readable(): void {
+    this.#wakeBatch();
+  }
+
+  readonly #admit = async ({ bytes, count }: SentBatch): Promise<void> => {
+    const { signal } = this.#reading;
+    this.hasReceived = true;
+    if (count === 0) return;
+    this.#session.expect(count, bytes.length);
+    while (!signal.aborted && !this.#session.mayRead) {
+      await new Promise<void>((resolve) => this.#wakeBatch = resolve);
+    }
+    if (signal.aborted) return;
+    try {
+      // With the whole buffer, the flow can free the memory at once.
+      this.#session.accept(new Uint8Array(bytes.buffer), 0, bytes.length);
+    } catch (error) {
+      this.#stop(asConveyorError(error));
+    }
+  };
+
+  /** A duplicate has no reason. It is not settled either, because another record had its number. */
+  #refused(reason: string): void {
+    if (this.#failure) return;
+    const source = quote(this.#target.sourceId);
+    this.#stop(
+      new ConveyorError(
+        Code.ResourceExhausted,
+        `Cannot take records of source ${source}: ${
+          reason || "another router has used their numbers"
+        }`,
+      ),
+    );
+  }
+
+  #stop(failure?: ConveyorError): void {
+    this.#failure ??= failure;
+    this.#reading.abort();
+    this.#wakeBatch();
+  }
+
+  async #request(signal: AbortSignal): Promise<ReadRequest> {
+    const { sourceId, partition = 0, inFlightMax } = this.#target;
+    const { source: { messageBytesMax }, bounds, offset } = this.#local;
+    const next = (await offset(signal) ?? -1n) + 1n;
+    return {
+      sourceId,
+      partition,
+      position: freshPosition(this.#target, this.#intake, this.#session, next),
+      batchRecords: Math.min(
+        batchRecordsWaiting,
+        Math.ceil(
+          Math.min(
+            inFlightMax,
+            bounds.sourceRecordsMax,
+            bounds.recordsMax / 2,
+          ) / 2,
+        ),
+      ),
+      batchBytes: Math.min(pullBatchBytes, bounds.bytesMax / 4),
+      recordLimit: messageBytesMax <= bounds.bytesMax
+        ? { bytes: messageBytesMax, flag: "--max-message-bytes" }
+        : { bytes: bounds.bytesMax, flag: "--buffer-total-bytes" },
+    };
+  }
+}

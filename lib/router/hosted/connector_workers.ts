@@ -1,0 +1,188 @@
+/**
+ * The Workers of a router. A Worker takes about 20 MiB, so stages with the same connector and role
+ * share a few. All connectors of a router have the same grants.
+ *
+ * If a Worker crashes, its stages start again from their cursors, in two new Workers. So a stage that
+ * keeps crashing is soon alone.
+ */
+import { fileURLToPath } from "node:url";
+import { Code, ConveyorError } from "../../base/errors.ts";
+import { inTime } from "../../base/pause.ts";
+import { processPermits } from "../../base/permissions.ts";
+import { systemScheduler } from "../../base/scheduler.ts";
+import { Link } from "../../connector/host/link.ts";
+import {
+  secretHider,
+  type Secrets,
+} from "../../connector/host/secret_references.ts";
+import type {
+  CrashCalls,
+  WorkerCalls,
+} from "../../connector/host/worker_calls.ts";
+import { connectorPingMs, emptyWorkerMs, groupWorkersMax } from "../limits.ts";
+import type { Grants } from "./grants.ts";
+
+export interface Crash {
+  readonly reason: string;
+  /** The group in which the stage must start again. */
+  readonly group: string;
+  /** True if another stage can be the cause. */
+  readonly isShared: boolean;
+}
+
+/** A stage in a Worker. */
+export interface Tenant {
+  readonly secrets: Secrets;
+  crashed(crash: Crash): void;
+}
+
+export class ConnectorWorkers {
+  readonly #options: WorkerOptions;
+  readonly #workers: Set<ConnectorWorker> = new Set();
+  /** A busy pipeline has several threads, so more Workers than this would wait for a core. */
+  readonly #groupMax: number = Math.min(
+    Math.ceil(navigator.hardwareConcurrency / 2),
+    groupWorkersMax,
+  );
+
+  constructor(grants: Grants) {
+    this.#options = workerOptions(grants);
+    if (grants.workerHosts === undefined) return;
+    // Without `--unstable-worker-options`, Deno ends the process at the first Worker with permissions,
+    // and names that flag. This makes it happen at the start, and not when a pipeline is applied.
+    new Worker("data:text/javascript,", this.#options).terminate();
+  }
+
+  /** The Worker for one more stage of a group. */
+  choose(group: string): ConnectorWorker {
+    const open = [...this.#workers].filter((each) => each.group === group)
+      .sort((a, b) => a.size - b.size);
+    if (open[0]?.size === 0 || open.length >= this.#groupMax) return open[0]!;
+    requireOwnCode();
+    const worker: ConnectorWorker = new ConnectorWorker(
+      group,
+      this.#options,
+      () => this.#workers.delete(worker),
+    );
+    this.#workers.add(worker);
+    return worker;
+  }
+
+  /** Ends each Worker as soon as it has no stage. */
+  close(): void {
+    for (const worker of this.#workers) worker.retire();
+  }
+}
+
+export class ConnectorWorker {
+  /** Undefined if the Worker takes no further stage. */
+  group: string | undefined;
+  /** True once a driver is loaded. Until then, the download of its library can block the thread. */
+  hasLoaded = false;
+  readonly #worker: Worker;
+  readonly #link: Link<CrashCalls, WorkerCalls>;
+  readonly #ended: () => void;
+  readonly #tenants: Set<Tenant> = new Set();
+  /** The references of the secrets that the Worker has got, by their values. A crash can name any. */
+  readonly #references: Map<string, string> = new Map();
+  #cancelEnd: (() => void) | undefined;
+
+  constructor(group: string, options: WorkerOptions, ended: () => void) {
+    this.group = group;
+    this.#ended = ended;
+    this.#worker = new Worker(
+      new URL("../../connector/host/worker.ts", import.meta.url),
+      { name: group, ...options },
+    );
+    this.#worker.onerror = (event) => {
+      event.preventDefault();
+      this.#crashed(event.message);
+    };
+    this.#link = new Link<CrashCalls, WorkerCalls>(this.#worker, {
+      crashed: (reason) => this.#crashed(reason),
+    });
+  }
+
+  get size(): number {
+    return this.#tenants.size;
+  }
+
+  /** Returns the port for the link of the stage. */
+  add(tenant: Tenant): MessagePort {
+    const { port1, port2 } = new MessageChannel();
+    this.#cancelEnd?.();
+    this.#tenants.add(tenant);
+    for (const [text, value] of tenant.secrets) {
+      this.#references.set(value, text);
+    }
+    this.#link.notify("addStage", port2, [port2]);
+    return port1;
+  }
+
+  remove(tenant: Tenant): void {
+    if (!this.#tenants.delete(tenant) || this.size > 0) return;
+    if (this.group === undefined) return this.#end();
+    // The stage that `apply` has just checked starts a moment later.
+    this.#cancelEnd = systemScheduler.after(emptyWorkerMs, () => this.#end());
+  }
+
+  /** The Worker takes no further stage, and ends with its last one. */
+  retire(): void {
+    this.group = undefined;
+    if (this.size === 0) this.#end();
+  }
+
+  /** Treats the Worker as crashed if its thread is blocked. A slow server does not block it. */
+  async endIfBlocked(): Promise<void> {
+    if (!this.hasLoaded) return;
+    const ping = this.#link.call("ping", undefined).catch(() => true);
+    if (await inTime(connectorPingMs, ping)) return;
+    this.#crashed(`its thread was blocked for ${connectorPingMs} ms`);
+  }
+
+  #crashed(message: string): void {
+    const reason = secretHider(
+      Array.from(this.#references, ([value, text]) => [text, value]),
+    )(message);
+    const tenants = [...this.#tenants];
+    const groups = [crypto.randomUUID(), crypto.randomUUID()];
+    this.#end();
+    tenants.forEach((tenant, at, { length }) =>
+      tenant.crashed({ reason, group: groups[at % 2]!, isShared: length > 1 })
+    );
+  }
+
+  #end(): void {
+    this.#cancelEnd?.();
+    this.#tenants.clear();
+    this.#link.close(
+      new ConveyorError(Code.Unavailable, "The Worker has ended"),
+    );
+    this.#worker.terminate();
+    this.#ended();
+  }
+}
+
+/** A Worker loads its modules with the permissions of the process. */
+function requireOwnCode(): void {
+  if (!import.meta.url.startsWith("file:") || Deno.build.standalone) return;
+  const missing = ["clients", "lib", "proto"]
+    .map((folder) =>
+      fileURLToPath(new URL(`../../../${folder}`, import.meta.url))
+    )
+    .filter((path) => !processPermits.query({ name: "read", path }));
+  if (missing.length === 0) return;
+  throw new ConveyorError(
+    Code.PermissionDenied,
+    `The router may not load connectors: start it with --allow-read=${missing} too`,
+  );
+}
+
+function workerOptions({ workerHosts: net }: Grants): WorkerOptions {
+  if (net === undefined) return { type: "module" };
+  const rest = ["read", "write", "env", "sys", "ffi", "import"].map((
+    name,
+  ) => [name, "inherit"]);
+  const permissions = { ...Object.fromEntries(rest), net };
+  return { type: "module", deno: { permissions } } as WorkerOptions;
+}

@@ -1,0 +1,193 @@
+/** The driver of one stage in a Worker, from its start to its end. No secret leaves it in a log line or an error. */
+import { abortable } from "../../base/abortable.ts";
+import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { inTime } from "../../base/pause.ts";
+import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
+import {
+  resolvedOptions,
+  specOf,
+} from "../../connector/host/connector_options.ts";
+import type { StageName } from "../../connector/contract.ts";
+import { Link } from "../../connector/host/link.ts";
+import {
+  secretHider,
+  type Secrets,
+} from "../../connector/host/secret_references.ts";
+import type {
+  DriverCalls,
+  OfRead,
+  RouterCalls,
+} from "../../connector/host/worker_calls.ts";
+import { cursorTimeoutMs } from "../../connector/limits.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import type { ConnectorSettings } from "../../records/pipeline/types.ts";
+import type {
+  LocalRead,
+  ReadRequest,
+  SentBatch,
+  SettledRanges,
+} from "../../records/pull/local_source.ts";
+import { connectorCloseMs } from "../limits.ts";
+import type {
+  ConnectorWorker,
+  ConnectorWorkers,
+  Crash,
+  Tenant,
+} from "./connector_workers.ts";
+import type { Grants } from "./grants.ts";
+import { nameMissingLibrary } from "./missing_library.ts";
+
+/** The router, as far as its connectors need it. */
+export interface ConnectorHost {
+  readonly nodeId: number;
+  readonly grants: Grants;
+  readonly cursors: CursorStore;
+  readonly workers: ConnectorWorkers;
+}
+
+export type ConnectorStage = StageName & ConnectorSettings;
+
+export class RemoteDriver implements Tenant {
+  readonly secrets: Secrets;
+  readonly #worker: ConnectorWorker;
+  readonly #link: Link<RouterCalls, DriverCalls>;
+  readonly #hide: (message: string) => string;
+  readonly #loaded: Promise<void>;
+  readonly crashed: (crash: Crash) => void;
+  /** The receivers of the open reads, by their numbers. */
+  readonly #reads: Map<number, (batch: SentBatch) => Promise<void>> = new Map();
+  #lastRead = 0;
+  readonly #acks: OfRead<SettledRanges>[] = [];
+  #closed: Promise<void> | undefined;
+  #endedBy: ConveyorError | undefined;
+
+  /** Throws if the options are invalid, or need something that is not granted. */
+  constructor(
+    stage: ConnectorStage,
+    secrets: Secrets,
+    { nodeId, grants, cursors, workers }: ConnectorHost,
+    group: string,
+    onCrash: (error: ConveyorError, crash: Crash) => void,
+  ) {
+    const name = hostedName(stage.pipelineId, stage.stageId);
+    const hide = this.#hide = secretHider(secrets);
+    this.secrets = secrets;
+    try {
+      requireGrants(stage, secrets, grants);
+    } catch (error) {
+      throw this.#hidden(error);
+    }
+    this.crashed = (crash) => {
+      if (this.#endedBy) return;
+      const who = crash.isShared
+        ? `A thread that several ${stage.name} stages share`
+        : `Connector ${stage.name}`;
+      onCrash(this.#end(`${who} crashed: ${crash.reason}`), crash);
+    };
+    this.#worker = workers.choose(group);
+    this.#link = new Link<RouterCalls, DriverCalls>(this.#worker.add(this), {
+      log: (lines) =>
+        lines.forEach(({ level, message, fields }) =>
+          log[level](hide(message), {
+            stage: name,
+            ...Object.fromEntries(
+              fields.map(([key, text]) => [key, hide(text)]),
+            ),
+          })
+        ),
+      loadCursor: (partition) => cursors.load(name, partition),
+      epoch: (partition) => cursors.epoch(name, partition),
+      saveCursor: (saved) => cursors.save(name, saved.partition, saved),
+      admit: (batch) => this.#reads.get(batch.read)?.(batch),
+    });
+    this.#loaded = this.#link.call("load", { ...stage, nodeId, secrets })
+      .then(() => void (this.#worker.hasLoaded = true), nameMissingLibrary)
+      .catch((error) => {
+        // A Worker remembers a failed import, so only a new one can try again.
+        this.#worker.retire();
+        const reason = `cannot load it: ${hide(error.message)}`;
+        this.crashed({ reason, group, isShared: false });
+      });
+  }
+
+  readonly call: Link<RouterCalls, DriverCalls>["call"] = async (
+    name,
+    request,
+    signal,
+  ): Promise<never> => {
+    try {
+      await (signal ? abortable(this.#loaded, signal) : this.#loaded);
+      return await this.#link.call(name, request, signal) as never;
+    } catch (error) {
+      throw this.#hidden(error);
+    }
+  };
+
+  read(
+    request: ReadRequest,
+    admit: (batch: SentBatch) => Promise<void>,
+    signal: AbortSignal,
+  ): LocalRead {
+    const read = ++this.#lastRead;
+    this.#reads.set(read, admit);
+    return {
+      ended: this.call("read", { ...request, read }, signal),
+      settle: (ranges) => {
+        if (this.#acks.push({ ...ranges, read }) > 1) return;
+        // One answer of a sink can settle many batches. If their acks go together, the source stores a
+        // position at the end of the sink's batch, and the sink can recognise a repeat.
+        queueMicrotask(() =>
+          this.#link.notify("settled", this.#acks.splice(0))
+        );
+      },
+      close: async (closing) => {
+        this.#reads.delete(read);
+        const stored = abortable(this.call("endRead", read), closing);
+        await inTime(2 * cursorTimeoutMs, stored.catch(() => {}));
+      },
+    };
+  }
+
+  endIfBlocked(): Promise<void> {
+    return this.#worker.endIfBlocked();
+  }
+
+  /** Gives the driver a moment to close its connections, then leaves the Worker. Idempotent. */
+  close(): Promise<void> {
+    return this.#closed ??= this.#close();
+  }
+
+  async #close(): Promise<void> {
+    const closed = this.call("close", undefined).then(() => true, () => false);
+    if (!await inTime(connectorCloseMs, closed)) {
+      // The driver can still hold something, which only the end of its Worker frees.
+      this.#worker.retire();
+      void this.#worker.endIfBlocked();
+    }
+    this.#end("The connector was stopped");
+  }
+
+  #end(reason: string): ConveyorError {
+    this.#endedBy ??= new ConveyorError(Code.Unavailable, reason);
+    this.#link.close(this.#endedBy);
+    this.#worker.remove(this);
+    return this.#endedBy;
+  }
+
+  #hidden(thrown: unknown): ConveyorError {
+    const { code, message, retryDelayMs } = asConveyorError(thrown);
+    return new ConveyorError(code, this.#hide(message), { retryDelayMs });
+  }
+}
+
+function requireGrants(
+  stage: ConnectorStage,
+  secrets: Secrets,
+  grants: Grants,
+): void {
+  const options = resolvedOptions(stage, secrets);
+  const { hosts = [], paths = [] } = specOf(stage)!.uses(options);
+  for (const host of hosts) grants.requireHost(host);
+  for (const path of paths) grants.requirePath(path);
+}
