@@ -4,7 +4,7 @@
  */
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
-import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
 import { fieldJson, scanPayload } from "../../../data/field.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../../data/json_scan.ts";
 import { encodingFault } from "../../parts/write_encoded.ts";
@@ -14,12 +14,12 @@ import type { Column, Table } from "./table.ts";
 /** The payload, or a member of it that is on the path of a column. */
 class Member {
   readonly name: string;
-  readonly nameBytes: DataView;
+  readonly nameBytes: ByteWriter;
   /** The columns that get this value, and those that get a part of it. */
   readonly columns: Column[] = [];
   readonly innerColumns: Column[] = [];
   readonly members: Member[] = [];
-  /** The same members, by the hash of their names. */
+  /** The same members, by `bucketOf` their names. */
   readonly buckets: (Member[] | undefined)[] = [];
   /** The range of the value in the current record. The end is 0 if the value is missing. */
   start = 0;
@@ -27,7 +27,7 @@ class Member {
 
   constructor(name: string) {
     this.name = name;
-    this.nameBytes = viewOf(new TextEncoder().encode(name));
+    this.nameBytes = new ByteWriter().text(name);
   }
 
   add(column: Column, [name, ...rest]: readonly string[]): void {
@@ -36,8 +36,8 @@ class Member {
     let member = this.named(name);
     if (!member) {
       this.members.push(member = new Member(name));
-      const hash = hashOf(member.nameBytes, 0, member.nameBytes.byteLength);
-      (this.buckets[hash & 255] ??= []).push(member);
+      const { view, length } = member.nameBytes;
+      (this.buckets[bucketOf(view, 0, length)] ??= []).push(member);
     }
     member.add(column, rest);
   }
@@ -48,17 +48,22 @@ class Member {
 
   /** As `named`, for a name without escapes. */
   namedAt(view: DataView, start: number, end: number): Member | undefined {
-    const bucket = this.buckets[hashOf(view, start, end) & 255];
+    const bucket = this.buckets[bucketOf(view, start, end)];
     for (let k = 0; bucket && k < bucket.length; k++) {
-      const { nameBytes } = bucket[k]!;
-      if (nameBytes.byteLength !== end - start) continue;
-      let at = start;
-      while (at < end && view.getUint8(at) === nameBytes.getUint8(at - start)) {
-        at++;
-      }
-      if (at === end) return bucket[k];
+      if (equals(bucket[k]!.nameBytes, view, start, end)) return bucket[k];
     }
   }
+}
+
+/** The paths of a table are arranged once. */
+const payloads = new WeakMap<Table, Member>();
+
+function payloadOf(table: Table): Member {
+  const payload = new Member("");
+  for (const column of table.columns) {
+    if (column.jsonPath) payload.add(column, column.jsonPath);
+  }
+  return payload;
 }
 
 const char = { quote: 34, array: 91, backslash: 92, n: 110, object: 123 };
@@ -86,12 +91,9 @@ export class Rows {
     this.#batch = batch;
     this.#cells = new Int32Array(2 * batch.count * table.columns.length);
     this.#flags = new Uint8Array(batch.count);
-    const payload = new Member("");
-    const others: Column[] = [];
-    for (const column of table.columns) {
-      if (column.jsonPath) payload.add(column, column.jsonPath);
-      else others.push(column);
-    }
+    const payload = payloads.get(table) ?? payloadOf(table);
+    payloads.set(table, payload);
+    const others = table.columns.filter(({ jsonPath }) => !jsonPath);
     for (let i = 0; i < batch.count; i++) {
       try {
         this.#read(i, payload, others);
@@ -142,7 +144,8 @@ export class Rows {
     if (flags & JsonFlag.Array) return this.#readFields(outer.innerColumns, i);
     const { view } = this.#batch;
     const parts = this.#parts;
-    for (const member of outer.members) member.end = 0;
+    const { members } = outer;
+    for (let k = 0; k < members.length; k++) members[k]!.end = 0;
     for (let k = 0; k < parts.count; k++) {
       const start = parts.nameStarts[k]!, end = parts.nameEnds[k]!;
       const member = flags & JsonFlag.Escapes && hasEscape(view, start, end)
@@ -152,7 +155,8 @@ export class Rows {
       member.start = parts.valueStarts[k]!;
       member.end = parts.valueEnds[k]!;
     }
-    for (const member of outer.members) {
+    for (let k = 0; k < members.length; k++) {
+      const member = members[k]!;
       if (member.end === 0) continue;
       this.#take(member, i);
       if (member.members.length === 0) continue;
@@ -289,7 +293,35 @@ export class Rows {
 
 const marks = new RegExp(`[${String.fromCharCode(0, separator, nullMark)}]`);
 
-function hashOf(view: DataView, start: number, end: number, hash = 0): number {
+/** A number below 256 from the length and the last two bytes of a name. */
+function bucketOf(view: DataView, start: number, end: number): number {
+  const size = end - start;
+  return size < 2
+    ? size
+    : Math.imul(view.getUint16(end - 2) + (size << 16), 0x61c88647) >>> 24;
+}
+
+function equals(
+  { view: name, length }: ByteWriter,
+  view: DataView,
+  start: number,
+  end: number,
+): boolean {
+  if (length !== end - start) return false;
+  let k = 0;
+  while (k + 4 <= length && name.getInt32(k) === view.getInt32(start + k)) {
+    k += 4;
+  }
+  while (k < length && name.getUint8(k) === view.getUint8(start + k)) k++;
+  return k === length;
+}
+
+function hashOf(
+  view: DataView,
+  start: number,
+  end: number,
+  hash: number,
+): number {
   for (let at = start; at < end; at++) {
     hash = Math.imul(hash ^ view.getUint8(at), 0x01000193);
   }
