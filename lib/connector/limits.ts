@@ -45,6 +45,9 @@ export const postgresGatherMs = 25;
 /** A busy source pauses after a read below this size, so that packets collect in the kernel. */
 export const postgresSmallReadBytes = 32 * 1024;
 export const postgresReadPauseMs = 10;
+/** With this many changes in `postgresBusyWindowMs`, the pause is a short sleep of the whole thread. */
+export const postgresFloodChanges = 800;
+export const postgresThreadSleepMs = 2;
 /** Time for a Kafka broker to accept a connection. Then the next broker is tried. */
 export const kafkaConnectTimeoutMs = 5_000;
 /** Time for a Kafka broker to answer a request. Then the connection is closed. */

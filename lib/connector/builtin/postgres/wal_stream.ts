@@ -5,16 +5,19 @@
  */
 import postgres from "postgres";
 import { systemClock } from "../../../base/clock.ts";
+import { nextTurn } from "../../../base/pause.ts";
 import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
 import {
   postgresBusyChanges,
   postgresBusyWindowMs,
+  postgresFloodChanges,
   postgresGatherMs,
   postgresReadAheadBytes,
   postgresReadPauseMs,
   postgresSilenceMs,
   postgresSmallReadBytes,
   postgresStatusMs,
+  postgresThreadSleepMs,
 } from "../../limits.ts";
 import { epochMicros } from "./pgoutput.ts";
 import type { ReplicationSocket } from "./replication_socket.ts";
@@ -132,9 +135,10 @@ export class WalStream {
   #pace(size: number): Promise<void> | undefined {
     if (this.#failure) return undefined;
     if (this.#isFull) return this.#forRoom.start();
-    return this.#isBusy && size < postgresSmallReadBytes
-      ? this.#betweenReads.start(postgresReadPauseMs)
-      : undefined;
+    if (!this.#isBusy || size >= postgresSmallReadBytes) return undefined;
+    return this.#recentChanges >= postgresFloodChanges
+      ? sleepThread(postgresThreadSleepMs)
+      : this.#betweenReads.start(postgresReadPauseMs);
   }
 
   #end(error: Error = ended()): void {
@@ -188,6 +192,17 @@ class Wait {
     this.#resolve?.();
     this.#resolve = this.#timer = undefined;
   }
+}
+
+const neverSet = new Int32Array(new SharedArrayBuffer(4));
+
+/**
+ * Lets the other stages of the Worker run, and then stops the thread. During a timer, the kernel wakes
+ * the thread for each packet, also if no read is open. That costs several times as much as decoding.
+ */
+async function sleepThread(ms: number): Promise<void> {
+  await nextTurn();
+  Atomics.wait(neverSet, 0, 0, ms);
 }
 
 function ended(): Error {
