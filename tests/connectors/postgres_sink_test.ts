@@ -263,7 +263,7 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
       await rejection(sink.write(['{"n":0}'], 200), Code.Unavailable);
       await sink.write(['{"n":2}']);
       await server.kill();
-      await rejection(sink.write(['{"n":0}']), Code.Unavailable);
+      await rejection(sink.write(['{"n":0}'], 500), Code.Unavailable);
       await rejection(check({ table: "loose" }), Code.Unavailable);
       await server.restart();
       await sink.write(['{"n":3}']);
