@@ -52,10 +52,31 @@ export const postgresThreadSleepMs = 2;
 export const kafkaConnectTimeoutMs = 5_000;
 /** Time for a Kafka broker to answer a request. Then the connection is closed. */
 export const kafkaRequestTimeoutMs = 10_000;
-/** Time that a broker holds a fetch at the end of a partition. Then the source fetches again. */
-export const kafkaFetchWaitMs = 2_000;
-/** Bytes of one fetch, as the broker stores them. A larger batch of messages comes alone. */
-export const kafkaFetchBytes = 512 * 1024;
+/** Silence after which TCP probes a connection to Kafka, so that firewalls keep it. */
+export const kafkaKeepAliveMs = 60_000;
+/** Time that a broker holds a fetch of idle partitions, and of the others. Then the next one starts. */
+export const kafkaLongPollMs = 2_000;
+export const kafkaShortPollMs = 20;
+/** Least time between two fetches of a connection. It grows with their partitions, as the work does. */
+export const kafkaPollMsPerPartition = 0.02;
+/** A partition that gets messages twice in this time, for each of its broker's partitions, is busy. */
+export const kafkaBusyMsPerPartition = 0.5;
+/** Least time between two requests of a source for leaders or offsets. Questions wait for the next. */
+export const kafkaLookupMs = 200;
+/** Stored bytes of one fetch from all brokers, and from one partition. A larger batch comes alone. */
+export const kafkaFetchBytes = 4 * 1024 * 1024;
+export const kafkaPartitionFetchBytes = 1024 * 1024;
+/** Bytes that a source has fetched and not decoded. Above them, no fetch starts. */
+export const kafkaFetchedBytesMax = 12 * 1024 * 1024;
+/** Bytes that a source has decoded and not sent. Above them, its partitions wait in turn. */
+export const kafkaDecodedBytesMax = 8 * 1024 * 1024;
+/** Records and bytes of one event of a read. More go into the next event. */
+export const kafkaEventRecords = 2_000;
+export const kafkaEventBytes = 1024 * 1024;
+/** Age of the list of partitions that a sink uses. Then the next write asks for a new list. */
+export const kafkaTopicAgeMs = 3_000;
+/** Memory that a producer keeps for its next batch. More is freed. */
+export const kafkaSpareBytesMax = 4 * 1024 * 1024;
 /** Pause before the sink sends messages again that a broker has not confirmed. */
 export const kafkaRetryMs = 200;
 

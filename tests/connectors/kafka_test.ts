@@ -15,7 +15,11 @@ import {
   kafkaSource,
 } from "../../lib/connector/builtin/kafka/definition.ts";
 import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
-import type { Reader } from "../../lib/connector/record_contract.ts";
+import type { Reader } from "../../lib/connector/contract.ts";
+import {
+  kafkaDecodedBytesMax,
+  kafkaLongPollMs,
+} from "../../lib/connector/limits.ts";
 import { freePort } from "../fixtures/free_ports.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
@@ -43,11 +47,15 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
   const stage = stageOf();
   const sinkOf = (topic: string, given = {}) =>
     openSink(sinkDriver, optionsOf(kafkaSink, { brokers, topic, ...given }));
+  await using readers = new AsyncDisposableStack();
   const readerOf = (topic: string, given = {}) =>
-    sourceDriver.open(
-      optionsOf(kafkaSource, { brokers, topic, ...given }),
-      stage,
-    ) as Reader;
+    readers.adopt(
+      sourceDriver.open(
+        optionsOf(kafkaSource, { brokers, topic, ...given }),
+        stage,
+      ) as Reader,
+      (reader) => reader.close!(),
+    );
   const take = async (
     reader: Reader,
     count: number,
@@ -123,6 +131,18 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
       }
     },
   );
+
+  await t.step("keeps times of one batch that are years apart", async () => {
+    await server.createTopic("times", 1, { "retention.ms": "-1" });
+    await using sink = await sinkOf("times");
+    const times = [10n ** 9n, 1n, 15n * 10n ** 8n].map((seconds) => ({
+      seconds,
+      nanos: 1e6,
+    }));
+    await sink.write(times.map((eventTime) => ({ eventTime })));
+    const records = await take(readerOf("times"), 3);
+    assertEquals(records.map(({ eventTime }) => eventTime), times);
+  });
 
   await t.step("reads only committed transactions", async () => {
     const topic = "transactions";
@@ -255,7 +275,6 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
       await server.createTopic("grows");
       await using sink = await sinkOf("grows");
       const reader = readerOf("grows");
-      using _ = { [Symbol.dispose]: () => reader.close!() };
       await sink.write(["first"]);
       assertEquals(await reader.partitions!(), 1);
       await server.admin.createPartitions({
@@ -271,19 +290,29 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
       const sent = output.split("\n").filter((line) =>
         line.includes("send_success")
       ).map((line) => JSON.parse(line));
+      // The sink notices the partitions within seconds. Until then, this key goes to the first.
+      const probe = keyed(
+        sent.find((each) => each.partition === 1).key,
+        "probe",
+      );
+      await using second = new Reading(reader, undefined, 1);
+      let hasArrived = false;
+      const count = sent.filter((each) => each.partition === 1).length;
+      second.take(count + 1).then(() => hasArrived = true);
+      await until(() => hasArrived || sink.write([probe]).then(() => false));
       await sink.write(sent.map(({ key }) => keyed(key, "ours")));
       for (const partition of [1, 2]) {
         const keys = sent.filter((each) => each.partition === partition).map((
           { key },
         ) => key);
         assert(keys.length > 0);
-        const records = await take(
-          reader,
-          2 * keys.length,
-          undefined,
-          partition,
-        );
-        assertEquals(records.map(({ key }) => textOf(key)), [...keys, ...keys]);
+        await using reading = new Reading(reader, undefined, partition);
+        const ours: string[] = [];
+        while (ours.length < keys.length) {
+          const { key, payload } = await reading.next();
+          if (textOf(payload) === "ours") ours.push(textOf(key));
+        }
+        assertEquals(ours, keys);
       }
     },
   );
@@ -313,6 +342,55 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
       assertEquals(valuesOf(await reading.take(1)), ["next"]);
     },
   );
+
+  await t.step("shares connections and memory between partitions", async () => {
+    const length = 40, size = 1024 * 1024;
+    await server.createTopic("wide", length);
+    await using sink = await sinkOf("wide", { compression: "zstd" });
+    const to = (partition: number, payload: Uint8Array) => ({
+      id: {
+        sourceId: "",
+        partition,
+        sequenceNumber: 1n,
+        idempotencyKey: bytesOf("k"),
+      },
+      payload,
+    });
+    await sink.write(
+      Array.from({ length }, (_, n) => to(n, new Uint8Array(size))),
+    );
+    server.proxy.cut();
+    const before = server.proxy.accepted;
+    const reader = readerOf("wide", { brokers: [server.proxiedAddress] });
+    const readings = Array.from(
+      { length },
+      (_, n) => new Reading(reader, undefined, n),
+    );
+
+    // Each read keeps its event until the test asks for the next one.
+    const held: Reading[] = [];
+    for (const each of readings) each.take(1).then(() => held.push(each));
+    await rejection(take(reader, 1, undefined, length), Code.Unavailable);
+    const idle: Promise<void>[] = [];
+    for (const _ of readings) {
+      await until(() => held.length > 0);
+      assert(held.length <= kafkaDecodedBytesMax / size);
+      idle.push(held.shift()!.idle());
+    }
+    await Promise.all(idle);
+
+    // The busy partition leaves the long poll, and must not wait for its end.
+    const rounds = 10, startMs = performance.now();
+    for (let round = 0; round < rounds; round++) {
+      const values = ["a", "b", "c", "d"];
+      for (const value of values) await sink.write([to(7, bytesOf(value))]);
+      assertEquals(valuesOf(await readings[7]!.take(4)), values);
+    }
+    assert(performance.now() - startMs < rounds * kafkaLongPollMs / 2);
+    assertEquals(server.proxy.accepted - before, 3);
+    await reader.close!();
+    await until(() => server.proxy.open === 0);
+  });
 
   await t.step("checks the topic, TLS and credentials", async () => {
     const tls = { ca: await Deno.readTextFile("tests/fixtures/tls/ca.pem") };
@@ -361,7 +439,7 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
     await using reading = new Reading(readerOf("parts"));
     await reading.take(4);
     await server.kill();
-    await rejection(sink.write(["lost"]), Code.Unavailable);
+    await rejection(sink.write(["lost"], 2_000), Code.Unavailable);
     await rejection(reading.take(1), Code.Unavailable);
   });
 });

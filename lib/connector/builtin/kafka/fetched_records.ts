@@ -1,114 +1,327 @@
-/** Turns the answer to a fetch into records. Only committed messages after the cursor count. */
+/**
+ * Turns the fetched bytes of one partition into events, one event at a time. Only committed messages
+ * after the cursor count. A compressed batch is unpacked when its turn comes, and not before.
+ */
+import { Buffer, isUtf8 } from "node:buffer";
+import { compressionsAlgorithmsByBitmask } from "@platformatic/kafka";
 import {
-  type fetchV13,
-  IS_CONTROL,
-  IS_TRANSACTIONAL,
-  type RecordsBatch,
-} from "@platformatic/kafka";
-import { timestampOf } from "../../../base/wire_time.ts";
-import type { CursorRecord } from "../../kit/cursor_record.ts";
-import { addHeaders, tombstoneName } from "./headers.ts";
+  BatchBuilder,
+  metadataName,
+  sharedFields,
+} from "../../../data/batch_builder.ts";
+import { type ByteWriter, viewOf } from "../../../data/byte_writer.ts";
+import type { ReadEvent, StageName } from "../../contract.ts";
+import { kafkaEventBytes, kafkaEventRecords } from "../../limits.ts";
+import { bufferOf } from "../../parts/node_buffer.ts";
+import { sourceKey } from "../../parts/source_key.ts";
 import type { SourceOptions } from "./definition.ts";
+import type { AbortedTransaction, FetchedMessages } from "./fetch_request.ts";
+import {
+  attribute,
+  batchAt,
+  batchEnd,
+  binaryPrefix,
+  int64At,
+  ownPrefix,
+  tombstoneName,
+} from "./message_format.ts";
+import {
+  cursorOf,
+  cursorStart,
+  type Position,
+  positionAfter,
+} from "./position.ts";
 
-export interface Position {
-  /** The next offset to read. */
-  readonly offset: bigint;
-  /**
-   * The leader epoch of the message before it, or -1. A broker that has lost messages uses their
-   * offsets again, but with a higher epoch.
-   */
-  readonly epoch: number;
-}
-
-/** `origin` names the topic by its id, and the partition. */
-export function cursorOf(origin: string, { epoch, offset }: Position): string {
-  return `${origin}@${epoch}:${offset}`;
-}
-
-/** Undefined if the cursor has another origin. */
-export function positionOf(origin: string, cursor = ""): Position | undefined {
-  const [, from, epoch, offset] = /^(.*)@(-?\d+):(\d+)$/.exec(cursor) ?? [];
-  return from === origin
-    ? { epoch: Number(epoch), offset: BigInt(offset!) }
-    : undefined;
-}
-
-/** The attribute of a batch whose time the broker has set. */
-const hasAppendTime = 1 << 3;
 /** The end of the year 9999, which is the latest time of a record. */
 const timeMsMax = 253_402_300_799_999;
+const offsetName = metadataName("kafka.offset");
+const tombstone = sharedFields({ metadata: { [tombstoneName]: "true" } });
+const noBytes: Uint8Array = new Uint8Array(0);
+const noView = viewOf(noBytes);
 
-/** The last cursor is behind the last batch, also if the messages at its end are not records. */
-export function fetchedRecords(
-  fetched: fetchV13.FetchResponsePartition,
-  origin: string,
-  from: Position,
-  { topic, tombstones, record_type: recordType }: SourceOptions,
-): { readonly records: readonly CursorRecord[]; readonly next: Position } {
-  const records: CursorRecord[] = [];
-  for (const batch of committedBatches(fetched)) {
-    const epoch = batch.partitionLeaderEpoch;
-    for (const message of batch.records) {
-      const { key, value, headers, offsetDelta, timestampDelta } = message;
-      const offset = batch.firstOffset + BigInt(offsetDelta);
-      if (offset < from.offset || value === null && tombstones === "skip") {
-        continue;
+export class FetchedRecords {
+  readonly #origin: string;
+  readonly #keepsTombstones: boolean;
+  readonly #shared: DataView;
+  readonly #keyStartOf: (epoch: number) => DataView;
+  #keyStart = noView;
+  #epoch = NaN;
+
+  /** The fetched batches, the start of the open one, and the start of the next one. */
+  #batches = noView;
+  #head = 0;
+  #nextHead = 0;
+  #fromOffset = 0;
+  /** The aborted transactions that have not begun, the latest first, and the producers of the others. */
+  #aborted: AbortedTransaction[] = [];
+  readonly #aborting = new Set<bigint>();
+  /** The position that a progress event must still report. */
+  #unreported: Position | undefined;
+
+  /** The unpacked messages of the open batch, the position in them, and the number of unread ones. */
+  #bytes = noBytes;
+  #view = noView;
+  #at = 0;
+  #left = 0;
+
+  constructor(
+    { topic, tombstones, record_type: recordType }: SourceOptions,
+    stage: StageName,
+    partition: number,
+    origin: string,
+  ) {
+    const metadata = {
+      "kafka.topic": topic,
+      "kafka.partition": `${partition}`,
+    };
+    this.#origin = origin;
+    this.#keepsTombstones = tombstones === "keep";
+    this.#shared = viewOf(sharedFields({ recordType, metadata }));
+    this.#keyStartOf = (epoch) =>
+      viewOf(sourceKey(stage, `${partition}/${cursorStart(origin, epoch)}`));
+  }
+
+  /** Starts with the next answer. Its first batch can begin before `from`. */
+  load(
+    { bytes, length, next, aborted }: FetchedMessages,
+    from: Position,
+  ): void {
+    this.#batches = viewOf(bytes.subarray(0, length));
+    this.#nextHead = 0;
+    this.#fromOffset = from.offset;
+    this.#aborted = aborted.toSorted((a, b) => b.firstOffset - a.firstOffset);
+    this.#aborting.clear();
+    this.#unreported = next;
+  }
+
+  /** False when an event has had the cursor after the last batch. */
+  get hasNext(): boolean {
+    return this.#unreported !== undefined;
+  }
+
+  /** The unpacked size of a batch that is too large for one event, until its last event. Else 0. */
+  get openBytes(): number {
+    return this.#bytes.length;
+  }
+
+  next(): ReadEvent {
+    const batch = new BatchBuilder();
+    const offsets: number[] = [];
+    if (this.#left > 0) this.#readMessages(batch, offsets);
+    else this.#readBatches(batch, offsets);
+    const end = positionAfter(this.#batches, this.#head);
+    const reached = offsets.at(-1) ?? end.offset;
+    if (this.#left === 0 && reached === this.#unreported!.offset) {
+      this.#unreported = undefined;
+      this.#batches = noView;
+    }
+    if (this.#left === 0) [this.#bytes, this.#view] = [noBytes, noView];
+    if (batch.count > 0) {
+      const start = cursorStart(this.#origin, this.#epoch);
+      return { kind: "records", batch, cursorAfter: cursors(start, offsets) };
+    }
+    batch.release();
+    return { kind: "progress", cursor: cursorOf(this.#origin, end) };
+  }
+
+  /** Reads batches of one epoch until the event is half full, so that few batches are split. */
+  #readBatches(batch: BatchBuilder, offsets: number[]): void {
+    const view = this.#batches;
+    let unpackedBytes = 0;
+    while (
+      this.#left === 0 && this.#nextHead < view.byteLength &&
+      2 * batch.count < kafkaEventRecords && 2 * unpackedBytes < kafkaEventBytes
+    ) {
+      const epoch = view.getInt32(this.#nextHead + batchAt.leaderEpoch);
+      if (epoch !== this.#epoch) {
+        if (batch.count > 0) return;
+        this.#epoch = epoch;
+        this.#keyStart = this.#keyStartOf(epoch);
       }
-      const metadata = {
-        "kafka.topic": topic,
-        "kafka.partition": `${fetched.partitionIndex}`,
-        "kafka.offset": `${offset}`,
-        ...value === null && { [tombstoneName]: "true" },
-      };
-      addHeaders(metadata, headers);
-      const ms = Number(
-        batch.attributes & hasAppendTime
-          ? batch.maxTimestamp
-          : batch.firstTimestamp + timestampDelta,
-      );
-      records.push({
-        cursor: cursorOf(origin, { epoch, offset: offset + 1n }),
-        recordType,
-        key: key ?? undefined,
-        payload: value ?? undefined,
-        metadata,
-        eventTime: ms >= 0 && ms <= timeMsMax ? timestampOf(ms) : undefined,
-      });
+      this.#head = this.#nextHead;
+      this.#nextHead = batchEnd(view, this.#head);
+      const attributes = view.getInt16(this.#head + batchAt.attributes);
+      if (!this.#isCommitted(attributes)) continue;
+      this.#left = view.getUint32(this.#head + batchAt.count);
+      if (this.#left === 0) continue;
+      this.#unpack(attributes & attribute.compression);
+      unpackedBytes += this.#bytes.length;
+      this.#readMessages(batch, offsets);
     }
   }
-  const last = fetched.records?.at(-1);
-  if (!last) return { records, next: from };
-  const next = { epoch: last.partitionLeaderEpoch, offset: endOf(last) };
-  const cursor = cursorOf(origin, next);
-  if (records.at(-1)?.cursor !== cursor) records.push({ cursor, skip: true });
-  return { records, next };
+
+  /**
+   * The broker also sends the batches of aborted transactions, with a list of their first offsets.
+   * Such a transaction lasts until the next control batch of its producer.
+   */
+  #isCommitted(attributes: number): boolean {
+    if (!(attributes & (attribute.transactional | attribute.control))) {
+      return true;
+    }
+    const { offset } = positionAfter(this.#batches, this.#head);
+    while ((this.#aborted.at(-1)?.firstOffset ?? offset) < offset) {
+      this.#aborting.add(this.#aborted.pop()!.producerId);
+    }
+    const producer = this.#batches.getBigInt64(this.#head + batchAt.producerId);
+    if (!(attributes & attribute.control)) return !this.#aborting.has(producer);
+    this.#aborting.delete(producer);
+    return false;
+  }
+
+  #unpack(compression: number): void {
+    const { buffer, byteOffset } = this.#batches;
+    const start = this.#head + batchAt.messages;
+    const size = this.#nextHead - start;
+    this.#bytes = new Uint8Array(buffer, byteOffset + start, size);
+    if (compression !== 0) {
+      const codec = compressionsAlgorithmsByBitmask[compression];
+      if (!codec) {
+        throw this.#fault(`has the unknown compression ${compression}`);
+      }
+      this.#bytes = codec.decompressSync(bufferOf(this.#bytes));
+    }
+    this.#view = viewOf(this.#bytes);
+    this.#at = 0;
+  }
+
+  /** Reads the open batch until it ends or the event is full. */
+  #readMessages(batch: BatchBuilder, offsets: number[]): void {
+    const batches = this.#batches, head = this.#head;
+    const firstOffset = int64At(batches, head + batchAt.firstOffset);
+    const deltaMax = batches.getInt32(head + batchAt.lastOffsetDelta);
+    const hasOneTime = batches.getInt16(head + batchAt.attributes) &
+      attribute.appendTime;
+    const firstMs = int64At(
+      batches,
+      head + (hasOneTime ? batchAt.latestTime : batchAt.firstTime),
+    );
+    const { key, payload, fields } = batch;
+    while (
+      this.#left > 0 && batch.count < kafkaEventRecords &&
+      key.length + payload.length + fields.length < kafkaEventBytes
+    ) {
+      const end = this.#size(this.#bytes.length) + this.#at;
+      // The first byte has attributes, of which none is defined.
+      const timeAt = ++this.#at;
+      let ms = firstMs + this.#integer();
+      if (hasOneTime) ms = firstMs;
+      else if (this.#at - timeAt > 7) ms = this.#distantTime(timeAt);
+      const delta = this.#integer(), offset = firstOffset + delta;
+      if (!(delta >= 0 && delta <= deltaMax)) throw this.#fault("is damaged");
+      if (offset >= this.#fromOffset && this.#add(batch, offset, ms, end)) {
+        offsets.push(offset + 1);
+      }
+      if (this.#at > end) throw this.#fault("is damaged");
+      this.#at = end;
+      this.#left--;
+    }
+  }
+
+  /** Adds the message whose key comes next. Returns false for a tombstone that is skipped. */
+  #add(batch: BatchBuilder, offset: number, ms: number, end: number): boolean {
+    const keyStart = this.#skip(this.#size(end)), keyEnd = this.#at;
+    const valueSize = this.#size(end);
+    if (valueSize < 0 && !this.#keepsTombstones) return false;
+    const { fields } = batch;
+    batch.key.range(this.#view, keyStart, keyEnd);
+    batch.payload.range(this.#view, this.#skip(valueSize), this.#at);
+    batch.idempotencyKey.range(this.#keyStart, 0, this.#keyStart.byteLength)
+      .decimal(offset + 1);
+    fields.range(this.#shared, 0, this.#shared.byteLength);
+    batch.metadataNumber(offsetName, offset);
+    if (valueSize < 0) fields.raw(tombstone);
+    for (let left = this.#size(end); left > 0; left--) {
+      this.#addHeader(fields, end);
+    }
+    if (ms >= 0 && ms <= timeMsMax) {
+      const seconds = Math.floor(ms / 1_000);
+      batch.eventTime(seconds, (ms - seconds * 1_000) * 1_000_000 | 0);
+    }
+    batch.end();
+    return true;
+  }
+
+  /** Writes a metadata entry. Of entries with the same name, protobuf keeps the last. */
+  #addHeader(fields: ByteWriter, end: number): void {
+    const bytes = this.#bytes, view = this.#view;
+    const nameStart = this.#skip(this.#size(end)), nameEnd = this.#at;
+    const valueStart = this.#skip(this.#size(end)), valueEnd = this.#at;
+    if (isOwnName(bytes, nameStart, nameEnd)) return;
+    const isBinary = !isText(bytes, valueStart, valueEnd);
+    const entry = fields.open(0x2a);
+    const name = fields.open(0x0a);
+    if (isBinary) fields.text(binaryPrefix);
+    if (isText(bytes, nameStart, nameEnd)) {
+      fields.range(view, nameStart, nameEnd);
+    } else {fields.text(
+        Buffer.from(bytes.subarray(nameStart, nameEnd)).toString(),
+      );}
+    const value = fields.close(name).open(0x12);
+    if (isBinary) fields.text(bytes.subarray(valueStart, valueEnd).toBase64());
+    else fields.range(view, valueStart, valueEnd);
+    fields.close(value).close(entry);
+  }
+
+  /** Reads a zigzag varint. */
+  #integer(): number {
+    const bytes = this.#bytes;
+    let byte = bytes[this.#at++]!;
+    const isNegative = byte & 1;
+    let value = (byte & 127) >> 1;
+    for (let factor = 64; byte > 127; factor *= 128) {
+      byte = bytes[this.#at++]!;
+      value += (byte & 127) * factor;
+    }
+    return isNegative ? -value - 1 : value;
+  }
+
+  /** Reads the size of a part that must end by `end`. It is -1 for null. */
+  #size(end: number): number {
+    const size = this.#integer();
+    if (size >= -1 && this.#at + size <= end) return size | 0;
+    throw this.#fault("is damaged");
+  }
+
+  /** Moves to the end of a part, and returns its start. */
+  #skip(size: number): number {
+    const start = this.#at;
+    if (size > 0) this.#at += size;
+    return start;
+  }
+
+  /** A valid time that follows a time in nanoseconds has a distance that a number would round. */
+  #distantTime(start: number): number {
+    const zigzag = this.#bytes.subarray(start, this.#at)
+      .reduceRight((sum, byte) => sum << 7n | BigInt(byte & 127), 0n);
+    const first = this.#batches.getBigInt64(this.#head + batchAt.firstTime);
+    return Number(first + (zigzag >> 1n ^ -(zigzag & 1n)));
+  }
+
+  #fault(what: string): Error {
+    const offset = int64At(this.#batches, this.#head + batchAt.firstOffset);
+    return new Error(`the batch at offset ${offset} ${what}`);
+  }
 }
 
-/**
- * The broker also sends the batches of aborted transactions, with a list of their first offsets.
- * Such a transaction lasts until the next control batch of its producer.
- */
-function committedBatches(
-  { records, abortedTransactions }: fetchV13.FetchResponsePartition,
-): readonly RecordsBatch[] {
-  const ahead = (abortedTransactions ?? []).toSorted((a, b) =>
-    Number(b.firstOffset - a.firstOffset)
-  );
-  const aborting = new Set<bigint>();
-  return (records ?? []).filter((batch) => {
-    while (ahead.length > 0 && ahead.at(-1)!.firstOffset < endOf(batch)) {
-      aborting.add(ahead.pop()!.producerId);
-    }
-    if (batch.attributes & IS_CONTROL) {
-      aborting.delete(batch.producerId);
-      return false;
-    }
-    return !(batch.attributes & IS_TRANSACTIONAL &&
-      aborting.has(batch.producerId));
-  });
+/** This closure is made here, so that it keeps no batch in memory. */
+function cursors(
+  start: string,
+  offsets: readonly number[],
+): (i: number) => string {
+  return (i) => start + offsets[i];
 }
 
-/** The offset behind a batch. Compaction removes messages from a batch, but keeps this offset. */
-function endOf({ firstOffset, lastOffsetDelta }: RecordsBatch): bigint {
-  return firstOffset + BigInt(lastOffsetDelta) + 1n;
+function isOwnName(bytes: Uint8Array, start: number, end: number): boolean {
+  if (end - start < ownPrefix.length) return false;
+  for (let i = 0; i < ownPrefix.length; i++) {
+    if (bytes[start + i] !== ownPrefix.charCodeAt(i)) return false;
+  }
+  return true;
+}
+
+function isText(bytes: Uint8Array, start: number, end: number): boolean {
+  for (let at = start; at < end; at++) {
+    if (bytes[at]! > 127) return isUtf8(bytes.subarray(at, end));
+  }
+  return true;
 }

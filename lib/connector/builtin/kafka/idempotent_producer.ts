@@ -8,28 +8,42 @@
  */
 import {
   initProducerIdV4,
-  NumericMap,
-  ProduceAcks,
-  produceV9,
+  type produceV9,
   ProtocolError,
 } from "@platformatic/kafka";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
-import { kafkaRequestTimeoutMs, kafkaRetryMs } from "../../limits.ts";
-import type { Session, SessionBatch } from "../session_sink.ts";
-import { encodingFault } from "../write_encoded.ts";
+import type { BatchView } from "../../../data/batch_view.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
+import {
+  kafkaRetryMs,
+  kafkaSpareBytesMax,
+  kafkaTopicAgeMs,
+} from "../../limits.ts";
+import type { Session, SessionCall } from "../../parts/session_writer.ts";
+import { encodingFault } from "../../parts/write_encoded.ts";
 import { brokerFault, withErrorCodes, wordsOf } from "./broker_errors.ts";
-import { type OutgoingMessage, outgoingMessage } from "./outgoing_message.ts";
 import type { SinkOptions } from "./definition.ts";
+import { OutgoingMessages } from "./outgoing_messages.ts";
+import { type Identity, produce } from "./produce_request.ts";
 import { type Topic, TopicClient } from "./topic_client.ts";
+
+/** The producers of a sink share this, so that they all begin to use a new partition together. */
+export interface TopicCache {
+  topic?: Topic;
+  expiresMs: number;
+}
 
 /** The messages of a batch that one partition has not confirmed. */
 interface Backlog {
   readonly partition: number;
-  readonly chunks: (readonly OutgoingMessage[])[];
-  /** Why the last attempt at the first chunk failed. The broker may have stored the chunk anyway. */
+  /** Each chunk has the indexes of its records. */
+  readonly chunks: number[][];
+  /** Why the last attempt at the first chunk failed. */
   failure?: unknown;
+  /** True if the broker may have stored that chunk anyway. */
+  isInDoubt?: boolean;
 }
 
 /** Errors that a message causes. The broker has stored nothing of its chunk. */
@@ -43,22 +57,34 @@ const refusals = [
 export class IdempotentProducer implements Session {
   readonly #options: SinkOptions;
   readonly #client: TopicClient;
-  /** The next sequence number, by `topic:partition`. */
-  readonly #sequences = new NumericMap();
-  #identity: initProducerIdV4.InitProducerIdResponse | undefined;
+  readonly #cache: TopicCache;
+  readonly #closing = new AbortController();
+  /** The next sequence number of each partition. */
+  readonly #sequences = new Map<number, number>();
+  /** The memory for the messages of a batch, and for each request that runs at the same time. */
+  #buffers: ByteWriter[] = [];
+  #identity: Identity | undefined;
 
-  constructor(options: SinkOptions) {
+  constructor(options: SinkOptions, cache: TopicCache) {
     this.#options = options;
+    this.#cache = cache;
     this.#client = new TopicClient(options);
   }
 
-  async write(batch: SessionBatch): Promise<void> {
+  async write(batch: BatchView, call: SessionCall): Promise<void> {
+    const startMs = systemClock.monotonicMs();
     // Giving up before the timeout lets the stage report the broker's reason.
-    const lastTryMs = systemClock.monotonicMs() + batch.timeoutMs -
-      2 * kafkaRetryMs;
-    let topic = await this.#client.describe();
+    const lastTryMs = startMs + call.timeoutMs - 2 * kafkaRetryMs;
+    const isCached = this.#identity && startMs < this.#cache.expiresMs;
+    let topic = isCached ? this.#cache.topic! : await this.#describe();
     this.#identity ??= await this.#newIdentity();
-    let backlogs = this.#backlogsOf(batch, topic);
+    const messages = new OutgoingMessages(
+      batch,
+      this.#options,
+      systemClock.nowMs(),
+      this.#buffer(0),
+    );
+    let backlogs = backlogsOf(batch, messages, topic, call);
     while (backlogs.length > 0) {
       const byLeader = Map.groupBy(
         backlogs,
@@ -67,7 +93,8 @@ export class IdempotentProducer implements Session {
       await Promise.all(
         Array.from(
           byLeader,
-          ([address, led]) => this.#send(address, led, batch),
+          ([address, led], n) =>
+            this.#send(address, led, messages, this.#buffer(1 + n), call),
         ),
       );
       backlogs = backlogs.filter(({ chunks }) => chunks.length > 0);
@@ -76,17 +103,46 @@ export class IdempotentProducer implements Session {
       if (this.#client.isClosed || systemClock.monotonicMs() > lastTryMs) {
         throw brokerFault(this.#options, failed.failure);
       }
-      await pause(kafkaRetryMs);
-      topic = await this.#client.describe().catch(() => topic);
+      topic = await this.#beforeRetry(topic, backlogs);
     }
+    const size = this.#buffers.reduce(
+      (sum, { bytes }) => sum + bytes.length,
+      0,
+    );
+    if (size > kafkaSpareBytesMax) this.#buffers = [];
   }
 
   close(): void {
+    this.#closing.abort();
     this.#client.close();
   }
 
+  async #describe(): Promise<Topic> {
+    const topic = this.#cache.topic = await this.#client.describe();
+    this.#cache.expiresMs = systemClock.monotonicMs() + kafkaTopicAgeMs;
+    return topic;
+  }
+
+  /** Pauses, and looks for new leaders. */
+  async #beforeRetry(old: Topic, backlogs: readonly Backlog[]): Promise<Topic> {
+    await pause(kafkaRetryMs, this.#closing.signal);
+    const topic = await this.#describe().catch((error) => {
+      // Only this producer can send such a chunk again without a duplicate.
+      if (backlogs.some(({ isInDoubt }) => isInDoubt)) return old;
+      throw error;
+    });
+    if (topic.id === old.id) return topic;
+    throw brokerFault(this.#options, new Error("it was created again"));
+  }
+
+  #buffer(n: number): ByteWriter {
+    const buffer = this.#buffers[n] ??= new ByteWriter();
+    buffer.length = 0;
+    return buffer;
+  }
+
   /** A broker that has just started must first get a block of ids. `close` ends the wait. */
-  async #newIdentity(): Promise<initProducerIdV4.InitProducerIdResponse> {
+  async #newIdentity(): Promise<Identity> {
     for (;;) {
       const response = await this.#client.askAny((connection) =>
         withErrorCodes(initProducerIdV4.api.async(connection, null, 0, -1n, -1))
@@ -94,57 +150,42 @@ export class IdempotentProducer implements Session {
       if (response.errorCode === 0) return response;
       const error = new ProtocolError(response.errorCode);
       if (!error.canRetry) throw brokerFault(this.#options, error);
-      await pause(kafkaRetryMs);
+      await pause(kafkaRetryMs, this.#closing.signal);
     }
-  }
-
-  #backlogsOf(
-    { records, settle }: SessionBatch,
-    { leaders }: Topic,
-  ): Backlog[] {
-    const messages = records.flatMap((record, at) => {
-      try {
-        return outgoingMessage(record, at, leaders.length, this.#options);
-      } catch (error) {
-        settle(at, encodingFault(error));
-        return [];
-      }
-    });
-    return Array.from(
-      Map.groupBy(messages, ({ partition }) => partition),
-      ([partition, chunk]) => ({ partition, chunks: [chunk] }),
-    );
   }
 
   /** Sends the first chunk of each backlog in one request. */
   async #send(
     address: string | undefined,
     backlogs: readonly Backlog[],
-    batch: SessionBatch,
+    messages: OutgoingMessages,
+    out: ByteWriter,
+    call: SessionCall,
   ): Promise<void> {
-    let response: produceV9.ProduceResponse;
+    const chunks = backlogs.map(({ partition, chunks }) => ({
+      partition,
+      firstSequence: this.#sequences.get(partition) ?? 0,
+      records: chunks[0]!,
+    }));
+    const options = this.#options, identity = this.#identity!;
+    const request = { options, identity, messages, chunks };
+    let answers: readonly produceV9.ProduceResponsePartition[];
+    let isSent = false;
     try {
       if (!address) throw new ProtocolError("LEADER_NOT_AVAILABLE");
-      response = await withErrorCodes(produceV9.api.async(
-        await this.#client.connectionTo(address),
-        ProduceAcks.ALL,
-        kafkaRequestTimeoutMs,
-        backlogs.flatMap(({ chunks }) => chunks[0]!),
-        {
-          ...this.#identity,
-          sequences: this.#sequences,
-          compression: this.#options.compression,
-        },
-      )) as produceV9.ProduceResponse;
+      const connection = await this.#client.connectionTo(address);
+      isSent = true;
+      answers = await produce(connection, request, out);
     } catch (error) {
-      for (const backlog of backlogs) backlog.failure = error;
+      for (const backlog of backlogs) {
+        backlog.failure = error;
+        backlog.isInDoubt ||= isSent;
+      }
       return;
     }
-    for (const answer of response.responses[0]!.partitionResponses) {
-      const backlog = backlogs.find(({ partition }) =>
-        partition === answer.index
-      )!;
-      this.#apply(answer, backlog, batch);
+    const byPartition = new Map(backlogs.map((each) => [each.partition, each]));
+    for (const answer of answers) {
+      this.#apply(answer, byPartition.get(answer.index)!, call);
     }
   }
 
@@ -152,15 +193,15 @@ export class IdempotentProducer implements Session {
     { errorCode, errorMessage, recordErrors }:
       produceV9.ProduceResponsePartition,
     backlog: Backlog,
-    { settle }: SessionBatch,
+    { settle }: SessionCall,
   ): void {
     const chunk = backlog.chunks.shift()!;
+    backlog.failure = undefined;
     if (errorCode === 0) {
-      const name = `${this.#options.topic}:${backlog.partition}`;
-      const next = this.#sequences.getWithDefault(name, 0) + chunk.length;
-      this.#sequences.set(name, next % 2 ** 31);
-      backlog.failure = undefined;
-      return chunk.forEach(({ at }) => settle(at));
+      const next = (this.#sequences.get(backlog.partition) ?? 0) + chunk.length;
+      this.#sequences.set(backlog.partition, next % 2 ** 31);
+      backlog.isInDoubt = false;
+      return chunk.forEach((i) => settle(i));
     }
     const error = new ProtocolError(
       errorCode,
@@ -168,15 +209,36 @@ export class IdempotentProducer implements Session {
     );
     if (error.canRetry) {
       backlog.failure = error;
+      backlog.isInDoubt ||= error.apiId !== "UNKNOWN_TOPIC_OR_PARTITION";
       backlog.chunks.unshift(chunk);
-    } else if (!refusals.includes(error.apiId) || backlog.failure) {
+    } else if (!refusals.includes(error.apiId) || backlog.isInDoubt) {
       throw brokerFault(this.#options, error);
     } else if (chunk.length > 1) {
       const half = chunk.length >> 1;
       backlog.chunks.unshift(chunk.slice(0, half), chunk.slice(half));
     } else {
       const reason = `Kafka refused the message: ${wordsOf(error)}`;
-      settle(chunk[0]!.at, new ConveyorError(Code.InvalidArgument, reason));
+      settle(chunk[0]!, new ConveyorError(Code.InvalidArgument, reason));
     }
   }
+}
+
+function backlogsOf(
+  { count }: BatchView,
+  messages: OutgoingMessages,
+  { leaders }: Topic,
+  { settle }: SessionCall,
+): Backlog[] {
+  const backlogs = new Map<number, Backlog>();
+  for (let i = 0; i < count; i++) {
+    try {
+      const partition = messages.add(i, leaders.length);
+      const backlog = backlogs.get(partition);
+      if (backlog) backlog.chunks[0]!.push(i);
+      else backlogs.set(partition, { partition, chunks: [[i]] });
+    } catch (error) {
+      settle(i, encodingFault(error));
+    }
+  }
+  return [...backlogs.values()];
 }

@@ -1,6 +1,6 @@
 /** Writes records to a topic. A record is written when all in-sync replicas have it. */
-import type { SinkDriver } from "../../record_contract.ts";
-import { sessionSink } from "../session_sink.ts";
+import type { SinkDriver } from "../../contract.ts";
+import { sessionWriter } from "../../parts/session_writer.ts";
 import { IdempotentProducer } from "./idempotent_producer.ts";
 import type { SinkOptions } from "./definition.ts";
 import { checkTopic } from "./topic_client.ts";
@@ -9,9 +9,10 @@ export const driver: SinkDriver<SinkOptions> = {
   check: checkTopic,
   open: async (options) => {
     await checkTopic(options);
-    return sessionSink(
+    const cache = { expiresMs: 0 };
+    return sessionWriter(
       `Kafka at ${options.brokers.join(", ")}`,
-      () => new IdempotentProducer(options),
+      () => new IdempotentProducer(options, cache),
     );
   },
 };

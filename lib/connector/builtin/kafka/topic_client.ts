@@ -12,7 +12,11 @@ import {
   protocolErrors,
 } from "@platformatic/kafka";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import { kafkaConnectTimeoutMs, kafkaRequestTimeoutMs } from "../../limits.ts";
+import {
+  kafkaConnectTimeoutMs,
+  kafkaKeepAliveMs,
+  kafkaRequestTimeoutMs,
+} from "../../limits.ts";
 import { brokerFault, withErrorCodes, wordsOf } from "./broker_errors.ts";
 import type { TopicOptions } from "./definition.ts";
 
@@ -28,10 +32,11 @@ export interface Leader {
   readonly epoch: number;
 }
 
-/** Calls for the same broker must not overlap. */
+/** Has one connection to each broker. A broker answers the requests of a connection in order. */
 export class TopicClient {
   readonly #options: TopicOptions;
   readonly #connections = new Map<string, Connection>();
+  readonly #connecting = new Map<string, Promise<Connection>>();
   /** The brokers to ask, beginning with the broker that answered last. */
   #brokers: readonly string[];
   #isClosed = false;
@@ -98,16 +103,26 @@ export class TopicClient {
 
   async connectionTo(address: string): Promise<Connection> {
     if (this.#isClosed) throw new Error("the client is closed");
+    const connecting = this.#connecting.get(address);
+    if (connecting) return await connecting;
     const known = this.#connections.get(address);
     if (
       known?.isConnected() ||
       known?.status === ConnectionStatuses.REAUTHENTICATING
     ) return known;
     if (known) cut(known);
+    const opening = this.#connect(address)
+      .finally(() => this.#connecting.delete(address));
+    this.#connecting.set(address, opening);
+    return await opening;
+  }
+
+  async #connect(address: string): Promise<Connection> {
     const { tls, sasl } = this.#options;
     const connection = new Connection("conveyor", {
       connectTimeout: kafkaConnectTimeoutMs,
       requestTimeout: kafkaRequestTimeoutMs,
+      keepAlive: { initialDelay: kafkaKeepAliveMs },
       ...tls && { tls },
       ...sasl && { sasl: { ...sasl, lazyReauthentication: true } },
     });

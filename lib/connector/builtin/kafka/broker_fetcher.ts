@@ -1,0 +1,231 @@
+/**
+ * Fetches the partitions that one broker leads, on two connections. The long poll has the partitions
+ * that are at their end. No partition can join a poll that the broker holds, and the broker's work
+ * grows with the partitions of a poll. So the short poll has all others: partitions that are behind
+ * or busy, and partitions that have missed the start of the long poll.
+ */
+import { returnBytes } from "../../../base/byte_pool.ts";
+import { systemClock } from "../../../base/clock.ts";
+import { pause } from "../../../base/pause.ts";
+import {
+  kafkaBusyMsPerPartition,
+  kafkaLongPollMs,
+  kafkaPollMsPerPartition,
+  kafkaShortPollMs,
+} from "../../limits.ts";
+import type { ByteBudget } from "./byte_budget.ts";
+import type { TopicOptions } from "./definition.ts";
+import {
+  type Fetched,
+  type FetchFrom,
+  fetchPartitions,
+} from "./fetch_request.ts";
+import type { Position } from "./position.ts";
+import { TopicClient } from "./topic_client.ts";
+
+export interface FetcherParts {
+  readonly options: TopicOptions;
+  readonly address: string;
+  readonly topicId: string;
+  /** For the answers that are not finished. */
+  readonly budget: ByteBudget;
+  readonly fetchBytes: () => number;
+  /** The last subscription has ended, and the fetcher has closed its connections. */
+  readonly closed: () => void;
+}
+
+export interface Subscription {
+  /** The oldest answer that is not finished. No answer follows `missing` or `failed`. */
+  peek(): Fetched | undefined;
+  /** Frees the memory of that answer. */
+  finish(): void;
+  /** Idempotent. */
+  close(): void;
+}
+
+/** The state of a subscription. */
+interface Feed extends FetchFrom {
+  position: Position;
+  readonly answers: Fetched[];
+  readonly wake: () => void;
+  last: Fetched["kind"] | undefined;
+  isBehind: boolean;
+  isInLongPoll: boolean;
+  /** When messages last came, and when they came before that. */
+  lastMs: number;
+  previousMs: number;
+}
+
+interface Poll {
+  readonly client: TopicClient;
+  readonly waitMs: number;
+  isRunning: boolean;
+  startMs: number;
+}
+
+export class BrokerFetcher {
+  readonly #parts: FetcherParts;
+  readonly #long: Poll;
+  readonly #short: Poll;
+  /** A feed that gets messages moves to the end, so each has its turn at the start of a request. */
+  readonly #feeds = new Set<Feed>();
+  readonly #closing = new AbortController();
+  #isScheduled = false;
+
+  constructor(parts: FetcherParts) {
+    const poll = (waitMs: number): Poll => ({
+      client: new TopicClient(parts.options),
+      waitMs,
+      isRunning: false,
+      startMs: -Infinity,
+    });
+    this.#parts = parts;
+    this.#long = poll(kafkaLongPollMs);
+    this.#short = poll(kafkaShortPollMs);
+  }
+
+  /** Fetches a partition from a position on, and calls `wake` after each answer. */
+  subscribe(from: FetchFrom, wake: () => void): Subscription {
+    const feed: Feed = {
+      partition: from.partition,
+      leaderEpoch: from.leaderEpoch,
+      position: from.position,
+      answers: [],
+      wake,
+      last: undefined,
+      isBehind: true,
+      isInLongPoll: false,
+      lastMs: -Infinity,
+      previousMs: -Infinity,
+    };
+    this.#feeds.add(feed);
+    this.#schedule();
+    return {
+      peek: () => feed.answers[0],
+      finish: () => this.#finish(feed),
+      close: () => this.#remove(feed),
+    };
+  }
+
+  #finish({ answers }: Feed): void {
+    const answer = answers.shift();
+    if (answer?.kind === "messages") {
+      this.#parts.budget.free(answer.bytes.length);
+      returnBytes(answer.bytes);
+    }
+    this.#schedule();
+  }
+
+  #remove(feed: Feed): void {
+    if (!this.#feeds.delete(feed)) return;
+    while (feed.answers.length > 0) this.#finish(feed);
+    if (this.#feeds.size > 0) return;
+    this.#closing.abort();
+    this.#long.client.close();
+    this.#short.client.close();
+    this.#parts.budget.cancel(this.#startPolls);
+    this.#parts.closed();
+  }
+
+  /** Feeds that become ready together share a request. */
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    Promise.resolve().then(() => {
+      this.#isScheduled = false;
+      if (this.#feeds.size > 0) this.#parts.budget.whenFree(this.#startPolls);
+    });
+  }
+
+  readonly #startPolls = (): void => {
+    if (this.#long.isRunning && this.#short.isRunning) return;
+    // While memory is plentiful, the next fetch runs before the last answer is finished.
+    const answersMax = this.#parts.budget.isHalfFull ? 1 : 2;
+    const busyAfterMs = systemClock.monotonicMs() -
+      this.#feeds.size * kafkaBusyMsPerPartition;
+    const quiet: Feed[] = [], others: Feed[] = [];
+    for (const feed of this.#feeds) {
+      if (feed.isInLongPoll || feed.answers.length >= answersMax) continue;
+      if (hasEnded(feed)) continue;
+      feed.isInLongPoll = !this.#long.isRunning && !feed.isBehind &&
+        feed.previousMs < busyAfterMs;
+      (feed.isInLongPoll ? quiet : others).push(feed);
+    }
+    if (quiet.length > 0) this.#run(this.#long, quiet);
+    if (others.length > 0 && !this.#short.isRunning) {
+      this.#run(this.#short, others);
+    }
+  };
+
+  async #run(poll: Poll, feeds: readonly Feed[]): Promise<void> {
+    poll.isRunning = true;
+    const asked = feeds.map(({ partition, leaderEpoch, position }) => (
+      { partition, leaderEpoch, position }
+    ));
+    const answerFor = await this.#fetch(poll, asked);
+    feeds.forEach((feed, i) => {
+      if (poll === this.#long) feed.isInLongPoll = false;
+      const answer = answerFor(asked[i]!);
+      // A feed that moves to the long poll is in both polls for a moment. The first answer counts.
+      const isCurrent = feed.position === asked[i]!.position &&
+        this.#feeds.has(feed) && !hasEnded(feed);
+      if (answer && isCurrent) this.#accept(feed, answer);
+    });
+    poll.isRunning = false;
+    this.#schedule();
+  }
+
+  async #fetch(
+    poll: Poll,
+    asked: readonly FetchFrom[],
+  ): Promise<(from: FetchFrom) => Fetched | undefined> {
+    const { address, topicId, fetchBytes } = this.#parts;
+    const earlyMs = poll.startMs + asked.length * kafkaPollMsPerPartition -
+      systemClock.monotonicMs();
+    if (earlyMs >= 1) await pause(earlyMs, this.#closing.signal);
+    poll.startMs = systemClock.monotonicMs();
+    // A request names a partition once. A second read of the partition waits for its turn.
+    const sent = new Map<number, FetchFrom>();
+    for (const from of asked) {
+      if (!sent.has(from.partition)) sent.set(from.partition, from);
+    }
+    try {
+      const connection = await poll.client.connectionTo(address);
+      const answers = await fetchPartitions(connection, {
+        topicId,
+        waitMs: poll.waitMs,
+        bytesMax: fetchBytes(),
+        partitions: [...sent.values()],
+      });
+      return (from) =>
+        sent.get(from.partition) === from
+          ? answers.get(from.partition)
+          : undefined;
+    } catch (error) {
+      return () => ({ kind: "failed", error });
+    }
+  }
+
+  #accept(feed: Feed, answer: Fetched): void {
+    if (answer.kind === "messages") {
+      this.#parts.budget.add(answer.bytes.length);
+      feed.position = answer.next;
+      feed.isBehind = answer.next.offset < answer.endOffset;
+      feed.previousMs = feed.lastMs;
+      feed.lastMs = systemClock.monotonicMs();
+      this.#feeds.delete(feed);
+      this.#feeds.add(feed);
+    } else if (answer.kind === "nothing") {
+      feed.isBehind = feed.position.offset < answer.endOffset;
+      // Thousands of idle reads must not wake after each poll.
+      if (feed.isBehind || feed.last === "nothing") return;
+    }
+    feed.last = answer.kind;
+    feed.answers.push(answer);
+    feed.wake();
+  }
+}
+
+function hasEnded({ last }: Feed): boolean {
+  return last === "missing" || last === "failed";
+}

@@ -1,0 +1,53 @@
+/** The layout of Kafka's batches of messages, and the metadata names that the connector uses. */
+
+/** The positions of the fields of a batch. */
+export const batchAt = {
+  firstOffset: 0,
+  /** Counts the bytes from `leaderEpoch` on. */
+  length: 8,
+  leaderEpoch: 12,
+  version: 16,
+  /** Covers the bytes from `attributes` on. */
+  checksum: 17,
+  attributes: 21,
+  lastOffsetDelta: 23,
+  firstTime: 27,
+  latestTime: 35,
+  producerId: 43,
+  producerEpoch: 51,
+  firstSequence: 53,
+  count: 57,
+  messages: 61,
+} as const;
+
+export const batchVersion = 2;
+
+/** The bits of a batch's attributes. With `appendTime`, the broker has set the time. */
+export const attribute = {
+  compression: 7,
+  appendTime: 8,
+  transactional: 16,
+  control: 32,
+} as const;
+
+/** Metadata with this prefix is never read from a header or written to one. */
+export const ownPrefix = "kafka.";
+/** "true" if the message has no value, which deletes its key from a compacted topic. */
+export const tombstoneName = "kafka.tombstone";
+/** Metadata is text, so a header that is not UTF-8 gets this prefix and is encoded. */
+export const binaryPrefix = "kafka.base64.";
+
+/** Offsets and times are numbers, which are exact up to 2^53. */
+export function int64At(view: DataView, at: number): number {
+  return view.getInt32(at) * 2 ** 32 + view.getUint32(at + 4);
+}
+
+export function setInt64(view: DataView, at: number, value: number): void {
+  view.setInt32(at, Math.floor(value / 2 ** 32));
+  view.setUint32(at + 4, value >>> 0);
+}
+
+/** The position after the batch that begins at `at`. */
+export function batchEnd(view: DataView, at: number): number {
+  return at + batchAt.leaderEpoch + view.getUint32(at + batchAt.length);
+}

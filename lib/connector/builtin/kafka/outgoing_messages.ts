@@ -1,0 +1,190 @@
+/**
+ * The messages for the records of a batch, in one buffer. Each has its key, value and headers in
+ * Kafka's form. The fields before these depend on the other messages of the request.
+ */
+import { Buffer } from "node:buffer";
+import { cachedText, textIn } from "../../../../proto/text_cache.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
+import { msOf } from "../../../base/wire_time.ts";
+import type { BatchView, EntryVisitor } from "../../../data/batch_view.ts";
+import type { ByteWriter } from "../../../data/byte_writer.ts";
+import { fieldText } from "../../../data/field.ts";
+import type { SinkOptions } from "./definition.ts";
+import { binaryPrefix, ownPrefix, tombstoneName } from "./message_format.ts";
+
+/** A metadata name of the batch, and the positions of its latest entry. */
+interface Entry {
+  readonly kind: "text" | "binary" | "dropped";
+  readonly nameStart: number;
+  readonly nameEnd: number;
+  record: number;
+  valueStart: number;
+  valueEnd: number;
+}
+
+/** Sizes are zigzag varints, so a size is doubled. This byte is the size -1. */
+const nullSize = 1;
+/** The distance between two later times would not be exact. */
+const timeMsMax = 2 ** 52;
+const hexDigits = Buffer.from("0123456789abcdef");
+
+export class OutgoingMessages {
+  readonly out: ByteWriter;
+  /** By the index of the record: the range of its message in `out`, and its time. */
+  readonly starts: number[] = [];
+  readonly ends: number[] = [];
+  readonly timesMs: number[] = [];
+  readonly #batch: BatchView;
+  readonly #options: SinkOptions;
+  readonly #nowMs: number;
+  readonly #entries = new Map<string, Entry>();
+  /** The record that is being added, and its headers. */
+  #record = 0;
+  readonly #headers: Entry[] = [];
+  #headerCount = 0;
+
+  /** `nowMs` is the time of records without an event time. */
+  constructor(
+    batch: BatchView,
+    options: SinkOptions,
+    nowMs: number,
+    out: ByteWriter,
+  ) {
+    this.#batch = batch;
+    this.#options = options;
+    this.#nowMs = nowMs;
+    this.out = out;
+  }
+
+  /**
+   * Makes the message for record `i`, and returns its partition. Throws InvalidArgument if the
+   * option `key` cannot be read from the record.
+   */
+  add(i: number, partitions: number): number {
+    const { out } = this, batch = this.#batch;
+    this.timesMs[i] = this.#timeOf(i);
+    this.starts[i] = out.length;
+    const keySize = this.#writeKey(i);
+    // Keys go where Kafka's Java client puts them. Other records keep the order of their partition.
+    const hash = keySize > 0
+      ? murmur2(out.view, out.length - keySize, out.length) & 0x7fff_ffff
+      : batch.id(i).partition;
+    this.#record = i;
+    this.#headerCount = 0;
+    batch.eachEntry(i, this.#noteEntry);
+    const start = batch.payloads.starts[i]!, end = batch.payloads.ends[i]!;
+    if (start === end && this.#isTombstone()) out.byte(nullSize);
+    else this.#writePart(start, end);
+    this.#writeHeaders();
+    this.ends[i] = out.length;
+    return hash % partitions;
+  }
+
+  #timeOf(i: number): number {
+    const ms = msOf(this.#batch.eventTime(i)) ?? -1;
+    if (ms < timeMsMax) return ms >= 0 ? Math.floor(ms) : this.#nowMs;
+    throw new ConveyorError(
+      Code.InvalidArgument,
+      `The event time must be less than ${timeMsMax} ms, found ${ms}`,
+    );
+  }
+
+  /** Returns the size of the key. An empty key is written as no key. */
+  #writeKey(i: number): number {
+    const { key: field } = this.#options, { starts, ends } = this.#batch.keys;
+    const text = field && (fieldText(field(this.#batch, i)) ?? "");
+    const size = text === undefined
+      ? ends[i]! - starts[i]!
+      : Buffer.byteLength(text);
+    if (size === 0) this.out.byte(nullSize);
+    else if (text) this.out.varint(2 * size).text(text);
+    else this.#writePart(starts[i]!, ends[i]!);
+    return size;
+  }
+
+  /** A name that a record repeats gives one header, with the last value. */
+  readonly #noteEntry: EntryVisitor = (
+    nameStart,
+    nameEnd,
+    valueStart,
+    valueEnd,
+  ) => {
+    const name = cachedText(this.#batch.bytes, nameStart, nameEnd);
+    let entry = this.#entries.get(name);
+    if (!entry) {
+      const kind = this.#kindOf(name);
+      entry = { kind, nameStart, nameEnd, record: -1, valueStart, valueEnd };
+      this.#entries.set(name, entry);
+    }
+    if (entry.record !== this.#record && entry.kind !== "dropped") {
+      this.#headers[this.#headerCount++] = entry;
+    }
+    entry.record = this.#record;
+    entry.valueStart = valueStart;
+    entry.valueEnd = valueEnd;
+  };
+
+  #kindOf(name: string): Entry["kind"] {
+    if (name === this.#options.idempotency_header) return "dropped";
+    if (name.startsWith(binaryPrefix)) return "binary";
+    return name.startsWith(ownPrefix) ? "dropped" : "text";
+  }
+
+  #isTombstone(): boolean {
+    const entry = this.#entries.get(tombstoneName);
+    return entry?.record === this.#record && this.#valueOf(entry) === "true";
+  }
+
+  #writeHeaders(): void {
+    const { out } = this, { idempotency_header: name } = this.#options;
+    const hasId = name && !name.startsWith(ownPrefix);
+    out.varint(2 * (this.#headerCount + (hasId ? 1 : 0)));
+    for (let n = 0; n < this.#headerCount; n++) {
+      const entry = this.#headers[n]!;
+      if (entry.kind === "text") {
+        this.#writePart(entry.nameStart, entry.nameEnd);
+        this.#writePart(entry.valueStart, entry.valueEnd);
+      } else {
+        const value = Buffer.from(this.#valueOf(entry), "base64");
+        this.#writePart(entry.nameStart + binaryPrefix.length, entry.nameEnd);
+        out.varint(2 * value.length).raw(value);
+      }
+    }
+    if (!hasId) return;
+    const id = this.#batch.idempotencyKey(this.#record);
+    out.varint(2 * Buffer.byteLength(name)).text(name).varint(4 * id.length);
+    const bytes = out.reserve(2 * id.length);
+    for (let n = 0, at = out.length; n < id.length; n++) {
+      bytes[at++] = hexDigits[id[n]! >> 4]!;
+      bytes[at++] = hexDigits[id[n]! & 15]!;
+    }
+    out.length += 2 * id.length;
+  }
+
+  #valueOf({ valueStart, valueEnd }: Entry): string {
+    return textIn(this.#batch.bytes, valueStart, valueEnd);
+  }
+
+  #writePart(start: number, end: number): void {
+    this.out.varint(2 * (end - start)).range(this.#batch.view, start, end);
+  }
+}
+
+/** MurmurHash2 with Kafka's seed. The library computes it with bigints, which takes microseconds. */
+function murmur2(view: DataView, start: number, end: number): number {
+  const factor = 0x5bd1_e995;
+  let hash = 0x9747_b28c ^ end - start;
+  let at = start;
+  for (; at + 4 <= end; at += 4) {
+    const word = Math.imul(view.getInt32(at, true), factor);
+    hash = Math.imul(hash, factor) ^ Math.imul(word ^ word >>> 24, factor);
+  }
+  if (at < end) {
+    for (let shift = 0; at < end; shift += 8) {
+      hash ^= view.getUint8(at++) << shift;
+    }
+    hash = Math.imul(hash, factor);
+  }
+  hash = Math.imul(hash ^ hash >>> 13, factor);
+  return hash ^ hash >>> 15;
+}

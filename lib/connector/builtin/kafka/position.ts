@@ -1,0 +1,39 @@
+/** A position in a partition, and its form as a cursor. */
+import { batchAt, int64At } from "./message_format.ts";
+
+export interface Position {
+  /** The next offset to read. */
+  readonly offset: number;
+  /**
+   * The leader epoch of the message before it, or -1. A broker that has lost messages uses their
+   * offsets again, but with a higher epoch.
+   */
+  readonly epoch: number;
+}
+
+/** `origin` names the topic by its id, and the partition. */
+export function cursorOf(origin: string, { epoch, offset }: Position): string {
+  return cursorStart(origin, epoch) + offset;
+}
+
+/** The part of a cursor before its offset. */
+export function cursorStart(origin: string, epoch: number): string {
+  return `${origin}@${epoch}:`;
+}
+
+/** Undefined if the cursor has another origin. */
+export function positionOf(origin: string, cursor = ""): Position | undefined {
+  const [, from, epoch, offset] = /^(.*)@(-?\d+):(\d+)$/.exec(cursor) ?? [];
+  return from === origin
+    ? { epoch: Number(epoch), offset: Number(offset) }
+    : undefined;
+}
+
+/** The position after the batch at `at`. Compaction removes messages, but keeps this position. */
+export function positionAfter(view: DataView, at: number): Position {
+  return {
+    epoch: view.getInt32(at + batchAt.leaderEpoch),
+    offset: int64At(view, at + batchAt.firstOffset) +
+      view.getInt32(at + batchAt.lastOffsetDelta) + 1,
+  };
+}

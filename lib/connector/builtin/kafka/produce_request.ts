@@ -1,0 +1,129 @@
+/**
+ * The request Produce, version 9, which waits for all in-sync replicas. The library's own request
+ * makes a buffer for each field of each message. This request writes all batches into one buffer.
+ */
+import {
+  compressionsAlgorithms,
+  type Connection,
+  createAPI,
+  ProduceAcks,
+  produceV9,
+  Writer,
+} from "@platformatic/kafka";
+import { varintSize } from "../../../../proto/wire_writer.ts";
+import { crc32c } from "../../../base/crc32c.ts";
+import type { ByteWriter } from "../../../data/byte_writer.ts";
+import { kafkaRequestTimeoutMs } from "../../limits.ts";
+import { bufferOf } from "../../parts/node_buffer.ts";
+import { withErrorCodes } from "./broker_errors.ts";
+import type { SinkOptions } from "./definition.ts";
+import { batchAt, batchVersion, setInt64 } from "./message_format.ts";
+import type { OutgoingMessages } from "./outgoing_messages.ts";
+
+export interface ProduceRequest {
+  readonly options: Pick<SinkOptions, "topic" | "compression">;
+  readonly identity: Identity;
+  readonly messages: OutgoingMessages;
+  readonly chunks: readonly Chunk[];
+}
+
+export interface Identity {
+  readonly producerId: bigint;
+  readonly producerEpoch: number;
+}
+
+/** The messages that become one batch of a partition. */
+export interface Chunk {
+  readonly partition: number;
+  readonly firstSequence: number;
+  readonly records: readonly number[];
+}
+
+/** Writes the request to the empty `out`, and resolves with the answer for each chunk. */
+export async function produce(
+  connection: Connection,
+  request: ProduceRequest,
+  out: ByteWriter,
+): Promise<readonly produceV9.ProduceResponsePartition[]> {
+  const { options: { topic, compression }, messages, chunks } = request;
+  // A length is written as one more than it is. A zero means no transaction, or no tagged fields.
+  writeInteger(out.byte(0), 2, ProduceAcks.ALL);
+  writeInteger(out, 4, kafkaRequestTimeoutMs);
+  out.byte(2).varint(topic.length + 1).text(topic).varint(chunks.length + 1);
+  for (const chunk of chunks) {
+    writeInteger(out, 4, chunk.partition);
+    const start = out.byte(0).length;
+    out.reserve(batchAt.messages);
+    const body = out.length += batchAt.messages;
+    const latestMs = writeMessages(out, messages, chunk.records);
+    if (compression !== "none") {
+      const codec = compressionsAlgorithms[compression];
+      const pack = "compress" in codec ? codec.compress : codec.compressSync;
+      const packed = await pack(bufferOf(out.written.subarray(body)));
+      out.length = body;
+      out.raw(packed);
+    }
+    writeHead(out, start, request, chunk, latestMs);
+    // The zero after the batch also adds the one to its length.
+    out.byte(0).close(start);
+  }
+  const answer = api.async(connection, out.byte(0).byte(0).written);
+  return (await withErrorCodes(answer)).responses[0]!.partitionResponses;
+}
+
+const api = createAPI<[Uint8Array], produceV9.ProduceResponse>(
+  produceV9.api.key,
+  produceV9.api.version,
+  (bytes) => Writer.create().append(bufferOf(bytes)),
+  produceV9.parseResponse,
+);
+
+/** Returns the latest time of the messages. */
+function writeMessages(
+  out: ByteWriter,
+  { out: { view }, starts, ends, timesMs }: OutgoingMessages,
+  records: readonly number[],
+): number {
+  const firstMs = timesMs[records[0]!]!;
+  let latestMs = firstMs;
+  for (let n = 0; n < records.length; n++) {
+    const i = records[n]!, start = starts[i]!, end = ends[i]!, ms = timesMs[i]!;
+    if (ms > latestMs) latestMs = ms;
+    // All numbers are zigzag varints.
+    const time = 2 * Math.abs(ms - firstMs) - (ms < firstMs ? 1 : 0);
+    let size = 2 + varintSize(2 * n) + end - start;
+    for (let limit = 128; time >= limit; limit *= 128) size++;
+    out.varint(2 * size).byte(0).varint(time).varint(2 * n)
+      .range(view, start, end);
+  }
+  return latestMs;
+}
+
+/** Fills the fields of the batch that lies between `at` and the end of `out`. */
+function writeHead(
+  { bytes, view, length }: ByteWriter,
+  at: number,
+  { options, identity, messages }: ProduceRequest,
+  { firstSequence, records }: Chunk,
+  latestMs: number,
+): void {
+  const { bitmask } = compressionsAlgorithms[options.compression];
+  setInt64(view, at + batchAt.firstOffset, 0);
+  view.setInt32(at + batchAt.length, length - at - batchAt.leaderEpoch);
+  view.setInt32(at + batchAt.leaderEpoch, 0);
+  view.setInt8(at + batchAt.version, batchVersion);
+  view.setInt16(at + batchAt.attributes, bitmask);
+  view.setInt32(at + batchAt.lastOffsetDelta, records.length - 1);
+  setInt64(view, at + batchAt.firstTime, messages.timesMs[records[0]!]!);
+  setInt64(view, at + batchAt.latestTime, latestMs);
+  view.setBigInt64(at + batchAt.producerId, identity.producerId);
+  view.setInt16(at + batchAt.producerEpoch, identity.producerEpoch);
+  view.setInt32(at + batchAt.firstSequence, firstSequence);
+  view.setInt32(at + batchAt.count, records.length);
+  const checked = bytes.subarray(at + batchAt.attributes, length);
+  view.setUint32(at + batchAt.checksum, crc32c(checked));
+}
+
+function writeInteger(out: ByteWriter, size: number, value: number): void {
+  for (let left = size - 1; left >= 0; left--) out.byte(value >> 8 * left);
+}
