@@ -15,8 +15,9 @@ import {
   isEncoding,
   type ReadOptions,
 } from "../../lib/formats/format.ts";
+import { RowList } from "../../lib/formats/row_list.ts";
 import { RowReader } from "../../lib/formats/row_reader.ts";
-import { rowsOfWholeFile } from "../../lib/formats/whole_file.ts";
+import { readWholeFile } from "../../lib/formats/whole_file.ts";
 import {
   fieldNamed,
   fieldText,
@@ -63,7 +64,7 @@ export interface InputRecord {
 interface InputRow {
   readonly end: { readonly line: number };
   readonly payload: Uint8Array;
-  readonly fault?: string;
+  readonly fault?: string | undefined;
 }
 
 /**
@@ -87,7 +88,7 @@ export function readRecords(
   return recordsOf(
     format === "whole"
       ? oneRow(chunks)
-      : rowsOf(chunks, new RowReader(format as Format, options)),
+      : rowsOf(chunks, format as Format, options),
     recordMaker(flags),
     path === "-" ? "standard input" : `"${path}"`,
   );
@@ -128,15 +129,18 @@ function withFlagNames(fault: string): string {
   );
 }
 
-function rowsOf(
+async function* rowsOf(
   chunks: AsyncIterable<Uint8Array>,
-  reader: RowReader,
-): AsyncIterable<readonly InputRow[]> {
+  format: Format,
+  options: ReadOptions,
+): AsyncGenerator<readonly InputRow[]> {
   const iterator = chunks[Symbol.asyncIterator]();
-  return rowsOfWholeFile(
-    reader,
+  const rows = new RowList();
+  const steps = readWholeFile(
+    new RowReader(format, options, rows),
     async () => (await iterator.next()).value ?? new Uint8Array(0),
   );
+  for await (const _ of steps) yield rows.take();
 }
 
 async function* oneRow(

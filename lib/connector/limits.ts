@@ -135,6 +135,14 @@ export const cursorLagRecordsMax = 100_000;
 export const deliveredRecordsMax = 100_000;
 export const deliveredBytesMax = 64 * 1024 * 1024;
 
+/** Bytes that a `file` source reads from the disk at a time. */
+export const fileReadBytes = 512 * 1024;
+/** Files that a `file` source looks at in a row. Then the other stages of its Worker get a turn. */
+export const filesPerTurn = 200;
+/** Bytes that a `file` sink copies into the system's cache itself. Another thread writes more. */
+export const directWriteBytesMax = 64 * 1024;
+/** Longest pause between two attempts to lock a file. The attempts end with the write's timeout. */
+export const fileLockPollMsMax = 8;
 /** Files that a `file` source keeps open. With more, the source waits and says why. */
 export const openFilesMax = 4_000;
 /** Time between checks for new files and lines. It grows with the files, as the work does. */
@@ -157,10 +165,14 @@ export const requestBytes = 4 * 1024 * 1024;
 export const requestBytesMax = 32 * 1024 * 1024;
 /** Bytes of all open requests to an `http` source. Further requests get status 429. */
 export const openRequestBytesMax = 128 * 1024 * 1024;
+/** Declared bytes of a body that is read in one piece. A larger body is counted as it arrives. */
+export const smallBodyBytesMax = 32 * 1024;
 /** Time for the body of a request to arrive. Then the request gets status 408. */
 export const requestBodyMs = 30_000;
 /** Time for the last answers of an `http` source that stops. Then its connections are cut. */
 export const lastAnswersMs = 1_000;
+/** Time for the runtime to send an answer that is ready, before the connections are cut. */
+export const answerSendMs = 10;
 /** Bytes of an object that are fetched at a time. */
 export const objectRangeBytes = 4 * 1024 * 1024;
 /** Unread objects that are kept from a listing. The next listing finds the newer ones. */

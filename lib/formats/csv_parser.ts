@@ -3,22 +3,27 @@
  * malformed, only its first line is unreadable, and the others are read again. So a stray quote does
  * not swallow the rows after it.
  */
-import { Buffer } from "node:buffer";
 import { quote } from "../base/errors.ts";
-import { csvNameCharsMax, csvRowLinesMax, lineBytesMax } from "./limits.ts";
-import type { Line } from "./line_splitter.ts";
+import { ByteWriter } from "../data/byte_writer.ts";
+import { type RowForm, writeUsualRow } from "./csv_row.ts";
 import type { ReadOptions } from "./format.ts";
-import { type Row, type RowParser, unreadableRow } from "./row.ts";
+import { csvNameCharsMax, csvRowLinesMax, lineBytesMax } from "./limits.ts";
+import type { Line, LineParser, Refuse } from "./line.ts";
+import type { RowOutput } from "./row.ts";
+import { trimmedStart } from "./white_space.ts";
 
 const openQuote = "has a quote that is not closed";
 
-export class CsvParser implements RowParser {
+export class CsvParser implements LineParser {
+  readonly #out: RowOutput;
+  readonly #refuseLine: Refuse;
   #delimiter: string | undefined;
   /** True if the header has a space after each delimiter. Then such spaces are no part of a value. */
   #isSpaced = false;
   #names: readonly string[] | undefined;
   /** Each name as the start of a JSON member. */
   #members: readonly string[] = [];
+  #form: RowForm | undefined;
   /** If the header is unreadable, so are all rows. No row may take its place. */
   #headerFault: string | undefined;
   /** The lines and the fields of the unfinished row, and the text of its open quote. */
@@ -26,7 +31,13 @@ export class CsvParser implements RowParser {
   #fields: string[] = [];
   #quoted: string | undefined;
 
-  constructor({ delimiter, columns }: ReadOptions) {
+  constructor(
+    out: RowOutput,
+    refuse: Refuse,
+    { delimiter, columns }: ReadOptions,
+  ) {
+    this.#out = out;
+    this.#refuseLine = refuse;
     this.#delimiter = delimiter ?? (columns && ",");
     if (columns) this.#setNames(columns);
   }
@@ -39,29 +50,48 @@ export class CsvParser implements RowParser {
     return this.#lines.length > 0;
   }
 
-  add(line: Line, rows: Row[]): void {
-    if (!this.hasUnfinishedRow && this.#skips(line)) return;
-    this.#lines.push(line);
+  add(line: Line): void {
+    if (!this.hasUnfinishedRow && (this.#skips(line) || this.#addUsual(line))) {
+      return;
+    }
+    const lines = this.#lines;
+    lines.push(line);
     const fault = this.#headerFault ?? this.#split(line) ??
-      (this.#quoted === undefined ? this.#endRow(line, rows) : undefined);
-    if (fault !== undefined) this.#refuse(fault, rows);
+      (this.#quoted === undefined ? this.#endRow(line) : undefined);
+    if (fault !== undefined) this.#refuse(fault);
+    else if (this.hasUnfinishedRow) lines[lines.length - 1] = line.copy();
   }
 
-  finish(rows: Row[]): void {
-    while (this.hasUnfinishedRow) this.#refuse(openQuote, rows);
+  finish(): void {
+    while (this.hasUnfinishedRow) this.#refuse(openQuote);
   }
 
   /** Skips blank lines, and the line in which Excel names the delimiter. */
-  #skips({ text, fault }: Line): boolean {
-    if (fault !== undefined) return false;
-    if (!this.needsHeader) return text.trim() === "";
+  #skips(line: Line): boolean {
+    if (line.fault !== undefined) return false;
+    const { view, start, end } = line.text;
+    if (!this.needsHeader) return trimmedStart(view, start, end) === end;
+    const text = line.toString();
     const named = /^sep=(.)$/i.exec(text)?.[1];
     this.#delimiter ??= named;
     return named !== undefined || /^[\s,;]*$/.test(text);
   }
 
+  /** Returns false if the line must be read as a text. */
+  #addUsual(line: Line): boolean {
+    if (this.#form === undefined || line.fault !== undefined) return false;
+    const { payload } = this.#out;
+    const before = payload.length;
+    const isUsual = writeUsualRow(line.text, this.#form, payload);
+    if (isUsual) this.#out.endRow(line);
+    else payload.length = before;
+    return isUsual;
+  }
+
   /** Adds the fields of a line to the row. Returns a fault. */
-  #split({ text, ending, byte }: Line): string | undefined {
+  #split(line: Line): string | undefined {
+    const { ending, byte } = line;
+    const text = line.toString();
     for (let at = 0; at <= text.length;) {
       if (this.#quoted === undefined) {
         let first = at;
@@ -108,9 +138,9 @@ export class CsvParser implements RowParser {
   }
 
   /** Takes the fields as the header or as a row. Returns a fault. */
-  #endRow(end: Line, rows: Row[]): string | undefined {
+  #endRow(end: Line): string | undefined {
     const fault = this.#lines.find(({ fault }) => fault)?.fault ??
-      (this.#names ? this.#addRow(this.#names, end, rows) : this.#setHeader());
+      (this.#names ? this.#addRow(this.#names, end) : this.#setHeader());
     if (fault === undefined) this.#clear();
     return fault;
   }
@@ -126,11 +156,7 @@ export class CsvParser implements RowParser {
     return undefined;
   }
 
-  #addRow(
-    names: readonly string[],
-    end: Line,
-    rows: Row[],
-  ): string | undefined {
+  #addRow(names: readonly string[], end: Line): string | undefined {
     const fields = this.#fields;
     if (fields.length > 1 && fields.every((field) => field === "")) return;
     if (fields.length < names.length) {
@@ -147,7 +173,8 @@ export class CsvParser implements RowParser {
         return `has a field ${at + 1} without a name ${headerHint(names)}`;
       }
     }
-    rows.push({ end, payload: Buffer.from(`{${json}}`) });
+    this.#out.payload.text(`{${json}}`);
+    this.#out.endRow(end);
     return undefined;
   }
 
@@ -161,14 +188,28 @@ export class CsvParser implements RowParser {
     });
     this.#names = names;
     this.#members = [...taken].map((name) => `${JSON.stringify(name)}:`);
+    const delimiter = this.#delimiter!.charCodeAt(0);
+    if (delimiter > 127 || this.#delimiter === '"') return;
+    const json = new ByteWriter();
+    const columns = this.#members.map((member, at) => ({
+      from: json.length,
+      to: json.text(`${member}"`).length,
+      isNamed: names[at] !== "",
+    }));
+    this.#form = {
+      delimiter,
+      isSpaced: this.#isSpaced,
+      members: json.view,
+      columns,
+    };
   }
 
-  #refuse(fault: string, rows: Row[]): void {
+  #refuse(fault: string): void {
     const [first, ...others] = this.#lines;
     if (this.needsHeader) this.#headerFault = `follows a header that ${fault}`;
-    rows.push(unreadableRow(first!, fault));
+    this.#refuseLine(first!, fault);
     this.#clear();
-    for (const line of others) this.add(line, rows);
+    for (const line of others) this.add(line);
   }
 
   #clear(): void {

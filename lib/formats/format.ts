@@ -24,6 +24,9 @@ export interface WriteOptions {
 /** The type of a record that holds a line which could not be read. `metadata.error` says why. */
 export const unreadableType = "conveyor.unreadable";
 
+/** The rest of a file can never be read. */
+export class DamagedFile extends Error {}
+
 export const mediaTypes: Readonly<Record<Format, string>> = {
   jsonl: "application/x-ndjson",
   csv: "text/csv",

@@ -11,3 +11,6 @@ export const csvRowLinesMax = 1_000;
 export const csvNameCharsMax = 1_024;
 /** Bytes of a file or an object that are split into records at a time. */
 export const readChunkBytes = 64 * 1024;
+/** Rows, and bytes of their payloads, that are passed on together. More go into the next batch. */
+export const outputRows = 2_000;
+export const outputBytes = 512 * 1024;

@@ -1,29 +1,12 @@
 /**
  * Splits bytes into lines that end with LF, CRLF or CR. It splits before it decodes, so each line
- * has an exact byte position, and invalid bytes cost only their own line.
+ * has an exact byte position, and invalid bytes cost only their own line. Valid UTF-8 is not decoded.
  */
+import { Buffer, isUtf8 } from "node:buffer";
+import { ByteWriter, viewOf } from "../data/byte_writer.ts";
 import { lineBytesMax } from "./limits.ts";
-import { joined } from "../connector/parts/node_buffer.ts";
-
-/** A position between two lines: the bytes and the lines before it. */
-export interface Position {
-  readonly byte: number;
-  readonly line: number;
-}
-
-export const beginning: Position = { byte: 0, line: 0 };
-
-/** A line, with the position after it. */
-export interface Line extends Position {
-  /** The position of the first byte. */
-  readonly start: number;
-  /** The bytes without the line end. Of a line that is too long, only the first ones. */
-  readonly bytes: Uint8Array;
-  readonly text: string;
-  readonly ending: string;
-  /** Why `text` is not exact. */
-  readonly fault: string | undefined;
-}
+import { bytesIn, Line } from "./line.ts";
+import type { ByteRange, Position } from "./row.ts";
 
 const lf = 10;
 const cr = 13;
@@ -31,23 +14,30 @@ const none: Uint8Array = new Uint8Array(0);
 
 export class LineSplitter {
   readonly #label: string | undefined;
+  readonly #take: (line: Line) => boolean;
+  readonly #line: Line = new Line();
   #decoder: TextDecoder | undefined;
-  /** The scanned part of the unfinished line. */
-  #parts: Uint8Array[] = [];
+  /** The scanned part of the unfinished line, up to the limit, and its whole length. */
+  #part: ByteWriter | undefined;
   #partBytes = 0;
   /** Bytes whose meaning depends on the next ones: a CR, or half of a UTF-16 unit. */
   #undecided = none;
-  #byte = 0;
-  #line = 0;
+  /** The UTF-8 of a line that was decoded. */
+  #decoded: ByteWriter | undefined;
 
-  /** A byte order mark overrides `encoding`. */
-  constructor(encoding: string | undefined) {
+  /** A byte order mark overrides `encoding`. `take` gets each line, and returns false for a pause. */
+  constructor(encoding: string | undefined, take: (line: Line) => boolean) {
     this.#label = encoding;
+    this.#take = take;
   }
 
   /** The position of the byte that `push` expects next. */
   get nextByte(): number {
-    return this.#byte + this.#undecided.length;
+    return this.#line.byte + this.#partBytes + this.#undecided.length;
+  }
+
+  get lineCount(): number {
+    return this.#line.line;
   }
 
   get hasUnfinishedLine(): boolean {
@@ -56,78 +46,183 @@ export class LineSplitter {
 
   /** Continues at another position, with the same encoding. */
   jump({ byte, line }: Position): void {
-    this.#parts = [];
+    this.#part = undefined;
     this.#partBytes = 0;
     this.#undecided = none;
-    this.#byte = byte;
-    this.#line = line;
+    this.#line.byte = byte;
+    this.#line.line = line;
   }
 
-  /** Returns the lines that `chunk` completes. If `isLast`, the last one needs no line end. */
-  push(chunk: Uint8Array, isLast: boolean): Line[] {
-    const bytes = joined([this.#undecided, chunk]);
-    this.#undecided = bytes;
-    if (!this.#decoder && bytes.length < (isLast ? 1 : 2)) return [];
-    const { encoding } = this.#decoder ??= new TextDecoder(
-      encodingOf(bytes, this.#label),
-      { fatal: true },
-    );
+  /** Passes on the lines that `chunk` completes. If `isLast`, the last one needs no line end. */
+  push(chunk: Uint8Array, isLast: boolean): void {
+    const held = this.#undecided;
+    const bytes = held.length > 0 ? Buffer.concat([held, chunk]) : chunk;
+    if (!this.#decoder && bytes.length < (isLast ? 1 : 2)) {
+      this.#undecided = new Uint8Array(bytes);
+      return;
+    }
+    this.#decoder ??= new TextDecoder(encodingOf(bytes, this.#label), {
+      fatal: true,
+    });
+    this.#undecided = this.#split(bytes, this.#decoder.encoding, isLast);
+    this.#decoded = undefined;
+    this.#line.clear();
+  }
+
+  /** Returns the undecided bytes. */
+  #split(bytes: Uint8Array, encoding: string, isLast: boolean): Uint8Array {
+    const view = viewOf(bytes);
     const width = encoding.startsWith("utf-16") ? 2 : 1;
-    const low = encoding === "utf-16be" ? 1 : 0;
-    const unitAt = (at: number): number =>
-      width === 1 ? bytes[at]! : bytes[at + low]! | bytes[at + 1 - low]! << 8;
-    const lines: Line[] = [];
+    const isLittle = encoding === "utf-16le";
+    const end = bytes.length - bytes.length % width;
+    const isValid = encoding === "utf-8" &&
+      isUtf8(wholeLines(bytes, this.#partBytes > 0));
     let start = 0;
     let at = 0;
-    for (; at + width <= bytes.length; at += width) {
-      const unit = unitAt(at);
-      if (unit !== lf && unit !== cr) continue;
-      const hasNext = at + 2 * width <= bytes.length;
-      if (unit === cr && !hasNext && !isLast) break;
-      const isPair = unit === cr && hasNext && unitAt(at + width) === lf;
-      this.#add(bytes.subarray(start, at));
-      lines.push(this.#end(isPair ? "\r\n" : unit === cr ? "\r" : "\n", width));
-      if (isPair) at += width;
-      start = at + width;
+    for (;;) {
+      at = width === 1
+        ? lineEnd(view, start, end)
+        : wideLineEnd(view, start, end, isLittle);
+      if (at === end) break;
+      let ending = "\n";
+      if (unitAt(view, at, width, isLittle) === cr) {
+        const hasNext = at + width < end;
+        if (!hasNext && !isLast) break;
+        const isPair = hasNext &&
+          unitAt(view, at + width, width, isLittle) === lf;
+        ending = isPair ? "\r\n" : "\r";
+      }
+      const line = this.#end(view, start, at, ending, width, isValid);
+      start = at + ending.length * width;
+      // The caller does not send the undecided bytes again.
+      if (!this.#take(line) && start >= this.#undecided.length) return none;
     }
     if (isLast) at = bytes.length;
-    this.#add(bytes.slice(start, at));
-    this.#undecided = bytes.slice(at);
-    if (isLast && this.#partBytes > 0) lines.push(this.#end("", width));
-    return lines;
-  }
-
-  #add(bytes: Uint8Array): void {
-    if (bytes.length > 0 && this.#partBytes < lineBytesMax) {
-      this.#parts.push(bytes);
+    if (at > start) this.#keep(view, start, at);
+    if (isLast && this.#partBytes > 0) {
+      this.#take(this.#end(view, at, at, "", width, false));
     }
-    this.#partBytes += bytes.length;
-    this.#byte += bytes.length;
+    return at < bytes.length ? new Uint8Array(bytes.subarray(at)) : none;
   }
 
-  #end(ending: string, width: number): Line {
-    const start = this.#byte - this.#partBytes;
-    let bytes = joined(this.#parts);
-    let text = "";
-    let fault: string | undefined;
-    if (this.#partBytes > lineBytesMax) {
-      bytes = bytes.subarray(0, lineBytesMax);
-      fault =
-        `must have at most ${lineBytesMax} bytes, found ${this.#partBytes}`;
+  #keep(view: DataView, start: number, end: number): ByteWriter {
+    const part = this.#part ??= new ByteWriter();
+    this.#partBytes += end - start;
+    const room = lineBytesMax - part.length;
+    return part.range(view, start, Math.min(end, start + room));
+  }
+
+  /** Ends the present line with this range. `isValid` says that the range is UTF-8. */
+  #end(
+    view: DataView,
+    start: number,
+    end: number,
+    ending: string,
+    width: number,
+    isValid: boolean,
+  ): Line {
+    const line = this.#line;
+    const size = this.#partBytes + end - start;
+    line.start = line.byte;
+    line.byte += size + ending.length * width;
+    line.line++;
+    line.ending = ending;
+    line.fault = undefined;
+    if (this.#partBytes > 0) {
+      const part = this.#keep(view, start, end);
+      this.#part = undefined;
+      this.#partBytes = 0;
+      point(line.raw, part.view, 0, part.length);
+      isValid &&= size <= lineBytesMax && isUtf8(part.written);
+    } else point(line.raw, view, start, end);
+    const { raw, text } = line;
+    if (isValid) point(text, raw.view, afterMark(raw), raw.end);
+    else this.#decode(line, size);
+    return line;
+  }
+
+  #decode(line: Line, size: number): void {
+    const decoded = this.#decoded ??= new ByteWriter();
+    decoded.length = 0;
+    if (size > lineBytesMax) {
+      line.fault = `must have at most ${lineBytesMax} bytes, found ${size}`;
     } else {
       try {
-        text = this.#decoder!.decode(bytes);
+        decoded.text(this.#decoder!.decode(bytesIn(line.raw)));
       } catch {
         const { encoding } = this.#decoder!;
-        text = new TextDecoder(encoding).decode(bytes);
-        fault = `is not valid ${encoding}; set "encoding"`;
+        decoded.text(new TextDecoder(encoding).decode(bytesIn(line.raw)));
+        line.fault = `is not valid ${encoding}; set "encoding"`;
       }
     }
-    this.#parts = [];
-    this.#partBytes = 0;
-    const byte = this.#byte += ending.length * width;
-    return { byte, line: ++this.#line, start, bytes, text, ending, fault };
+    point(line.text, decoded.view, 0, decoded.length);
   }
+}
+
+function point(
+  range: ByteRange,
+  view: DataView,
+  start: number,
+  end: number,
+): void {
+  range.view = view;
+  range.start = start;
+  range.end = end;
+}
+
+/** Files that were joined have a byte order mark in a later line. */
+function afterMark({ view, start, end }: ByteRange): number {
+  const hasMark = end - start >= 3 && view.getUint16(start) === 0xefbb &&
+    view.getUint8(start + 2) === 0xbf;
+  return hasMark ? start + 3 : start;
+}
+
+/** A part of a chunk that has all its whole lines, and no character that its borders have cut. */
+function wholeLines(bytes: Uint8Array, startsInLine: boolean): Uint8Array {
+  let start = 0;
+  let end = bytes.length;
+  while (end > 0 && bytes[end - 1]! >= 0x80) end--;
+  while (startsInLine && start < end && bytes[start]! >= 0x80) start++;
+  return bytes.subarray(start, end);
+}
+
+/** The position of the next LF or CR, or `end`. */
+function lineEnd(view: DataView, start: number, end: number): number {
+  for (let at = start; at < end;) {
+    // Skips eight bytes at a time if none of them is below 14.
+    for (const last = end - 8; at <= last; at += 8) {
+      const a = view.getInt32(at, true);
+      const b = view.getInt32(at + 4, true);
+      if ((a - 0x0e0e0e0e & ~a | b - 0x0e0e0e0e & ~b) & 0x80808080) break;
+    }
+    for (const stop = Math.min(at + 8, end); at < stop; at++) {
+      const byte = view.getUint8(at);
+      if (byte === lf || byte === cr) return at;
+    }
+  }
+  return end;
+}
+
+function wideLineEnd(
+  view: DataView,
+  start: number,
+  end: number,
+  isLittle: boolean,
+): number {
+  for (let at = start; at < end; at += 2) {
+    const unit = view.getUint16(at, isLittle);
+    if (unit === lf || unit === cr) return at;
+  }
+  return end;
+}
+
+function unitAt(
+  view: DataView,
+  at: number,
+  width: number,
+  isLittle: boolean,
+): number {
+  return width === 1 ? view.getUint8(at) : view.getUint16(at, isLittle);
 }
 
 function encodingOf(bytes: Uint8Array, label: string | undefined): string {

@@ -1,27 +1,35 @@
-/** The rows that readers make of lines. A line that cannot be read is a row with a fault. */
-import type { Line } from "./line_splitter.ts";
+/**
+ * How a reader passes on its rows. It appends each payload to the bytes of its output, so a row needs
+ * no object. Nothing here depends on how a format separates its rows.
+ */
+import type { ByteWriter } from "../data/byte_writer.ts";
 
-/** The type of a record that holds a line which could not be read. `metadata.error` says why. */
-export const unreadableType = "conveyor.unreadable";
-
-export interface Row {
-  /** The last line of the row. Reading continues after it. */
-  readonly end: Line;
-  /** UTF-8, or the original bytes if the row has a fault. */
-  readonly payload: Uint8Array;
-  readonly fault?: string;
+/** A position between two rows: the bytes and the lines before it. */
+export interface Position {
+  readonly byte: number;
+  readonly line: number;
 }
 
-/** Makes rows of the lines of one format. */
-export interface RowParser {
-  /** True until the parser has the header, which it also needs to continue in the middle. */
-  readonly needsHeader?: boolean;
-  readonly hasUnfinishedRow?: boolean;
-  add(line: Line, rows: Row[]): void;
-  /** Gives up waiting for the rest of an unfinished row. */
-  finish?(rows: Row[]): void;
+export const beginning: Position = { byte: 0, line: 0 };
+
+export interface ByteRange {
+  view: DataView;
+  start: number;
+  end: number;
 }
 
-export function unreadableRow(end: Line, fault: string): Row {
-  return { end, payload: end.bytes, fault: `line ${end.line} ${fault}` };
+/** The last line of a row, and the position after it. The reader reuses the object and its bytes. */
+export interface RowEnd extends Position {
+  /** The position of the line's first byte. No other row of the input has the same. */
+  readonly start: number;
+  /** The original bytes without the line end. Of a line that is too long, only the first ones. */
+  readonly raw: ByteRange;
+}
+
+export interface RowOutput {
+  /** Gets the payload of each row: UTF-8, or the original bytes if the row has a fault. */
+  readonly payload: ByteWriter;
+  /** If true, the reader returns at the next line end. */
+  readonly isFull: boolean;
+  endRow(end: RowEnd, fault?: string): void;
 }

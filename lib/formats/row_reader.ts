@@ -2,23 +2,39 @@
  * Reads the rows of one file, object or request. To continue in the middle, it first reads the start
  * again, which has the byte order mark and the header.
  */
-import { Buffer } from "node:buffer";
-import { messageOf } from "../base/errors.ts";
+import { syntaxFault } from "../data/json_reader.ts";
+import { scanJson } from "../data/json_scan.ts";
 import { CsvParser } from "./csv_parser.ts";
-import { beginning, LineSplitter, type Position } from "./line_splitter.ts";
 import type { Format, ReadOptions } from "./format.ts";
-import { type Row, type RowParser, unreadableRow } from "./row.ts";
+import { readChunkBytes } from "./limits.ts";
+import type { Line, LineParser, Refuse } from "./line.ts";
+import { LineSplitter } from "./line_splitter.ts";
+import { beginning, type Position, type RowOutput } from "./row.ts";
+import { trimmedEnd, trimmedStart } from "./white_space.ts";
 
 export class RowReader {
   readonly #splitter: LineSplitter;
-  readonly #parser: RowParser;
-  readonly #skipLines: number;
+  readonly #parser: LineParser;
   readonly #from: Position;
 
-  constructor(format: Format, options: ReadOptions, from = beginning) {
-    this.#splitter = new LineSplitter(options.encoding);
-    this.#parser = format === "csv" ? new CsvParser(options) : parsers[format];
-    this.#skipLines = options.skip_lines;
+  constructor(
+    format: Format,
+    options: ReadOptions,
+    out: RowOutput,
+    from: Position = beginning,
+  ) {
+    const refuse: Refuse = (line, fault) => {
+      // An unreadable header was passed on before.
+      if (line.byte <= from.byte) return;
+      out.payload.range(line.raw.view, line.raw.start, line.raw.end);
+      out.endRow(line, `line ${line.line} ${fault}`);
+    };
+    const parser = this.#parser = parsers[format](out, refuse, options);
+    this.#splitter = new LineSplitter(options.encoding, (line) => {
+      const isNeeded = line.byte > from.byte || parser.needsHeader;
+      if (isNeeded && line.line > options.skip_lines) parser.add(line);
+      return !out.isFull;
+    });
     this.#from = from;
   }
 
@@ -31,52 +47,54 @@ export class RowReader {
     return this.#splitter.hasUnfinishedLine || !!this.#parser.hasUnfinishedRow;
   }
 
-  /** Returns the rows that `chunk` completes. If `isLast`, no row waits for more bytes. */
-  push(chunk: Uint8Array, isLast = false): readonly Row[] {
-    const parser = this.#parser;
-    const from = this.#from;
-    const rows: Row[] = [];
-    const lines = this.#splitter.push(chunk, isLast);
-    for (const line of lines) {
-      if (line.line <= this.#skipLines) continue;
-      if (line.byte > from.byte || parser.needsHeader) parser.add(line, rows);
-    }
-    if (isLast) parser.finish?.(rows);
-    if (lines.length > 0 && !parser.needsHeader && this.nextByte < from.byte) {
-      this.#splitter.jump(from);
-    }
-    return rows.filter(({ end }) => end.byte > from.byte);
+  /** Reads some of the bytes: `nextByte` says how many. The caller may then reuse their memory. */
+  push(bytes: Uint8Array): void {
+    const splitter = this.#splitter;
+    splitter.push(bytes.subarray(0, readChunkBytes), false);
+    const knowsForm = splitter.lineCount > 0 && !this.#parser.needsHeader;
+    if (knowsForm && this.nextByte < this.#from.byte) splitter.jump(this.#from);
   }
 
-  /** Returns the rows that wait for a line end or a closing quote. */
-  finish(): readonly Row[] {
-    return this.push(new Uint8Array(0), true);
+  /** Reads a chunk whose first byte has the position `start`. At each step, the output may be full. */
+  *steps(chunk: Uint8Array, start: number): Generator<void> {
+    while (this.nextByte < start + chunk.length) {
+      yield this.push(chunk.subarray(this.nextByte - start));
+    }
+  }
+
+  /** Ends the rows that wait for a line end or a closing quote. */
+  finish(): void {
+    this.#splitter.push(new Uint8Array(0), true);
+    this.#parser.finish?.();
   }
 }
 
-const parsers: Record<"text" | "jsonl", RowParser> = {
-  text: {
-    add(end, rows) {
-      if (end.fault !== undefined) rows.push(unreadableRow(end, end.fault));
-      else rows.push({ end, payload: Buffer.from(end.text) });
-    },
-  },
-  jsonl: {
-    add(end, rows) {
-      const text = end.text.trim();
-      if (text === "" && end.fault === undefined) return;
-      const fault = end.fault ?? jsonFault(text);
-      if (fault !== undefined) rows.push(unreadableRow(end, fault));
-      else rows.push({ end, payload: Buffer.from(text) });
-    },
-  },
+const parsers: Record<
+  Format,
+  (out: RowOutput, refuse: Refuse, options: ReadOptions) => LineParser
+> = {
+  csv: (out, refuse, options) => new CsvParser(out, refuse, options),
+  jsonl: (out, refuse) => ({ add: (line) => addJson(line, out, refuse) }),
+  text: (out, refuse) => ({ add: (line) => addText(line, out, refuse) }),
 };
 
-function jsonFault(text: string): string | undefined {
-  try {
-    JSON.parse(text);
-    return undefined;
-  } catch (error) {
-    return `is not JSON: ${messageOf(error).toWellFormed()}`;
+function addText(line: Line, out: RowOutput, refuse: Refuse): void {
+  const { text, fault } = line;
+  if (fault !== undefined) return refuse(line, fault);
+  out.payload.range(text.view, text.start, text.end);
+  out.endRow(line);
+}
+
+function addJson(line: Line, out: RowOutput, refuse: Refuse): void {
+  const { text, fault } = line;
+  if (fault !== undefined) return refuse(line, fault);
+  const start = trimmedStart(text.view, text.start, text.end);
+  const end = trimmedEnd(text.view, start, text.end);
+  if (start === end) return;
+  if (scanJson(text.view, start, end) === 0) {
+    const reason = syntaxFault(line.toString().trim());
+    return refuse(line, `is not JSON: ${reason}`.toWellFormed());
   }
+  out.payload.range(text.view, start, end);
+  out.endRow(line);
 }

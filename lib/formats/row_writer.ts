@@ -34,6 +34,13 @@ export function rowWriter(format: Format, options: WriteOptions): RowWriter {
   }
 }
 
+/** The content of a file with these rows. Without a head, the rows are not copied. */
+export function withHead(head: Uint8Array, rows: Uint8Array): Uint8Array {
+  if (head.length === 0) return rows;
+  const bytes = new Uint8Array(head.length + rows.length);
+  return new ByteWriter(bytes).raw(head).raw(rows).written;
+}
+
 /** Appends the payload as one line of JSON, with its line end. */
 export function jsonLine(batch: BatchView, i: number, out: ByteWriter): void {
   requireReadable(batch, i);

@@ -1,36 +1,112 @@
-/** Makes records of the rows of one file or object, and logs the rows that are unreadable. */
-import type { CursorRecord } from "../kit/cursor_record.ts";
-import type { StageContext } from "../contract.ts";
+/** Makes batches of the rows of one file or object, and logs the rows that are unreadable. */
+import {
+  BatchBuilder,
+  metadataName,
+  sharedFields,
+} from "../../data/batch_builder.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import { unreadableType } from "../../formats/format.ts";
+import { outputBytes, outputRows } from "../../formats/limits.ts";
+import type { Position, RowEnd, RowOutput } from "../../formats/row.ts";
+import type { ReadRecords, StageContext } from "../contract.ts";
 import { sourceKey } from "./source_key.ts";
-import { type Row, unreadableType } from "../../formats/row.ts";
 
-export class FileRecords {
+/** The key of a row is `NAME:START`, or `NAME:START:CHECKSUM`. A cursor also names other files. */
+export interface RowKeys {
+  readonly name: string;
+  readonly checksumOf?: (end: RowEnd) => number;
+}
+
+/** All that a cursor needs of a row. `start` and `length` describe its last line. */
+export interface RowMark extends Position {
+  readonly start: number;
+  readonly length: number;
+  readonly checksum: number;
+}
+
+const markNumbers = 5;
+const lineName = metadataName("line");
+
+export class FileRecords implements RowOutput {
   readonly #file: string;
-  readonly #recordType: string;
   readonly #stage: StageContext;
+  readonly #keyStart: ByteWriter;
+  readonly #checksumOf: RowKeys["checksumOf"];
+  readonly #fields: ByteWriter;
+  /** An idle file has no batch. */
+  #batch: BatchBuilder | undefined;
+  /** The numbers of a RowMark for each record of the batch. */
+  #marks: number[] = [];
+  #lastTaken: RowMark | undefined;
   #faults = 0;
 
-  constructor(file: string, recordType: string, stage: StageContext) {
+  constructor(
+    file: string,
+    recordType: string,
+    { name, checksumOf }: RowKeys,
+    stage: StageContext,
+  ) {
     this.#file = file;
-    this.#recordType = recordType;
     this.#stage = stage;
+    this.#keyStart = new ByteWriter().raw(sourceKey(stage, `${name}:`));
+    this.#checksumOf = checksumOf;
+    this.#fields = new ByteWriter()
+      .raw(sharedFields({ recordType, metadata: { file } }));
   }
 
-  /** `key` identifies the row. The cursor cannot do that, because it also names other files. */
-  of({ end, payload, fault }: Row, key: string, cursor: string): CursorRecord {
-    if (fault !== undefined) {
-      return { ...this.unreadable(fault, key, cursor), payload };
-    }
-    return {
-      cursor,
-      id: { idempotencyKey: sourceKey(this.#stage, key) },
-      recordType: this.#recordType,
-      payload,
-      metadata: { file: this.#file, line: `${end.line}` },
-    };
+  get payload(): ByteWriter {
+    return (this.#batch ??= new BatchBuilder()).payload;
   }
 
-  unreadable(fault: string, key: string, cursor: string): CursorRecord {
+  get isFull(): boolean {
+    const batch = this.#batch;
+    return batch !== undefined &&
+      (batch.count >= outputRows || batch.payload.length >= outputBytes);
+  }
+
+  /** The last row so far. */
+  get last(): RowMark | undefined {
+    const count = this.#batch?.count;
+    return count ? markAt(this.#marks, count - 1) : this.#lastTaken;
+  }
+
+  endRow(end: RowEnd, fault?: string): void {
+    const batch = this.#batch ??= new BatchBuilder();
+    const { byte, line, start, raw } = end;
+    const { idempotencyKey: key, fields } = batch;
+    const checksum = this.#checksumOf?.(end) ?? 0;
+    key.range(this.#keyStart.view, 0, this.#keyStart.length).decimal(start);
+    if (this.#checksumOf) key.byte(0x3a).decimal(checksum);
+    if (fault === undefined) {
+      fields.range(this.#fields.view, 0, this.#fields.length);
+      batch.metadataNumber(lineName, line);
+    } else fields.raw(this.#unreadable(fault));
+    batch.end();
+    this.#marks.push(byte, line, start, raw.end - raw.start, checksum | 0);
+  }
+
+  /** Removes the records so far, and returns them as one event or none. */
+  take(cursorAt: (mark: RowMark) => string): readonly ReadRecords[] {
+    const batch = this.#batch;
+    const marks = this.#marks;
+    this.#lastTaken = this.last;
+    this.#batch = undefined;
+    this.#marks = [];
+    const cursorAfter = (i: number): string => cursorAt(markAt(marks, i));
+    return batch?.count ? [{ kind: "records", batch, cursorAfter }] : [];
+  }
+
+  /** One unreadable record that stands for the rest of the file. */
+  damaged(fault: string, key: string, cursor: string): ReadRecords {
+    const batch = new BatchBuilder();
+    batch.idempotencyKey.raw(sourceKey(this.#stage, key));
+    batch.fields.raw(this.#unreadable(fault));
+    batch.end();
+    return { kind: "records", batch, cursorAfter: () => cursor };
+  }
+
+  /** Returns the fields of the record. */
+  #unreadable(fault: string): Uint8Array {
     const file = this.#file;
     const error = `Cannot read ${JSON.stringify(file)}: ${fault}`;
     // A wrong option makes every line unreadable, so only the 1st, 10th, 100th, … is logged.
@@ -40,11 +116,20 @@ export class FileRecords {
         count: this.#faults,
       });
     }
-    return {
-      cursor,
-      id: { idempotencyKey: sourceKey(this.#stage, key) },
+    return sharedFields({
       recordType: unreadableType,
       metadata: { file, error },
-    };
+    });
   }
+}
+
+function markAt(marks: readonly number[], i: number): RowMark {
+  const at = i * markNumbers;
+  return {
+    byte: marks[at]!,
+    line: marks[at + 1]!,
+    start: marks[at + 2]!,
+    length: marks[at + 3]!,
+    checksum: marks[at + 4]! >>> 0,
+  };
 }

@@ -1,4 +1,8 @@
-/** Reads and writes bytes. The calls block, which holds up only the Worker of the stage. */
+/**
+ * Reads and writes bytes. Stages share a thread, so flushes and large transfers run on another thread.
+ * Small calls block, because the system answers them from its cache in less time than a handover takes.
+ */
+import { dirname } from "node:path";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 
 /** Returns fewer bytes only at the end of the file. */
@@ -18,11 +22,33 @@ export function readAt(
   return bytes;
 }
 
-export function writeAll(
-  file: Pick<Deno.FsFile, "writeSync">,
+/** Creates the file and its folders if they are missing. */
+export function openToWrite(path: string, mode: Deno.OpenOptions): Deno.FsFile {
+  const open = (): Deno.FsFile =>
+    Deno.openSync(path, { ...mode, create: true });
+  const file = ifFound(open);
+  if (file === undefined) Deno.mkdirSync(dirname(path), { recursive: true });
+  return file ?? open();
+}
+
+export async function writeAll(
+  file: Pick<Deno.FsFile, "write">,
   bytes: Uint8Array,
-): void {
+): Promise<void> {
+  for (let at = 0; at < bytes.length;) {
+    at += await file.write(bytes.subarray(at));
+  }
+}
+
+export function writeAllSync(file: Deno.FsFile, bytes: Uint8Array): void {
   for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
+}
+
+/** Makes the name of a new file durable. Windows cannot open a folder. */
+export async function syncFolder(folder: string): Promise<void> {
+  if (Deno.build.os === "windows") return;
+  using handle = Deno.openSync(folder);
+  await handle.sync();
 }
 
 /** The result of `work`, or undefined if its file does not exist. */

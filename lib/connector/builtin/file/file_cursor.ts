@@ -3,7 +3,7 @@
  * cluster stores cursors, so later versions must read this form.
  */
 import { digest } from "../../parts/digest.ts";
-import type { Position } from "../../../formats/line_splitter.ts";
+import type { Position } from "../../../formats/row.ts";
 
 export interface Bookmark extends Position {
   /** The identity of the file, which a rename does not change. */

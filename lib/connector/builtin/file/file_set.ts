@@ -1,8 +1,8 @@
 /** The files of a `file` source. They match its path, or matched it before a rotation. */
 import { basename, dirname, join } from "node:path";
-import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { StageContext } from "../../contract.ts";
-import { fileQuietMs, openFilesMax } from "../../limits.ts";
+import { nextTurn } from "../../../base/pause.ts";
+import type { ReadEvent, StageContext } from "../../contract.ts";
+import { fileQuietMs, filesPerTurn, openFilesMax } from "../../limits.ts";
 import { ifFound } from "./disk.ts";
 import {
   type Bookmark,
@@ -37,26 +37,28 @@ export class FileSet implements Disposable {
   }
 
   /** Looks for new files, and yields the new records of all files. */
-  async *read(nowMs: number): AsyncGenerator<readonly CursorRecord[]> {
+  async *read(nowMs: number): AsyncGenerator<ReadEvent> {
     const { follow, last_line_after: lastLineMs } = this.#options;
-    const matching = this.#scan();
-    // Each record has a cursor that names all files. Sliced and added texts share their memory.
+    const matching = await this.#scan();
+    // A cursor names all files. Sliced and added texts share their memory.
     let before = cursorStart(this.#options.path);
     let after = Array.from(
       this.#open.values(),
       ({ bookmark }) => bookmarkText(bookmark),
     ).join("");
-    for (const [id, file] of this.#open) {
+    for await (const [id, file] of inTurns(this.#open)) {
       after = after.slice(bookmarkText(file.bookmark).length);
       const others = before + after;
       yield* file.read(nowMs, others);
       const quietMs = file.quietMs(nowMs);
       const isOver = !matching.has(id) && quietMs >= fileQuietMs;
-      if (!follow || isOver || quietMs >= lastLineMs) yield file.finish(others);
+      if (!follow || isOver || quietMs >= lastLineMs) {
+        yield* file.finish(others);
+      }
       if (isOver) {
         this.#open.delete(id);
         file.close();
-        yield [{ cursor: others, skip: true }];
+        yield { kind: "progress", cursor: others };
       } else before += bookmarkText(file.bookmark);
     }
   }
@@ -67,14 +69,14 @@ export class FileSet implements Disposable {
   }
 
   /** Opens new files. Returns the identities of the files that match. */
-  #scan(): ReadonlySet<string> {
+  async #scan(): Promise<ReadonlySet<string>> {
     const { path } = this.#options;
     const rotated = this.#isSamePath && this.#stored.size > 0
-      ? filesIn(dirname(path), () => true)
+      ? (await filesIn(dirname(path), () => true))
         .filter(({ id }) => this.#stored.has(id))
       : [];
-    const matching = matchingFiles(path);
-    for (const { id, path } of [...rotated, ...matching]) {
+    const matching = await matchingFiles(path);
+    for await (const { id, path } of inTurns([...rotated, ...matching])) {
       if (!this.#open.has(id)) this.#openFile(path);
     }
     if (this.#isSamePath && this.#stored.size > 0) {
@@ -112,14 +114,16 @@ interface FoundFile {
 }
 
 /** As in a shell, `*` does not match the dot of a hidden file. */
-export function matchingFiles(path: string): readonly FoundFile[] {
+export async function matchingFiles(
+  path: string,
+): Promise<readonly FoundFile[]> {
   if (ifFound(() => Deno.statSync(path))?.isDirectory) {
     throw new Error(`it is a folder; to read its files, write "${path}/*"`);
   }
   const parts = basename(path).split(/\*+/).map(RegExp.escape);
   const visible = parts[0] === "" ? "(?!\\.)" : "";
   const pattern = new RegExp(`^${visible}${parts.join(".*")}$`, "s");
-  const files = filesIn(dirname(path), (name) => pattern.test(name));
+  const files = await filesIn(dirname(path), (name) => pattern.test(name));
   if (files.length <= openFilesMax) return files;
   throw new Error(
     `at most ${openFilesMax} files may match, found ${files.length}; move some away`,
@@ -127,16 +131,27 @@ export function matchingFiles(path: string): readonly FoundFile[] {
 }
 
 /** The oldest file comes first. */
-function filesIn(
+async function filesIn(
   folder: string,
   matches: (name: string) => boolean,
-): FoundFile[] {
-  return Array.from(Deno.readDirSync(folder), ({ name }) => name)
-    .filter(matches).sort().flatMap((name) => {
-      const path = join(folder, name);
-      const info = ifFound(() => Deno.statSync(path));
-      if (!info?.isFile) return [];
-      const modifiedMs = info.mtime?.getTime() ?? 0;
-      return [{ id: identityOf(info), path, modifiedMs }];
-    }).sort((a, b) => a.modifiedMs - b.modifiedMs);
+): Promise<FoundFile[]> {
+  const names = Array.from(Deno.readDirSync(folder), ({ name }) => name);
+  const files: FoundFile[] = [];
+  for await (const name of inTurns(names.filter(matches).sort())) {
+    const path = join(folder, name);
+    const info = ifFound(() => Deno.statSync(path));
+    if (!info?.isFile) continue;
+    const modifiedMs = info.mtime?.getTime() ?? 0;
+    files.push({ id: identityOf(info), path, modifiedMs });
+  }
+  return files.sort((a, b) => a.modifiedMs - b.modifiedMs);
+}
+
+/** Lets the other stages of the thread work during a loop over many files. */
+async function* inTurns<T>(files: Iterable<T>): AsyncGenerator<T> {
+  let count = 0;
+  for (const file of files) {
+    if (++count % filesPerTurn === 0) await nextTurn();
+    yield file;
+  }
 }

@@ -2,37 +2,42 @@
  * One file of a `file` source. It stays open, so it can be read to its end after it was renamed or
  * deleted. If it is truncated or overwritten, it is read again from the start, with new keys.
  */
-import { crc32c } from "../../../base/crc32c.ts";
+import { returnBytes, takeBytes } from "../../../base/byte_pool.ts";
+import { crc32c, crc32cIn } from "../../../base/crc32c.ts";
 import { sameBytes } from "../../../base/same_bytes.ts";
-import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { StageContext } from "../../contract.ts";
-import { fileCheckBytes, fileQuietMs, readChunkBytes } from "../../limits.ts";
-import { FileRecords } from "../../parts/file_records.ts";
-import { formatOfName } from "../../../formats/format.ts";
-import type { Row } from "../../../formats/row.ts";
+import { DamagedFile, formatOfName } from "../../../formats/format.ts";
+import { isGzip } from "../../../formats/gzip.ts";
+import { readChunkBytes } from "../../../formats/limits.ts";
+import type { RowEnd } from "../../../formats/row.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
-import {
-  DamagedFile,
-  isGzip,
-  rowsOfWholeFile,
-} from "../../../formats/whole_file.ts";
+import { readWholeFile } from "../../../formats/whole_file.ts";
+import type { ReadRecords, StageContext } from "../../contract.ts";
+import { fileCheckBytes, fileQuietMs, fileReadBytes } from "../../limits.ts";
+import { FileRecords, type RowMark } from "../../parts/file_records.ts";
+import type { FileSourceOptions } from "./definition.ts";
 import { readAt } from "./disk.ts";
 import { type Bookmark, bookmarkText, firstBookmark } from "./file_cursor.ts";
-import type { FileSourceOptions } from "./definition.ts";
 
 /** The source's cursor without the bookmark of this file. */
 type OtherBookmarks = string;
+
+/** The reading of one content of the file, from a bookmark on. */
+interface Pass {
+  readonly from: Bookmark;
+  readonly reader: RowReader;
+  readonly records: FileRecords;
+  readonly bookmarkAt: (mark: RowMark) => Bookmark;
+}
 
 export class OpenFile {
   readonly #file: Deno.FsFile;
   readonly #path: string;
   readonly #options: FileSourceOptions;
   readonly #stage: StageContext;
-  readonly #records: FileRecords;
-  #bookmark: Bookmark;
-  #reader: RowReader;
+  #pass: Pass;
   /** The first bytes of the file. */
   #head: Uint8Array = new Uint8Array(0);
+  #headChecksum = 0;
   /** The size and the times of the file at the last read, and when they changed. */
   #version = "";
   #changedMs = 0;
@@ -49,13 +54,12 @@ export class OpenFile {
     this.#path = path;
     this.#options = options;
     this.#stage = stage;
-    this.#records = new FileRecords(path, options.record_type, stage);
-    this.#bookmark = bookmark;
-    this.#reader = this.#newReader();
+    this.#pass = this.#newPass(bookmark);
   }
 
   get bookmark(): Bookmark {
-    return this.#bookmark;
+    const { from, records: { last }, bookmarkAt } = this.#pass;
+    return last ? bookmarkAt(last) : from;
   }
 
   /** Time since the file was written, renamed or deleted. */
@@ -67,11 +71,13 @@ export class OpenFile {
   async *read(
     nowMs: number,
     others: OtherBookmarks,
-  ): AsyncGenerator<readonly CursorRecord[]> {
+  ): AsyncGenerator<ReadRecords> {
     const { size, mtime, ctime } = this.#file.statSync();
     const version = `${size} ${mtime?.getTime()} ${ctime?.getTime()}`;
     if (version === this.#version) {
-      if (this.#reader.hasUnfinishedRow && this.quietMs(nowMs) >= fileQuietMs) {
+      if (
+        this.#pass.reader.hasUnfinishedRow && this.quietMs(nowMs) >= fileQuietMs
+      ) {
         this.#warn('Last line waits for its end: see "last_line_after"');
       }
       return;
@@ -79,66 +85,93 @@ export class OpenFile {
     this.#version = version;
     this.#changedMs = nowMs;
     if (isGzip(readAt(this.#file, 0, 2))) {
-      return yield* this.#readCompressed(size, others);
-    }
-    do {
-      const chunk = readAt(this.#file, this.#reader.nextByte, readChunkBytes);
-      // The check follows the read, so it notices a chunk that belongs to new content.
-      if (!this.#hasSameContent()) this.#restart();
-      else if (chunk.length === 0) return;
-      else yield this.#recordsOf(this.#reader.push(chunk), others);
-    } while (this.#reader.nextByte < size);
+      yield* this.#readCompressed(size, others);
+    } else yield* this.#readPlain(size, others);
   }
 
   /** Returns the records that wait for a line end or a closing quote. */
-  finish(others: OtherBookmarks): readonly CursorRecord[] {
-    return this.#recordsOf(this.#reader.finish(), others);
+  finish(others: OtherBookmarks): readonly ReadRecords[] {
+    this.#pass.reader.finish();
+    return this.#take(others);
   }
 
   close(): void {
     this.#file.close();
   }
 
+  async *#readPlain(
+    size: number,
+    others: OtherBookmarks,
+  ): AsyncGenerator<ReadRecords> {
+    const buffer = takeBytes(fileReadBytes);
+    do {
+      const { reader, records } = this.#pass;
+      const start = this.#file.seekSync(reader.nextByte, Deno.SeekMode.Start);
+      const length = await this.#file.read(buffer);
+      // The check follows the read, so it notices a chunk that belongs to new content.
+      if (!this.#hasSameContent()) {
+        yield* this.#take(others);
+        this.#restart();
+        continue;
+      }
+      if (!length) break;
+      for (const _ of reader.steps(buffer.subarray(0, length), start)) {
+        if (records.isFull) yield* this.#take(others);
+      }
+    } while (this.#pass.reader.nextByte < size);
+    returnBytes(buffer);
+    yield* this.#take(others);
+  }
+
   async *#readCompressed(
     size: number,
     others: OtherBookmarks,
-  ): AsyncGenerator<readonly CursorRecord[]> {
+  ): AsyncGenerator<ReadRecords> {
     if (this.#options.follow) {
       return this.#warn('Compressed file skipped: it needs "follow: false"');
     }
     // A gzip file ends with the checksum and the length of its content.
     const checksum = crc32c(readAt(this.#file, Math.max(0, size - 8), 8));
-    if (this.#bookmark.byte > 0 && this.#bookmark.checksum !== checksum) {
+    if (this.bookmark.byte > 0 && this.bookmark.checksum !== checksum) {
       this.#restart();
     }
-    const chunks = rowsOfWholeFile(
-      this.#newReader(),
+    const { reader, records } = this.#pass = this.#newPass(
+      this.bookmark,
+      checksum,
+    );
+    const steps = readWholeFile(
+      reader,
       (byte) => readAt(this.#file, byte, readChunkBytes),
     );
     try {
-      for await (const rows of chunks) {
-        yield rows.map((row) => this.#recordOf(row, checksum, 0, others));
+      for await (const _ of steps) {
+        if (records.isFull) yield* this.#take(others);
       }
+      yield* this.#take(others);
     } catch (error) {
       if (!(error instanceof DamagedFile)) throw error;
-      const key = `${this.#bookmark.id}:${checksum}`;
-      const cursor = others + bookmarkText(this.#bookmark);
-      yield [this.#records.unreadable(error.message, key, cursor)];
+      yield* this.#take(others);
+      const key = `${this.bookmark.id}:${checksum}`;
+      const cursor = others + bookmarkText(this.bookmark);
+      yield records.damaged(error.message, key, cursor);
     }
+    // `finish` must not make a record of the half line before the damage.
+    this.#pass = this.#newPass(this.bookmark);
   }
 
   #hasSameContent(): boolean {
-    const { byte, checksum, start, checked } = this.#bookmark;
+    const { byte, checksum, start, checked } = this.bookmark;
     const before = this.#head;
     const head = this.#head = readAt(this.#file, 0, fileCheckBytes);
+    this.#headChecksum = crc32c(head);
     const last = readAt(this.#file, start, checked);
-    return this.#file.statSync().size >= this.#reader.nextByte &&
+    return this.#file.statSync().size >= this.#pass.reader.nextByte &&
       sameBytes(before, head.subarray(0, before.length)) &&
       crc32c(last, crc32c(head.subarray(0, byte))) === checksum;
   }
 
   #restart(): void {
-    const { id, generation, byte } = this.#bookmark;
+    const { id, generation, byte } = this.bookmark;
     this.#stage.log.warn(
       "File truncated or overwritten: reading it from the start",
       {
@@ -146,41 +179,40 @@ export class OpenFile {
         bytesRead: byte,
       },
     );
-    this.#bookmark = firstBookmark(id, generation + 1);
-    this.#reader = this.#newReader();
+    this.#pass = this.#newPass(firstBookmark(id, generation + 1));
   }
 
-  #recordsOf(rows: readonly Row[], others: OtherBookmarks): CursorRecord[] {
-    if (rows.length === 0) return [];
-    const head = this.#head;
-    const ofHead = crc32c(head);
-    return rows.map((row) => {
-      const { byte, bytes } = row.end;
-      const last = bytes.subarray(0, fileCheckBytes);
-      const seed = byte < head.length ? crc32c(head.subarray(0, byte)) : ofHead;
-      return this.#recordOf(row, crc32c(last, seed), last.length, others);
-    });
+  #take(others: OtherBookmarks): readonly ReadRecords[] {
+    const { records, bookmarkAt } = this.#pass;
+    return records.take((mark) => others + bookmarkText(bookmarkAt(mark)));
   }
 
-  #recordOf(
-    row: Row,
-    checksum: number,
-    checked: number,
-    others: OtherBookmarks,
-  ): CursorRecord {
-    const { id, generation } = this.#bookmark;
-    const { byte, line, start } = row.end;
-    this.#bookmark = { id, generation, byte, line, checksum, start, checked };
-    return this.#records.of(
-      row,
-      `${id}:${generation}:${start}:${checksum}`,
-      others + bookmarkText(this.#bookmark),
-    );
+  /** All rows of a compressed file have the checksum of the whole file. */
+  #newPass(from: Bookmark, ofWholeFile?: number): Pass {
+    const { id, generation } = from;
+    const options = this.#options;
+    const { format = formatOfName(this.#path) } = options;
+    const records = new FileRecords(this.#path, options.record_type, {
+      name: `${id}:${generation}`,
+      checksumOf: (end) => ofWholeFile ?? this.#checksumOf(end),
+    }, this.#stage);
+    const checkedMax = ofWholeFile === undefined ? fileCheckBytes : 0;
+    return {
+      from,
+      records,
+      reader: new RowReader(format, options, records, from),
+      bookmarkAt: ({ byte, line, checksum, start, length }) => {
+        const checked = Math.min(length, checkedMax);
+        return { id, generation, byte, line, checksum, start, checked };
+      },
+    };
   }
 
-  #newReader(): RowReader {
-    const { format = formatOfName(this.#path) } = this.#options;
-    return new RowReader(format, this.#options, this.#bookmark);
+  #checksumOf({ byte, raw: { view, start, end } }: RowEnd): number {
+    const ofHead = byte < this.#head.length
+      ? crc32c(this.#head.subarray(0, byte))
+      : this.#headChecksum;
+    return crc32cIn(view, start, Math.min(end, start + fileCheckBytes), ofHead);
   }
 
   #warn(message: string): void {

@@ -1,19 +1,20 @@
 /** Makes records of a request. If a line is unreadable, the whole request is refused. */
 import { Buffer } from "node:buffer";
-import { gunzipSync } from "node:zlib";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
-import { readChunkBytes } from "../../../formats/limits.ts";
-import { recordsAtOnceMax, requestBytesMax } from "../../limits.ts";
-import { digest } from "../../parts/digest.ts";
+import { viewOf } from "../../../data/byte_writer.ts";
+import { fieldJson } from "../../../data/field.ts";
+import { JsonFlag, scanJson } from "../../../data/json_scan.ts";
 import {
   type Format,
   isEncoding,
   mediaTypes,
 } from "../../../formats/format.ts";
+import { RowList } from "../../../formats/row_list.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
-import { payloadJson } from "../record_field.ts";
+import { recordsAtOnceMax, requestBytesMax } from "../../limits.ts";
+import { digest } from "../../parts/digest.ts";
 import type { HttpSourceOptions } from "./definition.ts";
 
 /** A request that is answered with this status and message. */
@@ -33,36 +34,37 @@ export function tooLarge(bytesMax: number): RefusedRequest {
   );
 }
 
+/** `body` is not compressed. */
 export function recordsOfRequest(
-  { headers, url }: Request,
+  headers: Headers,
+  path: string,
   body: Uint8Array,
   options: HttpSourceOptions,
 ): readonly MessageInit<Record>[] {
-  const { pathname: path } = new URL(url);
-  const metadata = Object.fromEntries([
-    ...options.keep_headers.filter((name) => headers.has(name))
+  const { keep_headers: kept, record_type: recordType } = options;
+  const metadata = kept.length === 0 ? { path } : Object.fromEntries([
+    ...kept.filter((name) => headers.has(name))
       .map((name) => [name.toLowerCase(), headers.get(name)!] as const),
     ["path", path] as const,
   ]);
-  const plain = decompressed(body, headers, options.max_bytes);
   const id = headers.get(options.id_header);
   // A sender that reuses an id for another body must not lose that body.
-  const key = id && digest([id, path, plain]);
-  return payloadsOf(plain, headers.get("content-type") ?? "", options)
+  const key = id && digest([id, path, body]);
+  return payloadsOf(body, headers.get("content-type") ?? "", options)
     .map((payload, at) => ({
-      ...key && { id: { idempotencyKey: Buffer.from(`${key}:${at}`) } },
-      recordType: options.record_type,
+      id: key ? { idempotencyKey: Buffer.from(`${key}:${at}`) } : undefined,
+      recordType,
       payload,
       metadata,
     }));
 }
 
-function decompressed(
+/** `coding` is the value of `Content-Encoding`, in lower case. */
+export async function decompressed(
   body: Uint8Array,
-  headers: Headers,
+  coding: string,
   bytesMax: number,
-): Uint8Array {
-  const coding = headers.get("content-encoding")?.toLowerCase() ?? "identity";
+): Promise<Uint8Array> {
   if (coding === "identity") return body;
   if (coding !== "gzip") {
     throw new RefusedRequest(
@@ -70,6 +72,7 @@ function decompressed(
       `Content-Encoding must be gzip, found ${quote(coding)}`,
     );
   }
+  const { gunzipSync } = await import("node:zlib");
   try {
     return gunzipSync(body, { maxOutputLength: bytesMax });
   } catch (error) {
@@ -89,7 +92,9 @@ function payloadsOf(
   contentType: string,
   options: HttpSourceOptions,
 ): readonly Uint8Array[] {
-  const type = contentType.split(";")[0]!.trim().toLowerCase();
+  const end = contentType.indexOf(";");
+  const type = contentType.slice(0, end < 0 ? undefined : end).trim()
+    .toLowerCase();
   const format = options.format ?? formatsByType.get(type) ?? "raw";
   if (format === "raw") return [body];
   if (format === "json") return elementsOf(body);
@@ -98,13 +103,14 @@ function payloadsOf(
   if (encoding !== undefined && !isEncoding(encoding)) {
     throw new RefusedRequest(415, `The charset ${quote(encoding)} is unknown`);
   }
-  const reader = new RowReader(format, { ...options, encoding });
+  const rows = new RowList();
+  const reader = new RowReader(format, { ...options, encoding }, rows);
   const payloads: Uint8Array[] = [];
   let bytes = 0;
-  for (let at = 0; at < body.length; at += readChunkBytes) {
-    const end = at + readChunkBytes;
-    const rows = reader.push(body.subarray(at, end), end >= body.length);
-    for (const { payload, fault } of rows) {
+  while (reader.nextByte < body.length) {
+    reader.push(body.subarray(reader.nextByte));
+    if (reader.nextByte === body.length) reader.finish();
+    for (const { payload, fault } of rows.take()) {
       if (fault) {
         throw new RefusedRequest(400, `Cannot read the body: ${fault}`);
       }
@@ -115,9 +121,11 @@ function payloadsOf(
 }
 
 function elementsOf(payload: Uint8Array): readonly Uint8Array[] {
+  const source = { bytes: payload, view: viewOf(payload) };
+  const flags = scanJson(source.view, 0, payload.length);
+  if (flags !== 0 && !(flags & JsonFlag.Array)) return [payload];
   try {
-    const json = payloadJson({ payload } as Record);
-    if (!Array.isArray(json)) return [payload];
+    const json = fieldJson(source, 0, payload.length) as unknown[];
     requireFew(json.length, payload.length);
     return json.map((element) => Buffer.from(JSON.stringify(element)));
   } catch (error) {

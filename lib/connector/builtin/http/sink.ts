@@ -1,28 +1,26 @@
 /** Sends each record, or each batch, as one request. */
-import { Buffer } from "node:buffer";
-import type { Record } from "../../../../proto/messages/common.ts";
 import { Code } from "../../../base/errors.ts";
-import type { OpenSink, SinkDriver } from "../../record_contract.ts";
-import { digest } from "../../parts/digest.ts";
 import { mediaTypes } from "../../../formats/format.ts";
-import { joinRows, rowWriter } from "../../../formats/row_writer.ts";
-import { type Deadline, deadlineOf, sendEach } from "../sink_requests.ts";
-import { writeEncoded } from "../write_encoded.ts";
+import { rowWriter, withHead } from "../../../formats/row_writer.ts";
+import type { SinkDriver, WriteCall, Writer } from "../../contract.ts";
+import { digest } from "../../parts/digest.ts";
 import { answerError } from "../../parts/http_answer.ts";
 import { HttpClient } from "../../parts/http_client.ts";
+import { sendEach } from "../../parts/send_each.ts";
+import { type Encoded, writeEncoded } from "../../parts/write_encoded.ts";
 import type { HttpSinkOptions } from "./definition.ts";
 
 export const driver: SinkDriver<HttpSinkOptions> = {
   open(options) {
     const client = new HttpClient(options);
-    return { writeBatch: writer(client, options), close: () => client.close() };
+    return { write: writer(client, options), close: () => client.close() };
   },
 };
 
 function writer(
   client: HttpClient,
   options: HttpSinkOptions,
-): OpenSink["writeBatch"] {
+): Writer["write"] {
   const { format, method, concurrency } = options;
   const url = new URL(options.url);
   const type = format === "raw" || format === "json"
@@ -30,43 +28,42 @@ function writer(
     : `${mediaTypes[format]}; charset=utf-8`;
   const send = async (
     body: Uint8Array,
-    records: readonly Record[],
-    deadline: Deadline,
+    keys: readonly Uint8Array[],
+    call: WriteCall,
   ): Promise<void> => {
-    const key = digest(records.map(({ id }) => id!.idempotencyKey));
-    const headers = { "content-type": type, "idempotency-key": key };
-    const answer = await client.send(url, {
-      method,
-      headers,
-      body,
-      ...deadline,
-    });
+    const headers = { "content-type": type, "idempotency-key": digest(keys) };
+    const answer = await client.send(url, { method, headers, body, ...call });
     if (options.dead_letter_statuses.includes(answer.status)) {
       throw answerError(answer, Code.InvalidArgument);
     }
     if (!answer.ok) throw answerError(answer);
   };
   if (format === "raw") {
-    return (records, context) =>
+    return (batch, call) =>
       sendEach(
-        records,
-        context,
+        batch,
+        call,
         concurrency,
-        (record, deadline) => send(record.payload, [record], deadline),
+        (i) => send(batch.payload(i), [batch.idempotencyKey(i)], call),
       );
   }
   const { head, row } = rowWriter(
     format === "json" ? "jsonl" : format,
     options,
   );
-  return (records, context) =>
-    writeEncoded(records, row, (rows, encoded) => {
-      const body = format === "json" ? jsonArray(rows) : joinRows(rows, head);
-      return send(body, encoded, deadlineOf(context));
+  return (batch, call) =>
+    writeEncoded(batch, row, (rows) => {
+      const body = format === "json"
+        ? jsonArray(rows)
+        : withHead(head, rows.bytes);
+      return send(body, rows.indexes.map((i) => batch.idempotencyKey(i)), call);
     });
 }
 
-function jsonArray(rows: readonly Uint8Array[]): Uint8Array {
-  const lines = new TextDecoder().decode(joinRows(rows)).trimEnd();
-  return Buffer.from(`[${lines.replaceAll("\n", ",")}]`);
+/** Each line end becomes a comma, and the last one the closing bracket. */
+function jsonArray({ bytes, ends }: Encoded): Uint8Array {
+  const array = withHead(Uint8Array.of(0x5b), bytes);
+  for (const end of ends) array[end] = 0x2c;
+  array[bytes.length] = 0x5d;
+  return array;
 }

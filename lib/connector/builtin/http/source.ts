@@ -2,21 +2,17 @@
 import { bareHost } from "../../../base/address_forms.ts";
 import { bindError } from "../../../base/bind_error.ts";
 import { asConveyorError, Code, quote } from "../../../base/errors.ts";
-import { inTime } from "../../../base/pause.ts";
+import { inTime, pause } from "../../../base/pause.ts";
 import type { Deliver, Listener, SourceDriver } from "../../contract.ts";
-import {
-  lastAnswersMs,
-  openRequestBytesMax,
-  requestBodyMs,
-} from "../../limits.ts";
-import { joined } from "../../parts/node_buffer.ts";
+import { answerSendMs, lastAnswersMs } from "../../limits.ts";
 import { hasToken, isSigned } from "../../parts/http_credentials.ts";
+import type { HttpSourceOptions } from "./definition.ts";
+import { RequestBodies } from "./request_bodies.ts";
 import {
+  decompressed,
   recordsOfRequest,
   RefusedRequest,
-  tooLarge,
 } from "./request_records.ts";
-import type { HttpSourceOptions } from "./definition.ts";
 
 export const driver: SourceDriver<HttpSourceOptions> = {
   open: (options) => new Webhook(options),
@@ -32,11 +28,15 @@ const headersByStatus: Readonly<Record<number, HeadersInit>> = {
 class Webhook implements Listener {
   readonly #options: HttpSourceOptions;
   #server: Deno.HttpServer | undefined;
-  #openBytes = 0;
-  readonly #closing = new AbortController();
+  readonly #bodies: RequestBodies;
+  readonly #cut = new AbortController();
+  #openRequests = 0;
+  /** During `close`, resolves when no request is open. */
+  #answered: PromiseWithResolvers<void> | undefined;
 
   constructor(options: HttpSourceOptions) {
     this.#options = options;
+    this.#bodies = new RequestBodies(options.max_bytes);
   }
 
   listen(deliver: Deliver): void {
@@ -47,56 +47,75 @@ class Webhook implements Listener {
         hostname: bareHost(hostname),
         port: Number(port),
         ...tls,
+        signal: this.#cut.signal,
         onListen: () => {},
-      }, (request) => this.#accept(request, deliver).catch(refusalOf));
+      }, (request) => this.#answer(request, deliver));
     } catch (error) {
       throw bindError("listen", listen, error);
     }
   }
 
+  /** The runtime's `shutdown` waits for silent peers, and an abort after it throws. */
   async close(): Promise<void> {
-    this.#closing.abort();
-    if (this.#server) await inTime(lastAnswersMs, this.#server.shutdown());
+    this.#bodies.close();
+    if (this.#server === undefined) return;
+    if (this.#openRequests > 0) {
+      this.#answered ??= Promise.withResolvers();
+      await inTime(lastAnswersMs, this.#answered.promise);
+    }
+    await pause(answerSendMs);
+    this.#cut.abort();
+    await inTime(lastAnswersMs, this.#server.finished);
   }
 
-  async #accept(request: Request, deliver: Deliver): Promise<Response> {
+  async #answer(request: Request, deliver: Deliver): Promise<Response> {
     const options = this.#options;
-    requireAllowed(request, options);
-    let bytes = 0;
+    let body: Uint8Array | undefined;
+    this.#openRequests++;
     try {
-      const body = await bodyOf(request, this.#closing.signal, (length) => {
-        bytes += length;
-        this.#openBytes += length;
-        if (bytes > options.max_bytes) throw tooLarge(options.max_bytes);
-        if (this.#openBytes > openRequestBytesMax) {
-          throw new RefusedRequest(429, "Too many requests are open");
-        }
-      });
+      const { headers } = request;
+      const path = pathOf(request.url);
+      requireAllowed(request, path, options);
+      body = await this.#bodies.read(request);
       requireSigned(request, body, options);
-      const records = recordsOfRequest(request, body, options);
+      const coding = headers.get("content-encoding")?.toLowerCase();
+      const plain = coding === undefined
+        ? body
+        : await decompressed(body, coding, options.max_bytes);
+      const records = recordsOfRequest(headers, path, plain, options);
       const reasons = records.length > 0 ? await deliver(records) : [];
-      return Response.json(
-        { accepted: records.length - reasons.length, error: reasons[0] },
-        { status: reasons.length > 0 ? 422 : 200 },
-      );
+      const accepted = records.length - reasons.length;
+      return reasons.length === 0
+        ? Response.json({ accepted })
+        : Response.json({ accepted, error: reasons[0] }, { status: 422 });
+    } catch (error) {
+      return refusalOf(error);
     } finally {
-      this.#openBytes -= bytes;
+      if (body) this.#bodies.release(body);
+      if (--this.#openRequests === 0) this.#answered?.resolve();
     }
   }
 }
 
+/** A URL whose path the parser would not change: it has no folder "." and nothing to escape. */
+const plainUrl = /^https?:\/\/[\w.:[\]-]+((?:\/(?!\.)[\w.~-]*)+)(?:\?|$)/;
+
+function pathOf(url: string): string {
+  return plainUrl.exec(url)?.[1] ?? new URL(url).pathname;
+}
+
 function requireAllowed(
-  { method, url, headers }: Request,
+  { method, headers }: Request,
+  pathname: string,
   { path, token, signature }: HttpSourceOptions,
 ): void {
-  if (!hasToken(headers.get("authorization"), token)) {
+  if (token !== undefined && !hasToken(headers.get("authorization"), token)) {
     throw new RefusedRequest(401, "The bearer token is missing or wrong");
   }
   // Otherwise any web page could post to a port on its visitor's machine.
-  if (headers.has("origin") && !token && !signature) {
+  if (!token && !signature && headers.get("origin") !== null) {
     throw new RefusedRequest(403, 'Requests of web pages need a "token"');
   }
-  const { pathname } = new URL(url);
   if (path !== undefined && pathname !== path) {
     throw new RefusedRequest(404, `The path ${quote(pathname)} is unknown`);
   }
@@ -117,36 +136,6 @@ function requireSigned(
   const { header, secret } = signature;
   if (isSigned(headers.get(header), body, secret)) return;
   throw new RefusedRequest(401, `The header ${header} is missing or wrong`);
-}
-
-/** `reserve` gets the length of each chunk, and throws if there is no room for it. */
-async function bodyOf(
-  { body }: Request,
-  closing: AbortSignal,
-  reserve: (length: number) => void,
-): Promise<Uint8Array> {
-  if (body === null) return new Uint8Array(0);
-  const reader = body.getReader();
-  const chunks: Uint8Array[] = [];
-  // Releasing the lock rejects the open read.
-  const giveUp = (): void => reader.releaseLock();
-  const timer = setTimeout(giveUp, requestBodyMs);
-  closing.addEventListener("abort", giveUp);
-  try {
-    for (;;) {
-      const { done, value } = await reader.read().catch(() => {
-        throw closing.aborted
-          ? new RefusedRequest(503, "The source is stopping")
-          : new RefusedRequest(408, "The body did not arrive in time");
-      });
-      if (done) return joined(chunks);
-      reserve(value.length);
-      chunks.push(value);
-    }
-  } finally {
-    clearTimeout(timer);
-    closing.removeEventListener("abort", giveUp);
-  }
 }
 
 function refusalOf(error: unknown): Response {

@@ -8,7 +8,7 @@
  */
 import { objectsRemembered, objectsRememberedMax } from "../../limits.ts";
 import { digest } from "../../parts/digest.ts";
-import { beginning, type Position } from "../../../formats/line_splitter.ts";
+import { beginning, type Position } from "../../../formats/row.ts";
 import type { ListedObject } from "./bucket.ts";
 
 /** Names one content of one key. It begins with the object's time. */
@@ -41,8 +41,10 @@ export class ObjectCursor {
     }`;
   }
 
-  textAt(version: string, { byte, line }: Position): string {
-    return this.text + ` ${version} ${byte} ${line}`;
+  /** Returns the cursors inside an object. Objects that are marked later do not change them. */
+  textsIn(version: string): (position: Position) => string {
+    const { text } = this;
+    return ({ byte, line }) => text + ` ${version} ${byte} ${line}`;
   }
 
   isUnread(object: ListedObject): boolean {
@@ -58,7 +60,7 @@ export class ObjectCursor {
   markRead(object: ListedObject): void {
     const newest = versionOf(object);
     if (this.#read.has(newest)) return;
-    // Each record in flight has a cursor. Texts that only grow share their memory.
+    // Each batch in flight has a cursor. Texts that only grow share their memory.
     this.#text = this.text + (this.#read.size > 0 ? "," : "") + newest;
     if (this.#read.add(newest).size <= objectsRememberedMax) return;
     for (const version of this.#read) {

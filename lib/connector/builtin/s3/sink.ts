@@ -4,22 +4,33 @@
  * can begin with the same record and end elsewhere. Then the sink skips records only if the digest
  * proves that the object has them.
  */
-import { gzipSync } from "node:zlib";
-import type { StageName } from "../../contract.ts";
-import type { SinkDriver } from "../../record_contract.ts";
-import { notTried } from "../../kit/record_order.ts";
-import { nameFor } from "../../parts/dated_name.ts";
-import { digest } from "../../parts/digest.ts";
+import type { BatchView } from "../../../data/batch_view.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
 import { extensionOf, mediaTypes } from "../../../formats/format.ts";
-import { joinRows, rowWriter } from "../../../formats/row_writer.ts";
-import { type Deadline, deadlineOf } from "../sink_requests.ts";
-import { writeEncoded } from "../write_encoded.ts";
+import { gzipped } from "../../../formats/gzip.ts";
+import { rowWriter } from "../../../formats/row_writer.ts";
+import type {
+  Failure,
+  SinkDriver,
+  StageName,
+  WriteCall,
+} from "../../contract.ts";
+import { namesFor } from "../../parts/dated_name.ts";
+import { digest } from "../../parts/digest.ts";
+import {
+  type Encode,
+  type Encoded,
+  failureAt,
+  writeEncoded,
+} from "../../parts/write_encoded.ts";
 import { Bucket, errorName, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 
 interface Entry {
+  readonly i: number;
   readonly prefix: string;
   readonly id: Uint8Array;
+  /** Without its line end, which is no part of the digests. */
   readonly row: Uint8Array;
 }
 
@@ -28,7 +39,7 @@ interface Target {
   readonly options: S3SinkOptions;
   readonly stage: StageName;
   readonly head: Uint8Array;
-  readonly deadline: Deadline;
+  readonly call: WriteCall;
 }
 
 const countHeader = "x-amz-meta-conveyor-records";
@@ -47,31 +58,44 @@ export const driver: SinkDriver<S3SinkOptions> = {
   open(options, stage) {
     const bucket = new Bucket(options);
     const { head, row } = rowWriter(options.format, options);
+    const prefixOf = namesFor(options.prefix);
     return {
-      writeBatch: (records, context) => {
-        const target = {
-          bucket,
-          options,
-          stage,
-          head,
-          deadline: deadlineOf(context),
+      write: (batch, call) => {
+        const target = { bucket, options, stage, head, call };
+        const prefixes: string[] = [];
+        const encode: Encode = (batch, i, out) => {
+          prefixes[i] = prefixOf(batch, i);
+          row(batch, i, out);
         };
-        return writeEncoded(records, (record): Entry => ({
-          prefix: nameFor(options.prefix, record),
-          id: record.id!.idempotencyKey,
-          row: row(record),
-        }), (entries) => storeByPrefix(target, entries));
+        return writeEncoded(
+          batch,
+          encode,
+          (rows) => storeByPrefix(target, entriesOf(batch, rows, prefixes)),
+        );
       },
       close: () => bucket.close(),
     };
   },
 };
 
+function entriesOf(
+  batch: BatchView,
+  { bytes, indexes, ends }: Encoded,
+  prefixes: readonly string[],
+): readonly Entry[] {
+  return indexes.map((i, at) => ({
+    i,
+    prefix: prefixes[i]!,
+    id: batch.idempotencyKey(i),
+    row: bytes.subarray(at && ends[at - 1], ends[at]! - 1),
+  }));
+}
+
 /** Old events can need more objects than one call has time for. The next call stores the rest. */
 async function storeByPrefix(
   target: Target,
   entries: readonly Entry[],
-): Promise<(typeof notTried | undefined)[]> {
+): Promise<readonly Failure[]> {
   const stored = new Set<string>();
   try {
     for (const [prefix, group] of Map.groupBy(entries, (each) => each.prefix)) {
@@ -81,11 +105,12 @@ async function storeByPrefix(
   } catch (error) {
     if (stored.size === 0) throw error;
   }
-  return entries.map(({ prefix }) => stored.has(prefix) ? undefined : notTried);
+  return entries.filter(({ prefix }) => !stored.has(prefix))
+    .map(({ i }) => failureAt(i));
 }
 
 async function store(target: Target, entries: readonly Entry[]): Promise<void> {
-  const { bucket, options, stage: { pipelineId, stageId }, deadline } = target;
+  const { bucket, options, stage: { pipelineId, stageId }, call } = target;
   const extension = extensionOf(options.format, options.gzip);
   for (let rest = entries; rest.length > 0;) {
     const { prefix, id, row } = rest[0]!;
@@ -93,7 +118,7 @@ async function store(target: Target, entries: readonly Entry[]): Promise<void> {
     if (await create(target, name + extension, rest)) return;
     const found = await bucket.send(name + extension, {
       method: "HEAD",
-      ...deadline,
+      ...call,
     });
     if (!found.ok) throw s3Error(found);
     const stored = rest.slice(0, Number(found.headers.get(countHeader)) || 1);
@@ -108,11 +133,13 @@ async function store(target: Target, entries: readonly Entry[]): Promise<void> {
 
 /** Returns false if the object exists. */
 async function create(
-  { bucket, options: { format, gzip }, head, deadline }: Target,
+  { bucket, options: { format, gzip }, head, call }: Target,
   key: string,
   entries: readonly Entry[],
 ): Promise<boolean> {
-  const bytes = joinRows(entries.map(({ row }) => row), head);
+  const size = entries.reduce((sum, { row }) => sum + row.length + 1, 0);
+  const out = new ByteWriter(new Uint8Array(head.length + size)).raw(head);
+  for (const { row } of entries) out.raw(row).byte(10);
   const answer = await bucket.send(key, {
     method: "PUT",
     headers: {
@@ -121,13 +148,15 @@ async function create(
       [countHeader]: `${entries.length}`,
       [digestHeader]: digestOf(entries),
     },
-    body: gzip ? gzipSync(bytes) : bytes,
-    ...deadline,
+    body: gzip ? await gzipped(out.written) : out.written,
+    ...call,
   });
   if (!answer.ok && answer.status !== 412) throw s3Error(answer);
   return answer.ok;
 }
 
 function digestOf(entries: readonly Entry[]): string {
-  return digest(entries.flatMap(({ id, row }) => [id, row]));
+  const parts: Uint8Array[] = [];
+  for (const { id, row } of entries) parts.push(id, row);
+  return digest(parts);
 }

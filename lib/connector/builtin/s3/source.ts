@@ -1,17 +1,19 @@
 /** Reads the objects of a bucket, the oldest first, and polls for new and overwritten ones. */
 import { pause } from "../../../base/pause.ts";
-import type { CursorRecord } from "../../kit/cursor_record.ts";
-import type { StageContext } from "../../contract.ts";
-import type { SourceDriver } from "../../record_contract.ts";
+import { DamagedFile, formatOfName } from "../../../formats/format.ts";
+import { RowReader } from "../../../formats/row_reader.ts";
+import { readWholeFile } from "../../../formats/whole_file.ts";
+import type {
+  ReadRecords,
+  SourceDriver,
+  StageContext,
+} from "../../contract.ts";
 import { objectRangeBytes, objectsListedMax } from "../../limits.ts";
 import { FileRecords } from "../../parts/file_records.ts";
-import { formatOfName } from "../../../formats/format.ts";
-import { RowReader } from "../../../formats/row_reader.ts";
-import { DamagedFile, rowsOfWholeFile } from "../../../formats/whole_file.ts";
 import { answerError } from "../../parts/http_answer.ts";
 import { Bucket, errorName, type ListedObject, s3Error } from "./bucket.ts";
-import { ObjectCursor, versionOf } from "./object_cursor.ts";
 import { bucketUrl, fitsUrl, type S3SourceOptions } from "./definition.ts";
+import { ObjectCursor, versionOf } from "./object_cursor.ts";
 
 interface Reading {
   readonly bucket: Bucket;
@@ -36,11 +38,11 @@ export const driver: SourceDriver<S3SourceOptions> = {
       const reading = { bucket, options, cursor, signal, stage };
       while (!signal.aborted) {
         const objects = await unreadObjects(reading);
-        if (objects.length === 0) yield [];
+        if (objects.length === 0) yield { kind: "idle" };
         for (const object of objects) {
           yield* recordsOf(reading, object);
           cursor.markRead(object);
-          yield [{ cursor: cursor.text, skip: true }];
+          yield { kind: "progress", cursor: cursor.text };
         }
         if (objects.length < objectsListedMax) {
           await pause(options.poll, signal);
@@ -67,30 +69,32 @@ async function unreadObjects(
 async function* recordsOf(
   reading: Reading,
   object: ListedObject,
-): AsyncGenerator<readonly CursorRecord[]> {
+): AsyncGenerator<ReadRecords> {
   const { options, cursor, stage } = reading;
   const { format = formatOfName(object.key) } = options;
   const version = versionOf(object);
   const name = `${options.bucket}:${version}`;
-  const records = new FileRecords(object.key, options.record_type, stage);
-  const chunks = rowsOfWholeFile(
-    new RowReader(format, options, cursor.startOf(version)),
+  const records = new FileRecords(
+    object.key,
+    options.record_type,
+    { name },
+    stage,
+  );
+  const cursorAt = cursor.textsIn(version);
+  const steps = readWholeFile(
+    new RowReader(format, options, records, cursor.startOf(version)),
     (byte) => rangeOf(reading, object, byte),
   );
   try {
-    for await (const rows of chunks) {
-      yield rows.map((row) =>
-        records.of(
-          row,
-          `${name}:${row.end.start}`,
-          cursor.textAt(version, row.end),
-        )
-      );
+    for await (const _ of steps) {
+      if (records.isFull) yield* records.take(cursorAt);
     }
+    yield* records.take(cursorAt);
   } catch (error) {
+    yield* records.take(cursorAt);
     if (!(error instanceof DamagedFile)) throw error;
     cursor.markRead(object);
-    yield [records.unreadable(error.message, name, cursor.text)];
+    yield records.damaged(error.message, name, cursor.text);
   }
 }
 

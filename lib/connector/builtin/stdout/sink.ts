@@ -1,25 +1,39 @@
 /** Writes records to the standard output of the router, whose log goes to standard error. */
-import type { SinkDriver } from "../../record_contract.ts";
+import { rowWriter, withHead } from "../../../formats/row_writer.ts";
+import type { SinkDriver } from "../../contract.ts";
+import { writeEncoded } from "../../parts/write_encoded.ts";
+import { WriteQueue } from "../../parts/write_queue.ts";
 import { diskError, writeAll } from "../file/disk.ts";
-import { joinRows, rowWriter } from "../../../formats/row_writer.ts";
-import { writeEncoded } from "../write_encoded.ts";
 import type { StdoutOptions } from "./definition.ts";
+
+/** All stages share the output. A pipe takes a large write in parts, which must not mix. */
+const queue = new WriteQueue();
+const isTerminal = Deno.stdout.isTerminal();
 
 export const driver: SinkDriver<StdoutOptions> = {
   open(options) {
     const { head, row } = rowWriter(options.format, options);
-    const isTerminal = Deno.stdout.isTerminal();
     let isFirst = true;
-    const write = (rows: readonly Uint8Array[]): void => {
-      const bytes = joinRows(rows, isFirst ? head : undefined);
+    const write = async (rows: Uint8Array): Promise<void> => {
+      const bytes = isFirst ? withHead(head, rows) : rows;
       try {
-        writeAll(Deno.stdout, isTerminal ? withoutControls(bytes) : bytes);
+        await writeAll(
+          Deno.stdout,
+          isTerminal ? withoutControls(bytes) : bytes,
+        );
       } catch (error) {
         throw diskError("write to standard output", error);
       }
       isFirst = false;
     };
-    return { writeBatch: (records) => writeEncoded(records, row, write) };
+    return {
+      write: (batch, { signal }) =>
+        writeEncoded(
+          batch,
+          row,
+          ({ bytes }) => queue.run(signal, () => write(bytes)),
+        ),
+    };
   },
 };
 

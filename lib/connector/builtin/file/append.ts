@@ -1,0 +1,67 @@
+/**
+ * Appends rows to a file that other stages and routers may share. A writer holds the file's lock
+ * while it writes, but not while it flushes, so the writers do not wait for each other's flushes.
+ */
+import { dirname } from "node:path";
+import { systemClock } from "../../../base/clock.ts";
+import { pause } from "../../../base/pause.ts";
+import type { WriteCall } from "../../contract.ts";
+import { directWriteBytesMax, fileLockPollMsMax } from "../../limits.ts";
+import {
+  openToWrite,
+  readAt,
+  syncFolder,
+  writeAll,
+  writeAllSync,
+} from "./disk.ts";
+
+/** Resolves when the rows are durable. Each call opens the file, so that it can be rotated. */
+export async function append(
+  path: string,
+  head: Uint8Array,
+  rows: Uint8Array,
+  call: WriteCall,
+): Promise<void> {
+  // Closing the file releases the lock.
+  using file = openToWrite(path, { read: true, append: true });
+  if (!file.tryLockSync(true)) await lock(file, call);
+  const { size, isFile } = file.statSync();
+  if (!isFile) throw new Error("it is not a file");
+  // A crash can leave half a line, which must not run into the next record.
+  const isTorn = size > 0 && readAt(file, size - 1, 1)[0] !== 10;
+  const start = size === 0 ? head : new Uint8Array(isTorn ? [10] : []);
+  // Later writers rely on the first writer for the name of the file.
+  if (size === 0) await syncFolder(dirname(path));
+  try {
+    writeAllSync(file, start);
+    if (rows.length <= directWriteBytesMax) writeAllSync(file, rows);
+    else await writeAll(file, rows);
+  } catch (error) {
+    await file.truncate(size);
+    throw error;
+  }
+  file.unlockSync();
+  try {
+    await file.syncData();
+  } catch (error) {
+    // If another writer has appended since, the rows stay, and the retry repeats them.
+    const isLast = file.tryLockSync(true) &&
+      file.statSync().size === size + start.length + rows.length;
+    if (isLast) await file.truncate(size);
+    throw error;
+  }
+}
+
+/** Polls, because a blocking wait cannot be canceled, and takes a thread that flushes need. */
+async function lock(
+  file: Deno.FsFile,
+  { signal, deadlineMs }: WriteCall,
+): Promise<void> {
+  for (let ms = 1;; ms = Math.min(2 * ms, fileLockPollMsMax)) {
+    await pause(ms, signal);
+    if (signal.aborted || systemClock.monotonicMs() > deadlineMs) {
+      throw new Error("another writer holds the lock of the file");
+    }
+    if (file.tryLockSync(true)) return;
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * Converts a usual row of CSV to JSON, from bytes to bytes. A usual row has one line, a field for
+ * each name, and a value. `CsvParser` reads all other rows, and names their faults.
+ */
+import type { ByteWriter } from "../data/byte_writer.ts";
+import type { ByteRange } from "./row.ts";
+
+export interface RowForm {
+  /** An ASCII character other than a quote. */
+  readonly delimiter: number;
+  /** True if spaces before a field are no part of its value. */
+  readonly isSpaced: boolean;
+  readonly members: DataView;
+  /** Each column has a range of `members` with the JSON before its value: `"name":"`. */
+  readonly columns: readonly {
+    readonly from: number;
+    readonly to: number;
+    readonly isNamed: boolean;
+  }[];
+}
+
+const quote = 0x22;
+const space = 0x20;
+const backslash = 0x5c;
+
+/** Returns false for any other row. The caller must then take back what was written. */
+export function writeUsualRow(
+  { view, start, end }: ByteRange,
+  { delimiter, isSpaced, members, columns }: RowForm,
+  out: ByteWriter,
+): boolean {
+  let at = start;
+  let hasValue = false;
+  out.byte(0x7b);
+  for (let column = 0; column < columns.length; column++) {
+    if (column > 0 && (at === end || view.getUint8(at++) !== delimiter)) {
+      return false;
+    }
+    const { from, to, isNamed } = columns[column]!;
+    const valueStart = out.range(members, from, to).length;
+    let first = at;
+    if (delimiter !== space) {
+      while (first < end && view.getUint8(first) === space) first++;
+    }
+    at = first < end && view.getUint8(first) === quote
+      ? writeQuoted(view, first + 1, end, out)
+      : writeUntil(delimiter, view, isSpaced ? first : at, end, out);
+    const isEmpty = out.length === valueStart;
+    if (at > end || !isNamed && !isEmpty && column > 0) return false;
+    if (isEmpty && !isNamed) out.length -= to - from;
+    else out.byte(quote).byte(0x2c);
+    hasValue ||= !isEmpty;
+  }
+  out.bytes[out.length - 1] = 0x7d;
+  return hasValue && at === end;
+}
+
+/** Returns the position after the closing quote. If there is none, the position is beyond `end`. */
+function writeQuoted(
+  view: DataView,
+  start: number,
+  end: number,
+  out: ByteWriter,
+): number {
+  for (let at = start;; at++) {
+    at = writeUntil(quote, view, at, end, out) + 1;
+    if (at >= end || view.getUint8(at) !== quote) return at;
+    out.byte(backslash).byte(quote);
+  }
+}
+
+/** Writes text as the content of a JSON string. Returns the position of `stop`, or `end`. */
+function writeUntil(
+  stop: number,
+  view: DataView,
+  start: number,
+  end: number,
+  out: ByteWriter,
+): number {
+  let at = start;
+  let copied = start;
+  for (; at < end; at++) {
+    const byte = view.getUint8(at);
+    if (byte === stop) break;
+    if (byte >= space && byte !== quote && byte !== backslash) continue;
+    out.range(view, copied, at).text(escapes[byte]!);
+    copied = at + 1;
+  }
+  out.range(view, copied, at);
+  return at;
+}
+
+const escapes = Array.from(
+  { length: backslash + 1 },
+  (_, byte) => JSON.stringify(String.fromCharCode(byte)).slice(1, -1),
+);
