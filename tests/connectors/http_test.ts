@@ -85,7 +85,7 @@ Deno.test("http sink blames the record, the options or the server by the status"
   await using sink = await sinkOf({ url: server.url });
   assertMatch(
     (await sink.write(["200", "422", "201", "503", "200"])).join(),
-    /^ok,.*answered 422: the words,ok,Symbol\(not tried\),Symbol\(not tried\)$/,
+    /^ok,.*answered 422: the words,ok,not tried,not tried$/,
   );
   for (const status of ["307", "401", "404"]) {
     await rejection(sink.write([status]), Code.FailedPrecondition);
@@ -267,4 +267,44 @@ Deno.test("http source stops without waiting for a stalled upload", async () => 
   assertMatch(textOf(bytes), /^HTTP.1.1 503/);
   await sender.closeWrite();
   await closed;
+});
+
+Deno.test("http source sends its last answers, and then cuts all connections", async () => {
+  const settle = new Map<string, (reasons: string[]) => void>();
+  const source = await webhook(
+    {},
+    ([record]) =>
+      new Promise((resolve) => settle.set(textOf(record!.payload), resolve)),
+  );
+  const address = { hostname: "127.0.0.1", port: source.port };
+  using silent = await Deno.connect(address);
+  const answers = ["soon", "late"].map((body) =>
+    post(source.url, body).catch(() => "cut")
+  );
+  await until(() => settle.size === 2);
+  const closed = source[Symbol.asyncDispose]();
+  settle.get("soon")!([]);
+  await closed;
+  Deno.listen(address).close();
+  assertEquals(await Promise.all(answers), ['200 {"accepted":1}', "cut"]);
+  assertEquals(await silent.read(new Uint8Array(1)), null);
+  settle.get("late")!([]);
+});
+
+Deno.test("http source reads a chunked body, and a path in any spelling", async () => {
+  await using source = await webhook({ path: "/a.b/c", max_bytes: 3 });
+  const chunked = (text: string) => ReadableStream.from([...text].map(bytesOf));
+  assertMatch(await post(`${source.url}/a.b/c?d=/e`, chunked("123")), /^200/);
+  assertMatch(await post(`${source.url}/a.b/c`, chunked("1234")), /^413/);
+  using sender = await Deno.connect({
+    hostname: "127.0.0.1",
+    port: source.port,
+  });
+  await sender.write(
+    bytesOf(
+      "PUT /a.b/x/../c HTTP/1.1\r\nhost: a\r\ncontent-length: 1\r\n\r\n4",
+    ),
+  );
+  await sender.read(new Uint8Array(1_000));
+  assertEquals(source.payloads(), ["123", "4"]);
 });

@@ -11,7 +11,7 @@ import { driver as sinkDriver } from "../../lib/connector/builtin/s3/sink.ts";
 import { driver as sourceDriver } from "../../lib/connector/builtin/s3/source.ts";
 import { s3Sink, s3Source } from "../../lib/connector/builtin/s3/definition.ts";
 import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
-import type { Reader } from "../../lib/connector/record_contract.ts";
+import type { Reader } from "../../lib/connector/contract.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
@@ -29,6 +29,11 @@ import { pythonMissing, PythonServer } from "./servers/python_server.ts";
 
 const shown = (records: readonly CursorRecord[]): string[] =>
   records.map(({ payload, metadata }) => metadata!["error"] ?? textOf(payload));
+
+const unnumbered = (record: CursorRecord): object => ({
+  ...record,
+  id: record.id!.idempotencyKey,
+});
 
 testOrSkip(pythonMissing, "s3", async ({ step }) => {
   await using server = new PythonServer("s3_server.py");
@@ -134,7 +139,10 @@ testOrSkip(pythonMissing, "s3", async ({ step }) => {
       );
       for (const [at, { cursor }] of all.entries()) {
         await using next = await reading("in/", cursor);
-        assertEquals(await next.take(6 - at), all.slice(at + 1));
+        assertEquals(
+          (await next.take(6 - at)).map(unnumbered),
+          all.slice(at + 1).map(unnumbered),
+        );
       }
     },
   );
@@ -149,7 +157,7 @@ testOrSkip(pythonMissing, "s3", async ({ step }) => {
       await put("new/z", bytesOf("3\n"));
       const later = await source.take(2);
       assertEquals(shown(later), ["2", "3"]);
-      assertNotEquals(later[1]!.id, first!.id);
+      assertNotEquals(later[1]!.id!.idempotencyKey, first!.id!.idempotencyKey);
       await using edited = await reading("in/d", later[1]!.cursor);
       assertEquals(shown(await edited.take(1)), ["5"]);
     },
@@ -201,5 +209,5 @@ Deno.test("s3 sink reports the folders that it has stored before a failure", asy
       eventTime: { seconds, nanos: 0 },
     })),
   );
-  assertEquals(results, ["ok", "Symbol(not tried)", "ok"]);
+  assertEquals(results, ["ok", "not tried", "ok"]);
 });

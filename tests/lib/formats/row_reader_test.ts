@@ -1,39 +1,19 @@
 import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch } from "@std/assert";
 import { seededRandom } from "../../../lib/base/random.ts";
-import { fileSource } from "../../../lib/connector/builtin/file/definition.ts";
-import type { Position } from "../../../lib/formats/line_splitter.ts";
 import type { Format } from "../../../lib/formats/format.ts";
-import type { Row } from "../../../lib/formats/row.ts";
+import { csvRowLinesMax, lineBytesMax } from "../../../lib/formats/limits.ts";
+import { RowList } from "../../../lib/formats/row_list.ts";
 import { RowReader } from "../../../lib/formats/row_reader.ts";
-import { csvRowLinesMax, lineBytesMax } from "../../../lib/connector/limits.ts";
-import { bytesOf, optionsOf, textOf } from "../../connectors/direct_stage.ts";
-
-function readerOf(format: Format, given = {}, from?: Position): RowReader {
-  return new RowReader(
-    format,
-    optionsOf(fileSource, { path: "a", ...given }),
-    from,
-  );
-}
-
-function rowsOf(reader: RowReader, bytes: Uint8Array, step = 65_536): Row[] {
-  const rows: Row[] = [];
-  for (let at = 0; at < bytes.length; at = reader.nextByte) {
-    rows.push(...reader.push(bytes.subarray(at, at + step)));
-  }
-  return [...rows, ...reader.finish()];
-}
-
-const shown = ({ fault, payload }: Row): string => fault ?? textOf(payload);
+import { rowsOf, shown } from "../../fixtures/rows.ts";
 
 function read(
   format: Format,
   input: string | Uint8Array,
   given = {},
 ): string[] {
-  const bytes = typeof input === "string" ? bytesOf(input) : input;
-  return rowsOf(readerOf(format, given), bytes).map(shown);
+  const bytes = typeof input === "string" ? Buffer.from(input) : input;
+  return rowsOf(format, bytes, given).map(shown);
 }
 
 Deno.test("RowReader reads one table in the forms that people save", () => {
@@ -71,8 +51,10 @@ Deno.test("RowReader loses only the line with a stray quote", () => {
     "line 6 has a quote that is not closed",
     '{"a":"6"}',
   ]);
-  const endless = bytesOf(`a\n"${"1\n".repeat(csvRowLinesMax)}`);
-  assertEquals(readerOf("csv").push(endless).length, csvRowLinesMax);
+  const endless = Buffer.from(`a\n"${"1\n".repeat(csvRowLinesMax)}`);
+  const rows = new RowList();
+  new RowReader("csv", { skip_lines: 0 }, rows).push(endless);
+  assertEquals(rows.take().length, csvRowLinesMax);
 });
 
 Deno.test("RowReader takes neither a title nor a row for the header", () => {
@@ -100,39 +82,20 @@ Deno.test("RowReader goes on after bad JSON, bad bytes and a line that is too lo
   ]);
 });
 
-Deno.test("RowReader gives the same rows for any chunks, and from any row on", () => {
-  const pieces = [
-    "1",
-    "é",
-    "\u0a0d",
-    "😀",
-    ",",
-    ",",
-    '"',
-    " ",
-    "\n",
-    "\n",
-    "\r",
-  ];
-  for (let seed = 0; seed < 300; seed++) {
+Deno.test("RowReader reads CSV alike as bytes and as text", () => {
+  // A delimiter beyond ASCII makes the parser read each row as a text.
+  const pieces = [...'a é\\\t||"\n\n', '"b"'];
+  for (let seed = 0; seed < 200; seed++) {
     const random = seededRandom(seed);
-    const pick = <T>(items: readonly T[]): T =>
-      items[Math.floor(random() * items.length)]!;
-    const text = Array.from({ length: 40 }, () => pick(pieces)).join("");
-    const bytes = Buffer.from(
-      `\ufeff${pick(["", "a,b\n"])}${text}`,
-      pick(["utf8", "utf16le"] as const),
+    const header = ["a", "a|b", "a| b", "|a|"][seed % 4];
+    const body = Array.from(
+      { length: 80 },
+      () => pieces[Math.floor(random() * pieces.length)],
     );
-    const format = pick(["csv", "csv", "jsonl", "text"] as const);
-    const given = { skip_lines: pick([0, 0, 2]) };
-    const all = rowsOf(readerOf(format, given), bytes);
-    for (let at = 0; at <= all.length; at++) {
-      const reader = readerOf(format, given, all[at - 1]?.end);
-      assertEquals(
-        rowsOf(reader, bytes, pick([1, 3, 7, 500])).map(shown),
-        all.slice(at).map(shown),
-        `SEED ${seed}`,
-      );
-    }
+    const [asBytes, asText] = ["|", "§"].map((delimiter) => {
+      const text = `${header}\n${body.join("")}`.replaceAll("|", delimiter);
+      return read("csv", text, { delimiter }).join("\n").replaceAll("§", "|");
+    });
+    assertEquals(asBytes, asText, `SEED ${seed}`);
   }
 });

@@ -4,11 +4,13 @@ import { FileSet } from "../../../../../lib/connector/builtin/file/file_set.ts";
 import { fileSource } from "../../../../../lib/connector/builtin/file/definition.ts";
 import type { CursorRecord } from "../../../../../lib/connector/kit/cursor_record.ts";
 import { fileQuietMs } from "../../../../../lib/connector/limits.ts";
+import { outputRows } from "../../../../../lib/formats/limits.ts";
 import {
   optionsOf,
   stageOf,
   textOf,
 } from "../../../../connectors/direct_stage.ts";
+import { recordsOf } from "../../../../fixtures/batches.ts";
 import { inFolder } from "../../../../fixtures/in_folder.ts";
 
 /** Follows a path, and keeps the records that it has read. */
@@ -31,7 +33,8 @@ class Follower implements Disposable {
   }
 
   async read(nowMs = 0): Promise<string[]> {
-    const records = (await Array.fromAsync(this.#files.read(nowMs))).flat();
+    const records = (await Array.fromAsync(this.#files.read(nowMs)))
+      .flatMap(recordsOf);
     this.records.push(...records);
     return records.filter(({ skip }) => !skip)
       .map(({ payload, metadata }) => metadata!["error"] ?? textOf(payload));
@@ -131,4 +134,21 @@ Deno.test("FileSet reports a damaged gzip file, and reads the next one", () =>
       (await files.read()).join(),
       /a.gz": the gzip data is damaged.*,1$/,
     );
+  }));
+
+Deno.test("FileSet reads a file of many batches, and continues at their borders", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a`;
+    const lines = Array.from(
+      { length: 2 * outputRows + 9 },
+      (_, n) => `${n}`.padEnd(80, "é"),
+    );
+    append(path, `${lines.join("\r\n")}\n`);
+    using first = new Follower(path);
+    assertEquals(await first.read(), lines);
+    for (const at of [outputRows - 1, 2 * outputRows]) {
+      using next = new Follower(path, first.records[at]!.cursor);
+      await next.read();
+      assertEquals(next.keys, first.keys.slice(at + 1));
+    }
   }));

@@ -74,10 +74,12 @@ Deno.test("file sink refuses only the record whose JSON is too deep", () =>
 Deno.test("file sink leaves no part of a batch on a full disk", () =>
   inFolder(async (folder) => {
     const { prototype } = Deno.FsFile;
-    const { writeSync } = prototype;
+    const { write, writeSync } = prototype;
     using stack = new DisposableStack();
-    stack.defer(() => void (prototype.writeSync = writeSync));
-    prototype.writeSync = function (bytes): never {
+    stack.defer(() => void Object.assign(prototype, { write, writeSync }));
+    prototype.write = prototype.writeSync = function (
+      bytes: Uint8Array,
+    ): never {
       writeSync.call(this, bytes.subarray(0, 1));
       throw new Error("No space left on device");
     };
@@ -89,4 +91,56 @@ Deno.test("file sink leaves no part of a batch on a full disk", () =>
       "a",
     ]);
     assertEquals(Deno.readTextFileSync(`${folder}/a`), "");
+  }));
+
+Deno.test("file sinks that share a file write one header and whole rows", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a.csv`;
+    const rows = Array.from(
+      { length: 40 },
+      (_, n) => `${n}`.repeat(n % 4 ? 3 : 70_000),
+    );
+    await Promise.all(rows.map(async (a) => {
+      await using sink = await openSink(
+        driver,
+        optionsOf(fileSink, { path, columns: ["a"] }),
+      );
+      await sink.write([JSON.stringify({ a })]);
+    }));
+    const [header, ...found] = Deno.readTextFileSync(path).trim().split("\n");
+    assertEquals([header, found.sort()], ["a", rows.sort()]);
+  }));
+
+Deno.test("file sink waits for a lock until its timeout, without blocking the thread", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a`;
+    using holder = Deno.createSync(path);
+    holder.lockSync(true);
+    await using sink = await openSink(driver, optionsOf(fileSink, { path }));
+    const [first, second] = [sink.write(["1"], 5), sink.write(["2"])];
+    assertMatch(
+      (await rejection(first, Code.FailedPrecondition)).message,
+      /holds the lock/,
+    );
+    holder.unlockSync();
+    await second;
+    assertEquals(Deno.readTextFileSync(path), "2\n");
+  }));
+
+Deno.test("file sink lets others write during a flush, and takes back only its own rows", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a`;
+    await using slow = await openSink(driver, optionsOf(fileSink, { path }));
+    await using other = await openSink(driver, optionsOf(fileSink, { path }));
+    const { prototype } = Deno.FsFile;
+    const { syncData } = prototype;
+    for (const meanwhile of [["other"], []]) {
+      prototype.syncData = async () => {
+        prototype.syncData = syncData;
+        await other.write(meanwhile);
+        throw new Error("No space left on device");
+      };
+      await rejection(slow.write(["slow"]), Code.FailedPrecondition);
+      assertEquals(Deno.readTextFileSync(path), "slow\nother\n");
+    }
   }));

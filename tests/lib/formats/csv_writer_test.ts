@@ -1,0 +1,32 @@
+import { Buffer } from "node:buffer";
+import { assertEquals } from "@std/assert";
+import { ByteWriter } from "../../../lib/data/byte_writer.ts";
+import { rowWriter } from "../../../lib/formats/row_writer.ts";
+import { batchOf } from "../../fixtures/batches.ts";
+
+Deno.test("CsvWriter quotes and escapes each kind of value", () => {
+  const cases = [
+    ["null", '""'],
+    ["-5", "-5"],
+    ['"-5"', "-5"],
+    ['"\u3000@a"', "'\u3000@a"],
+    ['"\\u003d1"', "'=1"],
+    ['"a;b"', '"a;b"'],
+    ["[1, true]", '"[1,true]"'],
+    ['1,"\\u0061":2', "2"],
+    ["1.5", '"1.5"', "."],
+    ['"§"', '"§"', "§"],
+    ['"°"', "°", "§"],
+  ];
+  for (const [json, cell, delimiter = ","] of cases) {
+    const { row } = rowWriter("csv", {
+      encoding: "utf-8",
+      delimiter,
+      columns: ["a"],
+      escape_formulas: true,
+    });
+    const out = new ByteWriter();
+    row(batchOf([{ payload: Buffer.from(`{"a":${json}}`) }]), 0, out);
+    assertEquals(Buffer.from(out.written).toString(), `${cell}\n`);
+  }
+});
