@@ -30,11 +30,6 @@ import { pythonMissing, PythonServer } from "./servers/python_server.ts";
 const shown = (records: readonly CursorRecord[]): string[] =>
   records.map(({ payload, metadata }) => metadata!["error"] ?? textOf(payload));
 
-const unnumbered = (record: CursorRecord): object => ({
-  ...record,
-  id: record.id!.idempotencyKey,
-});
-
 testOrSkip(pythonMissing, "s3", async ({ step }) => {
   await using server = new PythonServer("s3_server.py");
   await server.restart();
@@ -139,10 +134,7 @@ testOrSkip(pythonMissing, "s3", async ({ step }) => {
       );
       for (const [at, { cursor }] of all.entries()) {
         await using next = await reading("in/", cursor);
-        assertEquals(
-          (await next.take(6 - at)).map(unnumbered),
-          all.slice(at + 1).map(unnumbered),
-        );
+        assertEquals(await next.take(6 - at), all.slice(at + 1));
       }
     },
   );
@@ -157,7 +149,7 @@ testOrSkip(pythonMissing, "s3", async ({ step }) => {
       await put("new/z", bytesOf("3\n"));
       const later = await source.take(2);
       assertEquals(shown(later), ["2", "3"]);
-      assertNotEquals(later[1]!.id!.idempotencyKey, first!.id!.idempotencyKey);
+      assertNotEquals(later[1]!.id, first!.id);
       await using edited = await reading("in/d", later[1]!.cursor);
       assertEquals(shown(await edited.take(1)), ["5"]);
     },

@@ -1,5 +1,5 @@
 /** Reads the bodies of requests within their limits. All requests share one timer. */
-import { systemClock } from "../../../base/clock.ts";
+import { type Clock, systemClock } from "../../../base/clock.ts";
 import { type Scheduler, systemScheduler } from "../../../base/scheduler.ts";
 import {
   openRequestBytesMax,
@@ -19,23 +19,26 @@ interface Upload {
 
 export class RequestBodies {
   readonly #bytesMax: number;
-  readonly #timeoutMs: number;
+  readonly #time: Clock & Scheduler;
   /** In the order of their deadlines. */
   readonly #uploads: Set<Upload> = new Set();
   #openBytes = 0;
-  #cancelTimer: ReturnType<Scheduler["after"]> | undefined;
+  #cancelTimer: (() => void) | undefined;
   #isClosed = false;
 
-  constructor(bytesMax: number, timeoutMs: number = requestBodyMs) {
+  constructor(
+    bytesMax: number,
+    time: Clock & Scheduler = { ...systemClock, ...systemScheduler },
+  ) {
     this.#bytesMax = bytesMax;
-    this.#timeoutMs = timeoutMs;
+    this.#time = time;
   }
 
   /** Rejects with a RefusedRequest. The body counts as open until `release`. */
   read(request: Request): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       if (this.#isClosed) throw stopping();
-      const deadlineMs = systemClock.monotonicMs() + this.#timeoutMs;
+      const deadlineMs = this.#time.monotonicMs() + requestBodyMs;
       const upload = {
         deadlineMs,
         reject,
@@ -108,9 +111,9 @@ export class RequestBodies {
   #expire(): void {
     this.#cancelTimer = undefined;
     for (const upload of this.#uploads) {
-      const leftMs = upload.deadlineMs - systemClock.monotonicMs();
+      const leftMs = upload.deadlineMs - this.#time.monotonicMs();
       if (leftMs > 0) {
-        this.#cancelTimer = systemScheduler.after(leftMs, () => this.#expire());
+        this.#cancelTimer = this.#time.after(leftMs, () => this.#expire());
         return;
       }
       this.#refuse(upload, late());

@@ -1,6 +1,10 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { RequestBodies } from "../../../../../lib/connector/builtin/http/request_bodies.ts";
-import { openRequestBytesMax } from "../../../../../lib/connector/limits.ts";
+import {
+  openRequestBytesMax,
+  requestBodyMs,
+} from "../../../../../lib/connector/limits.ts";
+import { ManualTime } from "../../../../fixtures/manual_time.ts";
 
 /** Without bytes, the body never arrives. */
 function requestOf(bytes?: Uint8Array, headers = {}): Request {
@@ -9,23 +13,31 @@ function requestOf(bytes?: Uint8Array, headers = {}): Request {
 }
 
 Deno.test("RequestBodies refuses each late body, and then keeps no timer", async () => {
-  const bodies = new RequestBodies(100, 5);
+  const time = new ManualTime();
+  const bodies = new RequestBodies(100, time);
   await bodies.read(requestOf(new Uint8Array(1)));
+  const statuses: number[] = [];
   for (const headers of [{}, { "content-length": "9" }]) {
-    await assertRejects(
-      () => bodies.read(requestOf(undefined, headers)),
-      Error,
-      "in time",
-    );
+    await time.advance(1);
+    bodies.read(requestOf(undefined, headers))
+      .catch(({ status }) => statuses.push(status));
   }
+  await time.advance(requestBodyMs - 1);
+  assertEquals([statuses, time.waiting], [[408], 1]);
+  await time.advance(1);
+  assertEquals([statuses, time.waiting], [[408, 408], 0]);
 });
 
 Deno.test("RequestBodies counts a body until it is released or refused", async () => {
   const all = new Uint8Array(openRequestBytesMax);
-  const bodies = new RequestBodies(all.length, 5);
+  const time = new ManualTime();
+  const bodies = new RequestBodies(all.length, time);
   const small = () =>
     bodies.read(requestOf(undefined, { "content-length": "1" }));
-  await assertRejects(small, Error, "in time");
+  await Promise.all([
+    assertRejects(small, Error, "in time"),
+    time.advance(requestBodyMs),
+  ]);
   const body = await bodies.read(requestOf(all));
   await assertRejects(small, Error, "Too many");
   await assertRejects(() => bodies.read(requestOf(all)), Error, "Too many");
