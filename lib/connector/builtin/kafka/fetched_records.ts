@@ -4,11 +4,7 @@
  */
 import { Buffer, isUtf8 } from "node:buffer";
 import { compressionsAlgorithmsByBitmask } from "@platformatic/kafka";
-import {
-  BatchBuilder,
-  metadataName,
-  sharedFields,
-} from "../../../data/batch_builder.ts";
+import { BatchBuilder, sharedFields } from "../../../data/batch_builder.ts";
 import { type ByteWriter, viewOf } from "../../../data/byte_writer.ts";
 import type { ReadEvent, StageName } from "../../contract.ts";
 import { kafkaEventBytes, kafkaEventRecords } from "../../limits.ts";
@@ -34,7 +30,6 @@ import {
 
 /** The end of the year 9999, which is the latest time of a record. */
 const timeMsMax = 253_402_300_799_999;
-const offsetName = metadataName("kafka.offset");
 const tombstone = sharedFields({ metadata: { [tombstoneName]: "true" } });
 const noBytes: Uint8Array = new Uint8Array(0);
 const noView = viewOf(noBytes);
@@ -42,10 +37,14 @@ const noView = viewOf(noBytes);
 export class FetchedRecords {
   readonly #origin: string;
   readonly #keepsTombstones: boolean;
-  readonly #shared: DataView;
+  /** The fields of a record up to the digits of its offset, for offsets from `from` to before `to`. */
+  #shared = { view: noView, size: 0, from: 0, to: 0 };
+  readonly #fieldsOf: (offset: string) => Uint8Array;
   readonly #keyStartOf: (epoch: number) => DataView;
   #keyStart = noView;
   #epoch = NaN;
+  /** The latest time in the event, and its range in the column `fields`. */
+  readonly #lastTime = { ms: NaN, start: 0, end: 0 };
 
   /** The fetched batches, the start of the open one, and the start of the next one. */
   #batches = noView;
@@ -76,7 +75,11 @@ export class FetchedRecords {
     };
     this.#origin = origin;
     this.#keepsTombstones = tombstones === "keep";
-    this.#shared = viewOf(sharedFields({ recordType, metadata }));
+    this.#fieldsOf = (offset) =>
+      sharedFields({
+        recordType,
+        metadata: { ...metadata, "kafka.offset": offset },
+      });
     this.#keyStartOf = (epoch) =>
       viewOf(sourceKey(stage, `${partition}/${cursorStart(origin, epoch)}`));
   }
@@ -107,6 +110,7 @@ export class FetchedRecords {
   next(): ReadEvent {
     const batch = new BatchBuilder();
     const offsets: number[] = [];
+    this.#lastTime.ms = NaN;
     if (this.#left > 0) this.#readMessages(batch, offsets);
     else this.#readBatches(batch, offsets);
     const end = positionAfter(this.#batches, this.#head);
@@ -227,18 +231,37 @@ export class FetchedRecords {
     batch.payload.range(this.#view, this.#skip(valueSize), this.#at);
     batch.idempotencyKey.range(this.#keyStart, 0, this.#keyStart.byteLength)
       .decimal(offset + 1);
-    fields.range(this.#shared, 0, this.#shared.byteLength);
-    batch.metadataNumber(offsetName, offset);
+    if (offset < this.#shared.from || offset >= this.#shared.to) {
+      this.#share(offset);
+    }
+    fields.range(this.#shared.view, 0, this.#shared.size).decimal(offset);
     if (valueSize < 0) fields.raw(tombstone);
     for (let left = this.#size(end); left > 0; left--) {
       this.#addHeader(fields, end);
     }
-    if (ms >= 0 && ms <= timeMsMax) {
-      const seconds = Math.floor(ms / 1_000);
-      batch.eventTime(seconds, (ms - seconds * 1_000) * 1_000_000 | 0);
-    }
+    if (ms >= 0 && ms <= timeMsMax) this.#addTime(batch, ms);
     batch.end();
     return true;
+  }
+
+  /** Offsets with the same number of digits have the same bytes before them. */
+  #share(from: number): void {
+    const digits = `${from}`, bytes = this.#fieldsOf(digits);
+    const size = bytes.length - digits.length;
+    this.#shared = { view: viewOf(bytes), size, from, to: 10 ** digits.length };
+  }
+
+  /** In a busy partition, most messages have the time of the previous one. */
+  #addTime(batch: BatchBuilder, ms: number): void {
+    const { fields } = batch, last = this.#lastTime;
+    if (ms === last.ms) fields.range(fields.view, last.start, last.end);
+    else {
+      const seconds = Math.floor(ms / 1_000);
+      last.ms = ms;
+      last.start = fields.length;
+      batch.eventTime(seconds, (ms - seconds * 1_000) * 1_000_000 | 0);
+      last.end = fields.length;
+    }
   }
 
   /** Writes a metadata entry. Of entries with the same name, protobuf keeps the last. */

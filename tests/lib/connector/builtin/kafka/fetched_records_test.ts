@@ -74,6 +74,10 @@ Deno.test("FetchedRecords splits a large batch by records and by bytes", () => {
     }),
   ]);
   assertEquals(events.map(({ length }) => length), [2_000, 1, 2, 1]);
+  events.flat().forEach(({ metadata, eventTime }, offset) => {
+    assertEquals(metadata!["kafka.offset"], `${offset}`);
+    assert(eventTime!.seconds! > 0);
+  });
 });
 
 Deno.test("FetchedRecords keeps valid times between invalid ones, and prefers the broker's time", () => {
