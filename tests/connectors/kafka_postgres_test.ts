@@ -6,7 +6,7 @@ import {
 } from "@std/assert";
 import { driver } from "../../lib/connector/builtin/kafka/source.ts";
 import { kafkaSource } from "../../lib/connector/builtin/kafka/definition.ts";
-import type { Reader } from "../../lib/connector/record_contract.ts";
+import type { Reader } from "../../lib/connector/contract.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
@@ -125,8 +125,10 @@ testOrSkip(kafkaMissing ?? postgresMissing, "kafka and postgres", async (t) => {
         brokers: [kafka.address],
         topic: "customers",
       });
+      const reader = driver.open(options, stageOf()) as Reader;
+      using _reader = { [Symbol.dispose]: () => reader.close!() };
       await using reading = new Reading(
-        driver.open(options, stageOf()) as Reader,
+        reader,
       );
       const [message] = await reading.take(1);
       assertEquals(textOf(message!.key), '{"id":1}');
