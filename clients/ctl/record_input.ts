@@ -8,6 +8,9 @@ import {
 } from "../../lib/base/errors.ts";
 import { standardInput } from "../../lib/base/platform.ts";
 import type { Flag, Flags } from "../../lib/cli/flags.ts";
+import { BatchBuilder } from "../../lib/data/batch_builder.ts";
+import { BatchView } from "../../lib/data/batch_view.ts";
+import { fieldNamed, fieldText } from "../../lib/data/field.ts";
 import {
   type Format,
   formatOfName,
@@ -18,10 +21,6 @@ import {
 import { RowList } from "../../lib/formats/row_list.ts";
 import { RowReader } from "../../lib/formats/row_reader.ts";
 import { readWholeFile } from "../../lib/formats/whole_file.ts";
-import {
-  fieldNamed,
-  fieldText,
-} from "../../lib/connector/builtin/record_field.ts";
 import { messageBytesMax } from "../../lib/net/limits.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { pushBatchRecords } from "../limits.ts";
@@ -203,7 +202,7 @@ function recordMaker(flags: Flags): (row: InputRow) => Record {
     const record = { recordType, key: none, payload, metadata };
     if (!keyOf) return record;
     try {
-      const key = fieldText(keyOf(record));
+      const key = fieldText(keyOf(batchWith(payload), 0));
       if (key === undefined) throw new Error(`${keyName} is missing`);
       return { ...record, key: Buffer.from(key) };
     } catch (cause) {
@@ -212,4 +211,17 @@ function recordMaker(flags: Flags): (row: InputRow) => Record {
       });
     }
   };
+}
+
+/** Fields are read from batches. */
+function batchWith(payload: Uint8Array): BatchView {
+  const batch = new BatchBuilder();
+  batch.add({ payload });
+  const bytes = batch.serialize({
+    sourceId: "",
+    partition: 0,
+    sequenceNumber: 0n,
+  });
+  batch.release();
+  return new BatchView(bytes);
 }
