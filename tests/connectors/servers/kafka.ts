@@ -16,8 +16,11 @@ export const kafkaMissing: string | undefined = existsSync(jars)
 
 export class KafkaServer implements AsyncDisposable {
   readonly address: string = `127.0.0.1:${freePort()}`;
+  readonly #behindSecureProxy = freePort();
+  /** Carries all connections of clients that start at `secureAddress`. */
+  readonly secureProxy: TcpProxy = new TcpProxy(this.#behindSecureProxy);
   /** Needs TLS with `tests/fixtures/tls/ca.pem`, and SASL as "ada" with the password "lovelace". */
-  readonly secureAddress: string = `localhost:${freePort()}`;
+  readonly secureAddress: string = `localhost:${this.secureProxy.port}`;
   readonly #behindProxy = freePort();
   /** Carries all connections of clients that start at `proxiedAddress`. */
   readonly proxy: TcpProxy = new TcpProxy(this.#behindProxy);
@@ -140,6 +143,7 @@ export class KafkaServer implements AsyncDisposable {
     await this.admin.close();
     await this.kill();
     await this.proxy[Symbol.asyncDispose]();
+    await this.secureProxy[Symbol.asyncDispose]();
     await Deno.remove(this.#folder, { recursive: true });
   }
 
@@ -150,8 +154,7 @@ export class KafkaServer implements AsyncDisposable {
         await Deno.readTextFile(`${tlsFolder}/server.pem`),
     );
     const controller = `127.0.0.1:${freePort()}`;
-    const direct =
-      `PLAINTEXT://${this.address},SASL_SSL://${this.secureAddress}`;
+    const direct = `PLAINTEXT://${this.address}`;
     const security = "org.apache.kafka.common.security";
     await Deno.writeTextFile(
       `${this.#folder}/server.properties`,
@@ -159,8 +162,8 @@ export class KafkaServer implements AsyncDisposable {
       process.roles=broker,controller
       controller.quorum.voters=1@${controller}
       controller.listener.names=CONTROLLER
-      listeners=${direct},PROXIED://127.0.0.1:${this.#behindProxy},CONTROLLER://${controller}
-      advertised.listeners=${direct},PROXIED://${this.proxiedAddress}
+      listeners=${direct},SASL_SSL://127.0.0.1:${this.#behindSecureProxy},PROXIED://127.0.0.1:${this.#behindProxy},CONTROLLER://${controller}
+      advertised.listeners=${direct},SASL_SSL://${this.secureAddress},PROXIED://${this.proxiedAddress}
       listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,PROXIED:PLAINTEXT,CONTROLLER:PLAINTEXT
       ssl.keystore.type=PEM
       ssl.keystore.location=keystore.pem
@@ -170,6 +173,8 @@ export class KafkaServer implements AsyncDisposable {
       log.dirs=data
       log.cleaner.backoff.ms=200
       log.cleaner.dedupe.buffer.size=4000000
+      group.initial.rebalance.delay.ms=0
+      offsets.topic.num.partitions=1
       offsets.topic.replication.factor=1
       transaction.state.log.num.partitions=1
       transaction.state.log.replication.factor=1

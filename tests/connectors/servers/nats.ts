@@ -16,6 +16,11 @@ export const natsMissing: string | undefined = program
   ? undefined
   : "NATS is not installed; run .ci/servers/nats";
 
+/** Settings for a server that accepts `natsLogin`, and clients without a login. */
+export const natsUsers = `no_auth_user: guest
+  authorization { users: [{ user: ada, password: lovelace }, { user: guest }] }`;
+export const natsLogin = { username: "ada", password: "lovelace" };
+
 export class NatsServer extends ServerProgram {
   readonly port: number;
   readonly address: string;

@@ -11,13 +11,15 @@ class Traces(services.TraceServiceServicer):
     def Export(self, request, context):
         scopes = [scope for resource in request.resource_spans for scope in resource.scope_spans]
         names = [span.name for scope in scopes for span in scope.spans]
-        with open("spans", "a") as file:
+        with open("spans", "a", encoding="utf-8") as file:
             file.writelines(f"{name}\n" for name in names if name != "old")
         rejected = {"rejected_spans": names.count("old"), "error_message": "too old"}
         return messages.ExportTraceServiceResponse(partial_success=rejected if "old" in names else None)
 
 
-server = grpc.server(ThreadPoolExecutor(1), options=[("grpc.max_receive_message_length", 10_000)])
+with open(sys.argv[2]) as configuration:
+    bytes_max = int(configuration.read() or 10_000)
+server = grpc.server(ThreadPoolExecutor(1), options=[("grpc.max_receive_message_length", bytes_max)])
 services.add_TraceServiceServicer_to_server(Traces(), server)
 server.add_insecure_port(f"127.0.0.1:{sys.argv[1]}")
 server.start()

@@ -1,10 +1,10 @@
-/** A PostgreSQL server for one test. `.ci/servers/postgres` installs it. */
+/** A PostgreSQL server for one test. `.ci/servers/postgres` and `postgres18` install it. */
 import { existsSync, globSync } from "node:fs";
 import postgres from "postgres";
 import { freePort } from "../../fixtures/free_ports.ts";
 import { signalled } from "../../fixtures/signalled.ts";
 import { until } from "../../fixtures/until.ts";
-import { tlsFolder } from "./server_program.ts";
+import { serversFolder, tlsFolder } from "./server_program.ts";
 
 const programs = globSync("/usr/lib/postgresql/*/bin").sort()
   .findLast((folder) => existsSync(`${folder}/initdb`));
@@ -13,6 +13,13 @@ const programs = globSync("/usr/lib/postgresql/*/bin").sort()
 export const postgresMissing: string | undefined = programs
   ? undefined
   : "PostgreSQL is not installed; run .ci/servers/postgres";
+
+const home18 = `${serversFolder}/postgres18`;
+
+export const postgres18Missing: string | undefined =
+  existsSync(`${home18}/installed`)
+    ? undefined
+    : "PostgreSQL 18 is not installed; run .ci/servers/postgres18";
 
 /** PostgreSQL refuses to run as root. */
 const user = Deno.uid() === 0 ? { uid: 65534, gid: 65534 } : undefined;
@@ -29,10 +36,13 @@ export class PostgresServer implements AsyncDisposable {
   });
   readonly #folder = Deno.makeTempDirSync({ prefix: "conveyor-postgres-" });
   #process: Deno.ChildProcess | undefined;
+  #programs = programs;
 
-  static async start(): Promise<PostgresServer> {
+  /** Without `version` the server is Debian's. */
+  static async start(version?: 18): Promise<PostgresServer> {
     await using unlessStarted = new AsyncDisposableStack();
     const server = unlessStarted.use(new PostgresServer());
+    if (version === 18) server.#programs = Deno.realPathSync(`${home18}/bin`);
     await server.#create();
     await server.restart();
     unlessStarted.move();
@@ -99,7 +109,7 @@ export class PostgresServer implements AsyncDisposable {
     args: readonly string[],
     stderr: "piped" | "null",
   ): Deno.Command {
-    return new Deno.Command(`${programs}/${program}`, {
+    return new Deno.Command(`${this.#programs}/${program}`, {
       args: ["-D", "data", ...args],
       cwd: this.#folder,
       stdin: "null",

@@ -14,10 +14,13 @@ export class PythonServer extends ServerProgram {
   readonly port: number;
   readonly url: string;
 
-  /** The script gets its port as the first argument. */
-  constructor(script: string) {
+  /** The script gets its port as the first argument, and a file with `configuration` as the second. */
+  constructor(script: string, configuration = "") {
     const port = freePort();
-    super([python, `${import.meta.dirname}/${script}`, `${port}`], "");
+    super(
+      [python, `${import.meta.dirname}/${script}`, `${port}`],
+      configuration,
+    );
     this.port = port;
     this.url = `http://127.0.0.1:${port}`;
   }

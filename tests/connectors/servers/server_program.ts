@@ -42,11 +42,15 @@ export class ServerProgram implements AsyncDisposable {
   }
 
   /** Kills the server if it runs, and starts it with the same data. */
-  protected async launch(isReady: () => Promise<boolean>): Promise<void> {
+  protected async launch(
+    isReady: () => Promise<boolean>,
+    env: Record<string, string> = {},
+  ): Promise<void> {
     await this.kill();
     const [program, ...args] = this.#command;
     this.#process = new Deno.Command(program!, {
       args,
+      env,
       cwd: this.folder,
       stdin: "null",
       stdout: "null",

@@ -1,0 +1,203 @@
+/** The situations that every source must pass. A new entry runs for all sources. */
+import { assert, assertEquals } from "@std/assert";
+import { connectorNamed } from "../../../lib/connector/builtin/connectors.ts";
+import type { Reader } from "../../../lib/connector/contract.ts";
+import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
+import { creditWindowRecords } from "../../../lib/records/limits.ts";
+import { optionsOf, Reading, stageOf } from "../../connectors/direct_stage.ts";
+import { assertRows, chunksOf, rowsTo } from "./rows.ts";
+import { assertSecretsHidden } from "./secrets.ts";
+import { needed, type Origin, type Plan } from "./subject.ts";
+import type { Trial } from "./trial.ts";
+
+type Situation = (
+  trial: Trial,
+  open: (plan: Plan) => Promise<Origin>,
+) => Promise<void>;
+
+export const sourceSituations = {
+  /** A new reader continues after each record, inside and between transactions, batches or objects. */
+  async "resume at any cursor"(trial, open): Promise<void> {
+    const rows = rowsTo(9);
+    const origin = await open({ rows: rows.length });
+    const reading = readAfter(trial, origin, undefined, rows.length);
+    trial.begin(reading);
+    for (const chunk of chunksOf(rows, 4)) {
+      await (origin.putWithoutRouter ?? origin.put)(chunk);
+    }
+    const all = await reading;
+    assertRows(
+      all.flatMap(({ payload }) => trial.receiver.rowsIn(payload!)),
+      rows,
+    );
+    // A cursor may also describe what the reader has seen ahead, so cursors are not compared.
+    const content = (record: CursorRecord) => ({
+      ...record,
+      cursor: "",
+      id: record.id?.idempotencyKey,
+    });
+    for (let at = 1; at < all.length; at++) {
+      const rest = await readAfter(
+        trial,
+        origin,
+        all[at - 1]!.cursor,
+        all.length - at,
+      );
+      assertEquals(
+        rest.map(content),
+        all.slice(at).map(content),
+        `after record ${at}`,
+      );
+    }
+  },
+
+  /** The router dies with some records settled, some at the sink, and some in its memory. */
+  async kill(trial, open): Promise<void> {
+    const { receiver, router } = trial;
+    const rows = rowsTo(3_000);
+    const origin = await open({ rows: rows.length });
+    receiver.limit = 0;
+    await trial.apply(origin.options, { batch: { max_records: 300 } });
+    const isPut = trial.begin(origin.put(rows));
+    await trial.until(() => receiver.held > 0);
+    // The first new cursor can be from before the first record. The second one cannot.
+    for (const limit of [600, 1_500]) {
+      const before = await trial.storedCursor();
+      receiver.limit = limit;
+      await trial.until(() =>
+        receiver.rows.length >= limit && receiver.held > 0
+      );
+      await trial.until(async () =>
+        origin.listens || await trial.storedCursor() !== before
+      );
+    }
+    await router.restart();
+    receiver.limit = Infinity;
+    await trial.until(isPut);
+    await assertAtLeastOnce(trial, origin, rows);
+    assertEquals(
+      receiver.rows.lastIndexOf(rows[0]!),
+      0,
+      "the source does not start at the beginning",
+    );
+  },
+
+  /** The server goes away under a read. The status says so until the source continues by itself. */
+  async outage(trial, open): Promise<void> {
+    const { receiver } = trial;
+    const rows = rowsTo(3_000);
+    const origin = await open({ rows: rows.length });
+    receiver.limit = 1_000;
+    await trial.apply(origin.options, { batch: { max_records: 300 } });
+    await origin.put(rows.slice(0, 2_000));
+    await trial.until(() => receiver.held > 0);
+    await trial.during(needed(origin, "outage"), () => {
+      receiver.limit = Infinity;
+      return trial.reported();
+    });
+    await origin.put(rows.slice(2_000));
+    await assertAtLeastOnce(trial, origin, rows);
+    await trial.until(async () => await trial.trouble() === "");
+  },
+
+  /** The sink stops, and then is slow. The backlog stays at the origin, and nothing is repeated. */
+  async "held back"(trial, open): Promise<void> {
+    const { receiver } = trial;
+    const rows = rowsTo(1.5 * creditWindowRecords);
+    const origin = await open({ rows: rows.length });
+    receiver.limit = 0;
+    await trial.apply(origin.options);
+    const isPut = trial.begin(origin.put(rows));
+    await trial.until(() => receiver.held > 0);
+    if (!origin.listens) {
+      await trial.until(async () =>
+        isPut() && await inFlight(trial) >= creditWindowRecords / 4
+      );
+    }
+    let most = 0;
+    receiver.beforeAnswer = async () => {
+      most = Math.max(most, await inFlight(trial));
+    };
+    receiver.limit = Infinity;
+    await trial.until(isPut);
+    // A sender gets its answer only after the sink has the records.
+    if (origin.listens) assertRows(receiver.rows, rows);
+    await assertOnce(trial, rows);
+    assert(
+      most <= 1.25 * creditWindowRecords,
+      `${most} records were in flight`,
+    );
+  },
+
+  /** One of 64 partitions has all records. It gets the budget that the others do not use. */
+  async "busy partition"(trial, open): Promise<void> {
+    const rows = rowsTo(creditWindowRecords / 2);
+    const origin = await open({ rows: rows.length, partitions: 64 });
+    trial.receiver.limit = 0;
+    await trial.apply(origin.options);
+    await origin.put(rows);
+    await trial.until(async () => await inFlight(trial) >= rows.length / 2);
+    trial.receiver.limit = Infinity;
+    await assertOnce(trial, rows);
+  },
+
+  async "hidden secrets"(trial, open): Promise<void> {
+    const rows = rowsTo(3);
+    const origin = await open({ rows: rows.length });
+    await assertSecretsHidden(trial, origin, async (options) => {
+      await trial.apply(options);
+      await origin.put(rows);
+      await assertOnce(trial, rows);
+      return origin.outage
+        ? await trial.during(origin.outage, () => trial.reported())
+        : "";
+    });
+  },
+} satisfies { readonly [name: string]: Situation };
+
+async function assertOnce(
+  trial: Trial,
+  rows: readonly string[],
+): Promise<void> {
+  const { receiver } = trial;
+  await trial.until(() => receiver.rows.includes(rows.at(-1)!));
+  assertRows(receiver.rows, rows);
+  receiver.assertDistinctKeys();
+}
+
+/** All rows arrive in order, and a repeat has the idempotency key of its first copy. */
+async function assertAtLeastOnce(
+  trial: Trial,
+  origin: Origin,
+  rows: readonly string[],
+): Promise<void> {
+  const { receiver } = trial;
+  await trial.until(() => receiver.rows.includes(rows.at(-1)!));
+  assertRows([...new Set(receiver.rows)], rows);
+  receiver.assertDistinctKeys();
+  if (!origin.newKeys) receiver.assertStableKeys();
+}
+
+async function inFlight(trial: Trial): Promise<number> {
+  return Object.values(await trial.stages())
+    .reduce((sum, { recordsBuffered }) => sum + Number(recordsBuffered), 0);
+}
+
+/** Calls the driver directly, because a router stores only a few of the cursors. */
+async function readAfter(
+  { connector }: Trial,
+  origin: Origin,
+  cursor: string | undefined,
+  count: number,
+): Promise<CursorRecord[]> {
+  const spec = connectorNamed(connector)!.source!;
+  const { driver } = await spec.load();
+  const options = optionsOf(spec, origin.options);
+  const reader = await driver.open(options, stageOf()) as Reader;
+  try {
+    await using reading = new Reading(reader, cursor);
+    return await reading.take(count);
+  } finally {
+    await reader.close?.();
+  }
+}

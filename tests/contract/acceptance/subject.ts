@@ -1,0 +1,94 @@
+/** What a connector gives to the acceptance suite: its server, and ways to fill and read it. */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type { Record } from "../../../proto/messages/common.ts";
+import type { sinkSituations } from "./sink_situations.ts";
+import type { sourceSituations } from "./source_situations.ts";
+import type { Trial } from "./trial.ts";
+
+export interface Subject<Server> {
+  /** The connector's name in a pipeline file. */
+  readonly connector: string;
+  /** Names a further subject of the connector. A variant need not have all roles. */
+  readonly variant?: string;
+  /** The reason why the server cannot run on this machine. */
+  readonly missing?: string | undefined;
+  /** Starts the one server that all situations share. */
+  readonly start?: () => Promise<Server & AsyncDisposable>;
+  readonly source?: {
+    readonly exempt?: Exemptions<typeof sourceSituations>;
+    open(trial: Trial, server: Server, plan: Plan): Origin | Promise<Origin>;
+  };
+  readonly sink?: {
+    readonly exempt?: Exemptions<typeof sinkSituations>;
+    open(trial: Trial, server: Server): Target | Promise<Target>;
+  };
+}
+
+/** The situations that cannot apply, each with its reason. */
+export type Exemptions<Situations> = {
+  readonly [name in keyof Situations]?: string;
+};
+
+/** What a situation will put into an origin. */
+export interface Plan {
+  readonly rows: number;
+  /** All rows go to one of these partitions, files or tables. @default 1 */
+  readonly partitions?: number;
+}
+
+/** A new topic, table or folder with the name `trial.name`. */
+export interface Place {
+  /** The options of the connector in the pipeline file. */
+  readonly options: object;
+  readonly outage?: Outage;
+  /** A password, and the further options that use it if `options` does not. */
+  readonly login?: { readonly password: string; readonly options?: object };
+}
+
+/** A server, or a proxy in front of a server that restarts slowly. */
+export interface Outage {
+  kill(): void | Promise<void>;
+  restart(): void | Promise<void>;
+}
+
+/** The place that a source reads. */
+export interface Origin extends Place {
+  /** Adds rows. A sender to a port repeats each request until it is acknowledged. */
+  put(rows: readonly string[]): Promise<unknown>;
+  /** Replaces `put` if that needs a running pipeline. */
+  putWithoutRouter?(rows: readonly string[]): Promise<unknown>;
+  /** The rows in a payload. @default the payload is one row */
+  readonly rowsIn?: (payload: Uint8Array) => readonly string[];
+  /** True if the source listens on a port. */
+  readonly listens?: boolean;
+  /** The reason why a repeated record has another idempotency key. */
+  readonly newKeys?: string;
+}
+
+/** The place that a sink writes. */
+export interface Target extends Place {
+  /** All rows, in the order in which the target has stored them. */
+  read(): readonly string[] | Promise<readonly string[]>;
+  /** True if `read` sees a row only some time after its ack, as behind a pipe. */
+  readonly lags?: boolean;
+  /** The payload for a row. @default the row */
+  readonly payloadOf?: (row: string) => Uint8Array;
+  /** A record that cannot be stored, and the words of its dead letter. */
+  readonly bad?: {
+    readonly record: MessageInit<Record>;
+    readonly reason: RegExp;
+  };
+  /** What the manual promises for a record that comes again. */
+  readonly repeats: "dropped" | "kept";
+  /** For each row, the key by which a consumer can drop a repeat that was kept. */
+  keys?(): readonly string[] | Promise<readonly string[]>;
+}
+
+/** Returns a part of a place that a situation cannot do without. */
+export function needed<T extends Place, Part extends keyof T & string>(
+  place: T,
+  part: Part,
+): NonNullable<T[Part]> {
+  if (place[part]) return place[part];
+  throw new Error(`The subject must give "${part}", or a reason in "exempt"`);
+}

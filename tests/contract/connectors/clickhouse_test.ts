@@ -1,0 +1,55 @@
+/** `clickhouse` against chdb, the engine of ClickHouse. An outage cuts the network. */
+import { assert } from "@std/assert";
+import { bytesOf } from "../../connectors/direct_stage.ts";
+import {
+  pythonMissing,
+  PythonServer,
+} from "../../connectors/servers/python_server.ts";
+import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
+import { accept } from "../acceptance/accept.ts";
+import { linesOf, rowOf } from "../acceptance/rows.ts";
+
+const sorted = "a table keeps its rows in the order of its sorting key";
+const password = "lovelace";
+
+accept({
+  connector: "clickhouse",
+  missing: pythonMissing,
+  async start() {
+    const server = new PythonServer("clickhouse_server.py");
+    await server.restart();
+    return server;
+  },
+  sink: {
+    exempt: { "order": sorted, "order of each key": sorted },
+    async open({ name, stack }, server) {
+      const sql = async (body: string): Promise<string> => {
+        const response = await fetch(server.url, { method: "POST", body });
+        const text = await response.text();
+        assert(response.ok, text);
+        return text;
+      };
+      await sql(
+        `CREATE TABLE ${name} (id String, n Int64, amount Decimal(38, 9), text Nullable(String),
+        CONSTRAINT lucky CHECK n != -13) ENGINE ReplacingMergeTree ORDER BY id`,
+      );
+      const proxy = stack.use(new TcpProxy(server.port));
+      return {
+        options: { url: proxy.url, table: name, id_column: "id" },
+        outage: proxy,
+        login: { password, options: { username: "ada", password } },
+        read: async () =>
+          linesOf(
+            await sql(
+              `SELECT toString(n), toString(amount), text FROM ${name} FINAL FORMAT JSONCompactEachRow`,
+            ),
+          )
+            .map((line) =>
+              rowOf(...JSON.parse(line) as Parameters<typeof rowOf>)
+            ),
+        repeats: "dropped",
+        bad: { record: { payload: bytesOf(rowOf(-13)) }, reason: /lucky/ },
+      };
+    },
+  },
+});

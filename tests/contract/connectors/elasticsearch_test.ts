@@ -1,0 +1,53 @@
+/** `elasticsearch` against OpenSearch. An outage cuts the network, because the node restarts slowly. */
+import { bytesOf } from "../../connectors/direct_stage.ts";
+import {
+  OpenSearch,
+  openSearchMissing,
+} from "../../connectors/servers/opensearch.ts";
+import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
+import { accept } from "../acceptance/accept.ts";
+
+const password = "lovelace";
+const properties = {
+  n: { type: "long" },
+  amount: { type: "double" },
+  text: { type: "text" },
+};
+
+accept({
+  connector: "elasticsearch",
+  missing: openSearchMissing,
+  async start() {
+    const server = new OpenSearch();
+    await server.ready();
+    return server;
+  },
+  sink: {
+    async open({ name, stack }, server) {
+      await server.ask("PUT", name, { mappings: { properties } });
+      const proxy = stack.use(new TcpProxy(server.port));
+      return {
+        options: { url: proxy.url, index: name },
+        outage: proxy,
+        login: { password, options: { username: "ada", password } },
+        async read() {
+          await server.ask("POST", `${name}/_refresh`);
+          const hits = await server.ask(
+            "GET",
+            `${name}/_search?size=10000&sort=_seq_no`,
+          );
+          // JSON.parse would round the numbers.
+          return Array.from(
+            hits.matchAll(/"_source":(.*?),"sort":/gs),
+            ([, row]) => row!,
+          );
+        },
+        repeats: "dropped",
+        bad: {
+          record: { payload: bytesOf('{"n":"x"}') },
+          reason: /mapper_parsing_exception/,
+        },
+      };
+    },
+  },
+});

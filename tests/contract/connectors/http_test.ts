@@ -1,0 +1,96 @@
+/** `http` with the client and the server of the runtime. An outage cuts the network. */
+import { bytesOf } from "../../connectors/direct_stage.ts";
+import { freePort } from "../../fixtures/free_ports.ts";
+import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
+import { accept } from "../acceptance/accept.ts";
+import {
+  chunksOf,
+  fileOf,
+  linesOf,
+  numberOf,
+  rowOf,
+} from "../acceptance/rows.ts";
+import type { Target } from "../acceptance/subject.ts";
+import type { Trial } from "../acceptance/trial.ts";
+
+const password = "lovelace";
+const authorization = `Bearer ${password}`;
+
+function targetOf({ name, stack }: Trial, format: "raw" | "jsonl"): Target {
+  const rows: string[] = [];
+  const keys: string[] = [];
+  const server = stack.use(
+    Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+      async (request) => {
+        const body = await request.text();
+        if (body.includes(rowOf(-13))) {
+          return new Response("unlucky number", {
+            status: 422,
+          });
+        }
+        for (
+          const [at, row] of (format === "raw" ? [body] : linesOf(body))
+            .entries()
+        ) {
+          rows.push(row);
+          keys.push(`${request.headers.get("idempotency-key")} ${at}`);
+        }
+        return new Response();
+      },
+    ),
+  );
+  const proxy = stack.use(new TcpProxy(server.addr.port));
+  return {
+    options: { url: `${proxy.url}/${name}`, format },
+    outage: proxy,
+    login: { password, options: { headers: { authorization } } },
+    read: () => rows,
+    repeats: "kept",
+    keys: () => keys,
+    bad: { record: { payload: bytesOf(rowOf(-13)) }, reason: /unlucky number/ },
+  };
+}
+
+accept({
+  connector: "http",
+  source: {
+    exempt: {
+      "resume at any cursor": "a port has no cursor",
+      "outage": "the source is the server",
+      "busy partition": "a port has no partitions",
+    },
+    open(trial) {
+      const listen = `127.0.0.1:${freePort()}`;
+      const post = async (rows: readonly string[]): Promise<boolean> => {
+        const response = await fetch(`http://${listen}/${trial.name}`, {
+          method: "POST",
+          headers: {
+            authorization,
+            "idempotency-key": `${numberOf(rows[0]!)}`,
+          },
+          body: fileOf(rows),
+        });
+        await response.text();
+        return response.ok;
+      };
+      return {
+        options: { listen, path: `/${trial.name}`, format: "jsonl" },
+        login: { password, options: { token: password } },
+        listens: true,
+        async put(rows) {
+          for (const chunk of chunksOf(rows, 500)) {
+            await trial.until(() => post(chunk).catch(() => false));
+          }
+        },
+      };
+    },
+  },
+  sink: { open: (trial) => targetOf(trial, "raw") },
+});
+
+accept({
+  connector: "http",
+  variant: "in batches",
+  sink: { open: (trial) => targetOf(trial, "jsonl") },
+});

@@ -1,0 +1,64 @@
+/** The durable buffer against a NATS server. Each side is tested with the other side in its pipeline. */
+import { bufferWriter } from "../../../lib/connector/builtin/jetstream/definition.ts";
+import { driver } from "../../../lib/connector/builtin/jetstream/sink.ts";
+import { bytesOf, openSink, optionsOf } from "../../connectors/direct_stage.ts";
+import {
+  natsLogin,
+  natsMissing,
+  NatsServer,
+  natsUsers,
+} from "../../connectors/servers/nats.ts";
+import { accept } from "../acceptance/accept.ts";
+import type { Place } from "../acceptance/subject.ts";
+
+function placeOf(
+  server: NatsServer,
+  stream: string,
+  partitions: number,
+): Place {
+  return {
+    options: {
+      servers: [server.address],
+      stream,
+      partitions,
+      max_bytes: 64 * 1024 * 1024,
+    },
+    outage: server,
+    login: { password: natsLogin.password, options: natsLogin },
+  };
+}
+
+accept({
+  connector: "jetstream",
+  missing: natsMissing,
+  start: () => NatsServer.start(`${natsUsers}\nmax_payload: 200000`),
+  source: {
+    open(trial, server, { partitions = 1 }) {
+      const place = placeOf(server, trial.name, partitions);
+      return {
+        ...place,
+        put: (rows) =>
+          trial.push(rows.map((row) => ({ payload: bytesOf(row) }))),
+        async putWithoutRouter(rows) {
+          await using sink = await openSink(
+            driver,
+            optionsOf(bufferWriter, place.options),
+          );
+          await sink.write(rows);
+        },
+      };
+    },
+  },
+  sink: {
+    open: ({ name, receiver }, server) => ({
+      ...placeOf(server, name, 4),
+      read: () => receiver.rows,
+      lags: true,
+      repeats: "dropped",
+      bad: {
+        record: { payload: new Uint8Array(300_000) },
+        reason: /max_payload/,
+      },
+    }),
+  },
+});

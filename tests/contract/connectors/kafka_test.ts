@@ -1,0 +1,83 @@
+/** `kafka` against Apache Kafka. An outage cuts the network, because the broker restarts slowly. */
+import { Consumer, stringDeserializers } from "@platformatic/kafka";
+import { kafkaMissing, KafkaServer } from "../../connectors/servers/kafka.ts";
+import { tlsFolder } from "../../connectors/servers/server_program.ts";
+import { accept } from "../acceptance/accept.ts";
+import type { Place } from "../acceptance/subject.ts";
+
+function placeOf(server: KafkaServer, topic: string, options = {}): Place {
+  const proxies = [server.proxy, server.secureProxy];
+  const password = "lovelace";
+  return {
+    options: { brokers: [server.proxiedAddress], topic, ...options },
+    outage: {
+      kill: () => proxies.forEach((proxy) => proxy.kill()),
+      restart: () => proxies.forEach((proxy) => proxy.restart()),
+    },
+    login: {
+      password,
+      options: {
+        brokers: [server.secureAddress],
+        tls: { ca: `\${file:${tlsFolder}/ca.pem}` },
+        sasl: { mechanism: "SCRAM-SHA-512", username: "ada", password },
+      },
+    },
+  };
+}
+
+accept({
+  connector: "kafka",
+  missing: kafkaMissing,
+  start: () => KafkaServer.start(),
+  source: {
+    async open({ name }, server, { partitions = 1 }) {
+      await server.createTopic(name, partitions);
+      return {
+        ...placeOf(server, name),
+        put: (rows) => server.produce(name, rows, partitions >> 1),
+      };
+    },
+  },
+  sink: {
+    async open({ name }, server) {
+      await server.createTopic(name, 3, { "max.message.bytes": "200000" });
+      return {
+        ...placeOf(server, name, { idempotency_header: "once" }),
+        read: async () =>
+          (await messagesOf(server, name)).map(({ value }) => value),
+        repeats: "kept",
+        keys: async () =>
+          (await messagesOf(server, name)).map(({ headers }) =>
+            headers.get("once")!
+          ),
+        bad: { record: { payload: new Uint8Array(300_000) }, reason: /large/i },
+      };
+    },
+  },
+});
+
+async function messagesOf(server: KafkaServer, topic: string) {
+  const consumer = new Consumer({
+    ...server.client,
+    groupId: crypto.randomUUID(),
+    deserializers: stringDeserializers,
+  });
+  try {
+    const ends = (await consumer.listOffsets({ topics: [topic] })).get(topic)!;
+    const count = Number(ends.reduce((sum, end) => sum + end));
+    if (count === 0) return [];
+    const stream = await consumer.consume({
+      topics: [topic],
+      mode: "earliest",
+      autocommit: false,
+      maxWaitTime: 20,
+    });
+    const messages = [];
+    for await (const message of stream) {
+      if (messages.push(message) === count) break;
+    }
+    return messages;
+  } finally {
+    await consumer.close(true);
+  }
+}

@@ -1,0 +1,63 @@
+/** `nats` against a NATS server. An outage is a crash of the server. */
+import { textOf } from "../../connectors/direct_stage.ts";
+import {
+  natsLogin,
+  natsMissing,
+  NatsServer,
+  natsUsers,
+} from "../../connectors/servers/nats.ts";
+import { accept } from "../acceptance/accept.ts";
+import { chunksOf } from "../acceptance/rows.ts";
+import type { Place } from "../acceptance/subject.ts";
+
+async function placeOf(
+  server: NatsServer,
+  name: string,
+  options: object,
+): Promise<Place> {
+  await server.use(({ manager }) =>
+    manager.streams.add({ name, subjects: [name], max_msg_size: 200_000 })
+  );
+  return {
+    options: { servers: [server.address], ...options },
+    outage: server,
+    login: { password: natsLogin.password, options: natsLogin },
+  };
+}
+
+accept({
+  connector: "nats",
+  missing: natsMissing,
+  start: () => NatsServer.start(natsUsers, "2m"),
+  source: {
+    exempt: { "busy partition": "a stream is one partition" },
+    open: async ({ name }, server) => ({
+      ...await placeOf(server, name, { stream: name }),
+      put: (rows) =>
+        server.use(async ({ client }) => {
+          for (const chunk of chunksOf(rows, 500)) {
+            await Promise.all(chunk.map((row) => client.publish(name, row)));
+          }
+        }),
+    }),
+  },
+  sink: {
+    open: async ({ name }, server) => ({
+      ...await placeOf(server, name, { subject: name }),
+      read: () =>
+        server.use(async ({ manager: { streams } }) => {
+          const { messages: length } = (await streams.info(name)).state;
+          const messages = await Promise.all(Array.from({ length }, (_, at) =>
+            streams.getMessage(name, { seq: at + 1 })));
+          return messages.map((message) =>
+            textOf(message!.data)
+          );
+        }),
+      repeats: "dropped",
+      bad: {
+        record: { payload: new Uint8Array(300_000) },
+        reason: /size exceeds/,
+      },
+    }),
+  },
+});

@@ -1,0 +1,93 @@
+/** `otlp` against a Python server with OpenTelemetry's own messages. A row is the name of a span. */
+import { Channel } from "../../../lib/net/channel.ts";
+import { exportMethod } from "../../../lib/connector/builtin/otlp/protocol.ts";
+import { WireReader } from "../../../proto/wire.ts";
+import { WireWriter } from "../../../proto/wire_writer.ts";
+import { textOf } from "../../connectors/direct_stage.ts";
+import {
+  pythonMissing,
+  PythonServer,
+} from "../../connectors/servers/python_server.ts";
+import { freePort } from "../../fixtures/free_ports.ts";
+import { accept } from "../acceptance/accept.ts";
+import { chunksOf, linesOf } from "../acceptance/rows.ts";
+
+const password = "lovelace";
+const headers = { authorization: `Bearer ${password}` };
+const tagOf = (field: number): number => field << 3 | 2;
+
+/** A request with one resource and one scope. */
+function requestOf(names: readonly string[]): Uint8Array {
+  const writer = new WireWriter().uint32(tagOf(1)).fork().uint32(tagOf(2))
+    .fork();
+  for (const name of names) {
+    writer.uint32(tagOf(2)).fork().uint32(tagOf(5)).string(name).ldelim();
+  }
+  return writer.ldelim().ldelim().finish().slice();
+}
+
+/** The names in a request of `requestOf`, which lie four messages deep. */
+function namesIn(message: Uint8Array, depth = 4): string[] {
+  if (depth === 0) return [textOf(message)];
+  const names: string[] = [];
+  for (const reader = new WireReader(message); reader.pos < message.length;) {
+    reader.tag();
+    names.push(...namesIn(reader.bytes(), depth - 1));
+  }
+  return names;
+}
+
+accept({
+  connector: "otlp",
+  missing: pythonMissing,
+  async start() {
+    const server = new PythonServer("otlp_server.py", "1000000");
+    await server.restart();
+    return server;
+  },
+  source: {
+    exempt: {
+      "resume at any cursor": "a port has no cursor",
+      "outage": "the source is the server",
+      "busy partition": "a port has no partitions",
+    },
+    open(trial) {
+      const listen = `127.0.0.1:${freePort()}`;
+      const send = async (rows: readonly string[]): Promise<void> => {
+        const channel = await Channel.open(`http://${listen}`, {
+          metadata: headers,
+        });
+        await channel.unary(exportMethod("traces"), requestOf(rows)).finally(
+          () => channel.close(),
+        );
+      };
+      return {
+        options: { listen },
+        login: { password, options: { token: password } },
+        listens: true,
+        newKeys: "an OTLP request has no id",
+        rowsIn: namesIn,
+        async put(rows) {
+          for (const chunk of chunksOf(rows, 500)) {
+            await trial.until(() => send(chunk).then(() => true, () => false));
+          }
+        },
+      };
+    },
+  },
+  sink: {
+    open(_trial, server) {
+      const path = `${server.folder}/spans`;
+      Deno.writeTextFileSync(path, "");
+      return {
+        options: { url: server.url, signal: "traces" },
+        outage: server,
+        login: { password, options: { headers } },
+        payloadOf: (row) => requestOf([row]),
+        read: () => linesOf(Deno.readTextFileSync(path)),
+        repeats: "kept",
+        bad: { record: { payload: requestOf(["old"]) }, reason: /too old/ },
+      };
+    },
+  },
+});

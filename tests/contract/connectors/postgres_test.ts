@@ -1,0 +1,93 @@
+/** `postgres` against Debian's PostgreSQL and version 18. An outage is a crash of the server. */
+import { bytesOf, textOf } from "../../connectors/direct_stage.ts";
+import {
+  postgres18Missing,
+  postgresMissing,
+  PostgresServer,
+} from "../../connectors/servers/postgres.ts";
+import { accept } from "../acceptance/accept.ts";
+import { rowOf } from "../acceptance/rows.ts";
+import type { Place, Subject } from "../acceptance/subject.ts";
+
+const columns = "n bigint check (n <> -13), amount numeric, text text";
+
+async function start(version?: 18): Promise<PostgresServer> {
+  const server = await PostgresServer.start(version);
+  await server.sql`create user ada superuser password 'lovelace'`;
+  return server;
+}
+
+function placeOf(server: PostgresServer, options: object): Place {
+  const url = server.url.replace("postgres:elephant", "ada:lovelace");
+  return {
+    options: { url: server.url, ...options },
+    outage: server,
+    login: { password: "lovelace", options: { url } },
+  };
+}
+
+const subject: Subject<PostgresServer> = {
+  connector: "postgres",
+  source: {
+    async open(trial, server, { partitions: length = 1 }) {
+      const { sql } = server;
+      const { name, id: slot } = trial;
+      const tables = Array.from({ length }, (_, at) => `${name}${at || ""}`);
+      for (const table of tables) {
+        await sql.unsafe(`create table ${table} (${columns}, primary key (n))`);
+      }
+      return {
+        ...placeOf(server, { tables, slot }),
+        async put(rows) {
+          await trial.until(async () =>
+            (await sql`select from pg_replication_slots
+              where slot_name = ${slot} and confirmed_flush_lsn is not null`)
+              .length > 0
+          );
+          await sql.unsafe(
+            `insert into ${name} select * from json_populate_recordset(null::${name}, $1::text::json)`,
+            [`[${rows}]`],
+          );
+        },
+        rowsIn: (payload) => [/"after":(.*)\}$/s.exec(textOf(payload))![1]!],
+      };
+    },
+  },
+  sink: {
+    async open({ name }, server) {
+      const { sql } = server;
+      await sql.unsafe(
+        `create table ${name} (once text primary key, arrival serial, ${columns})`,
+      );
+      return {
+        ...placeOf(server, {
+          table: name,
+          columns: {
+            once: "idempotency_key",
+            n: "json.n",
+            amount: "json.amount",
+            text: "json.text",
+          },
+          on_conflict: "nothing",
+        }),
+        read: async () =>
+          (await sql`select * from ${sql(name)} order by arrival`).map((
+            { n, amount, text },
+          ) => rowOf(n, amount, text)),
+        repeats: "dropped",
+        bad: {
+          record: { payload: bytesOf(rowOf(-13)) },
+          reason: /check constraint/,
+        },
+      };
+    },
+  },
+};
+
+accept({ ...subject, missing: postgresMissing, start });
+accept({
+  ...subject,
+  variant: "18",
+  missing: postgres18Missing,
+  start: () => start(18),
+});

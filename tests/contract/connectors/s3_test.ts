@@ -1,0 +1,62 @@
+/** `s3` against MinIO. An outage cuts the network. */
+import { bytesOf } from "../../connectors/direct_stage.ts";
+import { minioMissing, MinioServer } from "../../connectors/servers/minio.ts";
+import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
+import { accept } from "../acceptance/accept.ts";
+import { fileOf, linesOf, numberOf } from "../acceptance/rows.ts";
+import type { Place } from "../acceptance/subject.ts";
+import type { Trial } from "../acceptance/trial.ts";
+
+async function placeOf(
+  { name, stack }: Trial,
+  server: MinioServer,
+  options = {},
+): Promise<Place> {
+  await server.ask("PUT", name);
+  const proxy = stack.use(new TcpProxy(server.port));
+  return {
+    options: { endpoint: proxy.url, bucket: name, ...server.keys, ...options },
+    outage: proxy,
+    login: { password: server.keys.secret_access_key },
+  };
+}
+
+accept({
+  connector: "s3",
+  missing: minioMissing,
+  start: () => MinioServer.start(),
+  source: {
+    exempt: { "busy partition": "a bucket is one partition" },
+    async open(trial, server) {
+      let objects = 0;
+      return {
+        ...await placeOf(trial, server, { poll: "100ms" }),
+        put: (rows) =>
+          server.ask(
+            "PUT",
+            `${trial.name}/part ${++objects} é.jsonl`,
+            fileOf(rows),
+          ),
+      };
+    },
+  },
+  sink: {
+    open: async (trial, server) => ({
+      ...await placeOf(trial, server),
+      async read() {
+        const listing = await server.ask("GET", `${trial.name}?list-type=2`);
+        const objects = await Promise.all(
+          listing.matchAll(/<Key>(.*?)<\/Key>/g).map(([, key]) =>
+            server.ask("GET", `${trial.name}/${key}`)
+          ),
+        );
+        // Objects have no order, so only the order inside each object is tested.
+        return objects.map(linesOf).sort(([a], [b]) =>
+          numberOf(a!) - numberOf(b!)
+        ).flat();
+      },
+      repeats: "dropped",
+      bad: { record: { payload: bytesOf("{") }, reason: /JSON/ },
+    }),
+  },
+});
