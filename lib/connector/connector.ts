@@ -41,7 +41,7 @@ export type {
   ServerTlsOptions,
 } from "../net/rpc/server_options.ts";
 export { serveTransform } from "./kit/serve_transform.ts";
-export type { PayloadViews } from "../function/sandbox/payload_views.ts";
+export type { PayloadViews } from "../function/payload_views.ts";
 export type {
   FunctionRecord,
   RecordFunction,

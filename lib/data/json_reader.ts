@@ -2,7 +2,6 @@
  * The JSON reader of functions, conditions and sinks. `JSON.parse` builds the value. The caller gets
  * the text of each number whose digits a double may not give back, and decides what it becomes.
  */
-import { decodeUtf8 } from "../../proto/utf8.ts";
 import { messageOf } from "../base/errors.ts";
 import { JsonFlag, scanJson } from "./json_scan.ts";
 
@@ -24,6 +23,8 @@ export type NumberReader = (
 
 /** While a text is parsed, this number plus n stands for its nth odd number. No other is as large. */
 const firstMark = 1e15;
+/** The scan has checked the bytes, and a decoder that is not fatal takes half the time. */
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Parses a range of bytes. Undefined if it is not JSON. */
 export function readJson(
@@ -35,19 +36,29 @@ export function readJson(
   const odd: number[] = [];
   const flags = scanJson(view, start, end, undefined, odd);
   if (flags === 0) return undefined;
-  const text = decodeUtf8(bytes, start, end)!;
+  const text = decoder.decode(bytes.subarray(start, end));
   if (odd.length === 0) return JSON.parse(text);
   const numbers: string[] = [];
   let marked = "";
   let done = 0;
-  for (let i = 0, at = start; i < odd.length; at = odd[i + 1]!, i += 2) {
-    const from = done +
+  for (
+    let i = 0, at = start, to = 0;
+    i < odd.length;
+    at = odd[i + 1]!, i += 2
+  ) {
+    const from = to +
       (flags & JsonFlag.NonAscii
         ? charCount(bytes, at, odd[i]!)
         : odd[i]! - at);
+    const number = text.slice(from, to = from + odd[i + 1]! - odd[i]!);
+    // Most long numbers are doubles that a program has printed.
+    if (
+      number.length > 15 && Math.abs(+number) < firstMark &&
+      `${+number}` === number
+    ) continue;
     marked += text.slice(done, from) + (firstMark + numbers.length);
-    done = from + odd[i + 1]! - odd[i]!;
-    numbers.push(text.slice(from, done));
+    numbers.push(number);
+    done = to;
   }
   const root = { "": JSON.parse(marked + text.slice(done)) };
   eachNumber(root, (value, holder, name) => {

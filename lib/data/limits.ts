@@ -6,3 +6,8 @@
 /** Released batches whose memory is kept for the next ones, and the bytes of each. More is freed. */
 export const spareBatchesMax = 4;
 export const spareBatchBytesMax = 4 * 1024 * 1024;
+
+/** Levels of the JSON that a function returns. With more, the record fails. */
+export const jsonDepthMax = 2_000;
+/** Places that are compared to find where a copied number comes from. With more, that is unknown. */
+export const comparedHoldersMax = 64;

@@ -7,16 +7,16 @@ import { Code, ConveyorError, messageOf } from "../base/errors.ts";
 import { processPermits } from "../base/permissions.ts";
 import type { FunctionSettings } from "../records/pipeline/types.ts";
 import {
-  functionBatchBytesMax,
-  functionBatchMsMax,
   functionLoadTimeoutMs,
   functionResultBytesMax,
   functionSilenceMsMax,
-  functionWatchMs,
 } from "./limits.ts";
 import type { FunctionConsole } from "./function_console.ts";
-import { LimitExit } from "./sandbox/threads.ts";
-import { sandboxProgram } from "./sandbox_program.ts";
+import { LimitExit } from "./sandbox/protocol.ts";
+import { watchProgram, workerProgram } from "./sandbox_bundle.ts";
+
+/** Up to this size, a copy of a message costs less than a write of its own for its length. */
+const joinedBytesMax = 16_384;
 
 /** Why a process ended instead of answering. */
 export interface Crash {
@@ -50,8 +50,11 @@ export class FunctionProcess {
 
   /** Loads the code. If that fails, closes the process and rejects with InvalidArgument. */
   async load(): Promise<void> {
-    const code = new TextEncoder().encode(this.#settings.code);
-    const answer = await this.#exchange(code, functionLoadTimeoutMs);
+    const texts = [workerProgram, this.#settings.code];
+    const answer = await this.#exchange(
+      texts.map((text) => new TextEncoder().encode(text)),
+      functionLoadTimeoutMs,
+    );
     const fault = answer instanceof Uint8Array
       ? new TextDecoder().decode(answer)
       : answer.message;
@@ -63,7 +66,7 @@ export class FunctionProcess {
   /** Runs one serialized ProcessBatchRequest at a time. After a crash the process is closed. */
   run(request: Uint8Array): Promise<Uint8Array | Crash> {
     this.isFresh = false;
-    return this.#exchange(request, this.#settings.timeoutMs);
+    return this.#exchange([request], this.#settings.timeoutMs);
   }
 
   async close(): Promise<void> {
@@ -83,7 +86,7 @@ export class FunctionProcess {
   }
 
   async #exchange(
-    message: Uint8Array,
+    messages: readonly Uint8Array[],
     timeoutMs: number,
   ): Promise<Uint8Array | Crash> {
     const timer = setTimeout(
@@ -91,9 +94,7 @@ export class FunctionProcess {
       timeoutMs + functionSilenceMsMax,
     );
     try {
-      const head = Uint32Array.of(message.length);
-      await this.#input.write(new Uint8Array(head.buffer));
-      await this.#input.write(message);
+      for (const message of messages) await this.#write(message);
       const length = new Uint32Array((await this.#read(4)).buffer)[0]!;
       if (length <= 2 * functionResultBytesMax) return await this.#read(length);
       await this.close();
@@ -106,6 +107,15 @@ export class FunctionProcess {
     } finally {
       clearTimeout(timer);
     }
+  }
+
+  async #write(message: Uint8Array): Promise<void> {
+    const isJoined = message.length <= joinedBytesMax;
+    const frame = new Uint8Array(isJoined ? 4 + message.length : 4);
+    new DataView(frame.buffer).setUint32(0, message.length, true);
+    if (isJoined) frame.set(message, 4);
+    await this.#input.write(frame);
+    if (!isJoined) await this.#input.write(message);
   }
 
   async #read(length: number): Promise<Uint8Array> {
@@ -152,15 +162,6 @@ function spawn({ timeoutMs, memoryMib }: FunctionSettings): Deno.ChildProcess {
       `a function runs in a child process, which is not permitted; add --allow-run=${command}`,
     );
   }
-  const program = sandboxProgram({
-    timeoutMs,
-    memoryBytes: memoryMib * 2 ** 20,
-    loadTimeoutMs: functionLoadTimeoutMs,
-    watchMs: functionWatchMs,
-    batchMsMax: functionBatchMsMax,
-    batchBytesMax: functionBatchBytesMax,
-    resultBytesMax: functionResultBytesMax,
-  });
   // Deno writes caches and web storage without any permission, so they get no usable folder.
   const nowhere = Deno.build.os === "windows" ? "\\\\.\\NUL" : "/dev/null";
   const youngMib = Math.min(16, Math.ceil(memoryMib / 32));
@@ -176,7 +177,9 @@ function spawn({ timeoutMs, memoryMib }: FunctionSettings): Deno.ChildProcess {
         "--no-code-cache",
         // With these, V8 collects garbage before the process is at its limit.
         `--v8-flags=--max-old-space-size=${memoryMib},--max-semi-space-size=${youngMib}`,
-        program,
+        `data:text/javascript,${encodeURIComponent(watchProgram)}`,
+        `${timeoutMs}`,
+        `${memoryMib}`,
       ],
       clearEnv: true,
       env: {

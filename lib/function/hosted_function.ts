@@ -12,39 +12,58 @@ import {
   messageOf,
   UnansweredError,
 } from "../base/errors.ts";
+import { log } from "../base/log.ts";
 import { systemRandom } from "../base/random.ts";
 import { backoffMs, resolveRetryPolicy } from "../base/retry.ts";
 import type { CallLimits, TransformPort } from "../records/flow/ports.ts";
 import type { FunctionSettings } from "../records/pipeline/types.ts";
-import { functionProcessesMax } from "./limits.ts";
+import { functionIdleMsMax, functionProcessesMax } from "./limits.ts";
 import { FunctionConsole } from "./function_console.ts";
 import { FunctionProcess } from "./function_process.ts";
-import { FunctionRunner } from "./function_runner.ts";
+import { runOneByOne } from "./crash_search.ts";
 
 const restarts = resolveRetryPolicy();
+
+/** Runs batches one after the other. Its process is replaced after a crash or an idle time. */
+interface Runner {
+  /** Batches that run or wait. */
+  pending: number;
+  /** Resolves when they have ended. */
+  last: Promise<void>;
+  process?: FunctionProcess;
+  idleTimer?: ReturnType<typeof setTimeout>;
+}
 
 export class HostedFunction implements TransformPort {
   readonly #name: string;
   readonly #settings: FunctionSettings;
   readonly #console: FunctionConsole;
-  readonly #runners: readonly FunctionRunner[];
+  readonly #runners: readonly Runner[];
+  readonly #idleMs: number;
   #processes: FunctionProcess[] = [];
   /** Starts that failed in a row. Until `untilMs`, calls get `error` without a new start. */
   #failed: { count: number; untilMs: number; error: Error } | undefined;
   #isClosed = false;
 
   /** `name` is `pipeline/stage`. No process starts before the first call. */
-  constructor(name: string, settings: FunctionSettings) {
+  constructor(
+    name: string,
+    settings: FunctionSettings,
+    idleMs: number = functionIdleMsMax,
+  ) {
+    this.#idleMs = idleMs;
     this.#name = name;
     this.#settings = settings;
     this.#console = new FunctionConsole(name);
     this.#runners = Array.from(
       { length: Math.min(navigator.hardwareConcurrency, functionProcessesMax) },
-      () => new FunctionRunner(name, () => this.#startWithBackoff()),
+      () => ({ pending: 0, last: Promise.resolve() }),
     );
   }
 
   /**
+   * Answers a serialized ProcessBatchRequest with a serialized FunctionAnswer.
+   *
    * Calls at the same time get a process each. A call has no timeout: each record has one, and a
    * slow batch is answered in part.
    */
@@ -52,7 +71,18 @@ export class HostedFunction implements TransformPort {
     const runner = this.#runners.reduce((least, other) =>
       other.pending < least.pending ? other : least
     );
-    const response = await abortable(runner.run(request, signal), signal);
+    runner.pending++;
+    clearTimeout(runner.idleTimer);
+    const answer = runner.last.then(() => this.#run(runner, request, signal));
+    const end = (): void => {
+      if (--runner.pending > 0 || this.#isClosed) return;
+      runner.idleTimer = setTimeout(
+        () => runner.process?.close(),
+        this.#idleMs,
+      );
+    };
+    runner.last = answer.then(end, end);
+    const response = await abortable(answer, signal);
     // No record is at fault for a process that `close` has killed.
     if (this.#isClosed) throw unsent(`Function "${this.#name}" is stopped`);
     return response;
@@ -69,11 +99,33 @@ export class HostedFunction implements TransformPort {
   /** Kills the processes. Open calls reject as unsent. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    for (const { idleTimer } of this.#runners) clearTimeout(idleTimer);
     await Promise.all(this.#processes.map((process) => process.close()));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  async #run(
+    runner: Runner,
+    request: Uint8Array,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const running = async (): Promise<FunctionProcess> => {
+      signal.throwIfAborted();
+      if (runner.process?.isClosed === false) return runner.process;
+      await runner.process?.close();
+      return runner.process = await this.#startWithBackoff();
+    };
+    const answer = await (await running()).run(request);
+    if (answer instanceof Uint8Array) return answer;
+    await running();
+    log.warn("Function restarted", {
+      function: this.#name,
+      reason: answer.message,
+    });
+    return await runOneByOne(request, running);
   }
 
   async #startWithBackoff(): Promise<FunctionProcess> {

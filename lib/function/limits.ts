@@ -21,3 +21,9 @@ export const functionResultBytesMax = 60 * 1024 * 1024;
 /** What a function can print to the log. Further lines are dropped, and longer ones are cut. */
 export const functionLinesPerSecondMax = 100;
 export const functionLineCharsMax = 2_000;
+/** Time between two checks while a function has no records. A thread of its own could still run. */
+export const functionIdleWatchMs = 250;
+/** A process without records for this long ends. The next record starts a new one. */
+export const functionIdleMsMax = 30_000;
+/** A buffer for output that has grown beyond this size is freed after its use. */
+export const functionSpareBytesMax = 2 * 1024 * 1024;

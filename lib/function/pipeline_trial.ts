@@ -8,15 +8,13 @@ import type {
   RecordBatch,
   RecordId,
 } from "../../proto/messages/common.ts";
-import {
-  type TransformServiceMethods,
-  TransformStatus,
-} from "../../proto/messages/transform.ts";
+import type { TransformServiceMethods } from "../../proto/messages/transform.ts";
 import { RecordView } from "../../proto/record_view.ts";
 import { schema } from "../../proto/schema.ts";
 import { serviceOf } from "../../proto/service.ts";
 import { systemClock } from "../base/clock.ts";
 import { timestampOf } from "../base/wire_time.ts";
+import { readAnswer } from "../data/function_answer.ts";
 import type { Selection } from "../records/pipeline/index_list.ts";
 import { Router } from "../records/pipeline/route.ts";
 import type {
@@ -116,19 +114,18 @@ export class PipelineTrial implements AsyncDisposable {
         processBatch.request.encode({ inputBatch, transformConfig: at.config }),
         { signal, timeoutMs: undefined, records: inputBatch.records.length },
       );
-      // A function leaves out only the last records of a batch.
-      const results = processBatch.response.decode(response).results.filter((
-        { notTried },
-      ) => !notTried);
-      done += results.length;
-      for (const { status, originalId, errorMessage: reason } of results) {
-        if (status === TransformStatus.Filtered) {
-          yield { kind: "filtered", stage };
-        } else if (status === TransformStatus.Error) {
-          yield { kind: "failed", stage, id: originalId!, reason };
+      const { outputs, outcomes } = readAnswer(
+        response,
+        inputBatch.records.length,
+      );
+      for (const outcome of outcomes) {
+        const { id } = records[done++]!;
+        if (outcome === 0) yield { kind: "filtered", stage };
+        else if (typeof outcome === "string") {
+          yield { kind: "failed", stage, id: id!, reason: outcome };
         }
       }
-      yield* this.#leave(at, results.flatMap((it) => it.outputRecords));
+      yield* this.#leave(at, batchCodec.decode(outputs).records);
     }
   }
 

@@ -101,10 +101,7 @@ function headOf(path: string): string {
     : head;
 }
 
-/**
- * Points imports and URLs at the compiled files. The compiler's own option for this adds a helper to
- * `import()`, which the program of a function's process would lack.
- */
+/** Points imports and URLs at the compiled files. */
 function relinked(
   path: string,
   text: string,

@@ -3,6 +3,7 @@ import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { Code, ConveyorError, UnansweredError } from "../../lib/base/errors.ts";
 import type { HostedFunction } from "../../lib/function/hosted_function.ts";
 import { hosted, resultsOf } from "../fixtures/function_calls.ts";
+import { until } from "../fixtures/until.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
 
 const evaluate = `type Context = { config: object };
@@ -152,3 +153,17 @@ Deno.test("a function starts after Deno was updated under the running program", 
     }).output();
     assertEquals(code, 0, new TextDecoder().decode(stderr));
   }));
+
+Deno.test("an idle function's process ends, and the next record starts another", async () => {
+  await using it = hosted(evaluate, {}, 1);
+  const [pid] = await resultsOf(it, ["({ json: Deno.pid })"]);
+  await until(() => {
+    try {
+      Deno.kill(Number(pid), 0);
+      return false;
+    } catch {
+      return true;
+    }
+  });
+  assertEquals(await resultsOf(it, ["r"]), ["r"]);
+});

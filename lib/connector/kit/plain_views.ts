@@ -3,14 +3,15 @@
  * plain object, because programs pass it to libraries that refuse or skip instances of classes.
  */
 import type { Record } from "../../../proto/messages/common.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
 import {
   defineField,
   type Output,
   type PayloadViews,
-  Utf8,
   ViewedRecord,
-} from "../../function/sandbox/payload_views.ts";
+} from "../../function/payload_views.ts";
 
+const encoder = new TextEncoder();
 const views = Symbol("views");
 
 export interface PlainRecord extends Record, PayloadViews {
@@ -52,5 +53,6 @@ function accessorOf(name: "text" | "json"): PropertyDescriptor {
 }
 
 function encoded(value: unknown): unknown {
-  return typeof value === "string" ? Utf8.encoder.encode(value) : value;
+  if (value instanceof ByteWriter) return value.bytes.slice(0, value.length);
+  return typeof value === "string" ? encoder.encode(value) : value;
 }

@@ -29,7 +29,7 @@ import {
   type Output,
   outputsOf,
   type PayloadViews,
-} from "../../function/sandbox/payload_views.ts";
+} from "../../function/payload_views.ts";
 import { type PlainRecord, withoutViews, withViews } from "./plain_views.ts";
 import { overlapped } from "../../net/rpc/overlapped.ts";
 import {

@@ -22,7 +22,7 @@ export interface CallLimits {
  * UnansweredError, which says nothing about the records.
  */
 export interface TransformPort {
-  /** Sends a serialized ProcessBatchRequest. Resolves with a serialized ProcessBatchResponse. */
+  /** Sends a serialized ProcessBatchRequest. Resolves with a serialized ProcessBatchResponse, or FunctionAnswer. */
   call(request: Uint8Array, limits: CallLimits): PromiseLike<Uint8Array>;
 }
 

@@ -1,8 +1,9 @@
 // Pure: no I/O, no clock, no randomness.
 /**
  * Calls a transform. Each record gets one result, which is found by the record's id. The records in a result replace
- * the original one and share its ack. They are not decoded.
+ * the original one and share its ack. They are not decoded. A function answers by position instead.
  */
+import { malformedAnswer, readAnswer } from "../../../data/function_answer.ts";
 import type { Failure } from "../failure.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
 import { childLineage, sharedKeys, sharesKey } from "../lineage.ts";
@@ -75,6 +76,7 @@ export class TransformCall implements StageCall {
   }
 
   decode(answer: Uint8Array): MadeRecords {
+    if (this.#settings.selector.hosted) return this.#decodeFunction(answer);
     const batch = this.#batch;
     const { positions } = this;
     const view = this.#views.take().reset(answer);
@@ -96,6 +98,47 @@ export class TransformCall implements StageCall {
     }
     batch.failOpen(positions, unanswered);
     return this.#result(view, match.unknown, slots, this.#lineageOf(view));
+  }
+
+  #decodeFunction(answer: Uint8Array): MadeRecords {
+    const batch = this.#batch;
+    const { positions } = this;
+    const { outputs: { length }, outcomes } = readAnswer(
+      answer,
+      positions.length,
+    );
+    const view = this.#views.take().reset(answer);
+    const outputs = view.outputs.addBatch(0, length);
+    let count = 0;
+    let isSplit = false;
+    for (const outcome of outcomes) {
+      if (typeof outcome === "string") continue;
+      count += outcome;
+      isSplit ||= outcome > 1;
+    }
+    if (count !== outputs.count || outputs.hasNameless) throw malformedAnswer();
+    const slots = new Uint32Array(count);
+    const lineage = (isSplit ? undefined : this.#singleLineage) ??
+      new Float64Array(count);
+    for (let n = 0, start = 0; n < positions.length; n++) {
+      const position = positions[n]!;
+      const outcome = outcomes[n];
+      if (outcome === undefined) batch.markNotTried(position);
+      else if (typeof outcome === "string") {
+        batch.fail(position, RecordStatus.FailedForGood, {
+          code: "INVALID_ARGUMENT",
+          message: outcome,
+        });
+      } else {
+        const end = start + outcome;
+        this.#setOutputs(position, slots, start, end);
+        if (typeof lineage !== "number" && start < end) {
+          this.#setLineages(lineage, position, view, start, end);
+        }
+        start = end;
+      }
+    }
+    return this.#result(view, 0, slots, lineage);
   }
 
   #result(
@@ -145,8 +188,18 @@ export class TransformCall implements StageCall {
     }
     const failure = failureIn(view, start, end);
     if (failure) return batch.fail(position, RecordStatus.Failed, failure);
+    this.#setOutputs(position, slots, start, end);
+  }
+
+  #setOutputs(
+    position: number,
+    slots: Uint32Array,
+    start: number,
+    end: number,
+  ): void {
+    const batch = this.#batch;
     const slot = batch.slots[position]!;
-    slots.fill(slot, start, end);
+    for (let i = start; i < end; i++) slots[i] = slot;
     batch.setOutputs(position, start, end);
     if (start === end) this.#filtered.push(position);
     if (end - start > 1) this.#split.push({ slot, more: end - start - 1 });

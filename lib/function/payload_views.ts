@@ -2,8 +2,15 @@
  * Shows a payload as `json`, `text` and `bytes`, and finds the payload of a returned record. A view
  * is computed when it is first read. A payload whose views are unchanged keeps its exact bytes.
  */
-import type { Record, RecordId } from "../../../proto/messages/common.ts";
-import { messageOf, quote } from "../../base/errors.ts";
+import type { Record, RecordId } from "../../proto/messages/common.ts";
+import { decodeUtf8 } from "../../proto/utf8.ts";
+import { quote } from "../base/errors.ts";
+import { ByteWriter, viewOf } from "../data/byte_writer.ts";
+import { UnwritableValue } from "../data/json_digits.ts";
+import { JsonDocument } from "../data/json_document.ts";
+import { type JsonSource, syntaxFault } from "../data/json_reader.ts";
+import { writeJson } from "../data/json_writer.ts";
+import { functionSpareBytesMax } from "./limits.ts";
 
 /** Three views of a payload. A view that a function changes becomes the payload. */
 export interface PayloadViews {
@@ -21,13 +28,10 @@ export type Output = {
   readonly [name in keyof Record | keyof PayloadViews]?: unknown;
 };
 
-export class Utf8 {
-  static readonly encoder: TextEncoder = new TextEncoder();
-  static readonly decoder: TextDecoder = new TextDecoder("utf-8", {
-    fatal: true,
-    ignoreBOM: true,
-  });
-}
+/** A ByteWriter holds changed JSON, until the next payload is made. */
+export type Payload = Uint8Array | string | ByteWriter;
+
+const spare = { out: new ByteWriter() };
 
 /** The views are on the prototype, so that `{ ...record }` does not compute them. */
 export class ViewedRecord implements Record, PayloadViews {
@@ -40,9 +44,14 @@ export class ViewedRecord implements Record, PayloadViews {
   ingestionTime: Record["ingestionTime"];
   readonly #bytes: Uint8Array;
   #text: string | undefined;
-  #json: unknown;
+  #document: JsonDocument | undefined;
+  readonly #source: JsonSource | undefined;
+  readonly #start: number;
 
-  constructor(record: Record) {
+  /** If the payload is a part of `source`, it begins at `start`. */
+  constructor(record: Record, source?: JsonSource, start = 0) {
+    this.#source = source;
+    this.#start = start;
     this.id = record.id;
     this.recordType = record.recordType;
     this.key = record.key;
@@ -69,7 +78,7 @@ export class ViewedRecord implements Record, PayloadViews {
   }
 
   get json(): unknown {
-    return this.#json ??= parseJson(this.#text ??= payloadText(this.#bytes));
+    return (this.#document ??= this.#parse()).value;
   }
 
   set json(value: unknown) {
@@ -80,48 +89,49 @@ export class ViewedRecord implements Record, PayloadViews {
   static payloadOf(
     output: Output,
     origin: ViewedRecord,
-  ): Uint8Array | string | undefined {
+  ): Payload | undefined {
     // A function can keep a record and return it later.
     return (#bytes in output ? output : origin).#payloadOf(output);
   }
 
-  #payloadOf(output: Output): Uint8Array | string | undefined {
-    const changes: [view: string, payload: Uint8Array | string][] = [];
+  #payloadOf(output: Output): Payload | undefined {
     const payload = output.payload ?? undefined;
-    const hasBytes = Object.hasOwn(output, "bytes");
-    const hasText = Object.hasOwn(output, "text");
-    const hasJson = Object.hasOwn(output, "json");
+    const hasBytes = "bytes" in output && Object.hasOwn(output, "bytes");
+    const hasText = "text" in output && Object.hasOwn(output, "text");
+    const hasJson = "json" in output && Object.hasOwn(output, "json");
     if (payload === undefined && !hasBytes && !hasText && !hasJson) return;
+    let view: string | undefined;
+    let made: Payload = this.#bytes;
     if (payload !== undefined && payload !== this.#bytes) {
-      changes.push(["payload", requireBytes("payload", payload)]);
+      made = requireBytes(view = "payload", payload);
     }
     if (hasBytes && output.bytes !== this.#bytes && output.bytes !== payload) {
-      changes.push(["bytes", requireBytes("bytes", output.bytes)]);
+      made = requireBytes(view = onlyChange(view, "bytes"), output.bytes);
     }
-    if (hasText) {
-      const text = requireText("text", output.text);
-      if (text !== this.#text) changes.push(["text", text]);
+    if (hasText && requireText("text", output.text) !== this.#text) {
+      view = onlyChange(view, "text");
+      made = output.text as string;
     }
+    const document = this.#document;
     // A change inside `record.json` also counts for a copy, unless the copy has its own payload.
-    const inheritsJson = this.#json !== undefined &&
-      (output === this || changes.length === 0);
-    if (hasJson || inheritsJson) {
-      const json = this.#changedJson(hasJson ? output.json : this.#json);
-      if (json !== undefined) changes.push(["json", json]);
-    }
-    if (changes.length <= 1) return changes[0]?.[1] ?? this.#bytes;
-    const names = changes.map(([view]) => `"${view}"`).join(" and ");
-    throw new TypeError(
-      `a transform must change only one view of the payload, but changed ${names}`,
-    );
+    if (!hasJson && !(document && (output === this || !view))) return made;
+    const json = hasJson ? output.json : document!.value;
+    if (document && json === document.value && !document.isChanged) return made;
+    onlyChange(view, "json");
+    return jsonPayload(json, document);
   }
 
-  /** `json` as text. Undefined if it is the view of this record, and nothing in it was changed. */
-  #changedJson(json: unknown): string | undefined {
-    const text = jsonText(json);
-    const isUnchanged = json === this.#json &&
-      (text === this.#text || text === jsonText(parseJson(this.#text!)));
-    return isUnchanged ? undefined : text;
+  #parse(): JsonDocument {
+    const bytes = this.#bytes;
+    const hasMark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
+    const document = new JsonDocument(
+      this.#source ?? { bytes, view: viewOf(bytes) },
+      this.#start + (hasMark ? 3 : 0),
+      this.#start + bytes.length,
+    );
+    if (document.value !== undefined) return document;
+    const text = payloadText(bytes).slice(hasMark ? 1 : 0);
+    throw new TypeError(`the payload is not JSON: ${syntaxFault(text)}`);
   }
 }
 
@@ -163,50 +173,36 @@ export function defineField(
   });
 }
 
-export function payloadText(bytes: Uint8Array): string {
-  try {
-    return Utf8.decoder.decode(bytes);
-  } catch {
-    throw new TypeError("the payload is not UTF-8");
-  }
+function payloadText(bytes: Uint8Array): string {
+  const text = decodeUtf8(bytes, 0, bytes.length);
+  if (text === undefined) throw new TypeError("the payload is not UTF-8");
+  return text;
 }
 
-export function parseJson(text: string): unknown {
-  const json = text.charCodeAt(0) === 0xfeff ? text.slice(1) : text;
+function onlyChange(earlier: string | undefined, view: string): string {
+  if (earlier === undefined) return view;
+  throw new TypeError(
+    `a transform must change only one view of the payload, but changed "${earlier}" and "${view}"`,
+  );
+}
+
+function jsonPayload(
+  json: unknown,
+  document: JsonDocument | undefined,
+): ByteWriter {
+  const { out } = spare;
+  out.length = 0;
   try {
-    return JSON.parse(
-      json,
-      /(?<![\d."])\d{16}/.test(json) ? exactInteger : undefined,
-    );
+    if (document) document.write(out, json);
+    else writeJson(out, json);
+    return out;
   } catch (error) {
-    throw new TypeError(`the payload is not JSON: ${messageOf(error)}`);
+    if (!(error instanceof UnwritableValue)) throw error;
+    const field = quote(["json", ...error.path].join("."));
+    throw new TypeError(`${field} of a returned record ${error.message}`);
+  } finally {
+    if (out.bytes.length > functionSpareBytesMax) spare.out = new ByteWriter();
   }
-}
-
-export function exactInteger(
-  _name: string,
-  value: unknown,
-  context?: { readonly source: string },
-): unknown {
-  if (typeof value !== "number" || Math.abs(value) < 2 ** 53) return value;
-  if (!context) throw new TypeError("integers beyond 2^53 need Node 22");
-  return /^-?\d+$/.test(context.source) ? BigInt(context.source) : value;
-}
-
-export function jsonText(json: unknown): string {
-  let text: string | undefined;
-  try {
-    text = JSON.stringify(json);
-  } catch {
-    // A replacer is several times slower, and only a bigint needs it.
-    const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
-    text = JSON.stringify(
-      json,
-      (_name, value) => typeof value === "bigint" ? rawJSON(`${value}`) : value,
-    );
-  }
-  if (text !== undefined && !(json instanceof Promise)) return text;
-  throw badField("json", "must be a JSON value", json);
 }
 
 export function requireBytes(field: string, value: unknown): Uint8Array {

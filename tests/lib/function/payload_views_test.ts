@@ -1,9 +1,10 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import {
   type Output,
   ViewedRecord,
-} from "../../../../lib/function/sandbox/payload_views.ts";
-import type { FunctionRecord } from "../../../../lib/connector/kit/serve_transform.ts";
+} from "../../../lib/function/payload_views.ts";
+import type { FunctionRecord } from "../../../lib/connector/kit/serve_transform.ts";
 
 type Change = (record: FunctionRecord) => Output;
 
@@ -18,6 +19,7 @@ function payloadAfter(change: Change, payload = utf8(order)): unknown {
     metadata: {},
   });
   const made = ViewedRecord.payloadOf(change(record), record);
+  if (made instanceof ByteWriter) return made.written;
   return typeof made === "string" ? utf8(made) : made;
 }
 
@@ -59,6 +61,7 @@ Deno.test("payloadOf() refuses two changed views, and a view of the wrong type",
     [(r) => (r.json.a = 1, r.text = "2", r), 'changed "text" and "json"'],
     [() => ({ payload: utf8("1"), text: "2" }), '"payload" and "text"'],
     [(r) => ({ ...r, json: r.json.missing }), "JSON value, found undefined"],
+    [() => ({ json: { a: [NaN] } }), '"json.a.0" of a returned record must be'],
     [(r) => ({ ...r, text: 5 }), "must be a string, found 5"],
     [(r) => ({ ...r, bytes: "a" }), 'must be a Uint8Array, found "a"'],
   ];

@@ -1,0 +1,266 @@
+/**
+ * Remembers how the numbers of one document were written. A function sees doubles, and a double has
+ * no identity. So a returned number is recognized by its value, and then by its place or its name.
+ *
+ * That is not enough if different decimals are the same double. The places of such numbers get
+ * accessors, which show what the function has read and assigned. If doubt remains, writing fails.
+ */
+import { eachNumber, type Holder } from "./json_reader.ts";
+import { comparedHoldersMax } from "./limits.ts";
+
+/** A value that cannot be written as JSON without a loss. The message is the broken rule. */
+export class UnwritableValue extends TypeError {
+  /** The names that lead to the value. */
+  readonly path: (string | number)[] = [];
+}
+
+type Name = string | number;
+
+/** A number in the document. */
+export interface Place {
+  readonly holder: Holder;
+  readonly name: Name;
+  readonly text: string;
+}
+
+/** Makes the private fields of a subclass fields of `holder`. */
+class Adopting {
+  constructor(holder: object) {
+    return holder;
+  }
+}
+
+/**
+ * Marks an object with its digits, as a function can return it with a later record. A function cannot
+ * see a private field, and a WeakMap would keep each document until a full garbage collection.
+ */
+class Marked extends Adopting {
+  #digits: JsonDigits | undefined;
+
+  static set(holder: object, digits: JsonDigits): void {
+    if (!(#digits in holder)) new Marked(holder).#digits = digits;
+  }
+
+  static get(holder: object): JsonDigits | undefined {
+    return #digits in holder ? holder.#digits : undefined;
+  }
+}
+
+let isWatching = true;
+
+export class JsonDigits {
+  readonly #groups = new Map<number | string, SameDouble>();
+
+  /** `odd` are the numbers below `root` that JavaScript prints differently. */
+  constructor(root: Holder, odd: readonly Place[]) {
+    const groups = this.#groups;
+    for (const place of odd) {
+      const value = place.holder[place.name] as number;
+      let group = groups.get(keyOf(value));
+      if (!group) groups.set(keyOf(value), group = new SameDouble(value));
+      group.places.push(place);
+      Marked.set(place.holder, this);
+      // Hides the number from the search below.
+      place.holder[place.name] = NaN;
+    }
+    eachNumber(root, (value, holder, name) => {
+      groups.get(value)?.places.push({ holder, name, text: `${value}` });
+    });
+    for (const group of groups.values()) group.install();
+  }
+
+  /** True if a watched number was replaced, perhaps by an equal double. */
+  get isAssigned(): boolean {
+    for (const group of this.#groups.values()) {
+      if (group.isAssigned) return true;
+    }
+    return false;
+  }
+
+  /** The text for `value` at `holder[name]`. Undefined if the number was not read. */
+  static textOf(
+    value: number,
+    holder: Holder | undefined,
+    name: Name,
+    current: JsonDigits | undefined,
+  ): string | undefined {
+    const own = holder && Marked.get(holder);
+    const group = (own && own.#groups.get(keyOf(value))) ??
+      (current && current.#groups.get(keyOf(value)));
+    return group?.textAt(holder, name);
+  }
+
+  /** Runs `work`, whose reads are not those of the function. */
+  static unwatched<T>(work: () => T): T {
+    const before = isWatching;
+    isWatching = false;
+    try {
+      return work();
+    } finally {
+      isWatching = before;
+    }
+  }
+}
+
+/** All numbers of a document that are one double. */
+class SameDouble {
+  readonly places: Place[] = [];
+  isAssigned = false;
+  readonly #value: number;
+  /** The text of all places. Undefined if they differ. */
+  #text: string | undefined;
+  #byName: Map<Name, Place[]> | undefined;
+  #byHolder: Map<Holder, Map<Name, Place>> | undefined;
+  /** If the places are watched, how often each was read, in the order of the first reads. */
+  #reads: Map<Place, number> | undefined;
+
+  constructor(value: number) {
+    this.#value = value;
+  }
+
+  /** True for a small integer. A function makes such numbers itself, and a count must not become 1.0. */
+  get #isCommon(): boolean {
+    return Object.is(this.#value | 0, this.#value);
+  }
+
+  /** Puts the double at its places, when all are known. */
+  install(): void {
+    const { places } = this;
+    for (const { holder, name } of places) holder[name] = this.#value;
+    this.#text = sharedText(places);
+    if (this.#text !== undefined && !this.#isCommon) return;
+    const decimal = significant(
+      this.#isCommon ? `${this.#value}` : places[0]!.text,
+    );
+    const areEqual = Number.isFinite(this.#value) &&
+      places.every(({ text }) => significant(text) === decimal);
+    if (areEqual) return;
+    this.#reads = new Map();
+    for (const place of places) this.#watch(place, this.#reads);
+  }
+
+  textAt(holder: Holder | undefined, name: Name): string | undefined {
+    if (this.#text !== undefined && !this.#reads) {
+      const isRead = !this.#isCommon || !holder ||
+        this.places[0]!.name === name || this.#named(name).length > 0;
+      return isRead ? this.#text : undefined;
+    }
+    const own = holder && this.#placesIn(holder)?.get(name);
+    if (this.#reads) {
+      const isKept = own && Object.getOwnPropertyDescriptor(holder, name)?.get;
+      return isKept ? own.text : this.#movedText(this.#reads, holder, name);
+    }
+    // The texts are the same decimal, so the shortest form is right if the origin is unknown.
+    return own?.text ?? (holder && copiedText(this.#named(name), holder));
+  }
+
+  /** The text of a watched number at a new place. */
+  #movedText(
+    reads: Map<Place, number>,
+    holder: Holder | undefined,
+    name: Name,
+  ): string | undefined {
+    if (reads.size === 0) return undefined;
+    if (reads.size > comparedHoldersMax) throw this.#unclear();
+    const read = [...reads.keys()];
+    const named = read.filter((place) => labelOf(place.name) === labelOf(name));
+    const only = sharedText(read);
+    if (only && (!this.#isCommon || !holder || named.length > 0)) return only;
+    // A spread reads each member once, in the order of the object.
+    const isSpread = !this.isAssigned && holder &&
+      read.every((place, i) =>
+        reads.get(place) === 1 && Object.is(holder[place.name], this.#value) &&
+        (i === 0 || follows(place, read[i - 1]!, holder))
+      );
+    const text = sharedText(named);
+    if (isSpread && (text || named.length === 0 && this.#isCommon)) return text;
+    throw this.#unclear();
+  }
+
+  #unclear(): UnwritableValue {
+    const texts = new Set(this.places.map(({ text }) => text.slice(0, 80)));
+    const [one, other] = texts.add(`${this.#value}`);
+    return new UnwritableValue(
+      `could be ${one} or ${other}, which are the same double; leave the number in its place, and change record.json itself`,
+    );
+  }
+
+  #watch(place: Place, reads: Map<Place, number>): void {
+    const { holder, name } = place;
+    Object.defineProperty(holder, name, {
+      get: () => {
+        if (isWatching) reads.set(place, (reads.get(place) ?? 0) + 1);
+        return this.#value;
+      },
+      set: (value) => {
+        this.isAssigned = true;
+        Object.defineProperty(holder, name, { value, writable: true });
+      },
+    });
+  }
+
+  #named(name: Name): readonly Place[] {
+    this.#byName ??= Map.groupBy(this.places, (place) => labelOf(place.name));
+    return this.#byName.get(labelOf(name)) ?? [];
+  }
+
+  #placesIn(holder: Holder): Map<Name, Place> | undefined {
+    if (!this.#byHolder) {
+      const all = this.#byHolder = new Map();
+      for (const place of this.places) {
+        const members = all.get(place.holder) ?? new Map();
+        all.set(place.holder, members.set(place.name, place));
+      }
+    }
+    return this.#byHolder.get(holder);
+  }
+}
+
+/** The texts that all places of a list share, so that a long list is compared once. */
+const sharedTexts = new WeakMap<readonly Place[], string | undefined>();
+
+/** The text in the object that `copy` was made from. That object has the most equal members. */
+function copiedText(named: readonly Place[], copy: Holder): string | undefined {
+  if (named.length > comparedHoldersMax) {
+    if (!sharedTexts.has(named)) sharedTexts.set(named, sharedText(named));
+    return sharedTexts.get(named);
+  }
+  const text = sharedText(named);
+  if (text !== undefined || named.length === 0 || Array.isArray(copy)) {
+    return text;
+  }
+  const names = Object.keys(copy);
+  const scores = named.map(({ holder }) =>
+    names.filter((name) => holder[name] === copy[name]).length
+  );
+  const best = Math.max(...scores);
+  return sharedText(named.filter((_, i) => scores[i] === best));
+}
+
+function sharedText(places: readonly Place[]): string | undefined {
+  const first = places[0]?.text;
+  return places.every(({ text }) => text === first) ? first : undefined;
+}
+
+/** True if two members of one object have this order, there and in its `copy`. */
+function follows(place: Place, before: Place, copy: Holder): boolean {
+  return place.holder === before.holder &&
+    [place.holder, copy].map(Object.keys).every((names) =>
+      names.indexOf(`${place.name}`) > names.indexOf(`${before.name}`)
+    );
+}
+
+/** The elements of arrays move easily, so they all have the same label. */
+function labelOf(name: Name): Name {
+  return typeof name === "number" ? 0 : name;
+}
+
+/** A Map takes -0 for 0. */
+function keyOf(value: number): number | string {
+  return Object.is(value, -0) ? "-0" : value;
+}
+
+/** The digits of a number without the zeros around them. */
+function significant(text: string): string {
+  return /^[-0.]*([\d.]*[1-9])?/.exec(text)![1]?.replace(".", "") ?? "";
+}

@@ -1,0 +1,70 @@
+/** Runs the records of a crashed batch one by one, so that only the record at fault fails. */
+import { FieldReader } from "../../proto/field_reader.ts";
+import { systemClock } from "../base/clock.ts";
+import { BatchView } from "../data/batch_view.ts";
+import { ByteWriter } from "../data/byte_writer.ts";
+import {
+  endAnswer,
+  type Exception,
+  type FunctionAnswer,
+  readAnswer,
+} from "../data/function_answer.ts";
+import type { FunctionProcess } from "./function_process.ts";
+import { functionBatchBytesMax, functionSearchMsMax } from "./limits.ts";
+
+/** Resolves with a process that has loaded the function. After a crash it is a new one. */
+type Running = () => Promise<FunctionProcess>;
+
+/** Resolves with a serialized FunctionAnswer. */
+export async function runOneByOne(
+  request: Uint8Array,
+  running: Running,
+): Promise<Uint8Array> {
+  const batch = BatchView.ofRequest(request);
+  const endMs = systemClock.monotonicMs() + functionSearchMsMax;
+  const out = new ByteWriter();
+  const exceptions: Exception[] = [];
+  let i = 0;
+  while (i < batch.count && out.length <= functionBatchBytesMax) {
+    const { outputs, outcomes } = await runAlone(
+      requestFor(request, batch, i),
+      running,
+    );
+    out.raw(outputs);
+    exceptions.push([i++, outcomes[0]!]);
+    if (systemClock.monotonicMs() > endMs) break;
+  }
+  return endAnswer(out, i, exceptions);
+}
+
+async function runAlone(
+  request: Uint8Array,
+  running: Running,
+): Promise<FunctionAnswer> {
+  for (;;) {
+    const process = await running();
+    const { isFresh } = process;
+    const answer = await process.run(request);
+    if (answer instanceof Uint8Array) return readAnswer(answer, 1);
+    // In a used process, earlier records can have filled the memory.
+    if (answer.isTimeout || isFresh) {
+      return { outputs: new Uint8Array(0), outcomes: [answer.message] };
+    }
+  }
+}
+
+/** A request with record `i` alone, and with the settings that follow the batch. */
+function requestFor(
+  request: Uint8Array,
+  { view, records }: BatchView,
+  i: number,
+): Uint8Array {
+  const reader = new FieldReader(request);
+  reader.next(0x12);
+  const out = new ByteWriter();
+  const batch = out.open(0x12);
+  const record = out.open(0x12);
+  return out.range(view, records.starts[i]!, records.ends[i]!).close(record)
+    .close(batch)
+    .raw(request.subarray(reader.valueEnd)).written;
+}

@@ -1,0 +1,53 @@
+/** Loads the code of a function, prepares its globals, and puts its errors into words. */
+import { messageOf, quote } from "../../base/errors.ts";
+import type { ViewedRecord } from "../payload_views.ts";
+
+export type LoadedFunction = (record: ViewedRecord, context: object) => unknown;
+
+export async function loadFunction(code: Uint8Array): Promise<LoadedFunction> {
+  const blob = new Blob([code.slice()], { type: "application/typescript" });
+  const module = await import(URL.createObjectURL(blob));
+  if (typeof module.default === "function") return module.default;
+  throw new TypeError(
+    `the default export must be a function, as in "export default (record) => record", found ${
+      quote(module.default)
+    }`,
+  );
+}
+
+/** Keeps a function's prints out of the frames, and its stray errors from ending the Worker. */
+export async function prepareGlobals(): Promise<void> {
+  const { stdout, stderr } = Deno;
+  stdout.write = stderr.write.bind(stderr);
+  stdout.writeSync = stderr.writeSync.bind(stderr);
+  const { error: print } = console;
+  const { Console } = await import("node:console");
+  const stream = { write: (text: string) => print(text.trimEnd()) };
+  Object.assign(console, new Console(stream as never, undefined, false));
+  const report = (event: Event, error: unknown): void => {
+    event.preventDefault();
+    print(`Uncaught: ${describeError(error)}`);
+  };
+  addEventListener("error", (event) => report(event, event.error));
+  addEventListener("unhandledrejection", (e) => report(e, e.reason));
+  Deno.exit = self.close = () => {
+    throw new Error("a function must not exit");
+  };
+}
+
+/** The message of an error, with its line in the function's code. That code is the other `blob:` module. */
+export function describeError(error: unknown): string {
+  const stack = error instanceof Error
+    ? `${error.stack}`.replaceAll(import.meta.url, "")
+    : "";
+  const [, line] = /blob:null\/[\w-]+:(\d+):\d+/.exec(stack) ?? [];
+  const message = messageOf(error).slice(0, 2000)
+    .replace(/(\n +\|\n|\s+at blob:null\/).*/s, "")
+    .replaceAll(/blob:null\/[\w-]+/g, "the function")
+    .replace(/^invalid URL: relative URL.*/, "a function cannot import files")
+    .replace(
+      /, run again with the --allow-\w+ flag|[,;] but --no-\w+ is specified\.?/,
+      ", but a function has no network, files or environment",
+    ) || "an error without a message";
+  return line ? `${message} (line ${line} of the function)` : message;
+}

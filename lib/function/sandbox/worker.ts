@@ -1,0 +1,139 @@
+/**
+ * The Worker of a function's process. It calls the function for each record of a batch, in order.
+ * Every failure is that of its record.
+ */
+import { BatchView } from "../../data/batch_view.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import { endAnswer, type Exception } from "../../data/function_answer.ts";
+import {
+  functionBatchBytesMax,
+  functionBatchMsMax,
+  functionLoadTimeoutMs,
+  functionResultBytesMax,
+  functionSpareBytesMax,
+} from "../limits.ts";
+import { outputsOf, type ViewedRecord } from "../payload_views.ts";
+import {
+  describeError,
+  type LoadedFunction,
+  loadFunction,
+  prepareGlobals,
+} from "./load_function.ts";
+import { readFrame, Shared } from "./protocol.ts";
+import { configOf, RecordCodec } from "./record_codec.ts";
+
+const write = Deno.stdout.writeSync.bind(Deno.stdout);
+let shared: Int32Array;
+/** The next frame to the router. */
+let out = new ByteWriter();
+
+addEventListener("message", (event) => {
+  const { data } = event as MessageEvent;
+  shared = data.shared;
+  const end = (): void => {
+    Atomics.store(shared, Shared.isDone, 1);
+    beginStep(0);
+  };
+  serve(data.timeoutMs).then(end, end);
+}, { once: true });
+(self as unknown as Worker).postMessage(null);
+
+async function serve(timeoutMs: number): Promise<void> {
+  await prepareGlobals();
+  let transform: LoadedFunction;
+  try {
+    transform = await loadFunction(receive(functionLoadTimeoutMs));
+  } catch (error) {
+    out.text(describeError(error));
+    return send();
+  }
+  send();
+  for (let turnMs = 0;;) {
+    await runBatch(transform, receive(timeoutMs));
+    // Timers and rejections that the function left behind would pile up without the event loop.
+    if (msSince(turnMs) >= functionBatchMsMax) {
+      turnMs = msSince(0);
+      await new Promise((resolve) => setTimeout(resolve));
+    }
+    send();
+  }
+}
+
+/** Writes the answer to `out`. It leaves out the last records of a slow or large batch. */
+async function runBatch(
+  transform: LoadedFunction,
+  request: Uint8Array,
+): Promise<void> {
+  const batch = BatchView.ofRequest(request);
+  const codec = new RecordCodec(batch);
+  const context = {
+    config: configOf(request),
+    signal: new AbortController().signal,
+  };
+  const exceptions: Exception[] = [];
+  const startMs = msSince(0);
+  let bytesMax = functionBatchBytesMax;
+  let tried = 0;
+  while (tried < batch.count) {
+    const record = codec.read(tried);
+    const start = out.length;
+    try {
+      let returned = transform(record, context);
+      if (returned instanceof Promise) returned = await returned;
+      const count = writeOutputs(codec, returned, record);
+      if (count !== 1) exceptions.push([tried, count]);
+    } catch (error) {
+      const message = describeError(error);
+      out.length = start;
+      bytesMax -= message.length;
+      exceptions.push([tried, message]);
+    }
+    tried++;
+    shared[Shared.step]!++;
+    if (out.length >= bytesMax || msSince(startMs) >= functionBatchMsMax) break;
+  }
+  endAnswer(out, tried, exceptions);
+}
+
+function writeOutputs(
+  codec: RecordCodec,
+  returned: unknown,
+  record: ViewedRecord,
+): number {
+  const end = out.length + functionResultBytesMax;
+  const outputs = outputsOf(returned);
+  let count = 0;
+  while (count < outputs.length) {
+    codec.write(out, outputs[count++]!, record);
+    if (out.length <= end) continue;
+    throw new RangeError(
+      `a transform must return at most ${functionResultBytesMax} bytes for a record`,
+    );
+  }
+  return count;
+}
+
+function receive(limitMs: number): Uint8Array<ArrayBuffer> {
+  out.length = 4;
+  const message = readFrame();
+  beginStep(limitMs);
+  return message;
+}
+
+function send(): void {
+  Atomics.store(shared, Shared.limitMs, 0);
+  const { bytes, view, length } = out;
+  view.setUint32(0, length - 4, true);
+  for (let at = 0; at < length;) at += write(bytes.subarray(at, length));
+  if (bytes.length > functionSpareBytesMax) out = new ByteWriter();
+}
+
+function beginStep(limitMs: number): void {
+  Atomics.add(shared, Shared.step, 1);
+  Atomics.store(shared, Shared.limitMs, Math.ceil(limitMs));
+  Atomics.notify(shared, Shared.step);
+}
+
+function msSince(watchedMs: number): number {
+  return shared[Shared.watchedMs]! - watchedMs | 0;
+}

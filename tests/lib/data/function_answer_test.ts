@@ -1,0 +1,22 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { ByteWriter } from "../../../lib/data/byte_writer.ts";
+import { endAnswer, readAnswer } from "../../../lib/data/function_answer.ts";
+
+Deno.test("readAnswer() gives each tried record its outcome, and refuses a malformed answer", () => {
+  const answer = endAnswer(new ByteWriter().byte(7), 3, [[0, 0], [2, "é"]]);
+  assertEquals(readAnswer(answer, 4), {
+    outputs: Uint8Array.of(7),
+    outcomes: [0, 1, "é"],
+  });
+  for (
+    const bad of [
+      answer,
+      answer.slice(3),
+      new Uint8Array(0),
+      endAnswer(new ByteWriter(), 1, [[1, 0]]),
+      endAnswer(new ByteWriter(), 1, [[0, -1]]),
+    ]
+  ) {
+    assertThrows(() => readAnswer(bad, 2), Error, "malformed answer");
+  }
+});
