@@ -4,8 +4,10 @@
  */
 import type { ByteWriter } from "./byte_writer.ts";
 import { JsonDigits, type Place } from "./json_digits.ts";
+import { lastMembers } from "./json_members.ts";
 import { type Holder, type JsonSource, readJson } from "./json_reader.ts";
 import { writeJson } from "./json_writer.ts";
+import { keptDocumentBytesMax } from "./limits.ts";
 
 /** The brackets in a list of tokens. */
 const arrayStart = Symbol("["),
@@ -21,6 +23,9 @@ export class JsonDocument {
 
   constructor(source: JsonSource, start: number, end: number) {
     let odd: Place[] | undefined;
+    const members = end - start <= keptDocumentBytesMax
+      ? lastMembers
+      : undefined;
     this.value = readJson(source, start, end, (text, holder, name) => {
       const value = Number(text);
       if (Math.abs(value) >= 2 ** 53 && /^-?\d+$/.test(text)) {
@@ -28,7 +33,8 @@ export class JsonDocument {
       }
       (odd ??= []).push({ holder, name, text });
       return value;
-    });
+    }, members);
+    members?.keep(source, start, end, this.value);
     addTokens(this.#tokens, this.value);
     this.#digits = odd &&
       new JsonDigits([this.value] as unknown as Holder, odd);

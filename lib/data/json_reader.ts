@@ -3,7 +3,7 @@
  * the text of each number whose digits a double may not give back, and decides what it becomes.
  */
 import { messageOf } from "../base/errors.ts";
-import { JsonFlag, scanJson } from "./json_scan.ts";
+import { JsonFlag, type JsonParts, scanJson } from "./json_scan.ts";
 
 /** Bytes in two forms, as a BatchView and a ByteWriter have them. */
 export interface JsonSource {
@@ -26,15 +26,17 @@ const firstMark = 1e15;
 /** The scan has checked the bytes, and a decoder that is not fatal takes half the time. */
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** Parses a range of bytes. Undefined if it is not JSON. */
+/** Parses a range of bytes. Undefined if it is not JSON. `parts` gets the results of the scan. */
 export function readJson(
   { bytes, view }: JsonSource,
   start: number,
   end: number,
   readNumber: NumberReader,
+  parts?: JsonParts & { flags: number },
 ): unknown {
   const odd: number[] = [];
-  const flags = scanJson(view, start, end, undefined, odd);
+  const flags = scanJson(view, start, end, parts, odd);
+  if (parts) parts.flags = flags;
   if (flags === 0) return undefined;
   const text = decoder.decode(bytes.subarray(start, end));
   if (odd.length === 0) return JSON.parse(text);

@@ -4,6 +4,7 @@
  */
 import type { ByteWriter } from "./byte_writer.ts";
 import { JsonDigits, UnwritableValue } from "./json_digits.ts";
+import { lastMembers } from "./json_members.ts";
 import type { Holder } from "./json_reader.ts";
 import { jsonDepthMax } from "./limits.ts";
 
@@ -77,8 +78,10 @@ function writeMembers(
       if (!hasOwnProperty.call(holder, name)) continue;
       const start = out.length;
       if (start > first) out.byte(0x2c);
+      const value = holder[name];
+      if (lastMembers.copy(out, name, value)) continue;
       writeString(out, current = name);
-      if (!write(out.byte(0x3a), holder[name], holder, name, digits, depth)) {
+      if (!write(out.byte(0x3a), value, holder, name, digits, depth)) {
         out.length = start;
       }
     }

@@ -11,3 +11,5 @@ export const spareBatchBytesMax = 4 * 1024 * 1024;
 export const jsonDepthMax = 2_000;
 /** Places that are compared to find where a copied number comes from. With more, that is unknown. */
 export const comparedHoldersMax = 64;
+/** A document whose members are kept for copying. Those of a larger one are encoded again. */
+export const keptDocumentBytesMax = 64 * 1024;
