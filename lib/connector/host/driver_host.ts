@@ -16,7 +16,6 @@ import type {
 } from "../contract.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
 import { writeTimeoutShare } from "../limits.ts";
-import { inBatches } from "../record_contract.ts";
 import { resolvedOptions, specOf } from "./connector_options.ts";
 import { Link, type LinkPort } from "./link.ts";
 import { secretHider } from "./secret_references.ts";
@@ -145,7 +144,7 @@ export class DriverHost implements DriverCalls {
 
   async #open(): Promise<Writer | SourceReads> {
     const { driver, options, stage } = this.#loaded;
-    const open = inBatches(await driver.open(options, stage), stage);
+    const open = await driver.open(options, stage);
     if ("write" in open) return open;
     return this.#reads = new SourceReads(open, {
       store: cursorsOf(this.#router),
