@@ -92,12 +92,15 @@ export const parallelismMax = 1_024;
 /** Records that wait before a stage: the default, and the upper bound of the setting. */
 export const stageQueueRecords = 10_000;
 export const stageQueueRecordsMax = 10_000_000;
-/** Limits that end a batch: the defaults, and the upper bounds of the settings. */
+/**
+ * Limits that end a batch: the defaults, and the upper bounds of the settings. Without a linger, an idle
+ * lane sends at once, and the records that arrive during its call make the next batch.
+ */
 export const batchRecords = 500;
 export const batchRecordsMax = 100_000;
 export const batchBytes = 1024 * 1024;
 export const batchBytesMax = 32 * 1024 * 1024;
-export const batchLingerMs = 5;
+export const batchLingerMs = 0;
 export const batchLingerMsMax = 60_000;
 /** Waiting records that a batch takes by default. */
 export const batchRecordsWaiting = 2_000;

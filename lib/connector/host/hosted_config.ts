@@ -53,11 +53,13 @@ export function runnableConfig(stored: PipelineConfig): PipelineConfig {
   return { ...config, stages: config.stages.map(withBatch) };
 }
 
+/** A stage that sets only the size of its batches keeps the linger of its connector. */
 function withBatch(stage: Stage): Stage {
   const connector = connectorOf(stage);
-  if (connector === undefined || stage.batch) return stage;
-  const batch = specOf(connector)?.batch?.(resolvedOptions(connector));
-  if (batch === undefined) return stage;
-  // Encoding and decoding fills in the defaults.
-  return { ...stage, batch: batchCodec.decode(batchCodec.encode(batch)) };
+  if (connector === undefined || stage.batch?.linger) return stage;
+  const defaults = specOf(connector)?.batch?.(resolvedOptions(connector));
+  if (defaults === undefined) return stage;
+  // Encoding and decoding fills in the missing fields.
+  const batch = batchCodec.decode(batchCodec.encode(defaults));
+  return { ...stage, batch: { ...stage.batch ?? batch, linger: batch.linger } };
 }

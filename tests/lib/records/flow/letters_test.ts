@@ -97,7 +97,7 @@ Deno.test("Flow stores the times of the first and the last failure", () => {
   assert(world.time.runUntil(() => world.letters.length === 1));
   const { firstFailureMs, lastFailureMs, attempts } = world.letters[0]!;
   assertEquals(attempts, 5);
-  assertEquals(firstFailureMs, startMs + 6);
+  assertEquals(firstFailureMs, startMs + 1);
   assert(lastFailureMs - firstFailureMs >= 4 * 51);
   world.flow.close();
 });

@@ -6,7 +6,11 @@ import {
   passesOn,
   writesAll,
 } from "../../../fixtures/flow_world.ts";
-import { batches, through } from "../../../fixtures/flow_pipelines.ts";
+import {
+  batches,
+  straight,
+  through,
+} from "../../../fixtures/flow_pipelines.ts";
 
 const lingers = { ...batches(1_000, 60_000) };
 
@@ -36,3 +40,33 @@ for (const [what, end] of ends) {
     void world.flow.close();
   });
 }
+
+Deno.test("Flow sends a record at once, and the records that arrive during its call together", () => {
+  const world = new FlowWorld();
+  world.serve("archive", (records) => ({ ...writesAll(records), afterMs: 20 }));
+  world.flow.setPipeline(straight());
+  const source = world.source();
+  source.push(orders(1, 1));
+  assertEquals(world.sequencesOf("archive"), [[1]]);
+  for (const n of [2, 3, 4]) {
+    world.time.pass(6);
+    source.push(orders(n, n));
+  }
+  world.time.pass(2);
+  assertEquals(world.sequencesOf("archive"), [[1], [2, 3, 4]]);
+  void world.flow.close();
+});
+
+Deno.test("Flow collects records for the linger that a stage sets", () => {
+  const world = new FlowWorld();
+  world.serve("archive", writesAll);
+  world.flow.setPipeline(straight(batches(1_000, 50)));
+  const source = world.source();
+  source.push(orders(1, 1));
+  world.time.pass(49);
+  source.push(orders(2, 2));
+  assertEquals(world.sequencesOf("archive"), []);
+  world.time.pass(1);
+  assertEquals(world.sequencesOf("archive"), [[1, 2]]);
+  void world.flow.close();
+});

@@ -110,17 +110,18 @@ Deno.test("Flow acks a relayed record when the other flow has settled it", () =>
   const pods = new Pods("split");
   const { here, there } = pods;
   there.flow.setPipeline(pipeline);
-  there.serve("split", splits);
+  there.serve("split", (...call) => ({ ...splits(...call), afterMs: 100 }));
   const source = here.source();
   source.push(orders(1, 100));
   assert(pods.run(() => there.callsOf("split").length === 1));
-  pods.run(() => there.time.monotonicMs() > 1_000);
-  assertEquals(source.acks, []);
   const counts = ({ flow }: FlowWorld) => {
     const { processed, buffered } = flow.report("orders")!.stages.get("split")!;
     return [processed, buffered];
   };
   assertEquals([counts(here), counts(there)], [[0, 0], [0, 100]]);
+  const untilMs = there.time.monotonicMs() + 1_000;
+  pods.run(() => there.time.monotonicMs() > untilMs);
+  assertEquals(source.acks, []);
   there.serve("archive", writesAll);
   there.flow.servicesChanged();
   assert(pods.run(() => source.acks.length === 100));

@@ -181,7 +181,7 @@ Deno.test("Flow settles a split record when every part is at its sink, and a fil
   }));
   const source = world.source();
   source.push(orders(1, 5));
-  world.time.pass(7);
+  world.time.pass(1);
   assertEquals(source.acks.map(({ sequence }) => sequence), [1]);
   assertEquals(world.flow.counters.filtered, 1);
   world.time.pass(100);

@@ -47,7 +47,7 @@ Deno.test("stageSettings() uses the defaults for unset fields", () => {
       recordsDue: 500,
       recordsMax: 2_000,
       bytesMax: 1_048_576,
-      lingerMs: 5,
+      lingerMs: 0,
     },
     retry: {
       maxAttempts: 4,

@@ -3,6 +3,7 @@ import { Code } from "../../../../../lib/base/errors.ts";
 import { msOf } from "../../../../../lib/base/wire_time.ts";
 import { WriteStatus } from "../../../../../proto/messages/sink.ts";
 import { RecordState } from "../../../../../proto/messages/trace.ts";
+import { batches, through } from "../../../../fixtures/flow_pipelines.ts";
 import {
   FlowWorld,
   orders,
@@ -30,7 +31,7 @@ Deno.test("Flow.find() knows the place of a record at every moment", () => {
   const world = new FlowWorld();
   world.serve("enrich", passesOn);
   world.serve("archive", () => ({ status: WriteStatus.Pending }));
-  world.flow.setPipeline(pipeline);
+  world.flow.setPipeline(through("transform", batches(10), batches(10)));
   world.source().push(orders(1, 3));
   for (
     const other of [{ partition: 1 }, { sourceId: "x" }, {

@@ -70,7 +70,7 @@ Deno.test("Tracer makes a span for a record and for each of its calls, and leave
       "shop=1",
     ]);
     assert(
-      root.startMs < span.startMs && span.startMs < span.endMs &&
+      root.startMs <= span.startMs && span.startMs < span.endMs &&
         span.endMs <= root.endMs,
     );
   }
