@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "c03916fc44366b26fd16045b67091d6bc0329b6cde53f0bd521f54792a80a66f";
+  "367950f2aa0e11a14fd4e17faec4e7ed2011a551780bd778c8df40affed8464c";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

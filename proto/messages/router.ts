@@ -379,7 +379,9 @@ export interface BatchPolicy {
   maxRecords: number;
   /** Bytes of serialized records; 0: 1 MiB. */
   maxBytes: number;
-  /** How long a record may wait for others; absent: an idle lane sends at once. */
+  /**
+   * How long a record may wait for others; absent: an idle lane sends at once.
+   */
   linger?: Duration | undefined;
 }
 
