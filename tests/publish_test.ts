@@ -107,6 +107,7 @@ Deno.test("publish: users get the dependencies of package.json, and a connector'
   const imports: Record<string, string> = manifest.imports;
   const always = await modulesOf([
     ...exported,
+    "lib/connector/host/thread_parent.ts",
     "lib/connector/host/worker.ts",
   ]);
   const imported = [...always.values()]

@@ -64,12 +64,12 @@ export const kafkaBusyMsPerPartition = 0.5;
 /** Least time between two requests of a source for leaders or offsets. Questions wait for the next. */
 export const kafkaLookupMs = 200;
 /** Stored bytes of one fetch from all brokers, and from one partition. A larger batch comes alone. */
-export const kafkaFetchBytes = 4 * 1024 * 1024;
+export const kafkaFetchBytes = 2 * 1024 * 1024;
 export const kafkaPartitionFetchBytes = 1024 * 1024;
 /** Bytes that a source has fetched and not decoded. Above them, no fetch starts. */
-export const kafkaFetchedBytesMax = 12 * 1024 * 1024;
+export const kafkaFetchedBytesMax = 6 * 1024 * 1024;
 /** Bytes that a source has decoded and not sent. Above them, its partitions wait in turn. */
-export const kafkaDecodedBytesMax = 8 * 1024 * 1024;
+export const kafkaDecodedBytesMax = 4 * 1024 * 1024;
 /** Records and bytes of one event of a read. More go into the next event. */
 export const kafkaEventRecords = 2_000;
 export const kafkaEventBytes = 1024 * 1024;
@@ -122,6 +122,13 @@ export const bufferRepeatKeyBytesMax = 512;
 export const cursorSaveMs = 200;
 /** Saves of all cursors in a thread. With many busy partitions, the pauses get longer. */
 export const cursorSavesPerSecond = 500;
+/**
+ * The young generation of a Worker's heap. When it is full, V8 collects it and frees the buffers of
+ * sockets and libraries. By itself V8 lets it grow to 64 MiB.
+ */
+export const workerYoungMib = 3;
+/** The heap of a Worker. Above it, the Worker restarts. With this limit V8 also keeps less garbage. */
+export const workerHeapMibMax = 1_024;
 /** A larger batch moves to another thread without a copy. A smaller one can share its buffer. */
 export const movedBytesMin = 16 * 1024;
 /** Time to load or save a cursor. After it the attempt fails. */

@@ -26,7 +26,7 @@ export type LinkMessage =
     }
   );
 
-/** A MessagePort, a Worker, or the global scope inside of one. */
+/** The part of a MessagePort that a link uses. */
 export interface LinkPort {
   postMessage(message: LinkMessage, moved: Transferable[]): void;
   close?(): void;

@@ -1,26 +1,23 @@
 /** The entry of a Worker in which a router runs connectors. */
-import process from "node:process";
+import { parentPort } from "node:worker_threads";
 import { messageOf } from "../../base/errors.ts";
 import { DriverHost } from "./driver_host.ts";
 import { Link, type LinkPort } from "./link.ts";
 import type { CrashCalls, WorkerCalls } from "./worker_calls.ts";
 
-// Libraries take passwords and hosts from the environment. A connector gets only its options.
-process.env = {};
+// The listener stays, because the thread would end without one.
+parentPort!.on("message", serve);
 
-const link = new Link<WorkerCalls, CrashCalls>(self as unknown as LinkPort, {
-  addStage: (port) => void new DriverHost(port),
-  ping: () => true,
-});
-
-/** The runtime would print the error, and it can contain a secret. */
-function crashed(event: Event, error: unknown): void {
-  event.preventDefault();
-  link.notify("crashed", messageOf(error));
+function serve(port: LinkPort): void {
+  const link = new Link<WorkerCalls, CrashCalls>(port, {
+    addStage: (port) => void new DriverHost(port),
+    ping: () => true,
+  });
+  // The runtime would print the error, and it can contain a secret.
+  const crashed = (event: Event, error: unknown): void => {
+    event.preventDefault();
+    link.notify("crashed", messageOf(error));
+  };
+  addEventListener("error", (event) => crashed(event, event.error));
+  addEventListener("unhandledrejection", (e) => crashed(e, e.reason));
 }
-
-self.addEventListener("error", (event) => crashed(event, event.error));
-self.addEventListener(
-  "unhandledrejection",
-  (event) => crashed(event, event.reason),
-);

@@ -15,6 +15,11 @@ import {
   secretHider,
   type Secrets,
 } from "../../connector/host/secret_references.ts";
+import {
+  requireWorkerPermissions,
+  startThread,
+  type Thread,
+} from "../../connector/host/thread.ts";
 import type {
   CrashCalls,
   WorkerCalls,
@@ -37,7 +42,7 @@ export interface Tenant {
 }
 
 export class ConnectorWorkers {
-  readonly #options: WorkerOptions;
+  readonly #hosts: Grants["workerHosts"];
   readonly #workers: Set<ConnectorWorker> = new Set();
   /** A busy pipeline has several threads, so more Workers than this would wait for a core. */
   readonly #groupMax: number = Math.min(
@@ -46,11 +51,8 @@ export class ConnectorWorkers {
   );
 
   constructor(grants: Grants) {
-    this.#options = workerOptions(grants);
-    if (grants.workerHosts === undefined) return;
-    // Without `--unstable-worker-options`, Deno ends the process at the first Worker with permissions,
-    // and names that flag. This makes it happen at the start, and not when a pipeline is applied.
-    new Worker("data:text/javascript,", this.#options).terminate();
+    this.#hosts = grants.workerHosts;
+    if (this.#hosts) requireWorkerPermissions();
   }
 
   /** The Worker for one more stage of a group. */
@@ -61,7 +63,7 @@ export class ConnectorWorkers {
     requireOwnCode();
     const worker: ConnectorWorker = new ConnectorWorker(
       group,
-      this.#options,
+      this.#hosts,
       () => this.#workers.delete(worker),
     );
     this.#workers.add(worker);
@@ -79,7 +81,7 @@ export class ConnectorWorker {
   group: string | undefined;
   /** True once a driver is loaded. Until then, the download of its library can block the thread. */
   hasLoaded = false;
-  readonly #worker: Worker;
+  readonly #thread: Thread;
   readonly #link: Link<CrashCalls, WorkerCalls>;
   readonly #ended: () => void;
   readonly #tenants: Set<Tenant> = new Set();
@@ -87,20 +89,13 @@ export class ConnectorWorker {
   readonly #references: Map<string, string> = new Map();
   #cancelEnd: (() => void) | undefined;
 
-  constructor(group: string, options: WorkerOptions, ended: () => void) {
+  constructor(group: string, hosts: Grants["workerHosts"], ended: () => void) {
     this.group = group;
     this.#ended = ended;
-    this.#worker = new Worker(
-      new URL("../../connector/host/worker.ts", import.meta.url),
-      { name: group, ...options },
-    );
-    this.#worker.onerror = (event) => {
-      event.preventDefault();
-      this.#crashed(event.message);
-    };
-    this.#link = new Link<CrashCalls, WorkerCalls>(this.#worker, {
-      crashed: (reason) => this.#crashed(reason),
-    });
+    const crashed = (reason: string): void => this.#crashed(reason);
+    const { port1, port2: port } = new MessageChannel();
+    this.#thread = startThread({ name: group, port }, hosts, crashed);
+    this.#link = new Link<CrashCalls, WorkerCalls>(port1, { crashed });
   }
 
   get size(): number {
@@ -158,7 +153,7 @@ export class ConnectorWorker {
     this.#link.close(
       new ConveyorError(Code.Unavailable, "The Worker has ended"),
     );
-    this.#worker.terminate();
+    this.#thread.terminate();
     this.#ended();
   }
 }
@@ -176,13 +171,4 @@ function requireOwnCode(): void {
     Code.PermissionDenied,
     `The router may not load connectors: start it with --allow-read=${missing} too`,
   );
-}
-
-function workerOptions({ workerHosts: net }: Grants): WorkerOptions {
-  if (net === undefined) return { type: "module" };
-  const rest = ["read", "write", "env", "sys", "ffi", "import"].map((
-    name,
-  ) => [name, "inherit"]);
-  const permissions = { ...Object.fromEntries(rest), net };
-  return { type: "module", deno: { permissions } } as WorkerOptions;
 }

@@ -1,0 +1,74 @@
+/**
+ * Starts the thread of a connector's Worker. Only `node:worker_threads` can limit the young generation
+ * of a heap, and only a web Worker can have fewer permissions than its process. So if the operator
+ * has limited the hosts, a web Worker with these hosts starts the thread.
+ */
+import { Worker as NodeWorker } from "node:worker_threads";
+import { messageOf } from "../../base/errors.ts";
+import { workerHeapMibMax, workerYoungMib } from "../limits.ts";
+
+export interface ThreadSetup {
+  readonly name: string;
+  /** The thread answers `WorkerCalls` on this port. */
+  readonly port: MessagePort;
+}
+
+export interface Thread {
+  terminate(): unknown;
+}
+
+/** `hosts` are all that the thread may dial. `failed` reports a thread that has ended by itself. */
+export function startThread(
+  setup: ThreadSetup,
+  hosts: readonly string[] | undefined,
+  failed: (reason: string) => void,
+): Thread {
+  if (hosts) return startWithHosts(setup, hosts, failed);
+  const entry = new URL("./worker.ts", import.meta.url);
+  // Such a thread cannot start from a remote URL, but it can import one.
+  const program = encodeURIComponent(`import ${JSON.stringify(entry)};`);
+  const thread = new NodeWorker(new URL(`data:text/javascript,${program}`), {
+    name: setup.name,
+    // Libraries take passwords and hosts from the environment. A connector gets only its options.
+    env: {},
+    resourceLimits: {
+      maxYoungGenerationSizeMb: workerYoungMib,
+      maxOldGenerationSizeMb: workerHeapMibMax,
+    },
+  });
+  thread.on("error", (error) => failed(messageOf(error)));
+  thread.postMessage(setup.port, [setup.port as never]);
+  return thread;
+}
+
+/**
+ * Without `--unstable-worker-options`, Deno ends the process at the first Worker with permissions, and
+ * names that flag. This call makes it happen now, and not when a pipeline is applied.
+ */
+export function requireWorkerPermissions(): void {
+  new Worker("data:text/javascript,", optionsFor([])).terminate();
+}
+
+function startWithHosts(
+  setup: ThreadSetup,
+  hosts: readonly string[],
+  failed: (reason: string) => void,
+): Thread {
+  const entry = new URL("./thread_parent.ts", import.meta.url);
+  const parent = new Worker(entry, optionsFor(hosts));
+  parent.onmessage = ({ data }) => failed(data);
+  parent.onerror = (event) => {
+    event.preventDefault();
+    failed(event.message);
+  };
+  parent.postMessage(setup, [setup.port]);
+  return parent;
+}
+
+function optionsFor(net: readonly string[]): WorkerOptions {
+  const rest = ["read", "write", "env", "sys", "ffi", "import"].map((
+    name,
+  ) => [name, "inherit"]);
+  const permissions = { ...Object.fromEntries(rest), net };
+  return { type: "module", deno: { permissions } } as WorkerOptions;
+}
