@@ -35,14 +35,17 @@ class Adopting {
  * see a private field, and a WeakMap would keep each document until a full garbage collection.
  */
 class Marked extends Adopting {
+  /** Many functions never see an odd number, and the search for a mark is slow. */
+  static #isUsed = false;
   #digits: JsonDigits | undefined;
 
   static set(holder: object, digits: JsonDigits): void {
+    Marked.#isUsed = true;
     if (!(#digits in holder)) new Marked(holder).#digits = digits;
   }
 
   static get(holder: object): JsonDigits | undefined {
-    return #digits in holder ? holder.#digits : undefined;
+    return Marked.#isUsed && #digits in holder ? holder.#digits : undefined;
   }
 }
 

@@ -27,3 +27,8 @@ export const functionIdleWatchMs = 250;
 export const functionIdleMsMax = 30_000;
 /** A buffer for output that has grown beyond this size is freed after its use. */
 export const functionSpareBytesMax = 2 * 1024 * 1024;
+/**
+ * After requests of this many bytes, a process collects its garbage between two batches, when little is
+ * alive. By itself V8 would keep 32 MiB of old requests.
+ */
+export const functionGarbageBytesMax = 512 * 1024;

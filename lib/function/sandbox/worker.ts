@@ -8,6 +8,7 @@ import { endAnswer, type Exception } from "../../data/function_answer.ts";
 import {
   functionBatchBytesMax,
   functionBatchMsMax,
+  functionGarbageBytesMax,
   functionLoadTimeoutMs,
   functionResultBytesMax,
   functionSpareBytesMax,
@@ -23,7 +24,10 @@ import { readFrame, Shared } from "./protocol.ts";
 import { configOf, RecordCodec } from "./record_codec.ts";
 
 const write = Deno.stdout.writeSync.bind(Deno.stdout);
+const { gc } = globalThis as unknown as { gc(how: { type: "minor" }): void };
 let shared: Int32Array;
+/** The bytes of the frames since the last collection. */
+let receivedBytes = 0;
 /** The next frame to the router. */
 let out = new ByteWriter();
 
@@ -56,6 +60,9 @@ async function serve(timeoutMs: number): Promise<void> {
       await new Promise((resolve) => setTimeout(resolve));
     }
     send();
+    if (receivedBytes < functionGarbageBytesMax) continue;
+    receivedBytes = 0;
+    gc({ type: "minor" });
   }
 }
 
@@ -116,6 +123,7 @@ function writeOutputs(
 function receive(limitMs: number): Uint8Array<ArrayBuffer> {
   out.length = 4;
   const message = readFrame();
+  receivedBytes += message.length;
   beginStep(limitMs);
   return message;
 }
