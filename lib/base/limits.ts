@@ -26,6 +26,6 @@ export const retryMultiplier = 2;
 export const pooledBytesMin = 16 * 1024;
 /** Free buffers that are kept for reuse, and their bytes. Above this, the oldest are freed. */
 export const pooledBuffersMax = 64;
-export const pooledBytesMax = 16 * 1024 * 1024;
+export const pooledBytesMax = 4 * 1024 * 1024;
 /** A reused buffer is larger than its message by at most this share. */
 export const pooledSlackShare = 0.25;

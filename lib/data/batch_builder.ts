@@ -5,6 +5,7 @@
  */
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
+import { grown } from "../../proto/record_ids.ts";
 import { varintSize, WireWriter } from "../../proto/wire_writer.ts";
 import { ByteWriter } from "./byte_writer.ts";
 import { spareBatchBytesMax, spareBatchesMax } from "./limits.ts";
@@ -22,7 +23,7 @@ const framingBytesMax = 46;
 const lowBits = 28n;
 const lowEnd = 2 ** 28;
 
-const spare: ByteWriter[][] = [];
+const spare: { columns: ByteWriter[]; borders: Uint32Array }[] = [];
 
 export class BatchBuilder {
   readonly idempotencyKey: ByteWriter;
@@ -32,10 +33,11 @@ export class BatchBuilder {
   readonly fields: ByteWriter;
   count = 0;
   /** For each border between records, the lengths of the four columns. */
-  readonly #borders: number[] = [0, 0, 0, 0];
+  #borders: Uint32Array;
 
   constructor() {
-    const columns = spare.pop();
+    const { columns, borders = new Uint32Array(16) } = spare.pop() ?? {};
+    this.#borders = borders;
     this.idempotencyKey = columns?.[0] ?? new ByteWriter();
     this.key = columns?.[1] ?? new ByteWriter();
     this.payload = columns?.[2] ?? new ByteWriter();
@@ -44,13 +46,15 @@ export class BatchBuilder {
 
   /** Ends a record. */
   end(): void {
-    this.#borders.push(
-      this.idempotencyKey.length,
-      this.key.length,
-      this.payload.length,
-      this.fields.length,
-    );
-    this.count++;
+    const at = 4 * ++this.count;
+    if (at === this.#borders.length) {
+      this.#borders = grown(this.#borders, 2 * at);
+    }
+    const borders = this.#borders;
+    borders[at] = this.idempotencyKey.length;
+    borders[at + 1] = this.key.length;
+    borders[at + 2] = this.payload.length;
+    borders[at + 3] = this.fields.length;
   }
 
   /** Adds a record that is an object already. Of `id`, only `idempotencyKey` counts. */
@@ -114,7 +118,7 @@ export class BatchBuilder {
     const size = columns.reduce((sum, { bytes }) => sum + bytes.length, 0);
     if (spare.length >= spareBatchesMax || size > spareBatchBytesMax) return;
     for (const column of columns) column.length = 0;
-    spare.push(columns);
+    spare.push({ columns, borders: this.#borders });
   }
 
   #write(

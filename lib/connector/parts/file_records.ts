@@ -35,7 +35,7 @@ export class FileRecords implements RowOutput {
   readonly #fields: ByteWriter;
   /** An idle file has no batch. */
   #batch: BatchBuilder | undefined;
-  /** The numbers of a RowMark for each record of the batch. */
+  /** The numbers of a RowMark for each record of the batch. Later batches reuse the array. */
   #marks: number[] = [];
   #lastTaken: RowMark | undefined;
   #faults = 0;
@@ -81,17 +81,23 @@ export class FileRecords implements RowOutput {
       fields.range(this.#fields.view, 0, this.#fields.length);
       batch.metadataNumber(lineName, line);
     } else fields.raw(this.#unreadable(fault));
+    const marks = this.#marks, at = batch.count * markNumbers;
+    marks[at] = byte;
+    marks[at + 1] = line;
+    marks[at + 2] = start;
+    marks[at + 3] = raw.end - raw.start;
+    marks[at + 4] = checksum | 0;
     batch.end();
-    this.#marks.push(byte, line, start, raw.end - raw.start, checksum | 0);
   }
 
   /** Removes the records so far, and returns them as one event or none. */
   take(cursorAt: (mark: RowMark) => string): readonly ReadRecords[] {
     const batch = this.#batch;
-    const marks = this.#marks;
+    const marks = this.#marks.slice(0, (batch?.count ?? 0) * markNumbers);
     this.#lastTaken = this.last;
+    // A file that is at its end must not keep memory.
+    if (!this.isFull) this.#marks = [];
     this.#batch = undefined;
-    this.#marks = [];
     const cursorAfter = (i: number): string => cursorAt(markAt(marks, i));
     return batch?.count ? [{ kind: "records", batch, cursorAfter }] : [];
   }

@@ -13,6 +13,7 @@ import {
 } from "@platformatic/kafka";
 import { takeBytes } from "../../../base/byte_pool.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
+import { releaseBytes } from "../../../net/runtime/release_bytes.ts";
 import { kafkaPartitionFetchBytes } from "../../limits.ts";
 import { bufferOf } from "../../parts/node_buffer.ts";
 import { batchAt, batchEnd, batchVersion, setInt64 } from "./message_format.ts";
@@ -157,6 +158,8 @@ function readBytes(reader: Reader): Uint8Array | undefined {
     bytes.set(chunk, at);
     at += chunk.length;
   }
+  // The library still needs the lengths of the chunks now. It keeps only the last one for later.
+  queueMicrotask(() => buffers.slice(1, -1).forEach(releaseBytes));
   reader.skip(size);
   return bytes;
 }

@@ -21,6 +21,7 @@ import {
   ownPrefix,
   tombstoneName,
 } from "./message_format.ts";
+import { OffsetRuns } from "./offset_runs.ts";
 import {
   cursorOf,
   cursorStart,
@@ -109,12 +110,12 @@ export class FetchedRecords {
 
   next(): ReadEvent {
     const batch = new BatchBuilder();
-    const offsets: number[] = [];
+    const offsets = new OffsetRuns();
     this.#lastTime.ms = NaN;
     if (this.#left > 0) this.#readMessages(batch, offsets);
     else this.#readBatches(batch, offsets);
     const end = positionAfter(this.#batches, this.#head);
-    const reached = offsets.at(-1) ?? end.offset;
+    const reached = offsets.last ?? end.offset;
     if (this.#left === 0 && reached === this.#unreported!.offset) {
       this.#unreported = undefined;
       this.#batches = noView;
@@ -129,7 +130,7 @@ export class FetchedRecords {
   }
 
   /** Reads batches of one epoch until the event is half full, so that few batches are split. */
-  #readBatches(batch: BatchBuilder, offsets: number[]): void {
+  #readBatches(batch: BatchBuilder, offsets: OffsetRuns): void {
     const view = this.#batches;
     let unpackedBytes = 0;
     while (
@@ -189,7 +190,7 @@ export class FetchedRecords {
   }
 
   /** Reads the open batch until it ends or the event is full. */
-  #readMessages(batch: BatchBuilder, offsets: number[]): void {
+  #readMessages(batch: BatchBuilder, offsets: OffsetRuns): void {
     const batches = this.#batches, head = this.#head;
     const firstOffset = int64At(batches, head + batchAt.firstOffset);
     const deltaMax = batches.getInt32(head + batchAt.lastOffsetDelta);
@@ -213,7 +214,7 @@ export class FetchedRecords {
       const delta = this.#integer(), offset = firstOffset + delta;
       if (!(delta >= 0 && delta <= deltaMax)) throw this.#fault("is damaged");
       if (offset >= this.#fromOffset && this.#add(batch, offset, ms, end)) {
-        offsets.push(offset + 1);
+        offsets.add(offset + 1);
       }
       if (this.#at > end) throw this.#fault("is damaged");
       this.#at = end;
@@ -276,9 +277,9 @@ export class FetchedRecords {
     if (isBinary) fields.text(binaryPrefix);
     if (isText(bytes, nameStart, nameEnd)) {
       fields.range(view, nameStart, nameEnd);
-    } else {fields.text(
-        Buffer.from(bytes.subarray(nameStart, nameEnd)).toString(),
-      );}
+    } else {
+      fields.text(Buffer.from(bytes.subarray(nameStart, nameEnd)).toString());
+    }
     const value = fields.close(name).open(0x12);
     if (isBinary) fields.text(bytes.subarray(valueStart, valueEnd).toBase64());
     else fields.range(view, valueStart, valueEnd);
@@ -329,9 +330,9 @@ export class FetchedRecords {
 /** This closure is made here, so that it keeps no batch in memory. */
 function cursors(
   start: string,
-  offsets: readonly number[],
+  offsets: OffsetRuns,
 ): (i: number) => string {
-  return (i) => start + offsets[i];
+  return (i) => start + offsets.at(i);
 }
 
 function isOwnName(bytes: Uint8Array, start: number, end: number): boolean {

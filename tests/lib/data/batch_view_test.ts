@@ -1,0 +1,38 @@
+import { assertEquals } from "@std/assert";
+import { seededRandom } from "../../../lib/base/random.ts";
+import { BatchView } from "../../../lib/data/batch_view.ts";
+import { RecordJoin } from "../../../proto/record_join.ts";
+import { RecordView } from "../../../proto/record_view.ts";
+import { batchCodec, batchOf, randomRecords } from "../../fixtures/batches.ts";
+
+const records = randomRecords(200, seededRandom(2)).filter(({ id }) => id).map((
+  record,
+) => ({ eventTime: undefined, ingestionTime: undefined, ...record }));
+
+function recordsIn(batch: BatchView): unknown[] {
+  return Array.from({ length: batch.count }, (_, i) => batch.record(i));
+}
+
+Deno.test("BatchView reads what the codec reads", () => {
+  const batch = batchOf(records);
+  assertEquals(recordsIn(batch), records);
+  assertEquals(
+    records.map((_, i) => batch.idempotencyKey(i)),
+    records.map(({ id }) => id!.idempotencyKey),
+  );
+});
+
+Deno.test("BatchView.ofRequest() finds the batch between the other fields of a request", () => {
+  const view = new RecordView().reset(batchCodec.encode({ records }))
+    .addBatch();
+  const request = new RecordJoin().addAll(view)
+    .writeRequest("archive", "7", { timeoutMs: 5 });
+  assertEquals(recordsIn(BatchView.ofRequest(request)), records);
+});
+
+Deno.test("BatchView.metadata() keeps the name __proto__ as data", () => {
+  const metadata = { ["__proto__"]: "a" };
+  assertEquals(Object.entries(batchOf([{ metadata }]).metadata(0)), [
+    ["__proto__", "a"],
+  ]);
+});
