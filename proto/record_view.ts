@@ -188,6 +188,21 @@ export class RecordView {
     return found;
   }
 
+  /** Makes no object, so it can run for each record of a batch. */
+  hasIdempotencyKey(i: number): boolean {
+    const record = this.#open(i);
+    const recordEnd = record.end;
+    let hasKey = false;
+    while (record.next(0x0a)) {
+      record.end = record.valueEnd;
+      for (; record.next(0x22); record.pos = record.valueEnd) {
+        hasKey = record.valueEnd > record.pos;
+      }
+      record.end = recordEnd;
+    }
+    return hasKey;
+  }
+
   /** The event time as a serialized google.protobuf.Timestamp, if there is one. */
   eventTime(i: number): Uint8Array | undefined {
     const record = this.#open(i);

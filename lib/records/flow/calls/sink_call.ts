@@ -59,7 +59,7 @@ export class SinkCall implements StageCall {
   encode(batchId: string): Uint8Array {
     const { retry, selector: { serviceName } } = this.#settings;
     const { exactlyOnce = false } = this.#sink.instance;
-    if (exactlyOnce) this.#joinKeyed();
+    if (exactlyOnce && !this.#hasRightKeys()) this.#joinKeyed();
     else this.#batch.joinTo(join, this.positions);
     const request = join.writeRequest(serviceName, batchId, {
       requireAck: true,
@@ -117,6 +117,17 @@ export class SinkCall implements StageCall {
     }
     batch.failOpen(this.positions, unanswered);
     return match.unknown;
+  }
+
+  /** True if each record has an idempotency key that no other record has. Connectors make such keys. */
+  #hasRightKeys(): boolean {
+    const batch = this.#batch;
+    return !this.#settings.joinsPaths && this.positions.every((position) => {
+      const buffer = batch.buffer(position);
+      const i = batch.indexes[position]!;
+      return buffer.view.hasIdempotencyKey(i) &&
+        !sharesKey(buffer.lineageOf(i));
+    });
   }
 
   /** Joins the records, each with its idempotency key. */
