@@ -22,3 +22,15 @@ function memoryOf(pid: number, name: string): number {
   const [, kilobytes] = new RegExp(`${name}:\\s+(\\d+)`).exec(status)!;
   return 1_024 * Number(kilobytes);
 }
+
+/** A process with its children. */
+export function treeOf(pid: number): number[] {
+  const children = Deno.readTextFileSync(`/proc/${pid}/task/${pid}/children`);
+  return [pid, ...(children.match(/\d+/g) ?? []).map(Number)];
+}
+
+/** Memory in bytes. A page that processes share is divided between them. */
+export function pssOf(pid: number): number {
+  const rollup = Deno.readTextFileSync(`/proc/${pid}/smaps_rollup`);
+  return 1_024 * Number(/^Pss:\s+(\d+)/m.exec(rollup)![1]);
+}

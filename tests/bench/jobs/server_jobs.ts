@@ -1,0 +1,103 @@
+/** The jobs between Kafka and PostgreSQL. Each starts with a backlog. */
+import { assertEquals } from "@std/assert";
+import { Consumer, stringDeserializers } from "@platformatic/kafka";
+import type { KafkaServer } from "../../connectors/servers/kafka.ts";
+import type { PostgresServer } from "../../connectors/servers/postgres.ts";
+import { HostedRouter } from "../../fixtures/hosted_router.ts";
+import {
+  addCents,
+  amountOf,
+  checkNumbers,
+  columns,
+  note,
+  orders,
+} from "./orders.ts";
+import { applyLines, type Figures, watch } from "./watch.ts";
+
+export interface Servers {
+  readonly kafka: KafkaServer;
+  readonly database: PostgresServer;
+}
+
+const partitions = 4;
+
+export async function kafkaJob(
+  total: number,
+  { kafka, database: { sql, url } }: Servers,
+): Promise<Figures> {
+  const size = total / partitions;
+  await kafka.createTopic("orders", partitions);
+  for (let n = 0; n < partitions; n++) {
+    await kafka.produce("orders", orders(n * size, (n + 1) * size), n);
+  }
+  await sql.unsafe(`create table orders (${columns}, cents bigint)`);
+  await using router = await HostedRouter.start();
+  await applyLines(router, [
+    { connector: { kafka: { brokers: [kafka.address], topic: "orders" } } },
+    addCents,
+    {
+      connector: { postgres: { url, table: "orders", on_conflict: "nothing" } },
+    },
+  ]);
+  // Each partition has a range of ids, so the index shows the progress. A count would take a core.
+  const progress = `
+    select coalesce(sum((select max(id) + 1 - low from orders
+      where id >= low and id < low + ${size})), 0)::int as done
+    from generate_series(0, ${total - 1}, ${size}) low`;
+  const figures = await watch(
+    router,
+    total,
+    async () => (await sql.unsafe(progress))[0]!.done,
+  );
+  const [found] =
+    await sql`select count(*)::int, sum(cents)::float8 from orders`;
+  assertEquals(found, { count: total * 0.9, sum: amountOf(total) * 100 });
+  return figures;
+}
+
+export async function changesJob(
+  total: number,
+  transactionRows: number,
+  { kafka, database: { sql, url } }: Servers,
+): Promise<Figures> {
+  const name = `changes_${transactionRows}`;
+  await kafka.createTopic(name, 1);
+  await sql.unsafe(`create table ${name} (${columns})`);
+  await sql.unsafe(`create publication ${name} for table ${name}`);
+  await sql`select pg_create_logical_replication_slot(${name}, 'pgoutput')`;
+  await sql.unsafe(`do $$ begin
+    for low in 0..${total - 1} by ${transactionRows} loop
+      insert into ${name} select n, 'customer-' || n % 9973, 'user' || n % 9973 || '@example.com',
+        n % 10 * n, '2026-01-31T08:00:00Z', '${note}'
+      from generate_series(low, least(low + ${transactionRows}, ${total}) - 1) n;
+      commit;
+    end loop; end $$`);
+  const consumer = new Consumer({
+    ...kafka.client,
+    groupId: name,
+    deserializers: stringDeserializers,
+  });
+  try {
+    await using router = await HostedRouter.start();
+    await applyLines(router, [
+      { connector: { postgres: { url, publication: name, slot: name } } },
+      { connector: { kafka: { brokers: [kafka.address], topic: name } } },
+    ]);
+    const topics = [name];
+    const figures = await watch(
+      router,
+      total,
+      async () =>
+        Number((await consumer.listOffsets({ topics })).get(name)![0]),
+    );
+    const values: string[] = [];
+    const messages = await consumer.consume({ topics, mode: "earliest" });
+    for await (const { value } of messages) {
+      if (values.push(value!) === total) break;
+    }
+    checkNumbers(values, "amount", { count: total, sum: amountOf(total) });
+    return figures;
+  } finally {
+    await consumer.close(true);
+  }
+}

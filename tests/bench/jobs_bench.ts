@@ -1,0 +1,64 @@
+// deno-lint-ignore-file no-console -- it reports on the console
+/**
+ * `deno task bench:jobs [JOB…] [--records N]` measures whole pipelines of one file, on a router with its
+ * defaults. It fails if the count or the sum at a target is wrong.
+ */
+import { parseArgs } from "node:util";
+import { KafkaServer } from "../connectors/servers/kafka.ts";
+import { PostgresServer } from "../connectors/servers/postgres.ts";
+import { fileJob, idleJob, webhookJob } from "./jobs/local_jobs.ts";
+import { baselineUs } from "./jobs/orders.ts";
+import { changesJob, kafkaJob, type Servers } from "./jobs/server_jobs.ts";
+import type { Figures } from "./jobs/watch.ts";
+
+const { values, positionals } = parseArgs({
+  options: { records: { type: "string", default: "1000000" } },
+  allowPositionals: true,
+});
+const total = Number(values.records);
+if (!(total > 0 && total % 10_000 === 0)) {
+  throw new Error(
+    `--records must be a multiple of 10000, found "${values.records}"`,
+  );
+}
+
+await using started = new AsyncDisposableStack();
+let running: Servers | undefined;
+
+async function servers(): Promise<Servers> {
+  return running ??= {
+    kafka: started.use(await KafkaServer.start()),
+    database: started.use(await PostgresServer.start()),
+  };
+}
+
+function lineOf({ perSecond, cpuUs, peakMib }: Figures): string {
+  const ratio = (cpuUs / baselineUs()).toFixed(1);
+  return `${perSecond.toFixed()} records/s, ${
+    cpuUs.toFixed(1)
+  } µs of CPU time a record ` +
+    `(${ratio} times the baseline), peak ${peakMib.toFixed()} MiB`;
+}
+
+// The jobs without servers come first, because the servers stay until the end.
+const jobs: Record<string, () => Promise<string>> = {
+  file: async () => lineOf(await fileJob(total)),
+  webhooks: async () => lineOf(await webhookJob(total)),
+  idle: async () => {
+    const { mib, coreShare } = await idleJob(40);
+    return `${mib.toFixed()} MiB, ${(100 * coreShare).toFixed(1)} % of a core`;
+  },
+  kafka: async () => lineOf(await kafkaJob(total, await servers())),
+  changes: async () => lineOf(await changesJob(total, 50_000, await servers())),
+  "single-changes": async () =>
+    lineOf(await changesJob(total, 1, await servers())),
+};
+
+const names = positionals.length > 0 ? positionals : Object.keys(jobs);
+const unknown = names.find((name) => !Object.hasOwn(jobs, name));
+if (unknown) {
+  throw new Error(
+    `Unknown job "${unknown}": use ${Object.keys(jobs).join(", ")}`,
+  );
+}
+for (const name of names) console.log(`${name}: ${await jobs[name]!()}`);
