@@ -7,7 +7,7 @@ import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { grown } from "../../proto/record_ids.ts";
 import { varintSize, WireWriter } from "../../proto/wire_writer.ts";
-import { ByteWriter } from "./byte_writer.ts";
+import { ByteWriter, copyRange, viewOf } from "./byte_writer.ts";
 import { spareBatchBytesMax, spareBatchesMax } from "./limits.ts";
 
 /** The id of the first of some records. The others have the next numbers. */
@@ -23,6 +23,7 @@ const framingBytesMax = 46;
 const lowBits = 28n;
 const lowEnd = 2 ** 28;
 
+const none: Uint8Array = new Uint8Array(0);
 const spare: { columns: ByteWriter[]; borders: Uint32Array }[] = [];
 
 export class BatchBuilder {
@@ -98,18 +99,19 @@ export class BatchBuilder {
   /** The records from `from` to before `to`, as a serialized RecordBatch in a buffer of its own. */
   serialize(first: FirstId, from = 0, to: number = this.count): Uint8Array {
     const size = this.serializedMax(first.sourceId, from, to);
-    const out = new ByteWriter(new Uint8Array(size));
+    const bytes = new Uint8Array(size), out = viewOf(bytes);
     const head = idHead(first);
+    let end = 0;
     for (let i = from; i < to;) {
       const number = first.sequenceNumber + BigInt(i - from);
-      const high = Number(number >> lowBits);
-      const highBytes = high && new WireWriter().uint64(high).finish().length;
+      const high = number >> lowBits;
+      const highBytes = high ? new WireWriter().uint64(high).finish() : none;
       let low = Number(number % BigInt(lowEnd)) | 0;
       for (; i < to && low < lowEnd; i++, low++) {
-        this.#write(out, i, head, low, high, highBytes);
+        end = this.#write(out, end, i, head, low, highBytes);
       }
     }
-    return out.written;
+    return bytes.subarray(0, end);
   }
 
   /** Keeps the memory for a later batch. The batch must not be used again. */
@@ -121,33 +123,39 @@ export class BatchBuilder {
     spare.push({ columns, borders: this.#borders });
   }
 
+  /** Writes record `i` at `start`, and returns its end. The buffer has room, so no ByteWriter is needed. */
   #write(
-    out: ByteWriter,
+    out: DataView,
+    start: number,
     i: number,
     head: ByteWriter,
     low: number,
-    high: number,
-    highBytes: number,
-  ): void {
+    high: Uint8Array,
+  ): number {
     const borders = this.#borders;
-    const at = 4 * i;
-    const idBytes = head.length + (high ? 4 + highBytes : varintSize(low)) +
-      fieldBytes(borders[at + 4]! - borders[at]!);
-    const size = fieldBytes(idBytes) +
-      fieldBytes(borders[at + 5]! - borders[at + 1]!) +
-      fieldBytes(borders[at + 6]! - borders[at + 2]!) +
-      borders[at + 7]! - borders[at + 3]!;
-    out.byte(0x12).varint(size).byte(0x0a).varint(idBytes)
-      .range(head.view, 0, head.length);
-    if (high === 0) out.varint(low);
-    else {
-      for (let shift = 0; shift < 28; shift += 7) out.byte(low >> shift | 128);
-      out.varint(high);
-    }
-    writeRange(out, 0x22, this.idempotencyKey, borders[at]!, borders[at + 4]!);
-    writeRange(out, 0x1a, this.key, borders[at + 1]!, borders[at + 5]!);
-    writeRange(out, 0x22, this.payload, borders[at + 2]!, borders[at + 6]!);
-    out.range(this.fields.view, borders[at + 3]!, borders[at + 7]!);
+    const n = 4 * i;
+    const once = borders[n]! | 0, onceEnd = borders[n + 4]! | 0;
+    const key = borders[n + 1]! | 0, keyEnd = borders[n + 5]! | 0;
+    const payload = borders[n + 2]! | 0, payloadEnd = borders[n + 6]! | 0;
+    const fields = borders[n + 3]! | 0, fieldsEnd = borders[n + 7]! | 0;
+    const hasHigh = high.length > 0;
+    const idBytes = head.length +
+      (hasHigh ? 4 + high.length : varintSize(low)) +
+      fieldBytes(onceEnd - once);
+    const size = fieldBytes(idBytes) + fieldBytes(keyEnd - key) +
+      fieldBytes(payloadEnd - payload) + fieldsEnd - fields;
+    let at = writeHead(out, writeHead(out, start, 0x12, size), 0x0a, idBytes);
+    at = copyRange(out, at, head.view, 0, head.length);
+    if (hasHigh) {
+      for (let shift = 0; shift < 28; shift += 7) {
+        out.setUint8(at++, low >> shift | 128);
+      }
+      for (let k = 0; k < high.length; k++) out.setUint8(at++, high[k]!);
+    } else at = writeVarint(out, at, low);
+    at = writeRange(out, at, 0x22, this.idempotencyKey, once, onceEnd);
+    at = writeRange(out, at, 0x1a, this.key, key, keyEnd);
+    at = writeRange(out, at, 0x22, this.payload, payload, payloadEnd);
+    return copyRange(out, at, this.fields.view, fields, fieldsEnd);
   }
 }
 
@@ -180,13 +188,32 @@ function fieldBytes(size: number): number {
 }
 
 function writeRange(
-  out: ByteWriter,
+  out: DataView,
+  at: number,
   tag: number,
   { view }: ByteWriter,
   start: number,
   end: number,
-): void {
-  if (start < end) out.byte(tag).varint(end - start).range(view, start, end);
+): number {
+  if (start === end) return at;
+  return copyRange(out, writeHead(out, at, tag, end - start), view, start, end);
+}
+
+function writeHead(
+  out: DataView,
+  at: number,
+  tag: number,
+  size: number,
+): number {
+  out.setUint8(at, tag);
+  return writeVarint(out, at + 1, size);
+}
+
+function writeVarint(out: DataView, start: number, value: number): number {
+  let at = start, rest = value;
+  for (; rest > 127; rest >>>= 7) out.setUint8(at++, rest | 128);
+  out.setUint8(at, rest);
+  return at + 1;
 }
 
 function writeFields(

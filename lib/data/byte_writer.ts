@@ -46,26 +46,8 @@ export class ByteWriter {
 
   /** Copies a part of another buffer. */
   range(source: DataView, start: number, end: number): this {
-    const size = end - start | 0;
-    if (size > loopBytesMax) {
-      const { buffer, byteOffset } = source;
-      return this.raw(new Uint8Array(buffer, byteOffset + start, size));
-    }
-    this.reserve(size);
-    const { view, length: to } = this;
-    this.length = to + size;
-    if (size < 8) {
-      for (let i = 0; i < size; i++) {
-        view.setUint8(to + i, source.getUint8(start + i));
-      }
-      return this;
-    }
-    // The last step overlaps the step before it.
-    const last = size - 8;
-    for (let i = 0; i < last; i += 8) {
-      view.setBigInt64(to + i, source.getBigInt64(start + i, true), true);
-    }
-    view.setBigInt64(to + last, source.getBigInt64(start + last, true), true);
+    this.reserve(end - start);
+    this.length = copyRange(this.view, this.length, source, start, end);
     return this;
   }
 
@@ -150,4 +132,31 @@ export class ByteWriter {
 
 export function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
   return new DataView(buffer, byteOffset, length);
+}
+
+/** Copies a part of `source` to `target` at `to`, and returns the end there. */
+export function copyRange(
+  target: DataView,
+  to: number,
+  source: DataView,
+  start: number,
+  end: number,
+): number {
+  const size = end - start | 0;
+  if (size > loopBytesMax) {
+    new Uint8Array(target.buffer, target.byteOffset + to, size)
+      .set(new Uint8Array(source.buffer, source.byteOffset + start, size));
+  } else if (size < 8) {
+    for (let i = 0; i < size; i++) {
+      target.setUint8(to + i, source.getUint8(start + i));
+    }
+  } else {
+    // The last step overlaps the step before it.
+    const last = size - 8;
+    for (let i = 0; i < last; i += 8) {
+      target.setBigInt64(to + i, source.getBigInt64(start + i, true), true);
+    }
+    target.setBigInt64(to + last, source.getBigInt64(start + last, true), true);
+  }
+  return to + size;
 }

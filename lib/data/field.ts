@@ -7,8 +7,8 @@ import { writeTimestamp } from "../../proto/time_text.ts";
 import { decodeUtf8 } from "../../proto/utf8.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import type { BatchView, Column } from "./batch_view.ts";
-import { type JsonSource, readJson, syntaxFault } from "./json_reader.ts";
-import { type JsonParts, scanJson } from "./json_scan.ts";
+import { readJson, syntaxFault } from "./json_reader.ts";
+import { type JsonParts, type JsonSource, scanJson } from "./json_scan.ts";
 
 /**
  * Reads a part of record `i` as a value for `JSON.stringify`. Undefined if the record does not have

@@ -5,7 +5,8 @@
  * That is not enough if different decimals are the same double. The places of such numbers get
  * accessors, which show what the function has read and assigned. If doubt remains, writing fails.
  */
-import { eachNumber, type Holder } from "./json_reader.ts";
+import { eachNumber } from "./json_reader.ts";
+import type { Holder } from "./json_scan.ts";
 import { comparedHoldersMax } from "./limits.ts";
 
 /** A value that cannot be written as JSON without a loss. The message is the broken rule. */
@@ -78,6 +79,11 @@ export class JsonDigits {
       if (group.isAssigned) return true;
     }
     return false;
+  }
+
+  /** True if `holder` was read with an odd number. */
+  static knows(holder: Holder): boolean {
+    return Marked.get(holder) !== undefined;
   }
 
   /** The text for `value` at `holder[name]`. Undefined if the number was not read. */

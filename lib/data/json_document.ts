@@ -5,7 +5,8 @@
 import type { ByteWriter } from "./byte_writer.ts";
 import { JsonDigits, type Place } from "./json_digits.ts";
 import { lastMembers } from "./json_members.ts";
-import { type Holder, type JsonSource, readJson } from "./json_reader.ts";
+import { readJson } from "./json_reader.ts";
+import type { Holder, JsonSource } from "./json_scan.ts";
 import { writeJson } from "./json_writer.ts";
 import { keptDocumentBytesMax } from "./limits.ts";
 
@@ -23,7 +24,7 @@ export class JsonDocument {
 
   constructor(source: JsonSource, start: number, end: number) {
     let odd: Place[] | undefined;
-    const members = end - start <= keptDocumentBytesMax
+    const members = end - start <= keptDocumentBytesMax && !lastMembers.isInUse
       ? lastMembers
       : undefined;
     this.value = readJson(source, start, end, (text, holder, name) => {

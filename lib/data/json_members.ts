@@ -1,34 +1,57 @@
 /**
  * Keeps the outermost members of the document that was read last. Most functions return many of them
- * unchanged and in order, and a copy of their bytes is much faster than encoding them again.
+ * unchanged and in order, and a copy of their bytes is much faster than encoding them again. If many
+ * documents in a row have the same names, the next one is read by their layout.
  */
 import { ByteWriter } from "./byte_writer.ts";
-import type { Holder, JsonSource } from "./json_reader.ts";
-import { JsonFlag, JsonParts } from "./json_scan.ts";
+import { JsonLayout } from "./json_layout.ts";
+import {
+  type Holder,
+  JsonFlag,
+  JsonParts,
+  type JsonSource,
+} from "./json_scan.ts";
+import { layoutRepeatsMin, slicedDocumentCharsMax } from "./limits.ts";
 
 export class JsonMembers extends JsonParts {
   flags = 0;
+  /** True while a value is written. A getter in that value can read another document. */
+  isInUse = false;
   /** A copy of the document, because a function can overwrite its payload. */
   readonly #text: ByteWriter = new ByteWriter();
   readonly #names: string[] = [];
   readonly #values: unknown[] = [];
+  #layout: JsonLayout | undefined;
+  /** The documents in a row that had the names of the one before. */
+  #repeats = 0;
   #start = 0;
   #kept = 0;
   #next = 0;
 
+  /** The value of the text that was just scanned. Undefined if it has no known layout. */
+  read(text: string, view: DataView, start: number): Holder | undefined {
+    if (!this.#isPlain() || text.length > slicedDocumentCharsMax) {
+      return undefined;
+    }
+    const isAscii = !(this.flags & JsonFlag.NonAscii);
+    return this.#layout?.read(text, view, start, this, isAscii);
+  }
+
   /** `value` is the result of the `readJson` that has filled these parts. */
   keep(source: JsonSource, start: number, end: number, value: unknown): void {
+    let hasSameNames = this.#kept === this.count;
     this.#kept = this.#next = this.#text.length = 0;
-    // The writer may spell an escaped character differently.
-    if (
-      value === undefined ||
-      (this.flags & (JsonFlag.Object | JsonFlag.Escapes)) !== JsonFlag.Object
-    ) return;
+    if (value === undefined || !this.#isPlain()) return;
+    const isExact = !(this.flags & JsonFlag.OddNumbers);
     let count = 0;
     for (const name in value as Holder) {
       const member = (value as Holder)[name];
+      hasSameNames &&= this.#names[count] === name;
       this.#names[count] = name;
-      this.#values[count++] = typeof member === "string" ? member : undefined;
+      this.#values[count++] = typeof member === "string" ||
+          isExact && (member === null || typeof member !== "object")
+        ? member
+        : undefined;
     }
     // An object has a repeated name only once, and puts names that are integers first.
     if (
@@ -37,24 +60,46 @@ export class JsonMembers extends JsonParts {
     ) return;
     this.#text.range(source.view, this.#start = start, end);
     this.#kept = count;
+    if (!hasSameNames) this.#repeats = 0;
+    else if (++this.#repeats === layoutRepeatsMin) {
+      this.#layout = new JsonLayout(this.#names.slice(0, count));
+    }
   }
 
-  /** Writes `"name":"value"` and returns true, if one of the next two members is just that. */
-  copy(out: ByteWriter, name: string, value: unknown): boolean {
+  /** True for an object without escapes. The writer may spell an escaped character differently. */
+  #isPlain(): boolean {
+    return (this.flags & (JsonFlag.Object | JsonFlag.Escapes)) ===
+      JsonFlag.Object;
+  }
+
+  /** The index of one of the next two members, if it has this name and value. Otherwise -1. */
+  find(name: string, value: unknown): number {
     let i = this.#next;
     if (i < this.#kept && this.#names[i] !== name) i++;
-    if (i >= this.#kept || this.#names[i] !== name) return false;
+    if (i >= this.#kept || this.#names[i] !== name) return -1;
     this.#next = i + 1;
-    if (typeof value !== "string" || this.#values[i] !== value) return false;
+    return value !== undefined && this.#values[i] === value ? i : -1;
+  }
+
+  /** Writes the members from `from` to before `to`, each followed by a comma. */
+  copy(out: ByteWriter, from: number, to: number): void {
     const { view } = this.#text, start = this.#start;
-    const nameEnd = this.nameEnds[i]! + 1, valueStart = this.valueStarts[i]!;
-    let from = this.nameStarts[i]! - 1;
-    if (valueStart > nameEnd + 1) {
-      out.range(view, from - start, nameEnd - start).byte(0x3a);
-      from = valueStart;
+    if (!(this.flags & JsonFlag.Spaces)) {
+      const end = this.valueEnds[to - 1]! - start;
+      return void out.range(view, this.nameStarts[from]! - 1 - start, end).byte(
+        0x2c,
+      );
     }
-    out.range(view, from - start, this.valueEnds[i]! - start);
-    return true;
+    for (let i = from; i < to; i++) {
+      out.range(
+        view,
+        this.nameStarts[i]! - 1 - start,
+        this.nameEnds[i]! + 1 - start,
+      )
+        .byte(0x3a)
+        .range(view, this.valueStarts[i]! - start, this.valueEnds[i]! - start)
+        .byte(0x2c);
+    }
   }
 }
 

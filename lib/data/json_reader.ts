@@ -3,16 +3,14 @@
  * the text of each number whose digits a double may not give back, and decides what it becomes.
  */
 import { messageOf } from "../base/errors.ts";
-import { JsonFlag, type JsonParts, scanJson } from "./json_scan.ts";
-
-/** Bytes in two forms, as a BatchView and a ByteWriter have them. */
-export interface JsonSource {
-  readonly bytes: Uint8Array;
-  readonly view: DataView;
-}
-
-/** An object or an array. */
-export type Holder = { [name: string | number]: unknown };
+import { surplusBytes } from "./json_layout.ts";
+import type { JsonMembers } from "./json_members.ts";
+import {
+  type Holder,
+  JsonFlag,
+  type JsonSource,
+  scanJson,
+} from "./json_scan.ts";
 
 /** Returns the value for an odd number (see `JsonFlag`), which becomes `holder[name]`. */
 export type NumberReader = (
@@ -26,20 +24,22 @@ const firstMark = 1e15;
 /** The scan has checked the bytes, and a decoder that is not fatal takes half the time. */
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** Parses a range of bytes. Undefined if it is not JSON. `parts` gets the results of the scan. */
+/** Parses a range of bytes. Undefined if it is not JSON. `members` gets the results of the scan. */
 export function readJson(
   { bytes, view }: JsonSource,
   start: number,
   end: number,
   readNumber: NumberReader,
-  parts?: JsonParts & { flags: number },
+  members?: JsonMembers,
 ): unknown {
   const odd: number[] = [];
-  const flags = scanJson(view, start, end, parts, odd);
-  if (parts) parts.flags = flags;
+  const flags = scanJson(view, start, end, members, odd);
+  if (members) members.flags = flags;
   if (flags === 0) return undefined;
   const text = decoder.decode(bytes.subarray(start, end));
-  if (odd.length === 0) return JSON.parse(text);
+  if (odd.length === 0) {
+    return members?.read(text, view, start) ?? JSON.parse(text);
+  }
   const numbers: string[] = [];
   let marked = "";
   let done = 0;
@@ -48,10 +48,8 @@ export function readJson(
     i < odd.length;
     at = odd[i + 1]!, i += 2
   ) {
-    const from = to +
-      (flags & JsonFlag.NonAscii
-        ? charCount(bytes, at, odd[i]!)
-        : odd[i]! - at);
+    const from = to + odd[i]! - at -
+      (flags & JsonFlag.NonAscii ? surplusBytes(view, at, odd[i]!) : 0);
     const number = text.slice(from, to = from + odd[i + 1]! - odd[i]!);
     // Most long numbers are doubles that a program has printed.
     if (
@@ -98,14 +96,4 @@ export function syntaxFault(text: string): string | undefined {
   } catch (error) {
     return messageOf(error);
   }
-}
-
-/** The length of a range of UTF-8 as a string. */
-function charCount(bytes: Uint8Array, start: number, end: number): number {
-  let count = 0;
-  for (let at = start; at < end; at++) {
-    const byte = bytes[at]!;
-    if ((byte & 0xc0) !== 0x80) count += byte < 0xf0 ? 1 : 2;
-  }
-  return count;
 }

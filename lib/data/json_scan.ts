@@ -4,6 +4,15 @@
  * mark is refused.
  */
 
+/** Bytes in two forms, as a BatchView and a ByteWriter have them. */
+export interface JsonSource {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+}
+
+/** An object or an array. */
+export type Holder = { [name: string | number]: unknown };
+
 /** The bits of the result of `scanJson`. */
 export const JsonFlag = {
   Valid: 1,
@@ -20,6 +29,8 @@ export const JsonFlag = {
    * other numbers are smaller than 10^15.
    */
   OddNumbers: 64,
+  /** The text has white space outside of its strings. */
+  Spaces: 128,
 } as const;
 
 /** The members of the outermost object, or the elements of the outermost array. Reuse it. */
@@ -115,6 +126,7 @@ function spaceEnd(view: DataView, at: number, end: number): number {
     const byte = view.getUint8(at);
     if (byte === 0x0a || byte === 0x0d) found.flags |= JsonFlag.LineEnds;
     else if (byte !== 0x20 && byte !== 0x09) break;
+    found.flags |= JsonFlag.Spaces;
   }
   return at;
 }

@@ -5,7 +5,7 @@
 import type { ByteWriter } from "./byte_writer.ts";
 import { JsonDigits, UnwritableValue } from "./json_digits.ts";
 import { lastMembers } from "./json_members.ts";
-import type { Holder } from "./json_reader.ts";
+import type { Holder } from "./json_scan.ts";
 import { jsonDepthMax } from "./limits.ts";
 
 /** Up to this length, a loop is faster than two calls of the runtime. */
@@ -19,7 +19,12 @@ export function writeJson(
   value: unknown,
   digits?: JsonDigits,
 ): void {
-  if (write(out, value, undefined, "", digits, 0)) return;
+  lastMembers.isInUse = true;
+  try {
+    if (write(out, value, undefined, "", digits, 0)) return;
+  } finally {
+    lastMembers.isInUse = false;
+  }
   throw notJson(value === undefined ? "undefined" : `a ${typeof value}`);
 }
 
@@ -74,17 +79,31 @@ function writeMembers(
       return void out.byte(0x5d);
     }
     const first = out.byte(0x7b).length;
+    const hasDigits = digits !== undefined || JsonDigits.knows(holder);
+    // The members of the last document that are found and not yet copied.
+    let from = 0, to = 0;
     for (const name in holder) {
       if (!hasOwnProperty.call(holder, name)) continue;
-      const start = out.length;
-      if (start > first) out.byte(0x2c);
       const value = holder[name];
-      if (lastMembers.copy(out, name, value)) continue;
-      writeString(out, current = name);
-      if (!write(out.byte(0x3a), value, holder, name, digits, depth)) {
-        out.length = start;
+      const i = hasDigits && typeof value === "number"
+        ? -1
+        : lastMembers.find(name, value);
+      if (i !== to) {
+        if (from < to) lastMembers.copy(out, from, to);
+        from = i;
       }
+      to = i + 1;
+      if (i >= 0) continue;
+      from = 0;
+      const start = out.length;
+      writeString(out, current = name);
+      if (write(out.byte(0x3a), value, holder, name, digits, depth)) {
+        out.byte(0x2c);
+      } else out.length = start;
     }
+    if (from < to) lastMembers.copy(out, from, to);
+    // The brace replaces the last comma.
+    if (out.length > first) out.length--;
     out.byte(0x7d);
   } catch (error) {
     if (error instanceof UnwritableValue) error.path.unshift(current);

@@ -13,3 +13,7 @@ export const jsonDepthMax = 2_000;
 export const comparedHoldersMax = 64;
 /** A document whose members are kept for copying. Those of a larger one are encoded again. */
 export const keptDocumentBytesMax = 64 * 1024;
+/** After this many documents with the same names, later ones are read by that layout. */
+export const layoutRepeatsMin = 16;
+/** A text that is cut from a document keeps the document in memory. So a longer one is parsed whole. */
+export const slicedDocumentCharsMax = 2_048;

@@ -8,7 +8,8 @@ import { quote } from "../base/errors.ts";
 import { ByteWriter, viewOf } from "../data/byte_writer.ts";
 import { UnwritableValue } from "../data/json_digits.ts";
 import { JsonDocument } from "../data/json_document.ts";
-import { type JsonSource, syntaxFault } from "../data/json_reader.ts";
+import { syntaxFault } from "../data/json_reader.ts";
+import type { JsonSource } from "../data/json_scan.ts";
 import { writeJson } from "../data/json_writer.ts";
 import { functionSpareBytesMax } from "./limits.ts";
 

@@ -53,7 +53,7 @@ async function serve(timeoutMs: number): Promise<void> {
   }
   send();
   for (let turnMs = 0;;) {
-    await runBatch(transform, receive(timeoutMs));
+    await runBatch(transform, timeoutMs);
     // Timers and rejections that the function left behind would pile up without the event loop.
     if (msSince(turnMs) >= functionBatchMsMax) {
       turnMs = msSince(0);
@@ -69,8 +69,10 @@ async function serve(timeoutMs: number): Promise<void> {
 /** Writes the answer to `out`. It leaves out the last records of a slow or large batch. */
 async function runBatch(
   transform: LoadedFunction,
-  request: Uint8Array,
+  timeoutMs: number,
 ): Promise<void> {
+  // In the caller, the request would still be alive during the collection.
+  const request = receive(timeoutMs);
   const batch = BatchView.ofRequest(request);
   const codec = new RecordCodec(batch);
   const context = {

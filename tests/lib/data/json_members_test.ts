@@ -14,7 +14,15 @@ Deno.test("JsonMembers copies only what JSON.stringify would write", () => {
       { length: random() * 5 },
       () =>
         `"${name()}"${pick(":", " : ")}${
-          pick('"x"', '"y"', '"😀 and more"', '"\\u0078"', "1", '{"a": "x"}')
+          pick(
+            '"x"',
+            '"y"',
+            '"😀 and more"',
+            '"\\u0078"',
+            "1",
+            "null",
+            '{"a": "x"}',
+          )
         }`,
     );
     const source = new ByteWriter().text(
@@ -29,4 +37,23 @@ Deno.test("JsonMembers copies only what JSON.stringify would write", () => {
     assertEquals(new TextDecoder().decode(out.written), JSON.stringify(both));
     earlier = made;
   }
+});
+
+Deno.test("JsonMembers keeps its document while a getter reads another one", () => {
+  const documentOf = (text: string): JsonDocument => {
+    const source = new ByteWriter().text(text);
+    return new JsonDocument(source, 0, source.length);
+  };
+  const document = documentOf('{"a":"mine"}');
+  const out = new ByteWriter();
+  document.write(out, {
+    ...document.value as object,
+    get b() {
+      return documentOf('{"z":"other"}').value;
+    },
+  });
+  assertEquals(
+    new TextDecoder().decode(out.written),
+    '{"a":"mine","b":{"z":"other"}}',
+  );
 });

@@ -46,15 +46,17 @@ Deno.test("scanJson() accepts any depth", () => {
 
 Deno.test("scanJson() reports what the text has", () => {
   const texts = {
-    Valid: " 1.5",
+    Valid: "1.5",
     Object: '{"a":[]}',
     Array: "[{}]",
-    LineEnds: "1\r",
     Escapes: '"\\n"',
     NonAscii: '"é"',
     OddNumbers: "1.50",
+    Spaces: " 1",
   };
-  for (const [name, flag] of Object.entries(JsonFlag)) {
+  const { LineEnds, ...others } = JsonFlag;
+  assertEquals(scan("1\r"), LineEnds | JsonFlag.Spaces | JsonFlag.Valid);
+  for (const [name, flag] of Object.entries(others)) {
     assertEquals(scan(Reflect.get(texts, name)), flag | JsonFlag.Valid, name);
   }
 });

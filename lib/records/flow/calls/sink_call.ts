@@ -122,12 +122,16 @@ export class SinkCall implements StageCall {
   /** True if each record has an idempotency key that no other record has. Connectors make such keys. */
   #hasRightKeys(): boolean {
     const batch = this.#batch;
-    return !this.#settings.joinsPaths && this.positions.every((position) => {
-      const buffer = batch.buffer(position);
-      const i = batch.indexes[position]!;
-      return buffer.view.hasIdempotencyKey(i) &&
-        !sharesKey(buffer.lineageOf(i));
-    });
+    const { positions } = this;
+    if (this.#settings.joinsPaths) return false;
+    for (let n = 0; n < positions.length; n++) {
+      const buffer = batch.buffer(positions[n]!);
+      const i = batch.indexes[positions[n]!]!;
+      if (!buffer.view.hasIdempotencyKey(i) || sharesKey(buffer.lineageOf(i))) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Joins the records, each with its idempotency key. */

@@ -1,0 +1,57 @@
+import { assert, assertEquals } from "@std/assert";
+import { seededRandom } from "../../../lib/base/random.ts";
+import { ByteWriter } from "../../../lib/data/byte_writer.ts";
+import { JsonDocument } from "../../../lib/data/json_document.ts";
+import { JsonLayout } from "../../../lib/data/json_layout.ts";
+import { JsonParts, scanJson } from "../../../lib/data/json_scan.ts";
+import { pick } from "../../fixtures/mutations.ts";
+
+const names = ["a", "ab", "b", "é", "ключ", "😀", "", "7", "__proto__"];
+const values = [
+  ...["0", "17", "-3", "1.5", "999999999999999", "null", "true", "false"],
+  ...['""', '"x"', '"Grüße 😀 谢谢, and a long tail"', '"null"', '"12"'],
+  ...['{"é": [1, "ü"]}', "[]", "{ }"],
+];
+
+function readBy(layout: JsonLayout, text: string): unknown {
+  const { view, length } = new ByteWriter().text(`ü${text}`);
+  const parts = new JsonParts();
+  assert(scanJson(view, 2, length, parts));
+  return layout.read(text, view, 2, parts, false);
+}
+
+Deno.test("JsonLayout reads an object with its names, and no other", () => {
+  const layout = new JsonLayout(["é", "ab"]);
+  assertEquals(readBy(layout, '{"é":"😀", "ab" : 5}'), { é: "😀", ab: 5 });
+  for (
+    const other of [
+      '{"ab":1,"é":1}',
+      '{"é":1,"a":1}',
+      '{"é":1,"abc":1}',
+      '{"é":1}',
+    ]
+  ) assertEquals(readBy(layout, other), undefined, other);
+});
+
+Deno.test("JsonDocument reads a stream with few layouts as JSON.parse does", () => {
+  const random = seededRandom(1);
+  const someNames = (): string[] =>
+    Array.from({ length: 1 + random() * 4 }, () => pick(names, random));
+  for (let round = 0; round < 200; round++) {
+    const usual = someNames();
+    for (let n = 0; n < 60; n++) {
+      const members = (n < 30 || random() < 0.7 ? usual : someNames()).map((
+        name,
+      ) => `"${name}"${pick([":", " :\n"], random)}${pick(values, random)}`);
+      const text = ` {${members}} `;
+      const source = new ByteWriter().text(`é${text}`);
+      const document = new JsonDocument(source, 2, source.length);
+      assertEquals(
+        JSON.stringify(document.value),
+        JSON.stringify(JSON.parse(text)),
+      );
+      assertEquals(Object.getPrototypeOf(document.value), Object.prototype);
+      assert(!document.isChanged);
+    }
+  }
+});
