@@ -18,8 +18,9 @@ const arrayStart = Symbol("["),
 export class JsonDocument {
   /** Integers beyond 2^53 are bigints, and other numbers are doubles. Undefined if it is not JSON. */
   readonly value: unknown;
-  /** The brackets, names and values as they were read. */
-  readonly #tokens: unknown[] = [];
+  /** The brackets, names and values as they were read. A flat object has a copy instead, which is cheaper. */
+  readonly #tokens: unknown[] | undefined;
+  readonly #copy: Holder | undefined;
   readonly #digits: JsonDigits | undefined;
 
   constructor(source: JsonSource, start: number, end: number) {
@@ -36,14 +37,17 @@ export class JsonDocument {
       return value;
     }, members);
     members?.keep(source, start, end, this.value);
-    addTokens(this.#tokens, this.value);
+    if (members?.isFlat) this.#copy = { ...this.value as Holder };
+    else addTokens(this.#tokens = [], this.value);
     this.#digits = odd &&
       new JsonDigits([this.value] as unknown as Holder, odd);
   }
 
   get isChanged(): boolean {
+    const tokens = this.#tokens ?? [];
+    if (this.#copy) addTokens(tokens, this.#copy);
     return this.#digits?.isAssigned ||
-      JsonDigits.unwatched(() => matchEnd(this.#tokens, 0, this.value) < 0);
+      JsonDigits.unwatched(() => matchEnd(tokens, 0, this.value) < 0);
   }
 
   /** Writes a value that was made from this document. Throws an UnwritableValue. */

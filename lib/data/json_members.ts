@@ -15,6 +15,8 @@ import { layoutRepeatsMin, slicedDocumentCharsMax } from "./limits.ts";
 
 export class JsonMembers extends JsonParts {
   flags = 0;
+  /** True if the document is an object without an object or array inside. */
+  isFlat = false;
   /** True while a value is written. A getter in that value can read another document. */
   isInUse = false;
   /** A copy of the document, because a function can overwrite its payload. */
@@ -41,18 +43,24 @@ export class JsonMembers extends JsonParts {
   keep(source: JsonSource, start: number, end: number, value: unknown): void {
     let hasSameNames = this.#kept === this.count;
     this.#kept = this.#next = this.#text.length = 0;
+    this.isFlat = false;
     if (value === undefined || !this.#isPlain()) return;
     const isExact = !(this.flags & JsonFlag.OddNumbers);
-    let count = 0;
+    const names = this.#names, values = this.#values;
+    let count = 0, isFlat = true;
     for (const name in value as Holder) {
       const member = (value as Holder)[name];
-      hasSameNames &&= this.#names[count] === name;
-      this.#names[count] = name;
-      this.#values[count++] = typeof member === "string" ||
-          isExact && (member === null || typeof member !== "object")
-        ? member
-        : undefined;
+      const isNested = typeof member === "object" && member !== null;
+      if (isNested) isFlat = false;
+      if (names[count] !== name) {
+        names[count] = name;
+        hasSameNames = false;
+      }
+      values[count++] = isNested || !isExact && typeof member !== "string"
+        ? undefined
+        : member;
     }
+    this.isFlat = isFlat;
     // An object has a repeated name only once, and puts names that are integers first.
     if (
       count === 0 || count !== this.count ||
