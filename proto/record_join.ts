@@ -6,7 +6,8 @@
  */
 import { takeMessage } from "../lib/base/byte_pool.ts";
 import type { WriteOptions } from "./messages/sink.ts";
-import { varintSize, WireWriter } from "./wire_writer.ts";
+import { varintSize } from "./wire.ts";
+import { WireWriter } from "./wire_writer.ts";
 
 /** RecordBatch.records */
 const recordTag = 0x12;

@@ -7,7 +7,7 @@
 import { rewrittenBytesKept } from "./limits.ts";
 import type { RecordRanges } from "./record_join.ts";
 import { grown } from "./record_ids.ts";
-import { varintSize } from "./wire_writer.ts";
+import { varintSize } from "./wire.ts";
 
 /** RecordBatch.records */
 const recordTag = 0x12;

@@ -19,7 +19,8 @@ import {
   readUsualIds,
   valueBytes,
 } from "./usual_records.ts";
-import { varintSize, WireWriter } from "./wire_writer.ts";
+import { varintSize } from "./wire.ts";
+import { WireWriter } from "./wire_writer.ts";
 
 const empty: Uint8Array = new Uint8Array(0);
 

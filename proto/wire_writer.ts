@@ -1,5 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** Writes the protobuf wire format into a growing buffer. */
+import { varintSize } from "./wire.ts";
 import { invariant } from "../lib/base/invariant.ts";
 
 const encoder = new TextEncoder();
@@ -170,10 +171,4 @@ export class WireWriter {
     grown.set(this.#buf.subarray(0, this.#pos));
     this.#buf = grown;
   }
-}
-
-/** Size of `value`, an unsigned 32-bit integer, as a varint. */
-export function varintSize(value: number): number {
-  if (value < 0x4000) return value < 0x80 ? 1 : 2;
-  return (38 - Math.clz32(value)) / 7 | 0;
 }

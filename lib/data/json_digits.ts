@@ -36,27 +36,27 @@ class Adopting {
  * see a private field, and a WeakMap would keep each document until a full garbage collection.
  */
 class Marked extends Adopting {
-  /** Many functions never see an odd number, and the search for a mark is slow. */
-  static #isUsed = false;
   #digits: JsonDigits | undefined;
 
   static set(holder: object, digits: JsonDigits): void {
-    Marked.#isUsed = true;
     if (!(#digits in holder)) new Marked(holder).#digits = digits;
   }
 
   static get(holder: object): JsonDigits | undefined {
-    return Marked.#isUsed && #digits in holder ? holder.#digits : undefined;
+    return #digits in holder ? holder.#digits : undefined;
   }
 }
 
 let isWatching = true;
 
 export class JsonDigits {
+  /** False until a document has had an odd number. Many functions never see one, and skip this class. */
+  static isUsed = false;
   readonly #groups = new Map<number | string, SameDouble>();
 
   /** `odd` are the numbers below `root` that JavaScript prints differently. */
   constructor(root: Holder, odd: readonly Place[]) {
+    JsonDigits.isUsed = true;
     const groups = this.#groups;
     for (const place of odd) {
       const value = place.holder[place.name] as number;

@@ -52,6 +52,7 @@ export class JsonDocument {
 
   /** Writes a value that was made from this document. Throws an UnwritableValue. */
   write(out: ByteWriter, value: unknown): void {
+    if (!JsonDigits.isUsed) return writeJson(out, value);
     JsonDigits.unwatched(() => writeJson(out, value, this.#digits));
   }
 }

@@ -4,12 +4,12 @@
  * documents in a row have the same names, the next one is read by their layout.
  */
 import { ByteWriter } from "./byte_writer.ts";
-import { JsonLayout } from "./json_layout.ts";
 import {
   type Holder,
   JsonFlag,
   JsonParts,
   type JsonSource,
+  surplusBytes,
 } from "./json_scan.ts";
 import { layoutRepeatsMin, slicedDocumentCharsMax } from "./limits.ts";
 
@@ -91,25 +91,94 @@ export class JsonMembers extends JsonParts {
 
   /** Writes the members from `from` to before `to`, each followed by a comma. */
   copy(out: ByteWriter, from: number, to: number): void {
-    const { view } = this.#text, start = this.#start;
     if (!(this.flags & JsonFlag.Spaces)) {
-      const end = this.valueEnds[to - 1]! - start;
-      return void out.range(view, this.nameStarts[from]! - 1 - start, end).byte(
-        0x2c,
-      );
+      this.#copyText(out, this.nameStarts[from]! - 1, this.valueEnds[to - 1]!);
+      return void out.byte(0x2c);
     }
     for (let i = from; i < to; i++) {
-      out.range(
-        view,
-        this.nameStarts[i]! - 1 - start,
-        this.nameEnds[i]! + 1 - start,
-      )
-        .byte(0x3a)
-        .range(view, this.valueStarts[i]! - start, this.valueEnds[i]! - start)
-        .byte(0x2c);
+      this.#copyText(out, this.nameStarts[i]! - 1, this.nameEnds[i]! + 1);
+      this.#copyText(out.byte(0x3a), this.valueStarts[i]!, this.valueEnds[i]!);
+      out.byte(0x2c);
     }
+  }
+
+  #copyText(out: ByteWriter, start: number, end: number): void {
+    out.range(this.#text.view, start - this.#start, end - this.#start);
   }
 }
 
 /** A member's bytes follow from its name and value, so every writer can use those of any document. */
 export const lastMembers: JsonMembers = new JsonMembers();
+
+/**
+ * The names of an object's members, in order. With them the values are cut from the scanned text, which
+ * takes half the time of `JSON.parse`.
+ */
+export class JsonLayout {
+  readonly #names: readonly string[];
+  readonly #template: Holder;
+
+  /** The names are different, and in the order in which an object lists them. */
+  constructor(names: readonly string[]) {
+    this.#names = names;
+    // Of all ways to make an object, `JSON.parse` makes the fastest one to copy.
+    const members = names.map((name) => `${JSON.stringify(name)}:null`);
+    this.#template = JSON.parse(`{${members}}`);
+  }
+
+  /**
+   * The value of an object without escapes and odd numbers. Undefined if it has other names. `text` is
+   * the range of `view` that begins at `start`, and `parts` are from its scan.
+   */
+  read(
+    text: string,
+    view: DataView,
+    start: number,
+    parts: JsonParts,
+    isAscii: boolean,
+  ): Holder | undefined {
+    const names = this.#names;
+    if (parts.count !== names.length) return undefined;
+    const value = { ...this.#template };
+    // A position in `view` minus this number is the position in `text`.
+    let shift = start;
+    for (let i = 0; i < names.length; i++) {
+      const name = names[i]!;
+      const nameStart = parts.nameStarts[i]!, nameEnd = parts.nameEnds[i]!;
+      const from = parts.valueStarts[i]!, to = parts.valueEnds[i]!;
+      const at = nameStart - shift;
+      if (!isAscii) shift += surplusBytes(view, nameStart, nameEnd);
+      if (nameEnd - shift - at !== name.length) return undefined;
+      for (let k = 0; k < name.length; k++) {
+        if (text.charCodeAt(at + k) !== name.charCodeAt(k)) return undefined;
+      }
+      const first = from - shift;
+      if (!isAscii) shift += surplusBytes(view, from, to);
+      value[name] = view.getUint8(from) === 0x22
+        ? text.slice(first + 1, to - shift - 1)
+        : integerIn(view, from, to) ?? valueOf(text.slice(first, to - shift));
+    }
+    return value;
+  }
+}
+
+function valueOf(text: string): unknown {
+  if (text === "null") return null;
+  if (text === "true" || text === "false") return text === "true";
+  return text.charCodeAt(0) <= 0x39 ? Number(text) : JSON.parse(text);
+}
+
+/** Undefined unless the range has only digits. */
+function integerIn(
+  view: DataView,
+  start: number,
+  end: number,
+): number | undefined {
+  let value = 0;
+  for (let at = start; at < end; at++) {
+    const digit = view.getUint8(at) - 0x30;
+    if (digit >>> 0 > 9) return undefined;
+    value = value * 10 + digit;
+  }
+  return value;
+}

@@ -3,13 +3,13 @@
  * the text of each number whose digits a double may not give back, and decides what it becomes.
  */
 import { messageOf } from "../base/errors.ts";
-import { surplusBytes } from "./json_layout.ts";
 import type { JsonMembers } from "./json_members.ts";
 import {
   type Holder,
   JsonFlag,
   type JsonSource,
   scanJson,
+  surplusBytes,
 } from "./json_scan.ts";
 
 /** Returns the value for an odd number (see `JsonFlag`), which becomes `holder[name]`. */

@@ -241,3 +241,18 @@ function doubled(stack: Uint8Array): Uint8Array {
   larger.set(stack);
   return larger;
 }
+
+/** The bytes of a range of UTF-8, minus its length as a string. */
+export function surplusBytes(
+  view: DataView,
+  start: number,
+  end: number,
+): number {
+  let surplus = 0;
+  for (let at = start; at < end; at++) {
+    while (at + 4 < end && (view.getInt32(at) & 0x80808080) === 0) at += 4;
+    const byte = view.getUint8(at);
+    if (byte >= 0xc0) surplus += byte < 0xe0 ? 1 : 2;
+  }
+  return surplus;
+}

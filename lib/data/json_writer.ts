@@ -42,7 +42,9 @@ function write(
     : given;
   if (typeof value === "string") writeString(out, value);
   else if (typeof value === "number") {
-    const text = JsonDigits.textOf(value, holder, name, digits);
+    const text = JsonDigits.isUsed
+      ? JsonDigits.textOf(value, holder, name, digits)
+      : undefined;
     if (text !== undefined) out.text(text);
     else if (value >= 0 && Number.isSafeInteger(value)) out.decimal(value);
     else if (Number.isFinite(value)) out.text(`${value}`);
@@ -79,7 +81,8 @@ function writeMembers(
       return void out.byte(0x5d);
     }
     const first = out.byte(0x7b).length;
-    const hasDigits = digits !== undefined || JsonDigits.knows(holder);
+    const hasDigits = JsonDigits.isUsed &&
+      (digits !== undefined || JsonDigits.knows(holder));
     // The members of the last document that are found and not yet copied.
     let from = 0, to = 0;
     for (const name in holder) {

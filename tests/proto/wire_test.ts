@@ -1,8 +1,13 @@
 import { assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import protobuf from "protobufjs";
 import { seededRandom } from "../../lib/base/random.ts";
-import { WireError, type WireErrorKind, WireReader } from "../../proto/wire.ts";
-import { varintSize, WireWriter } from "../../proto/wire_writer.ts";
+import {
+  varintSize,
+  WireError,
+  type WireErrorKind,
+  WireReader,
+} from "../../proto/wire.ts";
+import { WireWriter } from "../../proto/wire_writer.ts";
 
 function reader(...bytes: number[]): WireReader {
   return new WireReader(Uint8Array.from(bytes));

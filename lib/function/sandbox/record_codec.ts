@@ -1,11 +1,12 @@
 /**
  * Makes the object that a function gets for a record, and serializes the records that it returns. The
- * codec remembers the values that it has given out. A field that still has them is copied as bytes.
+ * codec remembers the values that it has given out. A field that still has them is copied as bytes. The
+ * router has checked that all texts are UTF-8.
  */
 import { FieldReader } from "../../../proto/field_reader.ts";
 import type { Record, RecordId } from "../../../proto/messages/common.ts";
 import type { Timestamp } from "../../../proto/messages/google.ts";
-import { textIn } from "../../../proto/text_cache.ts";
+import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { quote } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
@@ -231,7 +232,7 @@ export class RecordCodec {
   #text(last: Decoded<string>): string {
     const reader = this.#reader;
     if (last.moveTo(reader)) {
-      last.value = textIn(reader.buf, reader.pos, reader.valueEnd);
+      last.value = decodeUtf8(reader.buf, reader.pos, reader.valueEnd)!;
     }
     reader.pos = reader.valueEnd;
     return last.value;
@@ -255,7 +256,7 @@ export function configOf(request: Uint8Array): Record["metadata"] {
       reader.pos = reader.valueEnd
     ) {
       const at = reader.field() === 0x0a ? 0 : 1;
-      texts[at] = textIn(request, reader.pos, reader.valueEnd);
+      texts[at] = decodeUtf8(request, reader.pos, reader.valueEnd)!;
     }
     defineField(config, texts[0]!, texts[1]);
   }

@@ -11,7 +11,7 @@ import {
   quote,
 } from "../../base/errors.ts";
 import type { BudgetLimits } from "../flow/acks/budget.ts";
-import { type InboundBatch, Outcome } from "../flow/acks/inbound_batch.ts";
+import type { InboundBatch } from "../flow/acks/inbound_batch.ts";
 import { rejectionMessage } from "../flow/acks/rejection.ts";
 import type { SourceListener } from "../flow/admission/source_listener.ts";
 import type { SourceSession } from "../flow/admission/source_session.ts";
@@ -98,19 +98,11 @@ export class LocalAttempt implements Attempt, SourceListener {
     this.#session.close();
   }
 
-  acked({ fresh, freshCount, outcomes, reasons, ids }: InboundBatch): void {
-    const borders: number[] = [];
-    for (let n = 0, end = -1; n < freshCount; n++) {
-      const place = fresh[n]!;
-      if (outcomes[place] !== Outcome.Accepted) {
-        this.#refused(rejectionMessage(reasons[place]!));
-        continue;
-      }
-      if (place === end) borders[borders.length - 1] = ++end;
-      else borders.push(place, end = place + 1);
-      this.settled++;
-    }
-    this.#read!.settle({ first: ids.sequence(0), borders });
+  acked(batch: InboundBatch): void {
+    const { borders, count, refused } = batch.freshRanges();
+    if (refused !== undefined) this.#refused(rejectionMessage(refused));
+    this.settled += count;
+    this.#read!.settle({ first: batch.ids.sequence(0), borders });
     this.#wakeEnd();
   }
 

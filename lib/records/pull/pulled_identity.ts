@@ -5,7 +5,8 @@
  * Sequence numbers start at the current time, so that they increase over restarts.
  */
 import type { RecordIds } from "../../../proto/record_ids.ts";
-import { varintSize, WireWriter } from "../../../proto/wire_writer.ts";
+import { varintSize } from "../../../proto/wire.ts";
+import { WireWriter } from "../../../proto/wire_writer.ts";
 
 /** The lower bits of a sequence number. They allow 2^20 records for each ms. */
 const bitsBelowTime = 20n;

@@ -2,8 +2,8 @@
  * The messages of the peers in the flow bench, as bytes. The peers must cost little compared with the
  * router, so they copy and count instead of decoding.
  */
-import { WireReader } from "../../../proto/wire.ts";
-import { varintSize, WireWriter } from "../../../proto/wire_writer.ts";
+import { varintSize, WireReader } from "../../../proto/wire.ts";
+import { WireWriter } from "../../../proto/wire_writer.ts";
 import { recordMessage } from "../../fixtures/record_messages.ts";
 
 /** The size of a record in the bench. */

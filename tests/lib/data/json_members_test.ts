@@ -1,20 +1,23 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../../../lib/base/random.ts";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { JsonDocument } from "../../../lib/data/json_document.ts";
+import { JsonLayout } from "../../../lib/data/json_members.ts";
+import { JsonParts, scanJson } from "../../../lib/data/json_scan.ts";
+import { pick } from "../../fixtures/mutations.ts";
 
 Deno.test("JsonMembers copies only what JSON.stringify would write", () => {
   const random = seededRandom(1);
-  const pick = (...all: string[]): string => all[random() * all.length | 0]!;
+  const oneOf = (...all: string[]): string => pick(all, random);
   const name = (): string =>
-    pick("a", "b", "c", "d", "é", "", "7", "__proto__");
+    oneOf("a", "b", "c", "d", "é", "", "7", "__proto__");
   let earlier: unknown = null;
   for (let round = 0; round < 3_000; round++) {
     const members = Array.from(
       { length: random() * 5 },
       () =>
-        `"${name()}"${pick(":", " : ")}${
-          pick(
+        `"${name()}"${oneOf(":", " : ")}${
+          oneOf(
             '"x"',
             '"y"',
             '"😀 and more"',
@@ -26,7 +29,7 @@ Deno.test("JsonMembers copies only what JSON.stringify would write", () => {
         }`,
     );
     const source = new ByteWriter().text(
-      `..{${members}${pick("}", " }", "}x")}`,
+      `..{${members}${oneOf("}", " }", "}x")}`,
     );
     const document = new JsonDocument(source, 2, source.length);
     source.bytes.fill(0);
@@ -56,4 +59,54 @@ Deno.test("JsonMembers keeps its document while a getter reads another one", () 
     new TextDecoder().decode(out.written),
     '{"a":"mine","b":{"z":"other"}}',
   );
+});
+
+const names = ["a", "ab", "b", "é", "ключ", "😀", "", "7", "__proto__"];
+const values = [
+  ...["0", "17", "-3", "1.5", "999999999999999", "null", "true", "false"],
+  ...['""', '"x"', '"Grüße 😀 谢谢, and a long tail"', '"null"', '"12"'],
+  ...['{"é": [1, "ü"]}', "[]", "{ }"],
+];
+
+function readBy(layout: JsonLayout, text: string): unknown {
+  const { view, length } = new ByteWriter().text(`ü${text}`);
+  const parts = new JsonParts();
+  assert(scanJson(view, 2, length, parts));
+  return layout.read(text, view, 2, parts, false);
+}
+
+Deno.test("JsonLayout reads an object with its names, and no other", () => {
+  const layout = new JsonLayout(["é", "ab"]);
+  assertEquals(readBy(layout, '{"é":"😀", "ab" : 5}'), { é: "😀", ab: 5 });
+  for (
+    const other of [
+      '{"ab":1,"é":1}',
+      '{"é":1,"a":1}',
+      '{"é":1,"abc":1}',
+      '{"é":1}',
+    ]
+  ) assertEquals(readBy(layout, other), undefined, other);
+});
+
+Deno.test("JsonDocument reads a stream with few layouts as JSON.parse does", () => {
+  const random = seededRandom(1);
+  const someNames = (): string[] =>
+    Array.from({ length: 1 + random() * 4 }, () => pick(names, random));
+  for (let round = 0; round < 200; round++) {
+    const usual = someNames();
+    for (let n = 0; n < 60; n++) {
+      const members = (n < 30 || random() < 0.7 ? usual : someNames()).map((
+        name,
+      ) => `"${name}"${pick([":", " :\n"], random)}${pick(values, random)}`);
+      const text = ` {${members}} `;
+      const source = new ByteWriter().text(`é${text}`);
+      const document = new JsonDocument(source, 2, source.length);
+      assertEquals(
+        JSON.stringify(document.value),
+        JSON.stringify(JSON.parse(text)),
+      );
+      assertEquals(Object.getPrototypeOf(document.value), Object.prototype);
+      assert(!document.isChanged);
+    }
+  }
 });

@@ -5,8 +5,7 @@
  */
 import { FieldReader } from "../../../../proto/field_reader.ts";
 import { RecordView } from "../../../../proto/record_view.ts";
-import { WireError } from "../../../../proto/wire.ts";
-import { varintSize } from "../../../../proto/wire_writer.ts";
+import { varintSize, WireError } from "../../../../proto/wire.ts";
 import { crc32cIn } from "../../../base/crc32c.ts";
 import type { BatchBuilder } from "../../../data/batch_builder.ts";
 import { BatchView } from "../../../data/batch_view.ts";

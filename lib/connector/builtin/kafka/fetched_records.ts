@@ -21,7 +21,6 @@ import {
   ownPrefix,
   tombstoneName,
 } from "./message_format.ts";
-import { OffsetRuns } from "./offset_runs.ts";
 import {
   cursorOf,
   cursorStart,
@@ -324,6 +323,26 @@ export class FetchedRecords {
   #fault(what: string): Error {
     const offset = int64At(this.#batches, this.#head + batchAt.firstOffset);
     return new Error(`the batch at offset ${offset} ${what}`);
+  }
+}
+
+/** A list of offsets that stores only its gaps. It lives until its records are settled. */
+class OffsetRuns {
+  last: number | undefined;
+  #count = 0;
+  readonly #runs: { readonly index: number; readonly offset: number }[] = [];
+
+  add(offset: number): void {
+    if (offset - 1 !== this.last) {
+      this.#runs.push({ index: this.#count, offset });
+    }
+    this.last = offset;
+    this.#count++;
+  }
+
+  at(i: number): number {
+    const { index, offset } = this.#runs.findLast(({ index }) => index <= i)!;
+    return offset + i - index;
   }
 }
 

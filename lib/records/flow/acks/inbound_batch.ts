@@ -46,6 +46,15 @@ export interface Arrival {
   }[];
 }
 
+export interface FreshRanges {
+  /** For each range of accepted records, the place of its first record and the place after its last one. */
+  readonly borders: readonly number[];
+  /** The number of these records. */
+  readonly count: number;
+  /** The reason for the first record that was not accepted. Undefined if all were. */
+  readonly refused: Rejection | undefined;
+}
+
 /** Its public fields are changed only by AckTracker, except for `arrival`. */
 export class InboundBatch {
   readonly sender: BatchSender;
@@ -103,6 +112,23 @@ export class InboundBatch {
     if (reason !== Rejection.None) this.reasons[place] = reason;
     this.fresh[this.freshCount++] = place;
     this.open--;
+  }
+
+  /** The new outcomes, for a sender that takes its acks as ranges. */
+  freshRanges(): FreshRanges {
+    const borders: number[] = [];
+    let count = 0, refused: Rejection | undefined;
+    for (let n = 0, end = -1; n < this.freshCount; n++) {
+      const place = this.fresh[n]!;
+      if (this.outcomes[place] !== Outcome.Accepted) {
+        refused ??= this.reasons[place]!;
+        continue;
+      }
+      if (place === end) borders[borders.length - 1] = ++end;
+      else borders.push(place, end = place + 1);
+      count++;
+    }
+    return { borders, count, refused };
   }
 
   /** Counts the bytes for an account, as records were accepted. */

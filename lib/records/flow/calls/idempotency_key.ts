@@ -7,7 +7,7 @@
  */
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
-import { varintSize } from "../../../../proto/wire_writer.ts";
+import { varintSize } from "../../../../proto/wire.ts";
 import { sharesKey } from "../lineage.ts";
 
 const encoder = new TextEncoder();
