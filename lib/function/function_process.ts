@@ -177,9 +177,7 @@ function spawn({ timeoutMs, memoryMib }: FunctionSettings): Deno.ChildProcess {
         "--no-code-cache",
         // With these, V8 collects garbage before the process is at its limit. The young generation starts
         // at its full size, so that a request is not moved to the old one during its batch.
-        `--v8-flags=--expose-gc,--max-old-space-size=${memoryMib},--max-semi-space-size=${youngMib}${
-          Deno.env.get("X") ?? ""
-        }`,
+        `--v8-flags=--expose-gc,--max-old-space-size=${memoryMib},--min-semi-space-size=${youngMib},--max-semi-space-size=${youngMib}`,
         `data:text/javascript,${encodeURIComponent(watchProgram)}`,
         `${timeoutMs}`,
         `${memoryMib}`,

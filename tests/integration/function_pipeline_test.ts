@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { AdminClient, DeadLetterClient, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
+import manifest from "../../deno.json" with { type: "json" };
 import { TailClient } from "../../clients/tail_client.ts";
 import { assertSays, ctl } from "../fixtures/ctl.ts";
 import { HostedRouter, onLoopback } from "../fixtures/hosted_router.ts";
@@ -106,7 +107,10 @@ Deno.test("a killed function costs no record, and a looping one ends with its ki
 });
 
 Deno.test("a router without the permission names the flag, and works with it", async () => {
-  const deno = onLoopback.filter((flag) => flag !== "--allow-run");
+  const deno = [
+    ...onLoopback.filter((flag) => !/^--allow-(run|env)$/.test(flag)),
+    `--allow-env=${manifest.permissions.default.env}`,
+  ];
   await using without = await HostedRouter.start({ deno });
   const { code, stderr } = await without.tryApply(evaluating("5s"));
   assert(code !== 0);
