@@ -39,8 +39,9 @@ export class JsonDocument {
     members?.keep(source, start, end, this.value);
     if (members?.isFlat) this.#copy = { ...this.value as Holder };
     else addTokens(this.#tokens = [], this.value);
-    this.#digits = odd &&
-      new JsonDigits([this.value] as unknown as Holder, odd);
+    // A bare number is at its place already, and must not be found a second time.
+    const root = typeof this.value === "object" ? this.value as Holder : {};
+    this.#digits = odd && new JsonDigits(root, odd);
   }
 
   get isChanged(): boolean {

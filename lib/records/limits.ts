@@ -141,7 +141,7 @@ export const bufferBytesMax = 512 * 1024 * 1024;
 /** The same for one source. */
 export const sourceRecordsMax = 100_000;
 export const sourceBytesMax = 128 * 1024 * 1024;
-/** The share of those bytes that a connector uses. It is near, so it needs less in flight than a service. */
+/** The share of those bytes that a connector uses. A connector has no network delay, so it needs less in flight. */
 export const localBytesShare = 0.25;
 /** Together, the readers of durable buffers may exceed the limits for all sources by this share. */
 export const readerReserve = 0.25;

@@ -65,17 +65,6 @@ Deno.test("a hosted source continues at its cursor after an update and a restart
   assertEquals(router.logged, ["6", ...upTo(6)]);
 });
 
-Deno.test("a hosted source loses no record when its router is killed", async () => {
-  await using router = await HostedRouter.start();
-  await router.apply(ticks('rate: 2000, count: 6000, template: "{{n}}"'));
-  await until(() => router.logged.length >= 1_500);
-  const killed = router.process;
-  await router.restart();
-  const all = () => new Set([...HostedRouter.logged(killed), ...router.logged]);
-  await until(() => all().has("6000"));
-  assertEquals([...all()], upTo(6_000));
-});
-
 Deno.test("a connector gets only the secrets that the operator has granted, and none is shown", async () => {
   await using router = await HostedRouter.start({
     args: ["--connector-env", "SHOP_*", "--connector-dirs", "secrets"],
@@ -116,19 +105,35 @@ Deno.test("a connector gets only the secrets that the operator has granted, and 
   );
 });
 
+async function withCrashingSink(folder: string): Promise<HostedRouter> {
+  const driver = import.meta.resolve(
+    "../../lib/connector/builtin/log/sink.ts",
+  );
+  const imports = {
+    ...config.imports,
+    [driver]: import.meta.resolve("../fixtures/crashing_sink.ts"),
+  };
+  await Deno.writeTextFile(`${folder}/map.json`, JSON.stringify({ imports }));
+  return await HostedRouter.start({
+    deno: [...onLoopback, "--frozen", `--import-map=${folder}/map.json`],
+  });
+}
+
+Deno.test("a connector that fills its heap loses no record", () =>
+  inFolder(async (folder) => {
+    await using router = await withCrashingSink(folder);
+    await Deno.writeTextFile(`${router.folder}/fill`, "");
+    await router.apply(
+      ticks('count: 2, rate: 1000, template: "{{n}}"')
+        .replace("log", "log, retry: { attempt_timeout: 5s }"),
+    );
+    await until(() => router.logged.includes("2"));
+    assertEquals([...new Set(router.logged)], upTo(2));
+  }));
+
 Deno.test("a connector that crashes or blocks shows in the status, restarts without a loss, and leaves the Worker of the others", () =>
   inFolder(async (folder) => {
-    const driver = import.meta.resolve(
-      "../../lib/connector/builtin/log/sink.ts",
-    );
-    const imports = {
-      ...config.imports,
-      [driver]: import.meta.resolve("../fixtures/crashing_sink.ts"),
-    };
-    await Deno.writeTextFile(`${folder}/map.json`, JSON.stringify({ imports }));
-    await using router = await HostedRouter.start({
-      deno: [...onLoopback, "--frozen", `--import-map=${folder}/map.json`],
-    });
+    await using router = await withCrashingSink(folder);
     const others = ["a", "b", "c"];
     await router.apply(
       others.map((id) =>

@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /**
  * Numbers the records of one read, and finds the cursor up to which all of them are settled. It keeps
- * ranges, and asks for a cursor only when somebody needs it. An index counts from the start of the read.
+ * ranges, and asks for a cursor only when `cursor` is read. An index counts from the start of the read.
  */
 
 /** Records with their cursors. A run without records is a cursor alone. */

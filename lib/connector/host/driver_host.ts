@@ -61,6 +61,10 @@ export class DriverHost implements DriverCalls {
     };
   }
 
+  ping(): true {
+    return true;
+  }
+
   async check(): Promise<readonly string[]> {
     const { driver, options, stage, hide } = this.#loaded;
     return (await driver.check?.(options, stage) ?? []).map(hide);

@@ -37,6 +37,10 @@ export function startThread(
     },
   });
   thread.on("error", (error) => failed(messageOf(error)));
+  thread.on(
+    "exit",
+    (code) => failed(`its thread ended with exit code ${code}`),
+  );
   thread.postMessage(setup.port, [setup.port as never]);
   return thread;
 }

@@ -50,6 +50,7 @@ export interface WriteRequest {
 export interface DriverCalls {
   /** Loads the driver. It is the first call. */
   load(setup: DriverSetup): Promise<void>;
+  ping(): true;
   check(): Promise<readonly string[]>;
   holds(): Promise<string | undefined>;
   remove(): Promise<string | undefined>;

@@ -87,6 +87,7 @@ export class ConnectorWorker {
   readonly #tenants: Set<Tenant> = new Set();
   /** The references of the secrets that the Worker has got, by their values. A crash can name any. */
   readonly #references: Map<string, string> = new Map();
+  #hasEnded = false;
   #cancelEnd: (() => void) | undefined;
 
   constructor(group: string, hosts: Grants["workerHosts"], ended: () => void) {
@@ -127,15 +128,21 @@ export class ConnectorWorker {
     if (this.size === 0) this.#end();
   }
 
-  /** Treats the Worker as crashed if its thread is blocked. A slow server does not block it. */
-  async endIfBlocked(): Promise<void> {
+  /**
+   * Treats the Worker as crashed if its thread is blocked. A slow server does not block it. The
+   * stage must answer too, because after a full heap the runtime reads only the Worker's own port.
+   */
+  async endIfBlocked(pingStage: () => Promise<unknown>): Promise<void> {
     if (!this.hasLoaded) return;
-    const ping = this.#link.call("ping", undefined).catch(() => true);
-    if (await inTime(connectorPingMs, ping)) return;
-    this.#crashed(`its thread was blocked for ${connectorPingMs} ms`);
+    const pings = [this.#link.call("ping", undefined), pingStage()];
+    if (await inTime(connectorPingMs, Promise.allSettled(pings))) return;
+    this.#crashed(
+      `its thread was blocked or out of memory for ${connectorPingMs} ms`,
+    );
   }
 
   #crashed(message: string): void {
+    if (this.#hasEnded) return;
     const reason = secretHider(
       Array.from(this.#references, ([value, text]) => [text, value]),
     )(message);
@@ -148,6 +155,7 @@ export class ConnectorWorker {
   }
 
   #end(): void {
+    this.#hasEnded = true;
     this.#cancelEnd?.();
     this.#tenants.clear();
     this.#link.close(

@@ -150,7 +150,7 @@ export class RemoteDriver implements Tenant {
   }
 
   endIfBlocked(): Promise<void> {
-    return this.#worker.endIfBlocked();
+    return this.#worker.endIfBlocked(() => this.#link.call("ping", undefined));
   }
 
   /** Gives the driver a moment to close its connections, then leaves the Worker. Idempotent. */
@@ -163,7 +163,7 @@ export class RemoteDriver implements Tenant {
     if (!await inTime(connectorCloseMs, closed)) {
       // The driver can still hold something, which only the end of its Worker frees.
       this.#worker.retire();
-      void this.#worker.endIfBlocked();
+      void this.endIfBlocked();
     }
     this.#end("The connector was stopped");
   }

@@ -77,3 +77,8 @@ Deno.test("JsonDigits keeps decimals of one double apart, or fails", () => {
     "same double",
   );
 });
+
+Deno.test("JsonDigits keeps the digits of a document that is only a number", () => {
+  const n = "1.234567890123456789";
+  assertEquals(after(n, (v) => ({ v })), `{"v":${n}}`);
+});

@@ -89,7 +89,7 @@ export class ReplicationSocket {
   }
 }
 
-/** The stream owns the connection. Its errors reach those who listen, and never end the Worker. */
+/** The stream owns the connection. Its errors go to its listeners, and never end the Worker. */
 function streamOf(tcp: Deno.TcpConn, signal: AbortSignal): Duplex {
   const writeAll = async (bytes: Uint8Array): Promise<void> => {
     for (let at = 0; at < bytes.length;) {
