@@ -2,7 +2,12 @@
  * The commands for dead letters. Every router keeps those of its own stages, so all routers named
  * by `--router` are asked.
  */
-import { Code, ConveyorError, invalidArgument } from "../../lib/base/errors.ts";
+import {
+  Code,
+  ConveyorError,
+  invalidArgument,
+  messageOf,
+} from "../../lib/base/errors.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import {
   type DeadLetter,
@@ -17,6 +22,7 @@ import type { Call } from "./command.ts";
 import { noteUnasked, onEachRouter } from "./each_router.ts";
 import { readTimestamp } from "../../proto/time_text.ts";
 import { type Column, rowsOf } from "./output.ts";
+import { replayWarnings } from "./replay_warnings.ts";
 import { type Form, writeForm } from "./write_form.ts";
 
 const letterType = schema.lookupType("conveyor.router.DeadLetter");
@@ -113,6 +119,15 @@ export async function replay(call: Call): Promise<void> {
   let settled = 0;
   let others = 0;
   const answered = await onEach(call, async (letters) => {
+    // A replay needs neither a leader nor the right to read pipelines, so it goes on without them.
+    const warnings = await letters.stats(filter)
+      .then(({ counts }) => replayWarnings(call.session, counts, fromSource))
+      .catch((error) => [
+        `Warning: cannot tell whether the replay overwrites newer data: ${
+          messageOf(error)
+        }`,
+      ]);
+    for (const warning of warnings) call.note(warning);
     for await (const result of letters.replay(filter, { fromSource })) {
       const { deadLetterId: id, status, errorCode, errorMessage } = result;
       // Another router may have it.

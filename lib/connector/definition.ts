@@ -33,6 +33,11 @@ export interface Spec<Options = unknown> {
   creates?(options: Options, stage: StageName): string | undefined;
   /** The batches of a sink whose stage sets none. Secrets in `options` are not resolved. */
   batch?(options: Options): MessageInit<BatchPolicy>;
+  /**
+   * Says what harm an old record can do at this sink, for `ctl letters replay`. The text follows the
+   * name of the stage. Secrets in `options` are not resolved.
+   */
+  replayWarning?(options: Options): string | undefined;
 }
 
 /** The hosts and files that a connector uses. */

@@ -49,8 +49,9 @@ export interface DirectSink extends AsyncDisposable {
 export async function openSink<T>(
   driver: SinkDriver<T>,
   options: T,
+  stage: StageContext = stageOf(),
 ): Promise<DirectSink> {
-  const sink = await driver.open(options, stageOf());
+  const sink = await driver.open(options, stage);
   return {
     write: async (records, timeoutMs = 60_000) => {
       const failures = await sink.write(batchOf(records.map(recordOf)), {

@@ -23,9 +23,10 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
   const open = (given: object) => openSink(driver, options(given));
   const check = (given: object) => driver.check!(options(given), stageOf());
   const rows = async (table: string) =>
-    (await sql.unsafe(`select t::text from ${table} t order by 1`)).map((
-      { t },
-    ) => t);
+    (await sql.unsafe(`select whole::text as t from ${table} whole order by 1`))
+      .map((
+        { t },
+      ) => t);
 
   await t.step(
     "keeps digits, fills in defaults, and drops repeats",
@@ -117,7 +118,7 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
       assertEquals(await rows("words"), [`(,1${"0".repeat(400)})`]);
       await sql`create function broken() returns trigger language plpgsql as $$ begin execute 'no sql'; end $$`;
       await sql`create trigger broken before insert on words for each row execute function broken()`;
-      await rejection(sink.write(['{"n":1}']), Code.FailedPrecondition);
+      await rejection(sink.write(['{"n":1}']), Code.Aborted);
     },
   );
 
@@ -195,6 +196,23 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
       sends = 0;
       await sink.write(['{"id":1,"n":null}', '{"id":2}', '{"id":1,"n":2}']);
       assertEquals(sends, 2);
+      const sendsFor = async (length: number, id: (i: number) => string) => {
+        let syncs = 0;
+        const { tamper } = proxy;
+        proxy.tamper = (bytes) =>
+          void (syncs += textOf(bytes).split("S\0\0\0\x04").length - 1);
+        await sink.write(
+          Array.from(
+            { length },
+            (_, i) => `{"id":${id(i)}${i % 4 < 2 ? "" : ',"n":2'}}`,
+          ),
+        );
+        proxy.tamper = tamper;
+        return syncs;
+      };
+      for (const id of [() => "1", (i: number) => i % 2 ? "1" : '"1"']) {
+        assertEquals(await sendsFor(400, id), await sendsFor(4, id));
+      }
       cuts = true;
       await rejection(sink.write(['{"id":3}']), Code.Unavailable);
       assertEquals(await rows("shapes"), ["(1,2)", "(2,)"]);
@@ -215,11 +233,12 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
       const [says, given] of Object.entries({
         '"order": it does not exist': { table: "order" },
         'did you mean "total"?': { columns: { totl: "json.total" } },
-        "needs a unique key among": { table: "loose", on_conflict: "update" },
+        "needs a unique key among": { table: "odd", on_conflict: "update" },
         "needs a unique key (total)": {
           on_conflict: "nothing",
           key: ["total"],
         },
+        'not in the key, found "id"': { on_conflict: "update", version: "id" },
         "password authentication failed": { url: url.replace("elephant", "x") },
         'database "postgresx" does not exist': { url: `${url}x` },
         "lacks the INSERT privilege": {
@@ -257,6 +276,10 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
       await sql.begin(async (transaction) => {
         await transaction`lock loose`;
         await rejection(sink.write(['{"n":0}'], 500), Code.Unavailable);
+        await rejection(
+          sink.write(['{"n":0}', '{"n":0}'], 200),
+          Code.DeadlineExceeded,
+        );
       });
       await sink.write(['{"n":1}']);
       proxy.freeze();

@@ -27,8 +27,15 @@ export interface SessionCall {
   settle(i: number, refusal?: Error): void;
 }
 
-/** `server` names the server in errors. */
-export function sessionWriter(server: string, open: () => Session): Writer {
+/**
+ * `server` names the server in errors. `lateCode` is the code for several records that took too long.
+ * With DeadlineExceeded, the stage sends them again in halves.
+ */
+export function sessionWriter(
+  server: string,
+  open: () => Session,
+  lateCode: Code = Code.Unavailable,
+): Writer {
   const idle: Session[] = [];
   const all = new Set<Session>();
   return {
@@ -43,7 +50,8 @@ export function sessionWriter(server: string, open: () => Session): Writer {
       };
       try {
         const writing = session.write(batch, { timeoutMs, settle });
-        await answerOf(server, timeoutMs, abortable(writing, signal));
+        const code = batch.count > 1 ? lateCode : Code.Unavailable;
+        await answerOf(server, timeoutMs, abortable(writing, signal), code);
         idle.push(session);
         return refusals;
       } catch (error) {
@@ -60,16 +68,17 @@ export function sessionWriter(server: string, open: () => Session): Writer {
   };
 }
 
-/** Resolves with the result of `work`. Rejects with Unavailable if that takes longer than `ms`. */
+/** Resolves with the result of `work`. Rejects with `code` if that takes longer than `ms`. */
 export async function answerOf<T>(
   server: string,
   ms: number,
   work: Promise<T>,
+  code: Code = Code.Unavailable,
 ): Promise<T> {
   const answer = await inTime(ms, work.then((value) => ({ value })));
   if (answer) return answer.value;
   throw new ConveyorError(
-    Code.Unavailable,
+    code,
     `${server} did not answer within ${ms} ms`,
   );
 }

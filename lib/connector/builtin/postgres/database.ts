@@ -122,6 +122,35 @@ export async function rowFault(
     : undefined;
 }
 
+/**
+ * Converts an error of a write that `rowFault` does not blame on a row. If the session was sound, a row
+ * may still be the cause, so the stage finds out with other records. After `Aborted` it makes a dead
+ * letter only if another record passes. After `Unknown` it also gives up a few that have no successor.
+ */
+export function writeFault(
+  options: ServerOptions,
+  error: unknown,
+): ConveyorError {
+  if (
+    !(error instanceof postgres.PostgresError) || error.severity === "FATAL"
+  ) {
+    return serverFault(options, error);
+  }
+  const isRaised = error.routine === "exec_stmt_raise";
+  const isTemporary = temporary.test(error.code);
+  if (isTemporary && !isRaised) return serverFault(options, error);
+  return new ConveyorError(
+    isRaised && !isTemporary ? Code.Unknown : Code.Aborted,
+    `Cannot write to ${serverOf(options)}: ${wordsOf(error)}`,
+    { cause: error },
+  );
+}
+
+/** True if one statement would have updated a row twice, as with the keys 1 and "1". */
+export function isRepeatedKey(error: unknown): boolean {
+  return error instanceof postgres.PostgresError && error.code === "21000";
+}
+
 /** The error for a database that does not fit the options. */
 export function misfit(message: string): ConveyorError {
   return new ConveyorError(Code.FailedPrecondition, message);

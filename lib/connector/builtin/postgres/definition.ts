@@ -62,10 +62,21 @@ const sinkOptions = group(
       "The columns of the unique key for `on_conflict`.",
       { unset: "by the table's unique keys" },
     ),
+    version: optional(
+      text(),
+      "A column whose value grows with each change. `update` then keeps a row that is newer than the record.",
+    ),
+    unknown_fields: optional(
+      choice("warn", "ignore", "dead_letter"),
+      "What happens to a field without a column.",
+      { default: "warn" },
+    ),
   },
-  ({ key, on_conflict }) =>
+  ({ key, on_conflict, version }) =>
     key && on_conflict === "error"
       ? 'has "key", which needs on_conflict: nothing or update'
+      : version && on_conflict !== "update"
+      ? 'has "version", which needs on_conflict: update'
       : undefined,
 );
 
@@ -103,6 +114,10 @@ export const postgresSink: Spec<SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses,
+  replayWarning: ({ on_conflict, version }) =>
+    on_conflict === "update" && !version
+      ? 'has on_conflict: update without "version", so a replayed record may overwrite a newer row'
+      : undefined,
 };
 
 export const postgresSource: Spec<SourceOptions> = {

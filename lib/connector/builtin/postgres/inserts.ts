@@ -19,20 +19,54 @@ export const nullMark = 2;
 
 export function insertOf(
   parameters: readonly Parameter[],
-  { name, key }: Table,
+  table: Table,
   onConflict: Table["onConflict"],
 ): string {
-  const names = parameters.map(({ column }) => column.name);
-  const insert = `insert into ${name} (${names.map(identifier)}) ${
-    selectOf(parameters)
-  }`;
+  const { name, key, versionColumn } = table;
+  const given = parameters.map(({ column }) => column);
+  const kept = onConflict === "update" ? keptColumns(given, table) : [];
+  const select = kept.length === 0
+    ? selectOf(parameters)
+    : `select given.*, ${namesOf(kept).map((name) => `stored.${name}`)}
+      from (${selectOf(parameters)}) as given (${namesOf(given)})
+      left join ${name} as stored using (${key.map(identifier)})`;
+  const insert = `insert into ${name} as target (${
+    namesOf([...given, ...kept])
+  }) overriding system value ${select}`;
   if (onConflict === "error") return insert;
-  const target = key.length > 0 ? `(${key.map(identifier)})` : "";
-  const assignments = names.filter((name) => !key.includes(name))
-    .map(identifier).map((name) => `${name} = excluded.${name}`);
-  return onConflict === "update" && assignments.length > 0
-    ? `${insert} on conflict ${target} do update set ${assignments}`
-    : `${insert} on conflict ${target} do nothing`;
+  const conflict = `${insert} on conflict ${
+    key.length > 0 ? `(${key.map(identifier)})` : ""
+  }`;
+  // The server allows no update of a column that is GENERATED ALWAYS.
+  const assignments = namesOf(
+    given.filter((each) => !key.includes(each.name) && !each.isAlwaysIdentity),
+  ).map((name) => `${name} = excluded.${name}`);
+  if (onConflict === "nothing" || assignments.length === 0) {
+    return `${conflict} do nothing`;
+  }
+  const update = `${conflict} do update set ${assignments}`;
+  if (!versionColumn) return update;
+  const version = identifier(versionColumn.name);
+  return `${update} where target.${version} is null or target.${version} <= excluded.${version}`;
+}
+
+/**
+ * The server checks NOT NULL before it looks for a conflict. So a partial update must take the
+ * values of these columns from the stored row.
+ */
+function keptColumns(
+  given: readonly Column[],
+  { requiredColumns, keyColumns }: Table,
+): readonly { readonly name: string }[] {
+  return keyColumns.every((column) => given.includes(column))
+    ? requiredColumns.filter(({ name }) =>
+      !given.some((each) => each.name === name)
+    )
+    : [];
+}
+
+function namesOf(columns: readonly { readonly name: string }[]): string[] {
+  return columns.map(({ name }) => identifier(name));
 }
 
 /** A query that converts the values, and does not use the table. */

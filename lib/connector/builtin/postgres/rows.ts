@@ -1,102 +1,57 @@
-/**
- * Finds the value of each column in the records of a batch, and copies the values of a column into
- * one parameter. A value is a range of JSON text, usually in the payload itself.
- */
-import { Code, ConveyorError } from "../../../base/errors.ts";
+/** Finds the value of each column in the records of a batch, and refuses records that are no rows. */
 import type { BatchView } from "../../../data/batch_view.ts";
-import { ByteWriter } from "../../../data/byte_writer.ts";
 import { fieldJson, scanPayload } from "../../../data/field.ts";
+import { readJson } from "../../../data/json_reader.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../../data/json_scan.ts";
+import { postgresFieldNamesMax } from "../../limits.ts";
 import { encodingFault } from "../../parts/write_encoded.ts";
-import { nullMark, type Parameter, separator } from "./inserts.ts";
+import { Cells, char, hasEscape } from "./cells.ts";
+import { type Member, payloadOf } from "./members.ts";
+import {
+  bareKeyRefusal,
+  deleteRefusal,
+  emptyRefusal,
+  keyRefusal,
+  refuseTombstone,
+  unknownFieldRefusal,
+  versionRefusal,
+} from "./row_refusals.ts";
 import type { Column, Table } from "./table.ts";
+import { doubtOf, isPlainTime } from "./times.ts";
 
-/** The payload, or a member of it that is on the path of a column. */
-class Member {
-  readonly name: string;
-  readonly nameBytes: ByteWriter;
-  /** The columns that get this value, and those that get a part of it. */
-  readonly columns: Column[] = [];
-  readonly innerColumns: Column[] = [];
-  readonly members: Member[] = [];
-  /** The same members, by `bucketOf` their names. */
-  readonly buckets: (Member[] | undefined)[] = [];
-  /** The range of the value in the current record. The end is 0 if the value is missing. */
-  start = 0;
-  end = 0;
-
-  constructor(name: string) {
-    this.name = name;
-    this.nameBytes = new ByteWriter().text(name);
-  }
-
-  add(column: Column, [name, ...rest]: readonly string[]): void {
-    if (name === undefined) return void this.columns.push(column);
-    this.innerColumns.push(column);
-    let member = this.named(name);
-    if (!member) {
-      this.members.push(member = new Member(name));
-      const { view, length } = member.nameBytes;
-      (this.buckets[bucketOf(view, 0, length)] ??= []).push(member);
-    }
-    member.add(column, rest);
-  }
-
-  named(name: unknown): Member | undefined {
-    return this.members.find((member) => member.name === name);
-  }
-
-  /** As `named`, for a name without escapes. */
-  namedAt(view: DataView, start: number, end: number): Member | undefined {
-    const bucket = this.buckets[bucketOf(view, start, end)];
-    for (let k = 0; bucket && k < bucket.length; k++) {
-      if (equals(bucket[k]!.nameBytes, view, start, end)) return bucket[k];
-    }
-  }
-}
-
-/** The paths of a table are arranged once. */
-const payloads = new WeakMap<Table, Member>();
-
-function payloadOf(table: Table): Member {
-  const payload = new Member("");
-  for (const column of table.columns) {
-    if (column.jsonPath) payload.add(column, column.jsonPath);
-  }
-  return payload;
-}
-
-const char = { quote: 34, array: 91, backslash: 92, n: 110, object: 123 };
+const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
 
 export class Rows {
   readonly table: Table;
+  readonly cells: Cells;
   /** The indexes of the records that are rows, and the reasons why the others are not. */
   readonly accepted: number[] = [];
   readonly refusals: Map<number, Error> = new Map();
+  /** The fields without a column, each with the number of its records. */
+  readonly unknownFields: Map<string, number> = new Map();
+  /** The columns with times that the server may misread, each with a warning and the number of records. */
+  readonly doubts: Map<Column, { warning: string; records: number }> =
+    new Map();
   readonly #batch: BatchView;
   readonly #parts = new JsonParts();
-  /** The JSON of values that are not copied from a payload. */
-  readonly #made = new ByteWriter();
-  /**
-   * For each column and record, the start and the end of the value. The end is 0 for a missing
-   * value, and negative for a value in `#made`.
-   */
-  readonly #cells: Int32Array;
-  /** For each record, the bits of `JsonFlag`. */
-  readonly #flags: Uint8Array;
-  #hasValue = false;
+  readonly #payload: Member;
+  /** The columns whose values are not in the JSON of the payload. */
+  readonly #others: readonly Column[];
+  /** The new row of a change, if a row of the table cannot show that the change is a delete. */
+  readonly #after: Member | undefined;
+  /** The strays of the current record are at the start. */
+  readonly #strays: Member[] = [];
 
   constructor(batch: BatchView, table: Table) {
     this.table = table;
+    this.cells = new Cells(batch, table);
     this.#batch = batch;
-    this.#cells = new Int32Array(2 * batch.count * table.columns.length);
-    this.#flags = new Uint8Array(batch.count);
-    const payload = payloads.get(table) ?? payloadOf(table);
-    payloads.set(table, payload);
-    const others = table.columns.filter(({ jsonPath }) => !jsonPath);
+    this.#payload = payloadOf(table);
+    this.#others = table.columns.filter(({ jsonPath }) => !jsonPath);
+    this.#after = table.hidesDeletes ? this.#payload.named("after") : undefined;
     for (let i = 0; i < batch.count; i++) {
       try {
-        this.#read(i, payload, others);
+        this.#read(i);
         this.accepted.push(i);
       } catch (error) {
         this.refusals.set(i, encodingFault(error));
@@ -104,24 +59,16 @@ export class Rows {
     }
   }
 
-  /** The parameters of each statement for these records, in order. Their bytes are in `out`. */
-  statements(indexes: readonly number[], out: ByteWriter): Parameter[][] {
-    return this.#runs(indexes).map((run) =>
-      this.table.columns
-        .filter((column) => run.some((i) => this.#has(column, i)))
-        .map((column) =>
-          this.#parameter(column, run, column.input, out) ??
-            this.#parameter(column, run, "member", out)!
-        )
-    );
-  }
-
-  #read(i: number, payload: Member, others: readonly Column[]): void {
+  #read(i: number): void {
     const batch = this.#batch;
-    const { name, columns } = this.table;
-    this.#hasValue = false;
-    if (others.length < columns.length) {
-      const flags = this.#flags[i] = scanPayload(batch, i, this.#parts);
+    const payload = this.#payload;
+    const { cells, table } = this;
+    const { count } = cells;
+    if (batch.payloads.starts[i] === batch.payloads.ends[i]) {
+      refuseTombstone(batch, i, table);
+    }
+    if (this.#others.length < table.columns.length) {
+      const flags = cells.flags[i] = scanPayload(batch, i, this.#parts);
       payload.start = batch.payloads.starts[i]!;
       payload.end = batch.payloads.ends[i]!;
       while (batch.bytes[payload.start]! <= 32) payload.start++;
@@ -129,32 +76,49 @@ export class Rows {
       this.#take(payload, i);
       if (payload.members.length > 0) this.#enter(payload, i, flags);
     }
-    this.#readFields(others, i);
-    if (this.#hasValue) return;
-    throw new ConveyorError(
-      Code.InvalidArgument,
-      `The record must have a value for a column of ${name}: ${
-        columns.map(({ name }) => name).join(", ")
-      }`,
-    );
+    this.#readFields(this.#others, i);
+    const refusal = cells.count === count
+      ? emptyRefusal(table)
+      : table.onConflict === "update"
+      ? this.#updateRefusal(i, cells.count - count)
+      : undefined;
+    const after = this.#after;
+    if (
+      refusal ||
+      after && (after.end === 0 || batch.bytes[after.start] === char.n)
+    ) {
+      const reason = deleteRefusal(batch, i, table) ?? refusal;
+      if (reason) throw reason;
+    }
   }
 
-  /** Reads the members of a value that was just scanned. Of a repeated name, the last one counts. */
+  #updateRefusal(i: number, values: number): Error | undefined {
+    const { keyColumns, keyMatchesNulls, versionColumn } = this.table;
+    for (let k = 0; k < keyColumns.length; k++) {
+      const column = keyColumns[k]!;
+      const first = this.cells.firstByte(column, i);
+      if (first === 0 && column.hasFixedDefault) continue;
+      const isNull = first === char.n || first === 0 && !column.hasDefault;
+      if (isNull ? !keyMatchesNulls : first === 0) return keyRefusal(column);
+    }
+    if (!versionColumn) {
+      return values > keyColumns.length
+        ? undefined
+        : bareKeyRefusal(this.#batch, i, this.table);
+    }
+    const first = this.cells.firstByte(versionColumn, i);
+    if (first === 0 || first === char.n) return versionRefusal(versionColumn);
+  }
+
+  /** Reads the members of a value that was just scanned. */
   #enter(outer: Member, i: number, flags: number): void {
-    if (flags & JsonFlag.Array) return this.#readFields(outer.innerColumns, i);
     const { view } = this.#batch;
     const parts = this.#parts;
     const { members } = outer;
     for (let k = 0; k < members.length; k++) members[k]!.end = 0;
-    for (let k = 0; k < parts.count; k++) {
-      const start = parts.nameStarts[k]!, end = parts.nameEnds[k]!;
-      const member = flags & JsonFlag.Escapes && hasEscape(view, start, end)
-        ? outer.named(fieldJson(this.#batch, start - 1, end + 1))
-        : outer.namedAt(view, start, end);
-      if (!member) continue;
-      member.start = parts.valueStarts[k]!;
-      member.end = parts.valueEnds[k]!;
-    }
+    if (!(flags & JsonFlag.Array)) this.#findFields(outer, flags);
+    else if (outer.hasOnlyPositions) this.#findElements(outer);
+    else return this.#readFields(outer.innerColumns, i);
     for (let k = 0; k < members.length; k++) {
       const member = members[k]!;
       if (member.end === 0) continue;
@@ -164,24 +128,115 @@ export class Rows {
     }
   }
 
+  /** Of a repeated name, the last one counts. */
+  #findFields(outer: Member, flags: number): void {
+    const { view } = this.#batch;
+    const parts = this.#parts;
+    let strays = 0;
+    for (let k = 0; k < parts.count; k++) {
+      const start = parts.nameStarts[k]!, end = parts.nameEnds[k]!;
+      let member = flags & JsonFlag.Escapes && hasEscape(view, start, end)
+        ? outer.named(this.#nameAt(start, end))
+        : outer.namedAt(view, start, end);
+      if (!member) {
+        if (!this.table.matchesByName) continue;
+        member = outer.stray(this.#nameAt(start, end));
+      }
+      if (member.isStray) this.#strays[strays++] = member;
+      member.start = parts.valueStarts[k]!;
+      member.end = parts.valueEnds[k]!;
+    }
+    if (strays > 0) this.#placeStrays(strays);
+  }
+
+  #nameAt(start: number, end: number): string {
+    return fieldJson(this.#batch, start - 1, end + 1) as string;
+  }
+
+  #findElements({ members }: Member): void {
+    const parts = this.#parts;
+    for (let k = 0; k < members.length; k++) {
+      const member = members[k]!;
+      if (member.position >= parts.count) continue;
+      member.start = parts.valueStarts[member.position]!;
+      member.end = parts.valueEnds[member.position]!;
+    }
+  }
+
+  /** A stray gives its value to its twin, unless another field of the record could also be meant. */
+  #placeStrays(count: number): void {
+    const strays = this.#strays;
+    for (let k = 0; k < count; k++) {
+      const { twin } = strays[k]!;
+      if (twin) twin.claimant = twin.end === 0 ? undefined : null;
+    }
+    for (let k = 0; k < count; k++) {
+      const stray = strays[k]!, { twin } = stray;
+      if (!twin || twin.claimant === stray) continue;
+      twin.claimant = twin.claimant === undefined ? stray : null;
+    }
+    for (let k = 0; k < count; k++) {
+      const stray = strays[k]!, { twin } = stray;
+      if (twin?.claimant === stray) {
+        twin.start = stray.start;
+        twin.end = stray.end;
+      } else if (this.table.unknownFields !== "ignore") {
+        this.#unknown(stray.name);
+      }
+    }
+  }
+
+  #unknown(name: string): void {
+    const { table, unknownFields } = this;
+    if (table.unknownFields === "dead_letter") {
+      throw unknownFieldRefusal(name, table);
+    }
+    const count = unknownFields.get(name) ?? 0;
+    if (count > 0 || unknownFields.size < postgresFieldNamesMax) {
+      unknownFields.set(name, count + 1);
+    }
+  }
+
   #take({ columns, start, end }: Member, i: number): void {
+    const batch = this.#batch;
+    const { cells } = this;
     for (let k = 0; k < columns.length; k++) {
       const column = columns[k]!;
-      if (this.#fits(column, i, start, end)) this.#set(column, i, start, end);
-      else this.#make(column, i, fieldJson(this.#batch, start, end));
+      const first = batch.bytes[start]!;
+      const isEmpty = first === char.quote && end - start === 2;
+      if (first === char.n || isEmpty && column.emptyIsNull) {
+        cells.setNull(column, i);
+        continue;
+      }
+      if (column.isTime && !isPlainTime(column, batch.bytes, start, end)) {
+        this.#checkTime(column, fieldJson(batch, start, end));
+      }
+      if (first === char.quote || this.#fits(column, i, start, end)) {
+        cells.set(column, i, start, end);
+      } else if (column.isText) {
+        this.#make(column, i, readJson(batch, start, end, rawJSON));
+      } else this.#make(column, i, fieldJson(batch, start, end));
     }
   }
 
   /** An integer column takes 7.0 only as 7, and a text column gets JSON without white space. */
   #fits(column: Column, i: number, start: number, end: number): boolean {
+    if (column.keepsSpelling) return true;
     const { view } = this.#batch;
     const first = view.getUint8(start);
-    if (first === char.quote || column.keepsSpelling) return true;
     const isNested = first === char.object || first === char.array;
     if (isNested && !(column.isArray && isFlat(view, start, end))) return false;
-    return !(this.#flags[i]! & JsonFlag.OddNumbers) ||
+    return column.isText || !(this.cells.flags[i]! & JsonFlag.OddNumbers) ||
       isInteger(view, start, end) ||
       !(scanJson(view, start, end) & JsonFlag.OddNumbers);
+  }
+
+  #checkTime(column: Column, value: unknown): void {
+    const warning = doubtOf(column, value);
+    if (!warning) return;
+    const doubt = this.doubts.get(column);
+    if (doubt) doubt.records++;
+    else this.doubts.set(column, { warning, records: 1 });
   }
 
   #readFields(columns: readonly Column[], i: number): void {
@@ -192,145 +247,12 @@ export class Rows {
 
   #make(column: Column, i: number, value: unknown): void {
     if (value === undefined) return;
-    const start = this.#made.length;
-    const json = JSON.stringify(value);
-    if (json.includes("\\")) this.#flags[i]! |= JsonFlag.Escapes;
-    this.#set(column, i, start, -this.#made.text(json).length);
-  }
-
-  #set(column: Column, i: number, start: number, end: number): void {
-    const cell = this.#cell(column, i);
-    this.#cells[cell] = start;
-    this.#cells[cell + 1] = end;
-    this.#hasValue = true;
-  }
-
-  #cell({ index }: Column, i: number): number {
-    return 2 * (index * this.#batch.count + i);
-  }
-
-  #has(column: Column, i: number): boolean {
-    return this.#cells[this.#cell(column, i) + 1] !== 0;
-  }
-
-  /** Splits rows into statements. A statement has one list of columns, and updates no row twice. */
-  #runs(indexes: readonly number[]): number[][] {
-    const { columns, key, onConflict } = this.table;
-    const updates = onConflict === "update";
-    // In other columns a missing value is the same as null.
-    const shape = columns.filter(({ hasDefault }) => updates || hasDefault);
-    const keyColumns = columns.filter(({ name }) => key.includes(name));
-    const hashes = new Set<number>();
-    const runs: number[][] = [];
-    let run: number[] | undefined;
-    for (const i of indexes) {
-      const hash = updates ? this.#hash(keyColumns, i) : 0;
-      if (!run || hashes.has(hash) || !this.#areAlike(shape, run[0]!, i)) {
-        runs.push(run = []);
-        hashes.clear();
-      }
-      run.push(i);
-      if (updates) hashes.add(hash);
+    if (value === null || value === "" && column.emptyIsNull) {
+      return this.cells.setNull(column, i);
     }
-    return runs;
+    if (column.isTime) this.#checkTime(column, value);
+    this.cells.setJson(column, i, JSON.stringify(value));
   }
-
-  #areAlike(columns: readonly Column[], a: number, b: number): boolean {
-    for (const column of columns) {
-      if (this.#has(column, a) !== this.#has(column, b)) return false;
-    }
-    return true;
-  }
-
-  /** If two keys have the same hash, they only cost one more statement. */
-  #hash(columns: readonly Column[], i: number): number {
-    let hash = 0;
-    for (const column of columns) {
-      const cell = this.#cell(column, i);
-      const end = this.#cells[cell + 1]!;
-      const { view } = end < 0 ? this.#made : this.#batch;
-      hash = hashOf(view, this.#cells[cell]!, Math.abs(end), hash + 1);
-    }
-    return hash;
-  }
-
-  /** Undefined if the values cannot be sent as text. JSON escapes the marks, so it always fits. */
-  #parameter(
-    column: Column,
-    run: readonly number[],
-    input: Column["input"],
-    out: ByteWriter,
-  ): Parameter | undefined {
-    const from = out.length;
-    const cells = this.#cells;
-    for (let k = 0; k < run.length; k++) {
-      const i = run[k]!;
-      const cell = this.#cell(column, i);
-      const source = cells[cell + 1]! < 0 ? this.#made : this.#batch;
-      const { view } = source;
-      const start = cells[cell]!, end = Math.abs(cells[cell + 1]!);
-      const first = end === 0 ? char.n : view.getUint8(start);
-      if (k > 0) out.byte(separator);
-      if (first === char.n) out.byte(nullMark);
-      else if (first !== char.quote || input !== "text") {
-        out.range(view, start, end);
-      } else if (
-        this.#flags[i]! & JsonFlag.Escapes && hasEscape(view, start, end)
-      ) {
-        const text = fieldJson(source, start, end) as string;
-        if (marks.test(text) || !text.isWellFormed()) return undefined;
-        out.text(text);
-      } else out.range(view, start + 1, end - 1);
-    }
-    return {
-      column,
-      input,
-      count: run.length,
-      bytes: out.bytes.subarray(from, out.length),
-    };
-  }
-}
-
-const marks = new RegExp(`[${String.fromCharCode(0, separator, nullMark)}]`);
-
-/** A number below 256 from the length and the last two bytes of a name. */
-function bucketOf(view: DataView, start: number, end: number): number {
-  const size = end - start;
-  return size < 2
-    ? size
-    : Math.imul(view.getUint16(end - 2) + (size << 16), 0x61c88647) >>> 24;
-}
-
-function equals(
-  { view: name, length }: ByteWriter,
-  view: DataView,
-  start: number,
-  end: number,
-): boolean {
-  if (length !== end - start) return false;
-  let k = 0;
-  while (k + 4 <= length && name.getInt32(k) === view.getInt32(start + k)) {
-    k += 4;
-  }
-  while (k < length && name.getUint8(k) === view.getUint8(start + k)) k++;
-  return k === length;
-}
-
-function hashOf(
-  view: DataView,
-  start: number,
-  end: number,
-  hash: number,
-): number {
-  for (let at = start; at < end; at++) {
-    hash = Math.imul(hash ^ view.getUint8(at), 0x01000193);
-  }
-  return hash;
-}
-
-function hasEscape(view: DataView, at: number, end: number): boolean {
-  while (at < end && view.getUint8(at) !== char.backslash) at++;
-  return at < end;
 }
 
 /** True if the JSON certainly has no object. */

@@ -19,14 +19,17 @@ import {
 import {
   connect,
   disconnect,
+  isRepeatedKey,
   rowFault,
   serverFault,
   serverOf,
   type Sql,
   textParameter,
   withDatabase,
+  writeFault,
 } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
+import { FieldWarnings } from "./field_warnings.ts";
 import {
   argumentOf,
   conversionOf,
@@ -38,17 +41,29 @@ import { readTable, type Table, versionSql } from "./table.ts";
 
 export const driver: SinkDriver<SinkOptions> = {
   check,
-  open: async (options) => {
+  open: async (options, { log }) => {
     await check(options);
-    return sessionWriter(serverOf(options), () => new TableSession(options));
+    const warnings = new FieldWarnings(log);
+    return sessionWriter(
+      serverOf(options),
+      () => new TableSession(options, warnings),
+      Code.DeadlineExceeded,
+    );
   },
 };
 
 async function check(options: SinkOptions): Promise<readonly string[]> {
   const table = await withDatabase(options, (sql) => readTable(sql, options));
-  return options.on_conflict === "error" || table.detectsRepeats ? [] : [
-    `Table ${quote(options.table)} has no unique key for on_conflict, ` +
-    "so a record that is sent again becomes a second row. " +
+  if (options.on_conflict !== "nothing" || table.detectsRepeats) return [];
+  const id = table.columns.find(({ isAlwaysIdentity }) => isAlwaysIdentity);
+  return [
+    `Table ${quote(options.table)} has no unique key for on_conflict` +
+    (id
+      ? ` on other columns than ${
+        quote(id.name)
+      }, so a record without that field`
+      : ", so a record") +
+    " becomes a second row if it is sent again. " +
     "Add a primary key or a unique index on columns that the stage writes",
   ];
 }
@@ -69,6 +84,7 @@ interface Guess {
 
 class TableSession implements Session {
   readonly #options: SinkOptions;
+  readonly #warnings: FieldWarnings;
   readonly #sql: Sql;
   /** The table as the last batch found it. */
   #table: Table | undefined;
@@ -76,13 +92,17 @@ class TableSession implements Session {
   /** The rows since the last conflict, and the number from which no conflict is expected. */
   #newRows = 0;
   #newRowsMin = postgresNewRowsMin;
+  /** True if the current batch has keys that only the server knows to be equal. */
+  #oneRowEach = false;
 
-  constructor(options: SinkOptions) {
+  constructor(options: SinkOptions, warnings: FieldWarnings) {
+    this.#warnings = warnings;
     this.#options = options;
     this.#sql = connect(options);
   }
 
   async write(batch: BatchView, call: SessionCall): Promise<void> {
+    this.#oneRowEach = false;
     try {
       let rows = this.#table && new Rows(batch, this.#table);
       if (!rows || !await this.#writeAsBefore(rows, call)) {
@@ -91,6 +111,7 @@ class TableSession implements Session {
         await this.#writeInHalves(rows, rows.accepted, call);
       }
       for (const [i, refusal] of rows.refusals) call.settle(i, refusal);
+      this.#warnings.add(rows);
     } catch (error) {
       throw serverFault(this.#options, error);
     }
@@ -131,10 +152,14 @@ class TableSession implements Session {
     try {
       await this.#commit(rows, indexes, call);
     } catch (error) {
+      if (isRepeatedKey(error) && !this.#oneRowEach) {
+        this.#oneRowEach = true;
+        return await this.#writeInHalves(rows, indexes, call);
+      }
       const convert = () =>
         this.#sql.batch(this.#queries(rows, indexes, conversionOf));
       const refusal = indexes.length > 0 && await rowFault(error, convert);
-      if (!refusal) throw error;
+      if (!refusal) throw writeFault(this.#options, error);
       if (indexes.length === 1) return call.settle(indexes[0]!, refusal);
       const half = indexes.length >> 1;
       await this.#writeInHalves(rows, indexes.slice(0, half), call);
@@ -187,7 +212,7 @@ class TableSession implements Session {
     const sql = this.#sql;
     const out = this.#parameterBytes;
     out.length = 0;
-    const statements = rows.statements(indexes, out);
+    const statements = rows.cells.statements(indexes, out, this.#oneRowEach);
     if (out.length > postgresKeptBytesMax) {
       this.#parameterBytes = new ByteWriter();
     }

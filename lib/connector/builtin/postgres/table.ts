@@ -1,6 +1,10 @@
 /** Reads the table of a sink from the catalog, and compares it with the options. */
 import { quote } from "../../../base/errors.ts";
-import { payloadJson, type RecordField } from "../../../data/field.ts";
+import {
+  fieldNamed,
+  payloadJson,
+  type RecordField,
+} from "../../../data/field.ts";
 import { unknownName } from "../../option.ts";
 import { misfit, type Sql, textParameter } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
@@ -13,9 +17,21 @@ export interface Table {
   readonly onConflict: SinkOptions["on_conflict"];
   /** The columns that the sink writes. */
   readonly columns: readonly Column[];
+  /** The readable columns that are NOT NULL and have no default, written or not. */
+  readonly requiredColumns: readonly CatalogColumn[];
   /** The unique key that `on_conflict` uses. Empty if it uses all of them. */
   readonly key: readonly string[];
-  /** False if a repeated record cannot conflict with its first row. */
+  readonly keyColumns: readonly Column[];
+  /** True if the key is NULLS NOT DISTINCT. */
+  readonly keyMatchesNulls: boolean;
+  /** The column that the option `version` names. */
+  readonly versionColumn: Column | undefined;
+  /** True without the option `columns`. */
+  readonly matchesByName: boolean;
+  readonly unknownFields: SinkOptions["unknown_fields"];
+  /** True if the columns take the new row of a change, and nothing that would show a delete. */
+  readonly hidesDeletes: boolean;
+  /** False if a repeated record cannot conflict with its first row, or only if it has an id. */
   readonly detectsRepeats: boolean;
 }
 
@@ -32,6 +48,12 @@ export interface Column extends CatalogColumn {
   readonly input: "text" | "json" | "member";
   /** True if the type takes each way to write a JSON number or document. */
   readonly keepsSpelling: boolean;
+  /** True if the type has no value for an empty text, such as an empty cell of CSV. */
+  readonly emptyIsNull: boolean;
+  /** True for a time without a time zone. */
+  readonly dropsOffset: boolean;
+  /** True for a constant default, with which a key still finds its row. */
+  readonly hasFixedDefault: boolean;
 }
 
 interface CatalogColumn {
@@ -41,18 +63,37 @@ interface CatalogColumn {
   readonly bareType: string;
   readonly isEnum: boolean;
   readonly isArray: boolean;
+  /** These two also hold for domains and arrays of such types. */
+  readonly isText: boolean;
+  readonly isTime: boolean;
+  /** The function that prints the type or its elements. A domain has that of its base type. */
+  readonly output: string;
+  /** The letter of `pg_type.typcategory`. */
+  readonly category: string;
+  readonly hasEmptyLabel: boolean;
   readonly hasDefault: boolean;
+  readonly defaultSql: string | null;
+  readonly isNotNull: boolean;
+  readonly maySelect: boolean;
+  readonly isIdentity: boolean;
+  readonly isAlwaysIdentity: boolean;
 }
 
 /** For these types, a cast from text gives the same value as a literal. */
 const castTypes =
   /^(boolean|smallint|integer|bigint|real|double precision|numeric|text|character varying|bpchar|bytea|uuid|inet|date|time(stamp)? with(out)? time zone)$/;
-const spellingTypes = /^(real|double precision|numeric|jsonb?)(\[\])?$/;
+const spellingOutputs = /^(float[48]out|numeric_out|jsonb?_out)$/;
+/** Arrays, booleans, rows, times, enums, shapes, addresses, numbers, ranges and intervals. */
+const neverEmptyCategories = "ABCDEGINRT";
+const neverEmptyOutputs = /^(uuid|macaddr8?|pg_lsn)_out$/;
+const constantSql = /^('([^']|'')*'(::[\w ."]+)?|[\d.]+|true|false)$/;
+/** The parts of a record that have all of a change, or its operation. */
+const wholeChanges = ["json", "text", "type"].map(fieldNamed);
 
 /** The version of the table that `$1` names. It costs the server much less than the description. */
 export const versionSql = `
   array(
-    select (attrelid, attname, atttypid, atttypmod, atthasdef, attidentity, attgenerated)
+    select (attrelid, attname, atttypid, atttypmod, atthasdef, attnotnull, attidentity, attgenerated)
     from pg_attribute where attrelid = to_regclass($1) and attnum > 0 order by attnum
   )::text || array(
     select (indexrelid, indisvalid, indisprimary)
@@ -65,7 +106,11 @@ interface CatalogEntry {
   readonly mayInsert: boolean;
   readonly columns: readonly CatalogColumn[];
   /** The primary key is first. A plain key has no condition and no expression. */
-  readonly keys: readonly { columns: string[]; isPlain: boolean }[];
+  readonly keys: readonly {
+    columns: string[];
+    isPlain: boolean;
+    matchesNulls: boolean;
+  }[];
 }
 
 /** Throws FailedPrecondition if no record could be written with these options. */
@@ -81,35 +126,70 @@ export async function readTable(
 
   const writable = entry.columns.map(({ name }) => name);
   const written = [...options.columns?.keys() ?? writable];
-  for (const name of [...written, ...options.key ?? []]) {
+  const { key: wanted, version } = options;
+  for (
+    const name of [...written, ...wanted ?? [], ...version ? [version] : []]
+  ) {
     if (writable.includes(name)) continue;
     throw refuse(
       `${quote(name)} ${unknownName("a writable column", name, writable)}`,
     );
   }
   const keys = entry.keys.filter(({ columns }) => isSubset(columns, written));
-  const wanted = options.key;
+  // Records may have no ids, so a key on other columns comes first.
+  const ids = entry.columns.filter((each) =>
+    each.isAlwaysIdentity && !options.columns
+  ).map(({ name }) => name);
+  const dataKeys = keys.filter(({ columns }) =>
+    !columns.some((name) => ids.includes(name))
+  );
   const key = wanted || options.on_conflict === "update"
-    ? keys.find(({ columns, isPlain }) =>
+    ? [...dataKeys, ...keys].find(({ columns, isPlain }) =>
       isPlain &&
       (!wanted || isSubset(columns, wanted) && isSubset(wanted, columns))
-    )?.columns
-    : [];
+    )
+    : { columns: [] as string[], matchesNulls: false };
   if (!key) {
     const which = wanted ? ` (${wanted.join(", ")})` : "";
     throw refuse(
       `on_conflict: ${options.on_conflict} needs a unique key${which} among the columns that the stage writes`,
     );
   }
+  if (
+    version && (!written.includes(version) || key.columns.includes(version))
+  ) {
+    throw refuse(
+      `version must be a column that the stage writes and that is not in the key, found ${
+        quote(version)
+      }`,
+    );
+  }
+  const columns = entry.columns.filter(({ name }) => written.includes(name))
+    .map((column, index) => columnOf(column, index, options));
   return {
     name: entry.name,
     version: entry.version,
     onConflict: options.on_conflict,
-    columns: entry.columns.filter(({ name }) => written.includes(name))
-      .map((column, index) => columnOf(column, index, options)),
-    key,
-    detectsRepeats: keys.length > 0,
+    columns,
+    requiredColumns: entry.columns.filter((each) =>
+      each.isNotNull && !each.hasDefault && each.maySelect
+    ),
+    key: key.columns,
+    keyColumns: columns.filter(({ name }) => key.columns.includes(name)),
+    keyMatchesNulls: key.matchesNulls,
+    versionColumn: columns.find(({ name }) => name === version),
+    matchesByName: !options.columns,
+    unknownFields: options.unknown_fields,
+    hidesDeletes: hidesDeletes(columns),
+    detectsRepeats: dataKeys.length > 0,
   };
+}
+
+function hidesDeletes(columns: readonly Column[]): boolean {
+  const reads = (name: string): boolean =>
+    columns.some(({ field }) => field?.jsonPath?.[0] === name);
+  return reads("after") && !reads("op") && !reads("before") &&
+    !columns.some(({ field }) => wholeChanges.includes(field));
 }
 
 function columnOf(
@@ -117,7 +197,7 @@ function columnOf(
   index: number,
   options: SinkOptions,
 ): Column {
-  const { name, bareType, isEnum } = column;
+  const { name, bareType, isEnum, category, output } = column;
   const field = options.columns?.get(name);
   const isCast = isEnum || castTypes.test(bareType);
   return {
@@ -125,7 +205,11 @@ function columnOf(
     field,
     jsonPath: !field ? [name] : field === payloadJson ? [] : field.jsonPath,
     input: isCast ? "text" : bareType === "jsonb" ? "json" : "member",
-    keepsSpelling: spellingTypes.test(bareType),
+    keepsSpelling: spellingOutputs.test(output),
+    emptyIsNull: neverEmptyOutputs.test(output) ||
+      neverEmptyCategories.includes(category) && !column.hasEmptyLabel,
+    dropsOffset: output === "timestamp_out" || output === "time_out",
+    hasFixedDefault: constantSql.test(column.defaultSql ?? ""),
     ...column,
   };
 }
@@ -146,16 +230,32 @@ async function catalogEntry(
           'name', attname,
           'type', format_type(atttypid, atttypmod),
           'bareType', format_type(atttypid, -1),
-          'isEnum', typtype = 'e',
-          'isArray', typcategory = 'A',
-          'hasDefault', atthasdef or attidentity <> '' or typtype = 'd' or relkind = 'v')
+          'isEnum', t.typtype = 'e',
+          'isArray', t.typcategory = 'A',
+          'isText', coalesce(e.typcategory, t.typcategory) = 'S',
+          'isTime', coalesce(e.typcategory, t.typcategory) = 'D',
+          'output', coalesce(e.typoutput, t.typoutput)::text,
+          'category', t.typcategory,
+          'hasEmptyLabel', exists(
+            select from pg_enum where enumtypid in (t.oid, t.typbasetype) and enumlabel = ''),
+          'hasDefault', atthasdef or attidentity <> '' or t.typtype = 'd' or relkind = 'v',
+          'defaultSql', (
+            select pg_get_expr(adbin, adrelid) from pg_attrdef where adrelid = c.oid and adnum = attnum),
+          'isNotNull', attnotnull,
+          'maySelect', has_column_privilege(c.oid, attnum, 'select'),
+          'isIdentity', attidentity <> '',
+          'isAlwaysIdentity', attidentity = 'a')
         from pg_attribute join pg_type t on t.oid = atttypid
-        where attrelid = c.oid and attnum > 0 and attgenerated = '' and attidentity <> 'a'
+          left join pg_type base on base.oid = t.typbasetype
+          left join pg_type e on e.oid = coalesce(base.typelem, t.typelem) and t.typcategory = 'A'
+        where attrelid = c.oid and attnum > 0 and attgenerated = ''
+          and (attidentity <> 'a' or has_column_privilege(c.oid, attnum, 'insert'))
         order by attnum
       )) as columns,
       to_json(array(
         select json_build_object(
           'isPlain', indpred is null and indexprs is null,
+          'matchesNulls', to_jsonb(pg_index) @> '{"indnullsnotdistinct": true}',
           'columns', array(
             select attname from pg_attribute
             where attrelid = c.oid and attnum = any(indkey[0:indnkeyatts - 1])))

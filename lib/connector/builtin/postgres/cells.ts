@@ -1,0 +1,188 @@
+/**
+ * Holds the value of each column in each record of a batch, and copies the values of a column into
+ * one parameter. A value is a range of JSON text, usually in the payload itself.
+ */
+import type { BatchView } from "../../../data/batch_view.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
+import { fieldJson } from "../../../data/field.ts";
+import { JsonFlag } from "../../../data/json_scan.ts";
+import { nullMark, type Parameter, separator } from "./inserts.ts";
+import type { Column, Table } from "./table.ts";
+
+export const char = {
+  quote: 34,
+  array: 91,
+  backslash: 92,
+  n: 110,
+  object: 123,
+};
+
+export class Cells {
+  /** For each record, the bits of `JsonFlag`. */
+  readonly flags: Uint8Array;
+  /** The number of values that were set. */
+  count = 0;
+  readonly #table: Table;
+  readonly #batch: BatchView;
+  /** The JSON of values that are not copied from a payload. All can use the null at its start. */
+  readonly #made = new ByteWriter().text("null");
+  /**
+   * For each column and record, the start and the end of the value. The end is 0 for a missing
+   * value, and negative for a value in `#made`.
+   */
+  readonly #cells: Int32Array;
+
+  constructor(batch: BatchView, table: Table) {
+    this.#table = table;
+    this.#batch = batch;
+    this.#cells = new Int32Array(2 * batch.count * table.columns.length);
+    this.flags = new Uint8Array(batch.count);
+  }
+
+  /** Sets a value that is a range of the batch. */
+  set(column: Column, i: number, start: number, end: number): void {
+    const cell = this.#cell(column, i);
+    this.#cells[cell] = start;
+    this.#cells[cell + 1] = end;
+    this.count++;
+  }
+
+  setJson(column: Column, i: number, json: string): void {
+    const start = this.#made.length;
+    if (json.includes("\\")) this.flags[i]! |= JsonFlag.Escapes;
+    this.set(column, i, start, -this.#made.text(json).length);
+  }
+
+  /** An identity column takes no null, so the server chooses its value. */
+  setNull(column: Column, i: number): void {
+    if (!column.isIdentity) this.set(column, i, 0, -"null".length);
+  }
+
+  has(column: Column, i: number): boolean {
+    return this.#cells[this.#cell(column, i) + 1] !== 0;
+  }
+
+  /** The first byte of the JSON of a value, or 0 if it is missing. */
+  firstByte(column: Column, i: number): number {
+    const cell = this.#cell(column, i);
+    const end = this.#cells[cell + 1]!;
+    if (end === 0) return 0;
+    return (end < 0 ? this.#made : this.#batch).bytes[this.#cells[cell]!]!;
+  }
+
+  /** The parameters of each statement for these records, in order. Their bytes are in `out`. */
+  statements(
+    indexes: readonly number[],
+    out: ByteWriter,
+    oneRowEach: boolean,
+  ): Parameter[][] {
+    const runs = oneRowEach ? indexes.map((i) => [i]) : this.#runs(indexes);
+    return runs.map((run) =>
+      this.#table.columns
+        .filter((column) => run.some((i) => this.has(column, i)))
+        .map((column) =>
+          this.#parameter(column, run, column.input, out) ??
+            this.#parameter(column, run, "member", out)!
+        )
+    );
+  }
+
+  #cell({ index }: Column, i: number): number {
+    return 2 * (index * this.#batch.count + i);
+  }
+
+  /** Splits rows into statements. A statement has one list of columns, and updates no row twice. */
+  #runs(indexes: readonly number[]): number[][] {
+    const { columns, keyColumns, onConflict } = this.#table;
+    const updates = onConflict === "update";
+    // In other columns a missing value is the same as null.
+    const shape = columns.filter(({ hasDefault }) => updates || hasDefault);
+    const hashes = new Set<number>();
+    const runs: number[][] = [];
+    let run: number[] | undefined;
+    for (const i of indexes) {
+      const hash = updates ? this.#hash(keyColumns, i) : 0;
+      if (!run || hashes.has(hash) || !this.#areAlike(shape, run[0]!, i)) {
+        runs.push(run = []);
+        hashes.clear();
+      }
+      run.push(i);
+      if (updates) hashes.add(hash);
+    }
+    return runs;
+  }
+
+  #areAlike(columns: readonly Column[], a: number, b: number): boolean {
+    for (const column of columns) {
+      if (this.has(column, a) !== this.has(column, b)) return false;
+    }
+    return true;
+  }
+
+  /** If two keys have the same hash, they only cost one more statement. */
+  #hash(columns: readonly Column[], i: number): number {
+    let hash = 0;
+    for (const column of columns) {
+      const cell = this.#cell(column, i);
+      const end = this.#cells[cell + 1]!;
+      const { view } = end < 0 ? this.#made : this.#batch;
+      hash = hashOf(view, this.#cells[cell]!, Math.abs(end), hash + 1);
+    }
+    return hash;
+  }
+
+  /** Undefined if the values cannot be sent as text. JSON escapes the marks, so it always fits. */
+  #parameter(
+    column: Column,
+    run: readonly number[],
+    input: Column["input"],
+    out: ByteWriter,
+  ): Parameter | undefined {
+    const from = out.length;
+    const cells = this.#cells;
+    for (let k = 0; k < run.length; k++) {
+      const i = run[k]!;
+      const cell = this.#cell(column, i);
+      const source = cells[cell + 1]! < 0 ? this.#made : this.#batch;
+      const { view } = source;
+      const start = cells[cell]!, end = Math.abs(cells[cell + 1]!);
+      const first = end === 0 ? char.n : view.getUint8(start);
+      if (k > 0) out.byte(separator);
+      if (first === char.n) out.byte(nullMark);
+      else if (first !== char.quote || input !== "text") {
+        out.range(view, start, end);
+      } else if (
+        this.flags[i]! & JsonFlag.Escapes && hasEscape(view, start, end)
+      ) {
+        const text = fieldJson(source, start, end) as string;
+        if (marks.test(text) || !text.isWellFormed()) return undefined;
+        out.text(text);
+      } else out.range(view, start + 1, end - 1);
+    }
+    return {
+      column,
+      input,
+      count: run.length,
+      bytes: out.bytes.subarray(from, out.length),
+    };
+  }
+}
+
+const marks = new RegExp(`[${String.fromCharCode(0, separator, nullMark)}]`);
+
+function hashOf(
+  view: DataView,
+  start: number,
+  end: number,
+  hash: number,
+): number {
+  for (let at = start; at < end; at++) {
+    hash = Math.imul(hash ^ view.getUint8(at), 0x01000193);
+  }
+  return hash;
+}
+
+export function hasEscape(view: DataView, at: number, end: number): boolean {
+  while (at < end && view.getUint8(at) !== char.backslash) at++;
+  return at < end;
+}
