@@ -7,7 +7,9 @@ import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
 import type { ReadEvent, ReadRecords, StageName } from "../../contract.ts";
 import { postgresEventBytes, postgresEventRecords } from "../../limits.ts";
 import { sourceKey } from "../../parts/source_key.ts";
+import { hasValues, PartitionIdentities } from "./partition_identities.ts";
 import {
+  type Column,
   constant,
   epochMicros,
   notSent,
@@ -49,12 +51,21 @@ const lsnName = viewOf(metadataName("postgres.lsn"));
 const afterLabel = constant(',"after":');
 const unchangedLabel = constant(',"unchanged":[');
 
+interface Table extends Relation {
+  /** Set if the table is partitioned. */
+  readonly partitions?: PartitionIdentities;
+}
+
 export class ChangeRecords {
   readonly #origin: string;
   readonly #keyHead: DataView;
   readonly #primaryKeys: PrimaryKeys;
   /** The server describes each table before its first change. */
-  readonly #relations = new Map<number, Relation>();
+  readonly #relations = new Map<number, Table>();
+  /** Outlives the descriptions of a table, which the server repeats for each new partition. */
+  readonly #partitions = new Map<number, PartitionIdentities>();
+  /** The table that the server has described since the last change. */
+  #described: Relation | undefined;
   /** The position of the last record or progress. */
   readonly #returned = firstPosition();
   /** The latest position between transactions. */
@@ -134,15 +145,15 @@ export class ChangeRecords {
       case tag.insert:
       case tag.update:
       case tag.delete:
+        if (this.#described) this.#notePartition(view.getInt32(at));
         if (this.#nextIsNew(view, lsnAt)) this.#rowChange(type, view, at);
         return;
       case tag.relation:
-        this.#relations.set(
-          view.getInt32(at),
-          readRelation(view, at, this.#primaryKeys),
-        );
+        this.#described = readRelation(view, at, this.#primaryKeys);
+        this.#relations.set(view.getInt32(at), this.#described);
         return;
       case tag.truncate:
+        this.#described = undefined;
         // The ids of the tables follow their number and a byte of options.
         for (let i = 0; i < view.getUint32(at); i++) {
           if (!this.#nextIsNew(view, lsnAt)) continue;
@@ -150,6 +161,19 @@ export class ChangeRecords {
           this.#record(view, relation, relation.truncate);
         }
     }
+  }
+
+  /** Before the first change of a partition, the server describes its table and then the partition. */
+  #notePartition(tableId: number): void {
+    const partition = this.#described!;
+    const table = this.#relations.get(tableId)!;
+    this.#described = undefined;
+    if (partition === table) return;
+    const partitions = this.#partitions.get(tableId) ??
+      new PartitionIdentities();
+    this.#partitions.set(tableId, partitions);
+    const keyColumns = partitions.add(table, partition);
+    this.#relations.set(tableId, { ...table, keyColumns, partitions });
   }
 
   /** Moves to the next change. Returns false if the cursor covers it. */
@@ -160,18 +184,27 @@ export class ChangeRecords {
 
   #rowChange(type: number, view: DataView, at: number): void {
     const relation = this.#relations.get(view.getInt32(at))!;
-    const { columns, before, after } = relation;
+    const { columns, keyColumns, partitions, before, after } = relation;
     if (view.getUint8(at + 4) === tag.newRow) {
       readTuple(view, at + 5, after);
       const head = type === tag.insert ? relation.insert : relation.update;
       return this.#record(view, relation, head, undefined, after);
     }
     const end = readTuple(view, at + 5, before);
-    for (const { index, inIdentity } of columns) {
-      if (!inIdentity) before[index] = notSent;
+    let key = keyColumns;
+    if (partitions) {
+      const identity = partitions.trim(before);
+      if (identity && !(key.length > 0 && hasValues(before, key))) {
+        key = identity;
+      }
+    } else {
+      for (const { index, inIdentity } of columns) {
+        if (!inIdentity) before[index] = notSent;
+      }
     }
     if (type === tag.delete) {
-      return this.#record(view, relation, relation.delete, before);
+      const head = relation.delete;
+      return this.#record(view, relation, head, before, undefined, key);
     }
     readTuple(view, end + 1, after);
     // An update omits large values (TOAST) that it did not change. The old row may have them.
@@ -187,6 +220,7 @@ export class ChangeRecords {
     head: RecordHead,
     before?: Tuple,
     after?: Tuple,
+    keyColumns: readonly Column[] = relation.keyColumns,
   ): void {
     const batch = this.#batch ??= new BatchBuilder();
     const { key, payload, fields } = batch;
@@ -195,7 +229,7 @@ export class ChangeRecords {
     writePosition(append(batch.idempotencyKey, this.#keyHead), position);
 
     const row = after ?? before;
-    if (row && writeRow(key, view, relation.keyColumns, row) === 0) {
+    if (row && writeRow(key, view, keyColumns, row) === 0) {
       key.length -= "{}".length;
     }
     writeRows(append(payload, head.payload), view, relation, before, after);

@@ -10,6 +10,8 @@ export type PrimaryKeys = ReadonlyMap<number, readonly string[]>;
 
 /** A table, with the bytes that its records repeat. */
 export interface Relation extends Record<Operation, RecordHead> {
+  readonly id: number;
+  readonly hasFullIdentity: boolean;
   readonly columns: readonly Column[];
   readonly keyColumns: readonly Column[];
   /** The rows of the current change. Only the replica identity has values in `before`. */
@@ -61,7 +63,8 @@ export function readRelation(
   const text = (): string =>
     bytes.toString("utf8", at, (at = bytes.indexOf(0, at) + 1) - 1);
 
-  const primaryKey = primaryKeys.get(uint(4));
+  const id = uint(4);
+  const primaryKey = primaryKeys.get(id);
   const table = `${text()}.${text()}`;
   const hasFullIdentity = uint(1) === letter.fullIdentity;
   const columns = Array.from({ length: uint(2) }, (_, index) => {
@@ -77,6 +80,8 @@ export function readRelation(
     ),
   });
   return {
+    id,
+    hasFullIdentity,
     columns,
     // A full identity changes with every update, so it would not keep the changes of a row in order.
     keyColumns: columns.filter(({ name, inIdentity }) =>
