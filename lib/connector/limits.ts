@@ -34,6 +34,14 @@ export const postgresFieldNameCharsMax = 200;
 export const postgresStatusMs = 1_000;
 /** Silence on a replication connection. Then both sides close it, and the source reconnects. */
 export const postgresSilenceMs = 30_000;
+/** Time for one statement that prepares a source. Then the server cancels it, and it is tried again. */
+export const postgresStatementTimeoutMs = 15_000;
+/** Pause between two checks of a source's tables. A new table misses the changes of this time. */
+export const postgresTablesCheckMs = 5_000;
+/** The share of time that these checks may take. With slower checks, the pause is longer. */
+export const postgresTablesCheckShare = 0.2;
+/** Warnings about the tables of a source. More are only counted. */
+export const postgresWarningsMax = 20;
 /** Changes that are received and not yet read. With more, the source stops reading its socket. */
 export const postgresReadAheadBytes = 384 * 1024;
 /** Bytes of one read from a replication connection. More come with the next read. */

@@ -7,12 +7,12 @@ import {
   slotOf,
 } from "../../lib/connector/builtin/postgres/definition.ts";
 import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
-import type { Reader } from "../../lib/connector/contract.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
 import { optionsOf, Reading, stageOf, textOf } from "./direct_stage.ts";
+import { openSource } from "./postgres_slot.ts";
 import { postgresMissing, PostgresServer } from "./servers/postgres.ts";
 
 const jsonOf = ({ payload }: CursorRecord) => JSON.parse(textOf(payload));
@@ -25,33 +25,11 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
   const stage = stageOf();
   const options = (given: object) =>
     optionsOf(postgresSource, { url, ...given });
-  const isIdle = async () =>
-    (await sql`select from pg_replication_slots where active`).length === 0;
   const slotPasses = (column: string, lsn: string) =>
     sql`select from pg_replication_slots where ${sql(column)} >= ${lsn}::pg_lsn`
       .then(({ length }) => length > 0);
   const slot = slotOf(options({ tables: ["any"] }), stage);
-
-  /** A source whose slot exists. Disposing of it removes the slot. */
-  async function open(given: object) {
-    const reader = await driver.open(options(given), stage) as Reader;
-    const read = async (cursor?: string) => {
-      await until(isIdle);
-      return new Reading(reader, cursor);
-    };
-    await using first = await read();
-    await first.next();
-    return {
-      reader,
-      read,
-      take: async (count: number, cursor?: string) => {
-        await using reading = await read(cursor);
-        return await reading.take(count);
-      },
-      [Symbol.asyncDispose]: async () =>
-        void await driver.remove!(options(given), stage),
-    };
-  }
+  const open = (given: object) => openSource(server, stage, given);
 
   await t.step("reports each kind of change with exact values", async () => {
     await sql`alter database postgres set timezone = 'Asia/Tokyo'`;
@@ -240,6 +218,11 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
       for (const foreign of ["generate:7", ofOtherServer, beyondTheEnd]) {
         assertEquals(idsOf(await source.take(1, foreign)), [5]);
       }
+      assertEquals(stage.logged.splice(0).map((line) => line.split(":")[0]), [
+        "Tables were missing from the publication",
+        "Server was replaced, upgraded or restored",
+        "Server was replaced, upgraded or restored",
+      ]);
     },
   );
 
@@ -283,10 +266,13 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
         );
         assertStringIncludes(message, `"${slot}" was not created for them`);
       }
-      assertEquals(
-        await driver.check!(options({ tables: ["bulk"] }), stage),
-        [],
+      const warnings = await driver.check!(
+        options({ tables: ["bulk"] }),
+        stage,
       );
+      assertEquals(warnings.map((each) => each.split(".")[0]), [
+        "Changes are not kept yet",
+      ]);
       const left = await sql`select pubname from pg_publication
       union select slot_name from pg_replication_slots`;
       assertEquals([...left], [{ pubname: "it's, mine" }]);

@@ -49,6 +49,11 @@ export class PostgresServer implements AsyncDisposable {
     return server;
   }
 
+  /** A client for another database. The caller ends it. */
+  clientOf(database: string): postgres.Sql {
+    return postgres(this.url.replace(/postgres$/, database));
+  }
+
   async count(table: string): Promise<number> {
     const [row] = await this.sql`select count(*)::int from ${this.sql(table)}`;
     return row!.count;

@@ -119,7 +119,9 @@ export class ChangeRecords {
   }
 
   /** A cursor behind WAL that had no changes. Without it, the slot of an idle table holds all WAL. */
-  progress(): ReadEvent {
+  progress(slotStart: Position): ReadEvent {
+    // The server reads WAL from before the slot's position. A cursor there would look like a gap.
+    advance(this.#complete, slotStart);
     return advance(this.#returned, this.#complete)
       ? { kind: "progress", cursor: cursorOf(this.#origin, this.#complete) }
       : { kind: "idle" };

@@ -20,6 +20,13 @@ export function firstPosition(): Position {
   return viewOf(new Uint8Array(positionBytes));
 }
 
+/** The position after all transactions that committed before this LSN. */
+export function positionAt(lsn: bigint): Position {
+  const position = firstPosition();
+  position.setBigUint64(commitAt, lsn);
+  return position;
+}
+
 export function commitLsnOf(position: Position): bigint {
   return position.getBigUint64(commitAt);
 }

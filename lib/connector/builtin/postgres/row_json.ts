@@ -104,7 +104,7 @@ const escapes = Array.from({ length: 256 }, (_, byte) => {
   return text.length > 1 ? text : undefined;
 });
 
-/** The server has checked that the text is UTF-8. */
+/** The text is UTF-8, unless the database has the encoding SQL_ASCII. Its bytes stay as they are. */
 function writeJsonString(
   out: ByteWriter,
   view: DataView,

@@ -1,149 +1,148 @@
-/** Checks, creates and removes the replication slot and the publication of a source. */
+/** Checks, creates and removes the replication slot of a source. */
 import { abortable } from "../../../base/abortable.ts";
-import { quote } from "../../../base/errors.ts";
-import { postgresSetupTimeoutMs } from "../../limits.ts";
-import type { PrimaryKeys } from "./pgoutput.ts";
+import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import type { StageContext, StageName } from "../../contract.ts";
+import { postgresStatementTimeoutMs } from "../../limits.ts";
 import { identifier, misfit, type Sql, withDatabase } from "./database.ts";
-import type { SourceOptions } from "./definition.ts";
+import { slotOf, type SourceOptions } from "./definition.ts";
+import { lsnOf } from "./position.ts";
+import {
+  planPublication,
+  publicationNamed,
+  type PublicationPlan,
+} from "./publication.ts";
+import type { PublicationKeeper } from "./publication_keeper.ts";
+import {
+  claimSlot,
+  otherOwner,
+  refuseOtherOwner,
+  releaseSlot,
+} from "./slot_owner.ts";
 
-/** Marks the publications that a source has created. It changes and drops no others. */
-const ownMark = "Created by a Conveyor pipeline";
+export interface Inspection {
+  readonly slot: Slot | undefined;
+  readonly plan: PublicationPlan;
+  readonly encoding: string;
+  /** True if the server can copy slots to its standbys. */
+  readonly offersFailover: boolean;
+  /** True if the slot has that property, or the source will set it. */
+  readonly getsFailover: boolean;
+}
 
-interface Inspection {
-  readonly hasSlot: boolean;
-  /** The statement that makes the publication match `tables`, if it does not. */
-  readonly publish: string | undefined;
+interface Slot {
+  readonly fits: boolean;
+  readonly isLost: boolean;
+  readonly hasFailover: boolean;
+  readonly readerPid: number | null;
+  readonly confirmed: string;
+}
+
+export interface PreparedSlot {
+  readonly isNew: boolean;
+  /** The server no longer sends transactions that committed before this LSN. */
+  readonly confirmedLsn: bigint;
+  /** True if the slot must become a failover slot. Only a replication connection can do that. */
+  readonly needsFailover: boolean;
+  readonly encoding: string;
 }
 
 /** Throws FailedPrecondition if the source cannot work. Changes nothing. */
 export async function inspect(
   sql: Sql,
   options: SourceOptions,
-  slot: string,
+  stage: StageName,
 ): Promise<Inspection> {
-  const [server] = await sql`select current_setting('wal_level') as level`;
-  if (server!.level !== "logical") {
+  const name = slotOf(options, stage);
+  const { level, encoding, offersFailover } = (await sql`
+    select current_setting('wal_level') as level, current_setting('server_encoding') as encoding,
+      current_setting('server_version_num')::int >= 170000
+        and not pg_is_in_recovery() as "offersFailover"`)[0]!;
+  if (level !== "logical") {
     throw misfit(
-      `Cannot read changes: wal_level must be "logical", found ${
-        quote(server!.level)
-      }`,
+      `Cannot read changes: wal_level must be "logical", found ${quote(level)}`,
     );
   }
-  const [found] = await sql`
-    select database = current_database() and plugin = 'pgoutput' as fits, wal_status
-    from pg_replication_slots where slot_name = ${slot}`;
-  if (found && !found.fits) {
+  const [slot] = await sql<Slot[]>`
+    select database = current_database() and plugin = 'pgoutput' as fits,
+      wal_status = 'lost' as "isLost", to_jsonb(s) ->> 'failover' = 'true' as "hasFailover",
+      active_pid as "readerPid", confirmed_flush_lsn::text as confirmed
+    from pg_replication_slots s where slot_name = ${name}`;
+  if (slot && !slot.fits) {
     throw misfit(
-      `Cannot use replication slot "${slot}": it belongs to another database or plugin. Set another "slot"`,
+      `Cannot use replication slot "${name}": it belongs to another database or plugin. Set another "slot"`,
     );
   }
-  if (found?.wal_status === "lost") {
+  await refuseOtherOwner(sql, name, stage.pipelineId);
+  if (slot?.isLost) {
     throw misfit(
-      `Cannot use replication slot "${slot}": the server has removed its WAL, so changes are lost. ` +
-        `To continue with new changes, run: select pg_drop_replication_slot('${slot}')`,
+      `Cannot use replication slot "${name}": the server has removed its WAL, so changes are lost. ` +
+        `To continue with new changes, run: select pg_drop_replication_slot('${name}')`,
     );
   }
-  const hasSlot = found !== undefined;
-  const name = options.publication ?? slot;
-  const publication = await publicationNamed(sql, name);
-  if (!options.tables) {
-    if (publication) return { hasSlot, publish: undefined };
-    throw misfit(`Cannot read publication ${quote(name)}: it does not exist`);
-  }
-  if (publication ? !publication.isOwn : hasSlot) {
-    throw misfit(
-      `Cannot publish "tables": the slot or publication "${slot}" was not created for them. ` +
-        'Set another "slot", or use "publication"',
-    );
-  }
-  const tables = new Set<string>();
-  for (const table of options.tables) tables.add(await publishable(sql, table));
-  const list = Array.from(tables, (table) => `only ${table}`);
-  if (!publication) {
-    const publish = `create publication ${identifier(name)} for table ${list}
-      with (publish_via_partition_root);
-      comment on publication ${identifier(name)} is '${ownMark}'`;
-    return { hasSlot, publish };
-  }
-  const differs =
-    tables.symmetricDifference(new Set(publication.tables)).size > 0;
-  const alter = `alter publication ${identifier(name)} set table ${list}`;
-  return { hasSlot, publish: differs ? alter : undefined };
-}
-
-async function publicationNamed(
-  sql: Sql,
-  name: string,
-): Promise<{ isOwn: boolean; tables: string[] } | undefined> {
-  const [publication] = await sql<{ isOwn: boolean; tables: string[] }[]>`
-    select obj_description(p.oid, 'pg_publication') is not distinct from ${ownMark} as "isOwn",
-      to_json(array(
-        select prrelid::regclass::text from pg_publication_rel where prpubid = p.oid
-      )) as tables
-    from pg_publication p where pubname = ${name}`;
-  return publication;
-}
-
-/** The name of a table that is safe to publish, quoted for SQL by the server. */
-async function publishable(sql: Sql, table: string): Promise<string> {
-  const [found] = await sql`
-    select t.oid::regclass::text as name,
-      pg_has_role(relowner, 'usage') as is_owner,
-      exists(
-        select from pg_class c
-        where c.oid in (select t.oid union select relid from pg_partition_tree(t.oid))
-          and c.relkind = 'r' and c.relreplident <> 'f'
-          and pg_get_replica_identity_index(c.oid) is null
-      ) as lacks_identity
-    from pg_class t
-    where t.oid = to_regclass(${table}) and relkind in ('r', 'p')`;
-  const refuse = (reason: string): Error =>
-    misfit(`Cannot read changes of table ${quote(table)}: ${reason}`);
-  if (!found) throw refuse("it does not exist");
-  if (!found.is_owner) {
-    throw refuse('only its owner can publish it. Use "publication" instead');
-  }
-  if (found.lacks_identity) {
-    throw refuse(
-      "it needs a primary key or REPLICA IDENTITY FULL. " +
-        "Without one, PostgreSQL refuses all updates and deletes of a published table",
-    );
-  }
-  return found.name;
+  const plan = await planPublication(sql, options, name, slot !== undefined);
+  if (plan.refusals.length > 0) throw misfit(plan.refusals[0]!);
+  const mayBeUsers = options.slot !== undefined && !options.tables;
+  const getsFailover = offersFailover &&
+    (!slot || slot.hasFailover || !mayBeUsers);
+  return { slot, plan, encoding, offersFailover, getsFailover };
 }
 
 /** Creates what is missing. The publication comes first, because it must be older than the slot. */
 export function prepareSlot(
   options: SourceOptions,
-  slot: string,
+  stage: StageContext,
+  keeper: PublicationKeeper,
   signal: AbortSignal,
-): Promise<{ readonly isNew: boolean; readonly primaryKeys: PrimaryKeys }> {
-  const prepare = async (sql: Sql) => {
-    const { hasSlot, publish } = await inspect(sql, options, slot);
-    const keys = await sql<{ id: number; columns: string[] }[]>`
-      select c.oid::bigint::float8 as id, json_agg(attname) as columns
-      from pg_class c
-      join pg_constraint on conrelid = c.oid and contype = 'p'
-      join pg_attribute on attrelid = c.oid and attnum = any(conkey)
-      group by c.oid`;
-    if (publish) await sql.unsafe(publish);
-    if (!hasSlot) {
-      await sql`select pg_create_logical_replication_slot(${slot}, 'pgoutput')`
-        .catch((error) => {
-          throw error.code !== queryCanceled ? error : misfit(
-            `Cannot create replication slot "${slot}" until the open transactions of the server have ended`,
-          );
-        });
+): Promise<PreparedSlot> {
+  const name = slotOf(options, stage);
+  const prepare = async (sql: Sql): Promise<PreparedSlot> => {
+    const { slot, plan, encoding, getsFailover } = await inspect(
+      sql,
+      options,
+      stage,
+    );
+    // The publication must not change under another reader.
+    if (slot?.readerPid) {
+      throw new ConveyorError(
+        Code.Unavailable,
+        `Cannot use replication slot "${name}": it is active for PID ${slot.readerPid}. ` +
+          'If that is another stage or program, set another "slot"',
+      );
     }
-    const primaryKeys = new Map(keys.map(({ id, columns }) => [id, columns]));
-    return { isNew: !hasSlot, primaryKeys };
+    if (options.slot) await claimSlot(sql, name, stage.pipelineId);
+    await keeper.follow(sql, plan, slot !== undefined);
+    const lsn = slot?.confirmed ?? await createSlot(sql, name, getsFailover);
+    if (!slot) stage.log.info("Replication slot created", { slot: name, lsn });
+    return {
+      isNew: !slot,
+      confirmedLsn: lsnOf(lsn),
+      needsFailover: getsFailover && slot !== undefined && !slot.hasFailover,
+      encoding,
+    };
   };
   return withDatabase(options, (sql) => abortable(prepare(sql), signal), {
-    statement_timeout: `${postgresSetupTimeoutMs * 0.75}`,
+    statement_timeout: `${postgresStatementTimeoutMs}`,
   });
 }
 
 const queryCanceled = "57014";
+
+/** Returns the LSN from which the slot keeps changes. */
+async function createSlot(
+  sql: Sql,
+  name: string,
+  hasFailover: boolean,
+): Promise<string> {
+  const creating = hasFailover
+    ? sql`select lsn::text from pg_create_logical_replication_slot(${name}, 'pgoutput', failover => true)`
+    : sql`select lsn::text from pg_create_logical_replication_slot(${name}, 'pgoutput')`;
+  const [created] = await creating.catch((error) => {
+    throw error.code !== queryCanceled ? error : misfit(
+      `Cannot create replication slot "${name}" until the open transactions of the server have ended`,
+    );
+  });
+  return created!.lsn;
+}
 
 /**
  * Drops the slot if the source named or created it, and returns a warning if the slot stays. Waits
@@ -151,15 +150,19 @@ const queryCanceled = "57014";
  */
 export function removeSlot(
   options: SourceOptions,
-  slot: string,
+  stage: StageName,
 ): Promise<string | undefined> {
+  const slot = slotOf(options, stage);
   return withDatabase(options, async (sql) => {
+    const reason = await otherOwner(sql, slot, stage.pipelineId);
+    if (reason) return `Replication slot "${slot}" stays, because ${reason}`;
     const [found] = await sql`
       select from pg_replication_slots
       where slot_name = ${slot} and database = current_database() and plugin = 'pgoutput'`;
     // A slot cannot have a mark. But a source creates its publication only if there is no slot yet.
     const isMarked = (await publicationNamed(sql, slot))?.isOwn;
     if (found && options.slot !== undefined && !isMarked) {
+      await releaseSlot(sql, slot);
       return `Replication slot "${slot}" stays, because "slot" names it. It keeps all WAL. ` +
         `If nothing needs it, run: select pg_drop_replication_slot('${slot}')`;
     }
@@ -174,5 +177,6 @@ export function removeSlot(
     if (isMarked) {
       await sql.unsafe(`drop publication if exists ${identifier(slot)}`);
     }
+    await releaseSlot(sql, slot);
   });
 }

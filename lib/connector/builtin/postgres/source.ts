@@ -2,11 +2,14 @@
  * Reads the changes of tables from a replication slot. The slot advances only to cursors whose
  * records are settled, so the server keeps every change that the pipeline may still need.
  */
+import { isUtf8 } from "node:buffer";
+import type postgres from "postgres";
 import { abortable } from "../../../base/abortable.ts";
 import { systemClock } from "../../../base/clock.ts";
 import type {
   Reader,
   ReadEvent,
+  ReadRecords,
   ReadStart,
   SourceDriver,
   StageContext,
@@ -14,6 +17,7 @@ import type {
 import { postgresSilenceMs, postgresStatusMs } from "../../limits.ts";
 import { answerOf } from "../../parts/session_writer.ts";
 import { ChangeRecords } from "./change_records.ts";
+import { cursorGap, originOf, type ServerIdentity } from "./cursor_gap.ts";
 import {
   connect,
   disconnect,
@@ -30,9 +34,12 @@ import {
   firstPosition,
   lsnOf,
   type Position,
+  positionAt,
   positionOf,
 } from "./position.ts";
-import { inspect, prepareSlot, removeSlot } from "./slot.ts";
+import { PublicationKeeper } from "./publication_keeper.ts";
+import { prepareSlot, removeSlot } from "./slot.ts";
+import { checkSource } from "./source_check.ts";
 import { slotOf, type SourceOptions } from "./definition.ts";
 import { WalStream } from "./wal_stream.ts";
 
@@ -49,27 +56,39 @@ const replication = {
 
 export const driver: SourceDriver<SourceOptions> = {
   check: async (options, stage) => {
-    await withDatabase(
+    const warnings = await withDatabase(
       options,
-      (sql) => inspect(sql, options, slotOf(options, stage)),
+      (sql) => checkSource(sql, options, stage),
     );
     await withDatabase(options, identify, replication);
-    return [];
+    return warnings;
   },
   open: (options, stage) => new SlotReader(options, stage),
-  remove: (options, stage) => removeSlot(options, slotOf(options, stage)),
+  remove: removeSlot,
 };
+
+interface Prepared {
+  readonly origin: string;
+  /** The positions of the cursor and of the slot. */
+  readonly start: Position;
+  readonly slotStart: Position;
+  /** True if the server does not check that texts are UTF-8. */
+  readonly checksText: boolean;
+}
 
 class SlotReader implements Reader {
   readonly #options: SourceOptions;
   readonly #slot: string;
   readonly #stage: StageContext;
+  readonly #keeper: PublicationKeeper;
+  #lastNotice: string | undefined;
   #latest: { readonly origin: string; readonly wal: WalStream } | undefined;
 
   constructor(options: SourceOptions, stage: StageContext) {
     this.#options = options;
     this.#slot = slotOf(options, stage);
     this.#stage = stage;
+    this.#keeper = new PublicationKeeper(options, this.#slot, stage.log);
   }
 
   async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
@@ -101,52 +120,102 @@ class SlotReader implements Reader {
     socket: ReplicationSocket,
     { cursor, signal }: ReadStart,
   ): AsyncGenerator<ReadEvent> {
+    const { origin, start, slotStart, checksText } = await this.#prepare(
+      sql,
+      cursor,
+      signal,
+    );
+    const slot = this.#slot;
+    const { primaryKeys } = this.#keeper;
+    const changes = new ChangeRecords(this.#stage, origin, start, primaryKeys);
+    const publication = this.#options.publication ?? slot;
+    const command = startCommand(slot, publication, start);
+    signal.throwIfAborted();
+    const wal = new WalStream(socket, command, commitLsnOf(start), this.#warn);
+    // Some versions of the server would move the slot back to an earlier cursor.
+    wal.confirm(commitLsnOf(slotStart));
+    this.#latest = { origin, wal };
+    const ended = new AbortController();
+    const watching = this.#keeper.watch(AbortSignal.any([signal, ended.signal]))
+      .catch((error) => wal.fail(error));
+    try {
+      for (let progressDueMs = 0, count = 0; !signal.aborted;) {
+        await wal.ready(count);
+        if (!wal.read(changes.add)) continue;
+        const records = changes.take();
+        count = records?.batch.count ?? 0;
+        if (records && checksText) this.#checkText(records);
+        if (records) yield records;
+        if (systemClock.monotonicMs() >= progressDueMs) {
+          progressDueMs = systemClock.monotonicMs() + postgresStatusMs;
+          yield changes.progress(slotStart);
+        }
+      }
+    } finally {
+      ended.abort();
+      await watching;
+    }
+  }
+
+  /** Makes the slot and the connection ready, and logs a gap between the cursor and the slot. */
+  async #prepare(
+    sql: Sql,
+    cursor: string | undefined,
+    signal: AbortSignal,
+  ): Promise<Prepared> {
     const options = this.#options;
+    const stage = this.#stage;
     const slot = this.#slot;
     const answer = <T>(work: Promise<T>): Promise<T> =>
       answerOf(serverOf(options), postgresSilenceMs, abortable(work, signal));
 
-    const { database, endLsn } = await answer(identify(sql));
-    const { isNew, primaryKeys } = await prepareSlot(options, slot, signal);
-    if (isNew && cursor?.includes(`:${slot}@`)) {
-      this.#stage.log.error(
-        "Replication slot was missing: changes since the cursor are lost",
-        { slot, cursor },
+    const server = await answer(identify(sql));
+    const prepared = await prepareSlot(options, stage, this.#keeper, signal);
+    const slotStart = positionAt(prepared.confirmedLsn);
+    const gap = cursorGap(cursor, server, slot, prepared);
+    if (gap) {
+      stage.log.error(gap, { slot, cursor, slotLsn: commitLsnText(slotStart) });
+    }
+    if (prepared.needsFailover) {
+      await answer(
+        sql.unsafe(`ALTER_REPLICATION_SLOT ${identifier(slot)} (FAILOVER)`),
       );
     }
-    const origin = `postgres:${database}:${slot}`;
+    // With UTF8, the server would end every stream at the same text that is not UTF-8.
+    const checksText = prepared.encoding === "SQL_ASCII";
+    if (checksText) await answer(sql.unsafe("set client_encoding = SQL_ASCII"));
+    const origin = originOf(server, slot);
     const known = positionOf(origin, cursor);
     // A cursor is beyond the end of the WAL if the server was restored from a copy.
-    const start = known && commitLsnOf(known) <= endLsn
+    const start = known && commitLsnOf(known) <= server.endLsn
       ? known
       : firstPosition();
-    const changes = new ChangeRecords(this.#stage, origin, start, primaryKeys);
-    const command = startCommand(slot, options.publication ?? slot, start);
-    signal.throwIfAborted();
-    const wal = new WalStream(socket, command, commitLsnOf(start));
-    this.#latest = { origin, wal };
-    for (let progressDueMs = 0, count = 0; !signal.aborted;) {
-      await wal.ready(count);
-      if (!wal.read(changes.add)) continue;
-      const records = changes.take();
-      count = records?.batch.count ?? 0;
-      if (records) yield records;
-      if (systemClock.monotonicMs() >= progressDueMs) {
-        progressDueMs = systemClock.monotonicMs() + postgresStatusMs;
-        yield changes.progress();
-      }
-    }
+    return { origin, start, slotStart, checksText };
+  }
+
+  /** PostgreSQL 18 skips the changes of a missing publication, and says so only in a notice. */
+  readonly #warn = ({ message, detail }: postgres.PostgresError): void => {
+    if (message === this.#lastNotice) return;
+    this.#lastNotice = message;
+    this.#stage.log.warn(`PostgreSQL warns: ${message}`, { detail });
+  };
+
+  #checkText({ batch, cursorAfter }: ReadRecords): void {
+    if (isUtf8(batch.payload.written)) return;
+    this.#stage.log.warn(
+      "Changes have text that is not UTF-8: they keep their bytes, and a sink may refuse them",
+      { upToCursor: cursorAfter(batch.count - 1) },
+    );
   }
 }
 
-/** After a failover the same LSN can be another change, so the timeline is part of the name. */
-async function identify(
-  sql: Sql,
-): Promise<{ readonly database: string; readonly endLsn: bigint }> {
+async function identify(sql: Sql): Promise<ServerIdentity> {
   const { systemid, timeline, dbname, xlogpos } =
     (await sql.unsafe("IDENTIFY_SYSTEM"))[0]!;
   return {
-    database: `${systemid}:${timeline}:${dbname}`,
+    systemId: systemid,
+    timeline,
+    database: dbname,
     endLsn: lsnOf(xlogpos),
   };
 }

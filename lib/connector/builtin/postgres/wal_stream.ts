@@ -27,10 +27,18 @@ export type WalVisitor = (view: DataView, at: number) => boolean;
 
 /** A frame starts with its type and its length. */
 const headBytes = 5;
-const frame = { query: 81, data: 100, done: 99, complete: 67, error: 69 };
+const frame = {
+  query: 81,
+  data: 100,
+  done: 99,
+  complete: 67,
+  error: 69,
+  notice: 78,
+};
 
 export class WalStream {
   readonly #socket: ReplicationSocket;
+  readonly #onNotice: (notice: postgres.PostgresError) => void;
   readonly #statusTimer = setInterval(() => this.#tick(), postgresStatusMs);
   readonly #forData = new Wait();
   readonly #forRoom = new Wait();
@@ -47,8 +55,14 @@ export class WalStream {
   #isGathering = false;
 
   /** `command` starts the replication. The stream ends when the socket is closed. */
-  constructor(socket: ReplicationSocket, command: string, startLsn: bigint) {
+  constructor(
+    socket: ReplicationSocket,
+    command: string,
+    startLsn: bigint,
+    onNotice: (notice: postgres.PostgresError) => void,
+  ) {
     this.#socket = socket;
+    this.#onNotice = onNotice;
     this.#confirmedLsn = startLsn;
     socket.takeOver({
       data: (bytes) => this.#receive(bytes),
@@ -90,6 +104,8 @@ export class WalStream {
       else if (type === frame.error) {
         // The server's reason replaces the error of a closed connection.
         this.#end(this.#failure = errorOf(bytes.subarray(start, this.#at)));
+      } else if (type === frame.notice) {
+        this.#onNotice(errorOf(bytes.subarray(start, this.#at)));
       }
     }
     if (!this.#hasFrame) this.#makeRoom();
@@ -99,6 +115,12 @@ export class WalStream {
   /** Lets the server forget the transactions that committed before this LSN. */
   confirm(lsn: bigint): void {
     if (lsn > this.#confirmedLsn) this.#confirmedLsn = lsn;
+  }
+
+  /** Ends the stream. `ready` throws the error when the received frames are read. */
+  fail(error: Error): void {
+    this.#end(error);
+    this.#socket.close();
   }
 
   get #hasFrame(): boolean {
@@ -154,8 +176,9 @@ export class WalStream {
     const wantsAnswer = !this.#isFull;
     if (wantsAnswer) this.#silentMs += postgresStatusMs;
     if (this.#silentMs > postgresSilenceMs) {
-      this.#end(new Error(`it did not answer within ${postgresSilenceMs} ms`));
-      return this.#socket.close();
+      return this.fail(
+        new Error(`it did not answer within ${postgresSilenceMs} ms`),
+      );
     }
     const status = new Uint8Array(34);
     const view = viewOf(status);
@@ -209,8 +232,8 @@ function ended(): Error {
   return new Error("the server ended the replication");
 }
 
-/** Each field of an error is a letter, a text and a zero byte. */
-function errorOf(body: Uint8Array): Error {
+/** Each field of an error or notice is a letter, a text and a zero byte. */
+function errorOf(body: Uint8Array): postgres.PostgresError {
   const fields = new TextDecoder().decode(body).split("\0");
   const field = (letter: string): string =>
     fields.find((text) => text[0] === letter)?.slice(1) ?? "";

@@ -1,0 +1,227 @@
+/**
+ * Compares a publication with the tables that a source must read. The source never publishes a table
+ * whose updates PostgreSQL would then refuse.
+ */
+import { quote } from "../../../base/errors.ts";
+import { postgresWarningsMax } from "../../limits.ts";
+import { identifier, misfit, type Sql } from "./database.ts";
+import type { SourceOptions } from "./definition.ts";
+import {
+  describeTables,
+  publishObstacle,
+  type TableTree,
+  tableWarnings,
+  writeHazard,
+} from "./source_tables.ts";
+
+/**
+ * Marks the publications that a source has created. It changes and drops no others. Routers of
+ * earlier versions compare the whole comment.
+ */
+const ownMark = "Created by a Conveyor pipeline";
+
+export interface Publication {
+  readonly isOwn: boolean;
+  /** The tables that it names. */
+  readonly tables: readonly string[];
+  /** True if it could send stored generated columns, and does not. */
+  readonly omitsGenerated: boolean;
+}
+
+export interface PublicationPlan {
+  /** The statements that make the publication match `tables`. */
+  readonly statements: readonly string[];
+  /** The tables that are published after the statements, and those among them that are new. */
+  readonly tables: readonly string[];
+  readonly added: readonly string[];
+  /** Why tables of `tables` cannot be published. */
+  readonly refusals: readonly string[];
+  /** Why the application cannot update tables that are published already. */
+  readonly hazards: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+export async function publicationNamed(
+  sql: Sql,
+  name: string,
+): Promise<Publication | undefined> {
+  const [publication] = await sql<Publication[]>`
+    select obj_description(p.oid, 'pg_publication') is not distinct from ${ownMark} as "isOwn",
+      to_json(array(
+        select prrelid::regclass::text from pg_publication_rel where prpubid = p.oid
+      )) as tables,
+      to_jsonb(p) ->> 'pubgencols' is not distinct from 'n' as "omitsGenerated"
+    from pg_publication p where pubname = ${name}`;
+  return publication;
+}
+
+/** Changes nothing. Throws FailedPrecondition if the source has no publication that it can use. */
+export async function planPublication(
+  sql: Sql,
+  options: SourceOptions,
+  slot: string,
+  hasSlot: boolean,
+): Promise<PublicationPlan> {
+  const name = options.publication ?? slot;
+  const publication = await publicationNamed(sql, name);
+  const [server] = await sql`
+    select current_setting('server_version_num')::int >= 180000 as sends_generated`;
+  const sendsGenerated: boolean = server!.sends_generated;
+  if (!options.tables) {
+    if (publication) return await usersPlan(sql, name, sendsGenerated);
+    throw misfit(`Cannot read publication ${quote(name)}: it does not exist`);
+  }
+  if (publication ? !publication.isOwn : hasSlot) {
+    throw misfit(
+      `Cannot publish "tables": the slot or publication "${slot}" was not created for them, ` +
+        'or the publication was dropped. Set another "slot", or use "publication"',
+    );
+  }
+  const found = await sql<{ name: string; id: number | null }[]>`
+    select name, to_regclass(name)::oid::bigint::float8 as id
+    from json_array_elements_text(${
+    JSON.stringify(options.tables)
+  }::text::json) name`;
+  const trees = await describeTables(sql, found.flatMap(({ id }) => id ?? []));
+  const named = new Map(found.map(({ name, id }) => [name, trees.get(id!)]));
+  const published = new Set(publication?.tables);
+  const { wanted, ...findings } = chooseTables(
+    named,
+    published,
+    sendsGenerated,
+  );
+  // A table that is missing may have been renamed, and its changes still arrive.
+  const tables = findings.refusals.length > 0
+    ? wanted.union(published)
+    : wanted;
+  return {
+    ...findings,
+    statements: statementsFor(name, publication, tables, sendsGenerated),
+    tables: [...tables],
+    added: [...tables.difference(published)],
+  };
+}
+
+function chooseTables(
+  named: ReadonlyMap<string, TableTree | undefined>,
+  published: ReadonlySet<string>,
+  sendsGenerated: boolean,
+): Pick<PublicationPlan, "refusals" | "hazards" | "warnings"> & {
+  readonly wanted: ReadonlySet<string>;
+} {
+  const wanted = new Set<string>();
+  const refusals: string[] = [];
+  const hazards: string[] = [];
+  const warnings: string[] = [];
+  /** Returns the reason if the table stays out. */
+  const choose = (table: TableTree): string | undefined => {
+    const hazard = hazardOf(table);
+    const reason = publishObstacle(table) ?? hazard;
+    if (reason && !published.has(table.name)) return reason;
+    if (hazard) hazards.push(`Table ${table.name} is published, but ${hazard}`);
+    wanted.add(table.name);
+    warnings.push(...tableWarnings(table, sendsGenerated ? table.stored : []));
+    if (!table.hasRows && !table.hasPrimaryKey) {
+      warnings.push(
+        `Table ${table.name} has no primary key for new partitions to inherit. Give each new partition ` +
+          "a primary key or REPLICA IDENTITY FULL, or PostgreSQL refuses its updates and deletes",
+      );
+    }
+    return undefined;
+  };
+  for (const [name, table] of named) {
+    const reason = table ? choose(table) : "it does not exist";
+    if (!table || reason) {
+      refusals.push(`Cannot read changes of table ${quote(name)}: ${reason}`);
+      continue;
+    }
+    for (const child of table.children) {
+      const reason = choose({ ...child, partitions: [], children: [] });
+      if (!reason) continue;
+      warnings.push(
+        `Changes of ${child.name}, a child table of ${table.name}, are not read: ${reason}`,
+      );
+    }
+  }
+  return { wanted, refusals, hazards, warnings: bounded(warnings) };
+}
+
+function hazardOf(table: TableTree): string | undefined {
+  for (const each of [table, ...table.partitions]) {
+    const hazard = writeHazard(each);
+    if (!hazard) continue;
+    return `${each === table ? "it" : `its partition ${each.name}`} ${hazard}`;
+  }
+  return undefined;
+}
+
+function statementsFor(
+  name: string,
+  publication: Publication | undefined,
+  tables: ReadonlySet<string>,
+  sendsGenerated: boolean,
+): string[] {
+  const target = `publication ${identifier(name)}`;
+  const only = (names: ReadonlySet<string>): string =>
+    Array.from(names, (table) => `only ${table}`).join(", ");
+  // Without it, PostgreSQL 18 refuses updates if the replica identity has a generated column.
+  const generated = "publish_generated_columns = stored";
+  if (!publication) {
+    return [
+      `create ${target} for table ${only(tables)}
+        with (publish_via_partition_root${
+        sendsGenerated ? `, ${generated}` : ""
+      })`,
+      `comment on ${target} is '${ownMark}'`,
+    ];
+  }
+  const published = new Set(publication.tables);
+  const added = tables.difference(published);
+  const dropped = published.difference(tables);
+  return [
+    publication.omitsGenerated && `set (${generated})`,
+    added.size > 0 && `add table ${only(added)}`,
+    dropped.size > 0 && `drop table ${only(dropped)}`,
+  ].flatMap((change) => change ? `alter ${target} ${change}` : []);
+}
+
+/** The source does not change a publication of the user. It only names what is missing there. */
+async function usersPlan(
+  sql: Sql,
+  name: string,
+  sendsGenerated: boolean,
+): Promise<PublicationPlan> {
+  const found = await sql<{ id: number; columns: string[] | null }[]>`
+    select c.oid::bigint::float8 as id, to_jsonb(t) -> 'attnames' as columns
+    from pg_publication_tables t
+    join pg_namespace n on nspname = schemaname
+    join pg_class c on relnamespace = n.oid and relname = tablename
+    where pubname = ${name}`;
+  const trees = await describeTables(sql, found.map(({ id }) => id));
+  const tables = new Set(trees.values().map(({ name }) => name));
+  const warnings = found.flatMap(({ id, columns }) => {
+    const table = trees.get(id);
+    if (!table) return [];
+    return table.children.filter(({ name }) => !tables.has(name)).map((child) =>
+      `Changes of ${child.name}, a child table of ${table.name}, are not read: ` +
+      `add it to publication ${quote(name)}`
+    ).concat(tableWarnings(table, sendsGenerated && columns || []));
+  });
+  if (tables.size === 0) {
+    warnings.push(`Publication ${quote(name)} has no tables: add them to it`);
+  }
+  return {
+    statements: [],
+    tables: [...tables],
+    added: [],
+    refusals: [],
+    hazards: [],
+    warnings: bounded(warnings),
+  };
+}
+
+function bounded(warnings: readonly string[]): readonly string[] {
+  const all = [...new Set(warnings)];
+  const more = all.splice(postgresWarningsMax).length;
+  return more === 0 ? all : [...all, `${more} more warnings about tables`];
+}

@@ -1,0 +1,136 @@
+/**
+ * Keeps the publication of a running source in line with its tables. A publication holds a table by
+ * its id, so it does not follow a migration that replaces the table, and it gets no new child table.
+ * The server sends no change from before a table was added, so each addition is logged as a gap.
+ */
+import { abortable } from "../../../base/abortable.ts";
+import { systemClock } from "../../../base/clock.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
+import type { Log } from "../../../base/log.ts";
+import { pause } from "../../../base/pause.ts";
+import {
+  postgresSetupTimeoutMs,
+  postgresStatementTimeoutMs,
+  postgresTablesCheckMs,
+  postgresTablesCheckShare,
+} from "../../limits.ts";
+import { answerOf } from "../../parts/session_writer.ts";
+import {
+  connect,
+  disconnect,
+  serverFault,
+  serverOf,
+  type Sql,
+} from "./database.ts";
+import type { SourceOptions } from "./definition.ts";
+import { planPublication, type PublicationPlan } from "./publication.ts";
+
+export class PublicationKeeper {
+  /** The columns of each primary key, by the id of its table. New tables appear here. */
+  readonly primaryKeys: Map<number, readonly string[]> = new Map();
+  readonly #options: SourceOptions;
+  readonly #slot: string;
+  readonly #log: Log;
+  /** The findings of the last check, which are not logged again. */
+  #logged: ReadonlySet<string> = new Set();
+  /** The tables of the last check. */
+  #tables: readonly string[] = [];
+
+  constructor(options: SourceOptions, slot: string, log: Log) {
+    this.#options = options;
+    this.#slot = slot;
+    this.#log = log;
+  }
+
+  /** Carries out the plan, and logs what is new in it. */
+  async follow(
+    sql: Sql,
+    plan: PublicationPlan,
+    hasSlot: boolean,
+  ): Promise<void> {
+    const publication = this.#options.publication ?? this.#slot;
+    // The keys come first, because changes of an added table can arrive at once.
+    await this.#loadKeys(sql);
+    if (plan.statements.length > 0) await sql.unsafe(plan.statements.join(";"));
+    if (hasSlot && plan.added.length > 0) {
+      this.#log.error(
+        "Tables were missing from the publication: their changes until now are not read",
+        { publication, tables: plan.added.join(", ") },
+      );
+    }
+    const left = new Set(this.#tables).difference(new Set(plan.tables));
+    if (!this.#options.tables && left.size > 0) {
+      this.#log.warn(
+        "Tables left the publication: if they still exist, their changes are not read",
+        { publication, tables: [...left].join(", ") },
+      );
+    }
+    this.#tables = plan.tables;
+    const faults = [...plan.refusals, ...plan.hazards];
+    const findings = new Set([...faults, ...plan.warnings]);
+    for (const finding of findings.difference(this.#logged)) {
+      this.#log[faults.includes(finding) ? "error" : "warn"](finding);
+    }
+    this.#logged = findings;
+  }
+
+  /** Checks the tables until `signal` aborts. Rejects if the publication is gone. */
+  async watch(signal: AbortSignal): Promise<void> {
+    const options = this.#options;
+    let sql: Sql | undefined;
+    let hasFailed = false;
+    try {
+      for (let tookMs = 0;;) {
+        const shareMs = tookMs / postgresTablesCheckShare;
+        await pause(Math.max(postgresTablesCheckMs, shareMs), signal);
+        if (signal.aborted) return;
+        sql ??= connect(options, {
+          statement_timeout: `${postgresStatementTimeoutMs}`,
+        });
+        const startMs = systemClock.monotonicMs();
+        try {
+          const checking = abortable(this.#check(sql), signal);
+          await answerOf(serverOf(options), postgresSetupTimeoutMs, checking);
+          tookMs = systemClock.monotonicMs() - startMs;
+          hasFailed = false;
+        } catch (error) {
+          if (signal.aborted) return;
+          if (isMisfit(error)) throw error;
+          // The stream may be healthy, as when the server has no free connection.
+          if (!hasFailed) {
+            this.#log.warn("Cannot check the tables of the publication", {
+              reason: serverFault(options, error).message,
+            });
+          }
+          hasFailed = true;
+          await disconnect(sql);
+          sql = undefined;
+        }
+      }
+    } finally {
+      if (sql) await disconnect(sql);
+    }
+  }
+
+  async #check(sql: Sql): Promise<void> {
+    const plan = await planPublication(sql, this.#options, this.#slot, true);
+    await this.follow(sql, plan, true);
+  }
+
+  async #loadKeys(sql: Sql): Promise<void> {
+    const keys = await sql<{ id: number; columns: string[] }[]>`
+      select conrelid::bigint::float8 as id, json_agg(attname) as columns
+      from pg_constraint
+      join pg_class c on c.oid = conrelid
+      join pg_attribute on attrelid = conrelid and attnum = any(conkey)
+      where contype = 'p' and relpersistence = 'p'
+      group by conrelid`;
+    // A dropped table keeps its entry, because its changes may still be unread.
+    for (const { id, columns } of keys) this.primaryKeys.set(id, columns);
+  }
+}
+
+function isMisfit(error: unknown): boolean {
+  return error instanceof ConveyorError &&
+    error.code === Code.FailedPrecondition;
+}

@@ -1,0 +1,95 @@
+/** Finds what `apply` must say about a source: what cannot work, and which changes may not arrive. */
+import { quote } from "../../../base/errors.ts";
+import type { StageName } from "../../contract.ts";
+import { misfit, type Sql } from "./database.ts";
+import { slotOf, type SourceOptions } from "./definition.ts";
+import { inspect, type Inspection } from "./slot.ts";
+
+interface Server {
+  readonly mayCreate: boolean;
+  /** The sessions whose transactions have written and are still open. */
+  readonly writers: readonly number[];
+  readonly hasStandby: boolean;
+  readonly waitsForStandby: boolean;
+  readonly synchronousNames: string;
+}
+
+/** Returns the warnings, or throws FailedPrecondition. Changes nothing. */
+export async function checkSource(
+  sql: Sql,
+  options: SourceOptions,
+  stage: StageName,
+): Promise<string[]> {
+  const name = slotOf(options, stage);
+  const inspection = await inspect(sql, options, stage);
+  const { slot, plan, encoding } = inspection;
+  if (plan.hazards.length > 0) throw misfit(plan.hazards[0]!);
+  const server = (await sql<Server[]>`
+    select has_database_privilege(current_database(), 'create') as "mayCreate",
+      to_json(array(
+        select pid from pg_stat_activity where backend_xid is not null
+        order by age(backend_xid) desc limit 3
+      )) as writers,
+      exists(
+        select from pg_stat_replication join pg_stat_activity using (pid) where datid is null
+      ) as "hasStandby",
+      coalesce(current_setting('synchronized_standby_slots', true), '') <> '' as "waitsForStandby",
+      current_setting('synchronous_standby_names') as "synchronousNames"`)[0]!;
+  if (
+    !server.mayCreate &&
+    plan.statements.some((each) => each.startsWith("create"))
+  ) {
+    throw misfit(
+      'Cannot publish "tables": the user lacks CREATE on the database. Grant it, or use "publication"',
+    );
+  }
+  return [
+    !slot?.confirmed && notKeptYet(name, server),
+    slot && plan.added.length > 0 &&
+    `Changes of ${plan.added.join(", ")} are not kept yet. ` +
+      `They are kept when the source has started and has added the tables to publication "${name}"`,
+    ...plan.warnings,
+    server.hasStandby && failoverWarning(name, inspection, server),
+    /\*|\bconveyor\b/i.test(server.synchronousNames) &&
+    `synchronous_standby_names is ${quote(server.synchronousNames)}, ` +
+      "which matches the source, so the application's commits can wait for the pipeline. " +
+      "List the standbys by name there",
+    encodingWarning(encoding),
+  ].filter((each) => typeof each === "string");
+}
+
+function notKeptYet(slot: string, { writers }: Server): string {
+  const wait = writers.length === 0
+    ? ""
+    : `, after the open transactions have ended (PID ${writers.join(", ")})`;
+  return `Changes are not kept yet. The source creates replication slot "${slot}" when it starts${wait}. ` +
+    'Then the router logs "Replication slot created"';
+}
+
+/** The encodings in which each valid text has a form in UTF-8. */
+const convertible = /^(UTF8|LATIN(?!3)\d+|ISO_8859_5|KOI8[RU]|WIN866|WIN1256)$/;
+
+function encodingWarning(encoding: string): string | undefined {
+  if (convertible.test(encoding)) return undefined;
+  return `The database has the encoding ${encoding}, so a text may have no form in UTF-8. ` +
+    (encoding === "SQL_ASCII"
+      ? "Such a text arrives with its bytes unchanged, and a sink may refuse the record"
+      : "The server then stops the source at that change, until pg_replication_slot_advance skips it");
+}
+
+function failoverWarning(
+  slot: string,
+  { offersFailover, getsFailover }: Inspection,
+  { waitsForStandby }: Server,
+): string | undefined {
+  if (getsFailover) {
+    return waitsForStandby
+      ? undefined
+      : "A failover to the standby can lose changes. Set synchronized_standby_slots on the " +
+        "primary, and sync_replication_slots on the standby";
+  }
+  return `A failover to the standby loses replication slot "${slot}" and its unread changes. ` +
+    (offersFailover
+      ? "Create the slot with failover => true"
+      : "A primary of PostgreSQL 17 or later can copy the slot to its standbys");
+}
