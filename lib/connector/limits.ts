@@ -169,6 +169,10 @@ export const filePollMs = 250;
 export const pollMsPerFile = 0.5;
 /** Time without a change after which a rotated or deleted file is closed. */
 export const fileQuietMs = 30_000;
+/** Time without a change after which a last row without a line end counts as complete. */
+export const lastRowQuietMs = 60_000;
+/** The same without `follow`, for a file that the source has not seen grow. Later files wait. */
+export const lastRowOnceQuietMs = 5_000;
 /** Bytes at the start of a file, and of the last line read, that show whether it was overwritten. */
 export const fileCheckBytes = 1_024;
 /** Timeout of a request to a server, if the stage's timeout does not apply. */

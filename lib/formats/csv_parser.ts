@@ -2,6 +2,9 @@
  * Reads CSV (RFC 4180) as JSON objects whose values are texts. If a row with several lines is
  * malformed, only its first line is unreadable, and the others are read again. So a stray quote does
  * not swallow the rows after it.
+ *
+ * Spreadsheets quote the fields of TSV as in CSV, but most exports do not quote at all. So if the
+ * quotes of a TSV line make no row, they are ordinary characters.
  */
 import { quote } from "../base/errors.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
@@ -9,7 +12,7 @@ import { type RowForm, writeUsualRow } from "./csv_row.ts";
 import type { ReadOptions } from "./format.ts";
 import { csvNameCharsMax, csvRowLinesMax, lineBytesMax } from "./limits.ts";
 import type { Line, LineParser, Refuse } from "./line.ts";
-import type { RowOutput } from "./row.ts";
+import type { Position, RowOutput } from "./row.ts";
 import { trimmedStart } from "./white_space.ts";
 
 const openQuote = "has a quote that is not closed";
@@ -17,7 +20,12 @@ const openQuote = "has a quote that is not closed";
 export class CsvParser implements LineParser {
   readonly #out: RowOutput;
   readonly #refuseLine: Refuse;
+  readonly #isTsv: boolean;
+  readonly #fromByte: number;
   #delimiter: string | undefined;
+  /** True until the first row, if the header shows no delimiter. It may then be a title. */
+  #mayHaveTitle = false;
+  #isDelimiterGuessed = false;
   /** True if the header has a space after each delimiter. Then such spaces are no part of a value. */
   #isSpaced = false;
   #names: readonly string[] | undefined;
@@ -32,17 +40,25 @@ export class CsvParser implements LineParser {
   #quoted: string | undefined;
 
   constructor(
+    format: "csv" | "tsv",
     out: RowOutput,
     refuse: Refuse,
     { delimiter, columns }: ReadOptions,
+    from: Position,
   ) {
     this.#out = out;
     this.#refuseLine = refuse;
-    this.#delimiter = delimiter ?? (columns && ",");
+    this.#isTsv = format === "tsv";
+    this.#fromByte = from.byte;
+    this.#delimiter = delimiter ?? (this.#isTsv ? "\t" : columns && ",");
     if (columns) this.#setNames(columns);
   }
 
   get needsHeader(): boolean {
+    return this.#lacksHeader || this.#mayHaveTitle;
+  }
+
+  get #lacksHeader(): boolean {
     return this.#names === undefined && this.#headerFault === undefined;
   }
 
@@ -56,6 +72,9 @@ export class CsvParser implements LineParser {
     }
     const lines = this.#lines;
     lines.push(line);
+    if (lines.length === 2 && lines.every((it) => this.#isPlainRow(it))) {
+      return this.#refuse(openQuote);
+    }
     const fault = this.#headerFault ?? this.#split(line) ??
       (this.#quoted === undefined ? this.#endRow(line) : undefined);
     if (fault !== undefined) this.#refuse(fault);
@@ -68,13 +87,37 @@ export class CsvParser implements LineParser {
 
   /** Skips blank lines, and the line in which Excel names the delimiter. */
   #skips(line: Line): boolean {
+    if (this.#mayHaveTitle && this.#skipsAfterTitle(line)) return true;
     if (line.fault !== undefined) return false;
     const { view, start, end } = line.text;
-    if (!this.needsHeader) return trimmedStart(view, start, end) === end;
+    if (!this.#lacksHeader) return trimmedStart(view, start, end) === end;
     const text = line.toString();
     const named = /^sep=(.)$/i.exec(text)?.[1];
     this.#delimiter ??= named;
     return named !== undefined || /^[\s,;]*$/.test(text);
+  }
+
+  /** Checks the line after a header with one name. Returns true if it is blank, or was read before. */
+  #skipsAfterTitle(line: Line): boolean {
+    const text = line.toString();
+    if (text.trim() === "") return true;
+    this.#mayHaveTitle = false;
+    const delimiter = delimiterOf(text);
+    // Prose has a space after a semicolon.
+    if (delimiter !== "," && !text.includes(`${delimiter} `)) {
+      this.#form = undefined;
+      this.#headerFault = `is in a table with the delimiter ${
+        quote(delimiter)
+      }, which is not ${headerHint(this.#names!)}, and otherwise "delimiter"`;
+    }
+    return line.byte <= this.#fromByte;
+  }
+
+  /** True if a line of TSV has a field for each of several names, without regard to quotes. */
+  #isPlainRow(line: Line): boolean {
+    const count = this.#names?.length ?? 0;
+    return this.#isTsv && count > 1 &&
+      line.toString().split(this.#delimiter!).length === count;
   }
 
   /** Returns false if the line must be read as a text. */
@@ -132,6 +175,7 @@ export class CsvParser implements LineParser {
   }
 
   #fieldEnd(text: string, from: number): number {
+    this.#isDelimiterGuessed ||= this.#delimiter === undefined;
     this.#delimiter ??= delimiterOf(text.slice(from));
     const end = text.indexOf(this.#delimiter, from);
     return end < 0 ? text.length : end;
@@ -150,6 +194,8 @@ export class CsvParser implements LineParser {
     if (fields.some(({ length }) => length > csvNameCharsMax)) {
       return `has a name with more than ${csvNameCharsMax} characters`;
     }
+    this.#mayHaveTitle = fields.length === 1 && this.#isDelimiterGuessed &&
+      !/^[a-z]\w*$/.test(fields[0]!);
     this.#isSpaced = fields.length > 1 &&
       fields.slice(1).every((name) => name.startsWith(" "));
     this.#setNames(fields.map((name) => name.trim()));
@@ -206,10 +252,26 @@ export class CsvParser implements LineParser {
 
   #refuse(fault: string): void {
     const [first, ...others] = this.#lines;
-    if (this.needsHeader) this.#headerFault = `follows a header that ${fault}`;
-    this.#refuseLine(first!, fault);
+    const left = this.#isTsv && this.#headerFault === undefined
+      ? this.#addWithoutQuoting(first!)
+      : fault;
+    if (left !== undefined) {
+      if (this.#lacksHeader) {
+        this.#headerFault = `follows a header that ${left}`;
+      }
+      this.#refuseLine(first!, left);
+    }
     this.#clear();
-    for (const line of others) this.add(line);
+    for (const line of others) {
+      if (line.byte > this.#fromByte || this.needsHeader) this.add(line);
+    }
+  }
+
+  /** Returns a fault. */
+  #addWithoutQuoting(line: Line): string | undefined {
+    this.#lines = [line];
+    this.#fields = line.toString().split(this.#delimiter!);
+    return this.#endRow(line);
   }
 
   #clear(): void {

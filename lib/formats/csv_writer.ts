@@ -1,4 +1,4 @@
-/** Writes JSON objects as rows of CSV. A value that needs no change is copied as bytes. */
+/** Writes JSON objects as rows of CSV or TSV. A value that needs no change is copied as bytes. */
 import { cachedText } from "../../proto/text_cache.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import type { BatchView } from "../data/batch_view.ts";
@@ -28,13 +28,19 @@ const needsQuotes = 1;
 const needsParsing = 2;
 
 export class CsvWriter {
-  readonly #options: WriteOptions;
+  readonly #options: WriteOptions & { readonly delimiter: string };
+  readonly #special: RegExp;
   readonly #byName: ReadonlyMap<string, Column>;
   readonly #columns: readonly Column[];
   readonly #needs: Uint8Array = new Uint8Array(256);
 
-  constructor(options: WriteOptions) {
-    this.#options = options;
+  constructor(format: "csv" | "tsv", given: WriteOptions) {
+    const options = this.#options = {
+      ...given,
+      delimiter: given.delimiter ?? (format === "csv" ? "," : "\t"),
+    };
+    // A spreadsheet may split CSV at another delimiter than ours, so all usual ones are quoted.
+    this.#special = format === "csv" ? /[",;\t\r\n]/ : /["\t\r\n]/;
     this.#byName = new Map(options.columns!.map((name) => [name, {
       member: -1,
       nested: name.includes(".") ? fieldNamed(`json.${name}`) : undefined,
@@ -43,7 +49,7 @@ export class CsvWriter {
     const needs = this.#needs;
     const delimiter = new TextEncoder().encode(options.delimiter);
     needs[delimiter[0]!] = delimiter.length > 1 ? needsParsing : needsQuotes;
-    needs[0x2c] = needs[0x3b] = needsQuotes;
+    if (format === "csv") needs[0x2c] = needs[0x3b] = needsQuotes;
     needs[0x5c] = needsParsing;
   }
 
@@ -130,8 +136,7 @@ export class CsvWriter {
     const options = this.#options;
     let text = fieldText(value) ?? "";
     if (options.escape_formulas && formula.test(text)) text = `'${text}`;
-    // A spreadsheet may split at another delimiter than ours, so all usual ones are quoted.
-    return /[",;\t\r\n]/.test(text) || text.includes(options.delimiter)
+    return this.#special.test(text) || text.includes(options.delimiter)
       ? `"${text.replaceAll('"', '""')}"`
       : text;
   }

@@ -1,7 +1,11 @@
 /** The formats of files, objects and requests, with their names and their options. */
 
-export const formats = ["jsonl", "csv", "text"] as const;
+export const formats = ["jsonl", "csv", "tsv", "text"] as const;
 export type Format = typeof formats[number];
+
+/** `json` is only read, because a sink cannot append to a document. */
+export const readFormats = ["json", ...formats] as const;
+export type ReadFormat = typeof readFormats[number];
 
 export interface ReadOptions {
   /** A byte order mark overrides it. @default UTF-8 or UTF-16, by the first bytes */
@@ -11,12 +15,15 @@ export interface ReadOptions {
   readonly delimiter?: string | undefined;
   /** For CSV without a header. */
   readonly columns?: readonly string[] | undefined;
+  /** For JSON: the names that lead to the array of records, with dots between them. */
+  readonly records_at?: string | undefined;
 }
 
-/** All options but `encoding` are for CSV, which needs `columns`. */
+/** All options but `encoding` are for CSV and TSV, which need `columns`. */
 export interface WriteOptions {
   readonly encoding: "utf-8" | "utf-8-bom";
-  readonly delimiter: string;
+  /** @default a comma, or a tab for TSV */
+  readonly delimiter?: string | undefined;
   readonly columns?: readonly string[] | undefined;
   readonly escape_formulas: boolean;
 }
@@ -30,6 +37,7 @@ export class DamagedFile extends Error {}
 export const mediaTypes: Readonly<Record<Format, string>> = {
   jsonl: "application/x-ndjson",
   csv: "text/csv",
+  tsv: "text/tab-separated-values",
   text: "text/plain",
 };
 
@@ -41,12 +49,21 @@ export function isEncoding(label: string): boolean {
   }
 }
 
+export function isMemberPath(path: string): boolean {
+  return !path.split(".").includes("");
+}
+
 /** The format that a file's name stands for. `a.csv.1` and `a.csv.gz` are CSV too. */
-export function formatOfName(name: string): Format {
-  if (/\.[ct]sv([.-][\d_-]+)?(\.gz)?$/i.test(name)) return "csv";
-  return /\.(jsonl?|ndjson)([.-][\d_-]+)?(\.gz)?$/i.test(name)
-    ? "jsonl"
-    : "text";
+export function formatOfName(name: string): ReadFormat {
+  const extension = /\.([a-z]+)([.-][\d_-]+)?$/
+    .exec(name.toLowerCase().replace(/\.gz$/, ""))?.[1];
+  if (extension === "ndjson") return "jsonl";
+  return readFormats.find((format) => format === extension) ?? "text";
+}
+
+/** True for the formats whose rows have columns. */
+export function isTable(format: string): boolean {
+  return format === "csv" || format === "tsv";
 }
 
 export function extensionOf(format: Format, gzip: boolean): string {

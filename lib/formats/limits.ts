@@ -3,7 +3,7 @@
  * the limit.
  */
 
-/** Bytes of a line or a CSV row. A longer one becomes an unreadable record with its first bytes. */
+/** Bytes of a line, a CSV row or a JSON record. A longer one is unreadable, and is cut. */
 export const lineBytesMax = 8 * 1024 * 1024;
 /** Lines of a CSV row. If a quote is still open then, the first line is unreadable. */
 export const csvRowLinesMax = 1_000;
@@ -14,3 +14,9 @@ export const readChunkBytes = 64 * 1024;
 /** Rows, and bytes of their payloads, that are passed on together. More go into the next batch. */
 export const outputRows = 2_000;
 export const outputBytes = 512 * 1024;
+/** Levels of brackets in the format `json`. A deeper value ends like one with broken syntax. */
+export const jsonDepthMax = 100_000;
+/** Code units of a name that are compared with `records_at`. A longer name does not match. */
+export const jsonNameUnitsMax = 1_024;
+/** Bytes at the start of a file that show whether it is binary. Later bytes cost only their row. */
+export const binarySampleBytes = 1_024;

@@ -4,6 +4,7 @@
  */
 import { Buffer, isUtf8 } from "node:buffer";
 import { ByteWriter, viewOf } from "../data/byte_writer.ts";
+import { encodingOf } from "./encoding.ts";
 import { lineBytesMax } from "./limits.ts";
 import { bytesIn, Line } from "./line.ts";
 import type { ByteRange, Position } from "./row.ts";
@@ -38,6 +39,10 @@ export class LineSplitter {
 
   get lineCount(): number {
     return this.#line.line;
+  }
+
+  get lastEnding(): string {
+    return this.#line.ending;
   }
 
   get hasUnfinishedLine(): boolean {
@@ -223,15 +228,4 @@ function unitAt(
   isLittle: boolean,
 ): number {
   return width === 1 ? view.getUint8(at) : view.getUint16(at, isLittle);
-}
-
-function encodingOf(bytes: Uint8Array, label: string | undefined): string {
-  const [first, second] = bytes;
-  if (first === 0xff && second === 0xfe) return "utf-16le";
-  if (first === 0xfe && second === 0xff) return "utf-16be";
-  if (first === 0xef && second === 0xbb) return "utf-8";
-  if (label !== undefined) return label;
-  // UTF-16 without a mark is often valid UTF-8, so it would be misread without an error.
-  if (first && second === 0) return "utf-16le";
-  return first === 0 && second ? "utf-16be" : "utf-8";
 }

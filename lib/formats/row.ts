@@ -33,3 +33,17 @@ export interface RowOutput {
   readonly isFull: boolean;
   endRow(end: RowEnd, fault?: string): void;
 }
+
+/** The reader of one format. `RowReader` describes the members. */
+export interface FormatReader {
+  readonly nextByte: number;
+  readonly hasUnfinishedRow: boolean;
+  push(bytes: Uint8Array): void;
+  finish(): void;
+}
+
+/** The position at which a reader begins. */
+export interface Start extends Position {
+  /** True if the row before it was taken without a line end. */
+  readonly isInLine?: boolean;
+}

@@ -1,58 +1,51 @@
-/**
- * Reads the rows of one file, object or request. To continue in the middle, it first reads the start
- * again, which has the byte order mark and the header.
- */
-import { syntaxFault } from "../data/json_reader.ts";
-import { scanJson } from "../data/json_scan.ts";
-import { CsvParser } from "./csv_parser.ts";
-import type { Format, ReadOptions } from "./format.ts";
+/** Reads the rows of one file, object or request, from its start or from a position in it. */
+import { binaryFault } from "./encoding.ts";
+import { DamagedFile, type ReadFormat, type ReadOptions } from "./format.ts";
+import { JsonRows } from "./json_rows.ts";
 import { readChunkBytes } from "./limits.ts";
-import type { Line, LineParser, Refuse } from "./line.ts";
-import { LineSplitter } from "./line_splitter.ts";
-import { beginning, type Position, type RowOutput } from "./row.ts";
-import { trimmedEnd, trimmedStart } from "./white_space.ts";
+import { LineRows } from "./line_rows.ts";
+import {
+  beginning,
+  type FormatReader,
+  type RowOutput,
+  type Start,
+} from "./row.ts";
 
 export class RowReader {
-  readonly #splitter: LineSplitter;
-  readonly #parser: LineParser;
-  readonly #from: Position;
+  readonly #rows: FormatReader;
+  readonly #encoding: string | undefined;
 
+  /** With `records_at`, any input is read as `json`. */
   constructor(
-    format: Format,
+    format: ReadFormat,
     options: ReadOptions,
     out: RowOutput,
-    from: Position = beginning,
+    from: Start = beginning,
   ) {
-    const refuse: Refuse = (line, fault) => {
-      // An unreadable header was passed on before.
-      if (line.byte <= from.byte) return;
-      out.payload.range(line.raw.view, line.raw.start, line.raw.end);
-      out.endRow(line, `line ${line.line} ${fault}`);
-    };
-    const parser = this.#parser = parsers[format](out, refuse, options);
-    this.#splitter = new LineSplitter(options.encoding, (line) => {
-      const isNeeded = line.byte > from.byte || parser.needsHeader;
-      if (isNeeded && line.line > options.skip_lines) parser.add(line);
-      return !out.isFull;
-    });
-    this.#from = from;
+    this.#rows = format === "json" || options.records_at !== undefined
+      ? new JsonRows(options, out, from)
+      : new LineRows(format, options, out, from);
+    this.#encoding = options.encoding;
   }
 
   /** The position of the byte that `push` expects next. It never goes back. */
   get nextByte(): number {
-    return this.#splitter.nextByte;
+    return this.#rows.nextByte;
   }
 
   get hasUnfinishedRow(): boolean {
-    return this.#splitter.hasUnfinishedLine || !!this.#parser.hasUnfinishedRow;
+    return this.#rows.hasUnfinishedRow;
+  }
+
+  /** Throws DamagedFile if these first bytes are those of a binary file. */
+  requireText(start: Uint8Array): void {
+    const fault = binaryFault(start, this.#encoding);
+    if (fault !== undefined) throw new DamagedFile(fault);
   }
 
   /** Reads some of the bytes: `nextByte` says how many. The caller may then reuse their memory. */
   push(bytes: Uint8Array): void {
-    const splitter = this.#splitter;
-    splitter.push(bytes.subarray(0, readChunkBytes), false);
-    const knowsForm = splitter.lineCount > 0 && !this.#parser.needsHeader;
-    if (knowsForm && this.nextByte < this.#from.byte) splitter.jump(this.#from);
+    this.#rows.push(bytes.subarray(0, readChunkBytes));
   }
 
   /** Reads a chunk whose first byte has the position `start`. At each step, the output may be full. */
@@ -62,39 +55,8 @@ export class RowReader {
     }
   }
 
-  /** Ends the rows that wait for a line end or a closing quote. */
+  /** Ends the rows that wait for a line end, a closing quote or a closing bracket. */
   finish(): void {
-    this.#splitter.push(new Uint8Array(0), true);
-    this.#parser.finish?.();
+    this.#rows.finish();
   }
-}
-
-const parsers: Record<
-  Format,
-  (out: RowOutput, refuse: Refuse, options: ReadOptions) => LineParser
-> = {
-  csv: (out, refuse, options) => new CsvParser(out, refuse, options),
-  jsonl: (out, refuse) => ({ add: (line) => addJson(line, out, refuse) }),
-  text: (out, refuse) => ({ add: (line) => addText(line, out, refuse) }),
-};
-
-function addText(line: Line, out: RowOutput, refuse: Refuse): void {
-  const { text, fault } = line;
-  if (fault !== undefined) return refuse(line, fault);
-  out.payload.range(text.view, text.start, text.end);
-  out.endRow(line);
-}
-
-function addJson(line: Line, out: RowOutput, refuse: Refuse): void {
-  const { text, fault } = line;
-  if (fault !== undefined) return refuse(line, fault);
-  const start = trimmedStart(text.view, text.start, text.end);
-  const end = trimmedEnd(text.view, start, text.end);
-  if (start === end) return;
-  if (scanJson(text.view, start, end) === 0) {
-    const reason = syntaxFault(line.toString().trim());
-    return refuse(line, `is not JSON: ${reason}`.toWellFormed());
-  }
-  out.payload.range(text.view, start, end);
-  out.endRow(line);
 }

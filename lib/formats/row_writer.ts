@@ -1,4 +1,4 @@
-/** Writes records as JSON lines, CSV or text. A record that does not fit throws InvalidArgument. */
+/** Writes records as JSON lines, CSV, TSV or text. A record that does not fit throws InvalidArgument. */
 import { Code, ConveyorError, quote } from "../base/errors.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
@@ -22,8 +22,9 @@ export function rowWriter(format: Format, options: WriteOptions): RowWriter {
       return { head: head.written, row: textLine };
     case "jsonl":
       return { head: head.written, row: jsonLine };
-    case "csv": {
-      const csv = new CsvWriter(options);
+    case "csv":
+    case "tsv": {
+      const csv = new CsvWriter(format, options);
       const members = new JsonParts();
       return {
         head: head.text(csv.header).written,

@@ -9,6 +9,7 @@ export type ReadAt = (byte: number) => Uint8Array | Promise<Uint8Array>;
 /**
  * Reads in steps. After each step the caller can take rows from the reader's output, and it must if
  * the output is full. Positions in a compressed file count the decompressed bytes.
+ * Throws DamagedFile for damaged gzip data, and for a binary file.
  */
 export async function* readWholeFile(
   reader: RowReader,
@@ -20,10 +21,12 @@ export async function* readWholeFile(
   if (isGzip(bytes)) {
     let start = 0;
     for await (const chunk of gunzipped(chunksFrom(bytes, readAt))) {
+      if (start === 0) reader.requireText(chunk);
       yield* reader.steps(chunk, start);
       start += chunk.length;
     }
   } else {
+    reader.requireText(bytes);
     for (; bytes.length > 0; bytes = await readAt(reader.nextByte)) {
       yield* reader.steps(bytes, reader.nextByte);
     }

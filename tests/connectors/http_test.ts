@@ -213,6 +213,13 @@ Deno.test("http source needs its token and signature, and keeps only named heade
   }]);
 });
 
+Deno.test("http source makes records of the array at records_at", async () => {
+  await using source = await webhook({ records_at: "events" });
+  assertMatch(await post(source.url, '{"events":[{"n":1},2]}'), /^200/);
+  assertMatch(await post(source.url, "{}"), /^400 .*records_at/);
+  assertEquals(source.payloads(), ['{"n":1}', "2"]);
+});
+
 Deno.test("http source tells the sender whether to send again", async () => {
   await using source = await webhook({}, ([record]) => {
     const code = Number(textOf(record!.payload));

@@ -9,8 +9,8 @@ import { seededRandom } from "../../lib/base/random.ts";
 import { ByteWriter } from "../../lib/data/byte_writer.ts";
 import {
   DamagedFile,
-  type Format,
-  formats,
+  type ReadFormat,
+  readFormats,
   type WriteOptions,
 } from "../../lib/formats/format.ts";
 import { outputRows } from "../../lib/formats/limits.ts";
@@ -30,7 +30,19 @@ interface Sample {
 const lines = ["plain", "", " é 語 😀 ", '"a",b;\t\\', "\0\u2028", "=007"];
 const texts = [...lines, "a\r\n\nb\r"];
 
-const samples: Record<Format, Sample> = {
+const samples: Record<ReadFormat, Sample> = {
+  json: {
+    payloads: [
+      ...texts.map((text) => JSON.stringify({ text, in: [{ "]}": [] }] })),
+      '[12345678901234567890,1.10,-0,1e999,"\\ud800"]',
+    ],
+  },
+  tsv: {
+    payloads: texts.map((text, n) =>
+      JSON.stringify({ n: `${n}`, 'é,"': text })
+    ),
+    options: { columns: ["n", 'é,"'] },
+  },
   text: { payloads: lines },
   jsonl: {
     payloads: [
@@ -48,13 +60,18 @@ const samples: Record<Format, Sample> = {
 };
 
 function written(
-  format: Format,
+  format: ReadFormat,
   payloads: readonly string[],
   given: Partial<WriteOptions> = {},
 ): Uint8Array {
+  // No sink writes `json`.
+  if (format === "json") {
+    const mark = given.encoding === "utf-8-bom" ? "\ufeff" : "";
+    const indented = payloads.map((text) => text.replace(/^./, "$&\n  "));
+    return Buffer.from(`${mark}[\n ${indented.join(",\r\n ")}\n]\n`);
+  }
   const { head, row } = rowWriter(format, {
     encoding: "utf-8",
-    delimiter: ",",
     escape_formulas: false,
     ...samples[format].options,
     ...given,
@@ -69,7 +86,7 @@ function written(
 
 /** Yields the rows of each step. The first byte arrives alone. */
 async function* stepsOf(
-  format: Format,
+  format: ReadFormat,
   bytes: Uint8Array,
   after?: Row,
 ): AsyncGenerator<readonly Row[]> {
@@ -89,10 +106,10 @@ class FullList extends RowList {
 }
 
 Deno.test("formats: each format is in the acceptance suite", () => {
-  assertEquals(Object.keys(samples).sort(), formats.toSorted());
+  assertEquals(Object.keys(samples).sort(), readFormats.toSorted());
 });
 
-for (const format of formats) {
+for (const format of readFormats) {
   const { payloads } = samples[format];
   const bytes = written(format, payloads);
   const all = rowsOf(format, bytes);
@@ -141,6 +158,20 @@ for (const format of formats) {
     }
   });
 
+  Deno.test(`format ${format} refuses a binary file, also in gzip`, async () => {
+    const random = seededRandom(1);
+    const noise = Uint8Array.from({ length: 2_000 }, () => random() * 256);
+    for (const input of [noise, Buffer.from("PK\x03\x04a\nb\n")]) {
+      for (const file of [input, gzipSync(input)]) {
+        await assertRejects(
+          () => stepsOf(format, file).next(),
+          DamagedFile,
+          "it is a binary file",
+        );
+      }
+    }
+  });
+
   Deno.test(`format ${format} reads a large input in bounded steps`, async () => {
     const many = Array(outputRows / 2).fill(payloads).flat();
     const steps = await Array.fromAsync(stepsOf(format, written(format, many)));
@@ -149,7 +180,7 @@ for (const format of formats) {
   });
 
   Deno.test(`format ${format} reads damaged input alike in any chunks, and from any row on`, () => {
-    const pieces = [...'1é\u0a0d😀,," \n\n\r'];
+    const pieces = [...'1é\u0a0d😀,," \n\n\r\t{}[]'];
     for (let seed = 0; seed < 100; seed++) {
       const random = seededRandom(seed);
       const below = (end: number): number => Math.floor(random() * end);

@@ -1,7 +1,9 @@
-/** The options of connectors that read or write JSON lines, CSV and text. */
+/** The options of connectors that read or write JSON, CSV, TSV and text. */
 import {
-  formats,
   isEncoding,
+  isMemberPath,
+  isTable,
+  readFormats,
   type WriteOptions,
 } from "../../formats/format.ts";
 import { choice, flag, integer, list, optional, text } from "../option.ts";
@@ -12,7 +14,7 @@ const delimiter = text(
 );
 
 export const readFields = {
-  format: optional(choice(...formats), "The format of the files.", {
+  format: optional(choice(...readFormats), "The format of the files.", {
     unset: "by the name",
   }),
   encoding: optional(
@@ -30,12 +32,23 @@ export const readFields = {
   ),
   delimiter: optional(
     delimiter,
-    "Comma, semicolon, tab, bar and Excel's `sep=` are detected. With `columns` the default is a comma.",
+    "Comma, semicolon, tab, bar and Excel's `sep=` are detected. With `columns` the default is a comma. `tsv` has tabs.",
     { unset: "by the header" },
   ),
-  columns: optional(list(text()), "The names, for CSV without a header.", {
-    unset: "the header",
-  }),
+  columns: optional(
+    list(text()),
+    "The names, for CSV or TSV without a header.",
+    {
+      unset: "the header",
+    },
+  ),
+  records_at: optional(
+    text(
+      'must be names with dots between them, such as "data.items"',
+      isMemberPath,
+    ),
+    "The array of records inside a JSON document, such as `data.items`. The format is then `json`.",
+  ),
   record_type: optional(text(), "The type of all records.", {
     unset: "empty",
     readAs: "",
@@ -49,11 +62,11 @@ export const writeFields = {
     { default: "utf-8" },
   ),
   delimiter: optional(delimiter, "The character between CSV fields.", {
-    default: ",",
+    unset: "`,`, or a tab for `tsv`",
   }),
   columns: optional(
     list(text()),
-    "Required for `csv`: the fields of the payload, such as `[id, customer.name]`.",
+    "Required for `csv` and `tsv`: the fields of the payload, such as `[id, customer.name]`.",
   ),
   escape_formulas: optional(
     flag,
@@ -65,8 +78,8 @@ export const writeFields = {
 export function columnsConflict(
   { format, columns }: WriteOptions & { readonly format: string },
 ): string | undefined {
-  if ((format === "csv") === (columns !== undefined)) return undefined;
-  return format === "csv"
-    ? 'needs "columns" for the format csv'
-    : `has "columns", which need the format csv, found "${format}"`;
+  if (isTable(format) === (columns !== undefined)) return undefined;
+  return isTable(format)
+    ? `needs "columns" for the format ${format}`
+    : `has "columns", which need the format csv or tsv, found "${format}"`;
 }

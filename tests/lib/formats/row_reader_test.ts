@@ -99,3 +99,37 @@ Deno.test("RowReader reads CSV alike as bytes and as text", () => {
     assertEquals(asBytes, asText, `SEED ${seed}`);
   }
 });
+
+Deno.test("RowReader reads TSV with quoted fields, and with quotes as ordinary characters", () => {
+  const rows = [
+    ['"Crocodile" Dundee\t1', '"Crocodile" Dundee', "1"],
+    ['"Weird Al\t2', '"Weird Al', "2"],
+    ['3\t12"', "3", '12"'],
+    ['"a ""b""\tc"\t"two\nlines"', 'a "b"\tc', "two\nlines"],
+    ['x,y\t"open', "x,y", '"open'],
+  ];
+  assertEquals(
+    read("tsv", `a\tb\n${rows.map(([line]) => line).join("\n")}`),
+    rows.map(([, a, b]) => JSON.stringify({ a, b })),
+  );
+  assertEquals(read("tsv", "a,b\n1,2\n"), ['{"a,b":"1,2"}']);
+});
+
+Deno.test("RowReader does not read the table below a title as one column", () => {
+  for (const format of ["csv", "tsv"] as const) {
+    const rows = read(format, "# Export\n\na\tb\n1\t2\n");
+    assertEquals(rows.map((row) => /^line.*skip_lines/.test(row)), [
+      true,
+      true,
+    ]);
+  }
+  assertMatch(read("csv", "Report\na;b\n")[0]!, /delimiter ";".*skip_lines/);
+  assertEquals(read("csv", "tags\na;b\n"), ['{"tags":"a;b"}']);
+  assertEquals(read("csv", "My Notes\na; b\n"), ['{"My Notes":"a; b"}']);
+});
+
+Deno.test("RowReader repeats no row after a TSV header with an open quote", () => {
+  const bytes = Buffer.from('"a\n1\n2\n');
+  const [first, second] = rowsOf("tsv", bytes);
+  assertEquals(rowsOf("tsv", bytes, {}, { from: first!.end }), [second]);
+});

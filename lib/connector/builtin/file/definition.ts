@@ -34,8 +34,8 @@ const sourceOptions = group({
   ),
   last_line_after: optional(
     duration(0, 86_400_000),
-    "With `follow`, a last line without a line end is taken after this time without a change, such as `5s`.",
-    { unset: "never", readAs: Infinity },
+    "A last line without a line end is taken after this time without a change, such as `5s`.",
+    { unset: "when the file looks finished" },
   ),
   ...readFields,
 });
@@ -99,5 +99,6 @@ export function sinkFormat(
     readonly path: string | undefined;
   },
 ): Format {
-  return format ?? (path === undefined ? "jsonl" : formatOfName(path));
+  const found = format ?? (path === undefined ? "jsonl" : formatOfName(path));
+  return found === "json" ? "jsonl" : found;
 }

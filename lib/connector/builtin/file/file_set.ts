@@ -24,6 +24,8 @@ export class FileSet implements Disposable {
   readonly #stored: Map<string, Bookmark>;
   /** After an edit of `path`, the files of the old path must not count as rotated. */
   readonly #isSamePath: boolean;
+  /** Without `follow`: the files of the first scan that are not yet read to their end. */
+  #unread: Set<string> | undefined;
 
   constructor(options: FileSourceOptions, cursor: string, stage: StageContext) {
     this.#options = options;
@@ -36,10 +38,16 @@ export class FileSet implements Disposable {
     return this.#open.size;
   }
 
+  /** True if the source reads its files once, and has read them all. */
+  get isDone(): boolean {
+    return this.#unread?.size === 0;
+  }
+
   /** Looks for new files, and yields the new records of all files. */
   async *read(nowMs: number): AsyncGenerator<ReadEvent> {
-    const { follow, last_line_after: lastLineMs } = this.#options;
-    const matching = await this.#scan();
+    const { follow } = this.#options;
+    const matching = this.#unread ?? await this.#scan();
+    if (!follow) this.#unread ??= new Set(this.#open.keys());
     // A cursor names all files. Sliced and added texts share their memory.
     let before = cursorStart(this.#options.path);
     let after = Array.from(
@@ -49,12 +57,16 @@ export class FileSet implements Disposable {
     for await (const [id, file] of inTurns(this.#open)) {
       after = after.slice(bookmarkText(file.bookmark).length);
       const others = before + after;
-      yield* file.read(nowMs, others);
-      const quietMs = file.quietMs(nowMs);
-      const isOver = !matching.has(id) && quietMs >= fileQuietMs;
-      if (!follow || isOver || quietMs >= lastLineMs) {
-        yield* file.finish(others);
-      }
+      const isDue = this.#unread?.has(id) ?? true;
+      if (isDue) yield* file.read(nowMs, others);
+      const isOver = follow && !matching.has(id) &&
+        file.quietMs(nowMs) >= fileQuietMs;
+      if (
+        file.hasUnfinishedRow && (isOver || await file.looksFinished(nowMs))
+      ) yield* file.finish(others);
+      if (!file.hasUnfinishedRow) this.#unread?.delete(id);
+      // The wait for a file that does not grow is short, so the files keep their order.
+      else if (!follow && !file.hasGrown) return;
       if (isOver) {
         this.#open.delete(id);
         file.close();

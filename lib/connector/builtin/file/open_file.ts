@@ -3,16 +3,28 @@
  * deleted. If it is truncated or overwritten, it is read again from the start, with new keys.
  */
 import { returnBytes, takeBytes } from "../../../base/byte_pool.ts";
+import { systemClock } from "../../../base/clock.ts";
 import { crc32c, crc32cIn } from "../../../base/crc32c.ts";
 import { sameBytes } from "../../../base/same_bytes.ts";
-import { DamagedFile, formatOfName } from "../../../formats/format.ts";
+import {
+  DamagedFile,
+  formatOfName,
+  type ReadFormat,
+} from "../../../formats/format.ts";
 import { isGzip } from "../../../formats/gzip.ts";
-import { readChunkBytes } from "../../../formats/limits.ts";
-import type { RowEnd } from "../../../formats/row.ts";
+import { binarySampleBytes, readChunkBytes } from "../../../formats/limits.ts";
+import type { RowEnd, Start } from "../../../formats/row.ts";
+import { RowList } from "../../../formats/row_list.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import { readWholeFile } from "../../../formats/whole_file.ts";
 import type { ReadRecords, StageContext } from "../../contract.ts";
-import { fileCheckBytes, fileQuietMs, fileReadBytes } from "../../limits.ts";
+import {
+  fileCheckBytes,
+  fileQuietMs,
+  fileReadBytes,
+  lastRowOnceQuietMs,
+  lastRowQuietMs,
+} from "../../limits.ts";
 import { FileRecords, type RowMark } from "../../parts/file_records.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { readAt } from "./disk.ts";
@@ -34,6 +46,7 @@ export class OpenFile {
   readonly #path: string;
   readonly #options: FileSourceOptions;
   readonly #stage: StageContext;
+  readonly #format: ReadFormat;
   #pass: Pass;
   /** The first bytes of the file. */
   #head: Uint8Array = new Uint8Array(0);
@@ -41,6 +54,12 @@ export class OpenFile {
   /** The size and the times of the file at the last read, and when they changed. */
   #version = "";
   #changedMs = 0;
+  /** How old the content was when the source found the file. */
+  #ageMs = 0;
+  #size: number | undefined;
+  #hasGrown = false;
+  /** The version whose last row was found to be incomplete. */
+  #cutVersion = "";
   #hasWarned = false;
 
   constructor(
@@ -54,12 +73,23 @@ export class OpenFile {
     this.#path = path;
     this.#options = options;
     this.#stage = stage;
+    this.#format = options.records_at === undefined
+      ? options.format ?? formatOfName(path)
+      : "json";
     this.#pass = this.#newPass(bookmark);
   }
 
   get bookmark(): Bookmark {
     const { from, records: { last }, bookmarkAt } = this.#pass;
     return last ? bookmarkAt(last) : from;
+  }
+
+  get hasUnfinishedRow(): boolean {
+    return this.#pass.reader.hasUnfinishedRow;
+  }
+
+  get hasGrown(): boolean {
+    return this.#hasGrown;
   }
 
   /** Time since the file was written, renamed or deleted. */
@@ -84,9 +114,67 @@ export class OpenFile {
     }
     this.#version = version;
     this.#changedMs = nowMs;
-    if (isGzip(readAt(this.#file, 0, 2))) {
-      yield* this.#readCompressed(size, others);
-    } else yield* this.#readPlain(size, others);
+    this.#hasGrown ||= size !== (this.#size ?? size);
+    this.#size = size;
+    this.#ageMs = Math.max(0, systemClock.nowMs() - (mtime?.getTime() ?? 0));
+    const start = readAt(this.#file, 0, binarySampleBytes);
+    if (isGzip(start)) return yield* this.#readCompressed(size, others);
+    try {
+      this.#pass.reader.requireText(start);
+    } catch (error) {
+      if (!(error instanceof DamagedFile)) throw error;
+      return yield* this.#refuse(error.message, others);
+    }
+    yield* this.#readPlain(size, others);
+  }
+
+  /** True if the writer seems to be done, so that a last row without a line end can be taken. */
+  async looksFinished(nowMs: number): Promise<boolean> {
+    const { follow, last_line_after: givenMs } = this.#options;
+    const quietMs = this.quietMs(nowMs);
+    if (!follow) {
+      // A large file can have grown while it was read.
+      if (this.#file.statSync().size !== this.#size) return false;
+      return this.#hasGrown
+        ? quietMs >= (givenMs ?? lastRowQuietMs)
+        : quietMs + this.#ageMs >= (givenMs ?? lastRowOnceQuietMs);
+    }
+    if (givenMs !== undefined) return quietMs >= givenMs;
+    if (quietMs < lastRowQuietMs || this.#cutVersion === this.#version) {
+      return false;
+    }
+    this.#cutVersion = this.#version;
+    return await this.#endsWithWholeRow();
+  }
+
+  /** A program that buffers its output can pause in the middle of a row for any time. */
+  async #endsWithWholeRow(): Promise<boolean> {
+    // A value in brackets is passed on as soon as it is whole.
+    if (this.#format === "json") return false;
+    // Half a line of text looks like a whole one, so the lines of a log always wait.
+    if (this.#format === "text") {
+      return !this.#hasGrown && this.#pass.from.byte === 0 &&
+        !/\.log\b[^/]*$/i.test(this.#path);
+    }
+    const rows = new RowList();
+    const steps = readWholeFile(
+      new RowReader(this.#format, this.#options, rows, this.bookmark),
+      (byte) => readAt(this.#file, byte, readChunkBytes),
+    );
+    for await (const _ of steps) {
+      if (rows.take().some(({ fault }) => fault)) return false;
+    }
+    return this.#file.statSync().size === this.#size;
+  }
+
+  /** Yields one unreadable record for the whole file. A bookmark with a line and no byte says so. */
+  *#refuse(fault: string, others: OtherBookmarks): Generator<ReadRecords> {
+    const { id, generation, byte, line } = this.bookmark;
+    if (byte === 0 && line > 0) return;
+    const refused = { ...firstBookmark(id, generation + 1), line: 1 };
+    this.#pass = this.#newPass(refused);
+    const cursor = others + bookmarkText(refused);
+    yield this.#pass.records.damaged(fault, `${id}:${generation}`, cursor);
   }
 
   /** Returns the records that wait for a line end or a closing quote. */
@@ -191,7 +279,6 @@ export class OpenFile {
   #newPass(from: Bookmark, ofWholeFile?: number): Pass {
     const { id, generation } = from;
     const options = this.#options;
-    const { format = formatOfName(this.#path) } = options;
     const records = new FileRecords(this.#path, options.record_type, {
       name: `${id}:${generation}`,
       checksumOf: (end) => ofWholeFile ?? this.#checksumOf(end),
@@ -200,12 +287,25 @@ export class OpenFile {
     return {
       from,
       records,
-      reader: new RowReader(format, options, records, from),
+      reader: new RowReader(
+        this.#format,
+        options,
+        records,
+        ofWholeFile === undefined ? this.#startAt(from) : from,
+      ),
       bookmarkAt: ({ byte, line, checksum, start, length }) => {
         const checked = Math.min(length, checkedMax);
         return { id, generation, byte, line, checksum, start, checked };
       },
     };
+  }
+
+  #startAt({ byte, line }: Bookmark): Start {
+    if (byte === 0) return { byte, line: 0 };
+    // In UTF-16, a zero can follow the byte of the line end.
+    const last = readAt(this.#file, Math.max(0, byte - 2), Math.min(2, byte))
+      .findLast((each) => each !== 0);
+    return { byte, line, isInLine: last !== 10 && last !== 13 };
   }
 
   #checksumOf({ byte, raw: { view, start, end } }: RowEnd): number {

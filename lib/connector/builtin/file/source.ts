@@ -42,9 +42,9 @@ async function* read(
       if (!follow && files.size === 0) throw new Error("no file matches");
       if (isIdle) yield { kind: "idle" };
       const pauseMs = (isIdle ? filePollMs : 0) + files.size * pollMsPerFile;
-      if (follow) await pause(pauseMs, signal);
-      else stage.log.info("Files read to their end", { path });
-    } while (follow && !signal.aborted);
+      if (files.isDone) stage.log.info("Files read to their end", { path });
+      else await pause(pauseMs, signal);
+    } while (!files.isDone && !signal.aborted);
   } catch (error) {
     throw diskError(`read "${path}"`, error);
   }

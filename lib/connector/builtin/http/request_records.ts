@@ -92,6 +92,10 @@ function payloadsOf(
   contentType: string,
   options: HttpSourceOptions,
 ): readonly Uint8Array[] {
+  // RowReader follows `records_at`, whatever the format is.
+  if (options.records_at !== undefined && options.format !== "jsonl") {
+    return payloadsOf(body, contentType, { ...options, format: "jsonl" });
+  }
   const end = contentType.indexOf(";");
   const type = contentType.slice(0, end < 0 ? undefined : end).trim()
     .toLowerCase();

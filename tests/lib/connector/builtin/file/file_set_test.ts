@@ -3,7 +3,11 @@ import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { FileSet } from "../../../../../lib/connector/builtin/file/file_set.ts";
 import { fileSource } from "../../../../../lib/connector/builtin/file/definition.ts";
 import type { CursorRecord } from "../../../../../lib/connector/kit/cursor_record.ts";
-import { fileQuietMs } from "../../../../../lib/connector/limits.ts";
+import {
+  fileQuietMs,
+  lastRowOnceQuietMs,
+  lastRowQuietMs,
+} from "../../../../../lib/connector/limits.ts";
 import { outputRows } from "../../../../../lib/formats/limits.ts";
 import {
   optionsOf,
@@ -52,6 +56,7 @@ function append(path: string, text: string): void {
 Deno.test("FileSet continues from each cursor with the same keys", () =>
   inFolder(async (folder) => {
     append(`${folder}/a.csv`, "n\n1\n2");
+    Deno.utimeSync(`${folder}/a.csv`, 1, 1);
     Deno.writeFileSync(`${folder}/b.csv.gz`, gzipSync("m\n3\n"));
     Deno.writeFileSync(`${folder}/b.csv.gz`, gzipSync("4\n"), { append: true });
     append(`${folder}/.hidden`, "5\n");
@@ -151,4 +156,83 @@ Deno.test("FileSet reads a file of many batches, and continues at their borders"
       await next.read();
       assertEquals(next.keys, first.keys.slice(at + 1));
     }
+  }));
+
+Deno.test("FileSet takes the last row of a followed file only if the row looks whole", () =>
+  inFolder(async (folder) => {
+    const files = {
+      "a.csv": "a,b\n1,2",
+      "b.csv": "a,b\n1",
+      "c.jsonl": "{}",
+      "d.jsonl": '{"a":',
+      "e.txt": "last",
+      "f.log": "ha",
+      "g.json": "[12",
+    };
+    for (const [name, text] of Object.entries(files)) {
+      append(`${folder}/${name}`, text);
+    }
+    using running = new Follower(`${folder}/*`);
+    assertEquals(
+      [await running.read(), await running.read(lastRowQuietMs - 1)],
+      [[], []],
+    );
+    assertEquals(await running.read(lastRowQuietMs), [
+      '{"a":"1","b":"2"}',
+      "{}",
+      "last",
+    ]);
+    const { cursor } = running;
+    append(`${folder}/a.csv`, "5,0\n");
+    append(`${folder}/e.txt`, "\nnext\n");
+    append(`${folder}/f.log`, "lf\n");
+    using restarted = new Follower(`${folder}/*`, cursor);
+    for (const files of [running, restarted]) {
+      const [rest, ...others] = await files.read(lastRowQuietMs + 1);
+      assertMatch(rest!, /a.csv": line \d is the rest of a line/);
+      assertEquals(others, ["next", "half"]);
+    }
+  }));
+
+Deno.test("FileSet without follow waits for the last row of a file that is being written", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a.csv`;
+    append(path, "n\n12");
+    using files = new Follower(`${folder}/*`, "", { follow: false });
+    assertEquals(await files.read(), []);
+    append(path, "5\n34");
+    append(`${folder}/later`, "1\n");
+    assertEquals(await files.read(1), ['{"n":"125"}']);
+    assertEquals(await files.read(1 + lastRowOnceQuietMs), []);
+    assertEquals(await files.read(1 + lastRowQuietMs), ['{"n":"34"}']);
+  }));
+
+Deno.test("FileSet continues inside a JSON array with the same keys", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a`;
+    append(path, '{"data":[{"n":1},{"n":1},\n7]}');
+    using first = new Follower(path, "", { records_at: "data" });
+    const all = await first.read();
+    assertEquals([all, new Set(first.keys).size], [
+      ['{"n":1}', '{"n":1}', "7"],
+      3,
+    ]);
+    for (const [at, { cursor }] of first.records.entries()) {
+      using next = new Follower(path, cursor, { records_at: "data" });
+      assertEquals(await next.read(), all.slice(at + 1));
+      assertEquals(next.keys, first.keys.slice(at + 1));
+    }
+  }));
+
+Deno.test("FileSet refuses a binary file once, and reads the next one", () =>
+  inFolder(async (folder) => {
+    append(`${folder}/a.xlsx`, "PK\x03\x04\n1\n2\n");
+    append(`${folder}/b`, "1\n");
+    using first = new Follower(`${folder}/*`);
+    assertMatch(
+      (await first.read()).join(),
+      /a.xlsx": it is a binary file \(ZIP.*input,1$/,
+    );
+    using next = new Follower(`${folder}/*`, first.cursor);
+    assertEquals(await next.read(), []);
   }));

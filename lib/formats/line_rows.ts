@@ -1,0 +1,113 @@
+/**
+ * Reads the formats that are made of lines. To continue in the middle, it first reads the start
+ * again, which has the byte order mark and the header.
+ */
+import { syntaxFault } from "../data/json_reader.ts";
+import { scanJson } from "../data/json_scan.ts";
+import { CsvParser } from "./csv_parser.ts";
+import type { Format, ReadOptions } from "./format.ts";
+import type { Line, LineParser, Refuse } from "./line.ts";
+import { LineSplitter } from "./line_splitter.ts";
+import type { FormatReader, RowOutput, Start } from "./row.ts";
+import { trimmedEnd, trimmedStart } from "./white_space.ts";
+
+const lateRest =
+  'is the rest of a line that was read while its writer paused; raise "last_line_after"';
+
+export class LineRows implements FormatReader {
+  readonly #splitter: LineSplitter;
+  readonly #parser: LineParser;
+  readonly #from: Start;
+  /** The position after a line that was taken without its line end, or -1. */
+  #cutByte: number;
+
+  constructor(
+    format: Format,
+    options: ReadOptions,
+    out: RowOutput,
+    from: Start,
+  ) {
+    const refuse: Refuse = (line, fault) => {
+      // An unreadable header was passed on before.
+      if (line.byte <= from.byte) return;
+      out.payload.range(line.raw.view, line.raw.start, line.raw.end);
+      out.endRow(line, `line ${line.line} ${fault}`);
+    };
+    const parser = this.#parser = parsers[format](out, refuse, options, from);
+    this.#splitter = new LineSplitter(options.encoding, (line) => {
+      const isNeeded = line.byte > from.byte || parser.needsHeader;
+      if (line.start <= this.#cutByte && line.byte > this.#cutByte) {
+        this.#addRest(line, refuse);
+      } else if (isNeeded && line.line > options.skip_lines) parser.add(line);
+      return !out.isFull;
+    });
+    this.#from = from;
+    this.#cutByte = from.isInLine ? from.byte : -1;
+  }
+
+  get nextByte(): number {
+    return this.#splitter.nextByte;
+  }
+
+  get hasUnfinishedRow(): boolean {
+    return this.#splitter.hasUnfinishedLine || !!this.#parser.hasUnfinishedRow;
+  }
+
+  push(bytes: Uint8Array): void {
+    const splitter = this.#splitter;
+    splitter.push(bytes, false);
+    const knowsForm = splitter.lineCount > 0 && !this.#parser.needsHeader;
+    if (knowsForm && this.nextByte < this.#from.byte) splitter.jump(this.#from);
+  }
+
+  finish(): void {
+    const hadLine = this.#splitter.hasUnfinishedLine;
+    this.#splitter.push(new Uint8Array(0), true);
+    this.#parser.finish?.();
+    if (hadLine && this.#splitter.lastEnding === "") {
+      this.#cutByte = this.nextByte;
+    }
+  }
+
+  /** A line end that comes late is no row. More text means that half a row was passed on. */
+  #addRest(line: Line, refuse: Refuse): void {
+    const { start, raw } = line;
+    if (start + raw.end - raw.start > this.#cutByte) refuse(line, lateRest);
+  }
+}
+
+const parsers: Record<
+  Format,
+  (
+    out: RowOutput,
+    refuse: Refuse,
+    options: ReadOptions,
+    from: Start,
+  ) => LineParser
+> = {
+  csv: (...given) => new CsvParser("csv", ...given),
+  tsv: (...given) => new CsvParser("tsv", ...given),
+  jsonl: (out, refuse) => ({ add: (line) => addJson(line, out, refuse) }),
+  text: (out, refuse) => ({ add: (line) => addText(line, out, refuse) }),
+};
+
+function addText(line: Line, out: RowOutput, refuse: Refuse): void {
+  const { text, fault } = line;
+  if (fault !== undefined) return refuse(line, fault);
+  out.payload.range(text.view, text.start, text.end);
+  out.endRow(line);
+}
+
+function addJson(line: Line, out: RowOutput, refuse: Refuse): void {
+  const { text, fault } = line;
+  if (fault !== undefined) return refuse(line, fault);
+  const start = trimmedStart(text.view, text.start, text.end);
+  const end = trimmedEnd(text.view, start, text.end);
+  if (start === end) return;
+  if (scanJson(text.view, start, end) === 0) {
+    const reason = syntaxFault(line.toString().trim());
+    return refuse(line, `is not JSON: ${reason}`.toWellFormed());
+  }
+  out.payload.range(text.view, start, end);
+  out.endRow(line);
+}
