@@ -14,6 +14,7 @@ import {
   writeAll,
   writeAllSync,
 } from "./disk.ts";
+import { type Header, headerFault } from "./file_header.ts";
 
 /** Resolves when the rows are durable. Each call opens the file, so that it can be rotated. */
 export async function append(
@@ -21,12 +22,15 @@ export async function append(
   head: Uint8Array,
   rows: Uint8Array,
   call: WriteCall,
+  header?: Header,
 ): Promise<void> {
   // Closing the file releases the lock.
   using file = openToWrite(path, { read: true, append: true });
   if (!file.tryLockSync(true)) await lock(file, call);
   const { size, isFile } = file.statSync();
   if (!isFile) throw new Error("it is not a file");
+  const fault = header && headerFault(file, header);
+  if (fault) throw new Error(fault);
   // A crash can leave half a line, which must not run into the next record.
   const isTorn = size > 0 && readAt(file, size - 1, 1)[0] !== 10;
   const start = size === 0 ? head : new Uint8Array(isTorn ? [10] : []);

@@ -1,7 +1,7 @@
 /** Writes each batch as a new file of a folder, or appends it to one file. Both flush the disk. */
 import { join } from "node:path";
 import { systemClock } from "../../../base/clock.ts";
-import { extensionOf } from "../../../formats/format.ts";
+import { extensionOf, type Format } from "../../../formats/format.ts";
 import { gzipped } from "../../../formats/gzip.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
 import type { SinkDriver, StageContext, WriteCall } from "../../contract.ts";
@@ -17,6 +17,7 @@ import {
   syncFolder,
   writeAll,
 } from "./disk.ts";
+import { type Header, headerFault } from "./file_header.ts";
 
 type WriteRows = (rows: Uint8Array, call: WriteCall) => Promise<void>;
 
@@ -28,14 +29,20 @@ export const driver: SinkDriver<FileSinkOptions> = {
       if (found && !(folder ? found.isDirectory : found.isFile)) {
         throw new Error(`it is not a ${folder ? "folder" : "file"}`);
       }
-      return [];
+      if (path === undefined) return [];
+      const format = appendedFormat(options);
+      const fault = faultOfFile(options, format);
+      if (fault) throw new Error(fault);
+      return nameWarnings(path, format, options);
     }),
   async open(options, stage) {
     const { path } = options;
-    const { head, row } = rowWriter(sinkFormat(options), options);
+    const format = await writing(options, () => appendedFormat(options));
+    const { head, row } = rowWriter(format, options);
+    const header = headerOf(options, format);
     const write: WriteRows = path === undefined
       ? await writing(options, () => newFiles(options, head, stage))
-      : (rows, call) => append(path, head, rows, call);
+      : (rows, call) => append(path, head, rows, call, header);
     const queue = new WriteQueue();
     return {
       write: (batch, call) =>
@@ -51,6 +58,51 @@ export const driver: SinkDriver<FileSinkOptions> = {
     };
   },
 };
+
+function headerOf(
+  options: FileSinkOptions,
+  format: Format,
+): Header | undefined {
+  const { columns, delimiter = format === "tsv" ? "\t" : "," } = options;
+  return columns &&
+    { head: rowWriter(format, options).head, columns, delimiter };
+}
+
+function faultOfFile(
+  options: FileSinkOptions,
+  format: Format,
+): string | undefined {
+  const { path } = options;
+  const header = headerOf(options, format);
+  if (!path || !header || !ifFound(() => Deno.statSync(path))?.isFile) return;
+  using file = Deno.openSync(path);
+  return headerFault(file, header);
+}
+
+/** Earlier versions wrote commas into a file named `.tsv`. Such a file goes on with commas. */
+function appendedFormat(options: FileSinkOptions): Format {
+  const format = sinkFormat(options);
+  const hasCommas = format === "tsv" && options.format === undefined &&
+    faultOfFile(options, "tsv") && !faultOfFile(options, "csv");
+  return hasCommas ? "csv" : format;
+}
+
+/** Warns if the content of the file will not be what its name says. */
+function nameWarnings(
+  path: string,
+  format: Format,
+  options: FileSinkOptions,
+): readonly string[] {
+  if (/\.gz$/i.test(path)) {
+    return [`"${path}" will not be compressed; set "folder" and "gzip"`];
+  }
+  if (/\.json$/i.test(path) && format === "jsonl") {
+    return [`"${path}" gets JSON lines, not one document; name it ".jsonl"`];
+  }
+  return format === sinkFormat(options)
+    ? []
+    : [`"${path}" has commas, and keeps them; to get tabs, move it away first`];
+}
 
 async function writing<T>(
   { folder, path }: FileSinkOptions,

@@ -7,6 +7,7 @@ import { fileSink } from "../../../../../lib/connector/builtin/file/definition.t
 import {
   openSink,
   optionsOf,
+  stageOf,
   textOf,
 } from "../../../../connectors/direct_stage.ts";
 import { inFolder } from "../../../../fixtures/in_folder.ts";
@@ -142,5 +143,45 @@ Deno.test("file sink lets others write during a flush, and takes back only its o
       };
       await rejection(slow.write(["slow"]), Code.FailedPrecondition);
       assertEquals(Deno.readTextFileSync(path), "slow\nother\n");
+    }
+  }));
+
+Deno.test("file sink appends no row below the header of other columns", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a.csv`;
+    const old = '\ufeff"id","total"\r\n';
+    Deno.writeTextFileSync(path, old);
+    const row = '{"id":1,"tax":19,"total":100}';
+    for (const columns of [["id", "tax", "total"], ["total", "id"], ["id"]]) {
+      const options = optionsOf(fileSink, { path, columns });
+      await using sink = await openSink(driver, options);
+      await rejection(sink.write([row]), Code.FailedPrecondition);
+      const checked = driver.check!(options, stageOf());
+      const { message } = await rejection(checked, Code.FailedPrecondition);
+      assertMatch(message, /its header is .*move the file away/);
+    }
+    await using sink = await openSink(
+      driver,
+      optionsOf(fileSink, { path, columns: ["id", "total"] }),
+    );
+    await sink.write([row]);
+    assertEquals(Deno.readTextFileSync(path), `${old}1,100\n`);
+  }));
+
+Deno.test("file sink writes tabs into a .tsv file, unless the file has commas", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a.tsv`;
+    const options = optionsOf(fileSink, { path, columns: ["a", "b"] });
+    const cases = [["", "a\tb\n1,5\t2\n", 0], [
+      "a,b\n",
+      'a,b\n"1,5",2\n',
+      1,
+    ]] as const;
+    for (const [before, after, warnings] of cases) {
+      Deno.writeTextFileSync(path, before);
+      assertEquals((await driver.check!(options, stageOf())).length, warnings);
+      await using sink = await openSink(driver, options);
+      await sink.write(['{"a":"1,5","b":2}']);
+      assertEquals(Deno.readTextFileSync(path), after);
     }
   }));

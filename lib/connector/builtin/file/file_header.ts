@@ -1,0 +1,41 @@
+/** Compares the header of a CSV or TSV file with the columns of the sink that appends to it. */
+import { quote } from "../../../base/errors.ts";
+import { sameBytes } from "../../../base/same_bytes.ts";
+import { readChunkBytes } from "../../../formats/limits.ts";
+import { RowList } from "../../../formats/row_list.ts";
+import { RowReader } from "../../../formats/row_reader.ts";
+import { readAt } from "./disk.ts";
+
+export interface Header {
+  /** The header as the sink writes it. */
+  readonly head: Uint8Array;
+  readonly columns: readonly string[];
+  readonly delimiter: string;
+}
+
+/** Says why rows with these columns do not fit the file. Another program may have written its header. */
+export function headerFault(
+  file: Deno.FsFile,
+  { head, columns, delimiter }: Header,
+): string | undefined {
+  const start = readAt(file, 0, head.length);
+  if (start.length === 0 || sameBytes(start, head)) return undefined;
+  const bytes = readAt(file, 0, readChunkBytes);
+  const rows = new RowList();
+  const numbers = columns.map((_, at) => `${at}`);
+  const options = { skip_lines: 0, delimiter, columns: numbers };
+  const reader = new RowReader("csv", options, rows);
+  reader.push(bytes);
+  reader.finish();
+  const decoder = new TextDecoder();
+  const [first] = rows.take();
+  if (first && first.fault === undefined) {
+    const names: string[] = JSON.parse(decoder.decode(first.payload));
+    if (columns.every((name, at) => names[at]!.trim() === name)) return;
+  }
+  const [found, wanted] = [bytes, head].map((each) =>
+    quote(decoder.decode(each).split(/[\r\n]/, 1)[0])
+  );
+  return `its header is ${found}, but "columns" needs ${wanted}; ` +
+    'move the file away, or set another "path"';
+}
