@@ -8,12 +8,14 @@ import {
 } from "../../lib/base/errors.ts";
 import { hostedName } from "../../lib/metadata/state/pipeline_outline.ts";
 import { sourceIdLabel } from "../../lib/metadata/state/pull_shares.ts";
+import type { ConnectorConfig } from "../../proto/messages/router.ts";
 import { AckStatus } from "../../proto/messages/source.ts";
 import { pushChunksInFlightMax } from "../limits.ts";
 import type { Call, Command } from "./command.ts";
 import { partitionOf } from "./offsets.ts";
 import { inputFlags, type InputRecord, readRecords } from "./record_input.ts";
 import type { Session } from "./session.ts";
+import { sourceReading } from "./source_reading.ts";
 
 export const pushCommand: Command = {
   name: "push",
@@ -39,8 +41,16 @@ export const pushCommand: Command = {
 /** Stops reading at the first line that is unreadable or rejected. */
 async function push({ words, flags, session, say, fail }: Call): Promise<void> {
   const id = { partition: partitionOf(flags) };
-  const input = readRecords(flags.text("file") ?? "-", flags);
-  if (id.partition === undefined && await hasProducer(session, words[0]!)) {
+  const connector = await connectorOf(session, words[0]!);
+  const input = readRecords(
+    flags.text("file") ?? "-",
+    flags,
+    connector && sourceReading(connector),
+  );
+  if (
+    id.partition === undefined &&
+    (connector || await hasService(session, words[0]!))
+  ) {
     throw new ConveyorError(
       Code.FailedPrecondition,
       `Cannot push to ${
@@ -90,8 +100,8 @@ async function push({ words, flags, session, say, fail }: Call): Promise<void> {
   );
 }
 
-/** True if a registered service or a connector has this source id, as far as the caller may know. */
-async function hasProducer(
+/** True if a registered service has this source id, as far as the caller may know. */
+async function hasService(
   session: Session,
   sourceId: string,
 ): Promise<boolean> {
@@ -101,14 +111,26 @@ async function hasProducer(
     const ids = services.map(({ identity, metadata }) =>
       metadata?.labels[sourceIdLabel] ?? identity?.serviceId
     );
-    if (ids.includes(sourceId)) return true;
-    if (!sourceId.includes("/")) return false;
-    await using admin = await session.admin();
-    return (await admin.listPipelines(true)).some(({ id, stages }) =>
-      stages.some((it) => it.connector && hostedName(id, it.id) === sourceId)
-    );
+    return ids.includes(sourceId);
   } catch (error) {
     if (asConveyorError(error).code === Code.PermissionDenied) return false;
+    throw error;
+  }
+}
+
+/** The connector that has this source id, as far as the caller may know. */
+async function connectorOf(
+  session: Session,
+  sourceId: string,
+): Promise<ConnectorConfig | undefined> {
+  if (!sourceId.includes("/")) return undefined;
+  await using admin = await session.admin();
+  try {
+    return (await admin.listPipelines(true)).flatMap(({ id, stages }) =>
+      stages.filter((stage) => hostedName(id, stage.id) === sourceId)
+    )[0]?.connector;
+  } catch (error) {
+    if (asConveyorError(error).code === Code.PermissionDenied) return undefined;
     throw error;
   }
 }

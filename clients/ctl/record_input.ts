@@ -12,10 +12,10 @@ import { BatchBuilder } from "../../lib/data/batch_builder.ts";
 import { BatchView } from "../../lib/data/batch_view.ts";
 import { fieldNamed, fieldText } from "../../lib/data/field.ts";
 import {
-  type Format,
-  formatOfName,
-  formats,
   isEncoding,
+  isMemberPath,
+  type ReadFormat,
+  readFormats,
   type ReadOptions,
 } from "../../lib/formats/format.ts";
 import { RowList } from "../../lib/formats/row_list.ts";
@@ -26,12 +26,13 @@ import type { Record } from "../../proto/messages/common.ts";
 import { pushBatchRecords } from "../limits.ts";
 import { readBytes } from "./files.ts";
 import { integerFlag } from "./integer_flag.ts";
+import { shownFormat, type SourceReading } from "./source_reading.ts";
 
 export const inputFlags: readonly Flag[] = [
   {
     name: "format",
     value: "FORMAT",
-    help: "text, jsonl, csv, or whole (default: by the file's name)",
+    help: "text, json, jsonl, csv, tsv, or whole (default: by name)",
   },
   { name: "encoding", value: "NAME", help: "encoding, if not UTF-8 or UTF-16" },
   {
@@ -40,6 +41,16 @@ export const inputFlags: readonly Flag[] = [
     help: "delimiter of csv (default: by the header)",
   },
   { name: "skip-lines", value: "N", help: "ignore the first N lines" },
+  {
+    name: "columns",
+    value: "A,B",
+    help: "names for csv or tsv without a header",
+  },
+  {
+    name: "records-at",
+    value: "PATH",
+    help: "array of records inside a JSON document",
+  },
   { name: "type", value: "TYPE", help: "type of the records" },
   {
     name: "key",
@@ -68,27 +79,38 @@ interface InputRow {
 
 /**
  * Checks the flags at once, and yields records as their bytes arrive. At a line that cannot be
- * read, it yields all records before that line, and then throws InvalidArgument.
+ * read, it yields all records before that line, and then throws InvalidArgument. Flags override
+ * the options of `source`.
  */
 export function readRecords(
   path: string,
   flags: Flags,
+  source?: SourceReading,
 ): AsyncGenerator<readonly InputRecord[]> {
-  const format = flags.text("format") ?? formatOfName(path);
-  if (![...formats, "whole"].includes(format)) {
+  const named = shownFormat(path);
+  const ofSource = source?.format ?? source?.namedFormat;
+  // A file with sample records can have another format than the files of the source.
+  const isSample = (named === "json" || named === "jsonl") && !!ofSource &&
+    !ofSource.startsWith("json");
+  const format = flags.text("format") ??
+    (isSample ? named : source?.format ?? named ?? ofSource ?? "text");
+  if (![...readFormats, "whole"].includes(format)) {
     throw invalidArgument(
       "--format",
-      "must be text, jsonl, csv or whole",
+      "must be text, json, jsonl, csv, tsv or whole",
       format,
     );
   }
-  const options = readOptions(flags);
+  const options = readOptions(
+    flags,
+    format === (ofSource ?? format) ? source?.options : undefined,
+  );
   const chunks = path === "-" ? standardInput() : readBytes(path);
   return recordsOf(
     format === "whole"
       ? oneRow(chunks)
-      : rowsOf(chunks, format as Format, options),
-    recordMaker(flags),
+      : rowsOf(chunks, format as ReadFormat, options),
+    recordMaker(flags, path, source),
     path === "-" ? "standard input" : `"${path}"`,
   );
 }
@@ -123,14 +145,14 @@ async function* recordsOf(
 /** Errors of the readers name the options of a connector, but `ctl` has flags. */
 function withFlagNames(fault: string): string {
   return fault.replaceAll(
-    /"(encoding|delimiter|skip_lines)"/g,
+    /"(encoding|delimiter|skip_lines|columns|records_at)"/g,
     (_, name: string) => `--${name.replace("_", "-")}`,
   );
 }
 
 async function* rowsOf(
   chunks: AsyncIterable<Uint8Array>,
-  format: Format,
+  format: ReadFormat,
   options: ReadOptions,
 ): AsyncGenerator<readonly InputRow[]> {
   const iterator = chunks[Symbol.asyncIterator]();
@@ -157,7 +179,7 @@ async function* oneRow(
   yield [{ end: { line: 1 }, payload: Buffer.concat(parts) }];
 }
 
-function readOptions(flags: Flags): ReadOptions {
+function readOptions(flags: Flags, base: ReadOptions | undefined): ReadOptions {
   const encoding = flags.text("encoding");
   if (encoding !== undefined && !isEncoding(encoding)) {
     throw invalidArgument(
@@ -174,15 +196,29 @@ function readOptions(flags: Flags): ReadOptions {
       delimiter,
     );
   }
+  const path = flags.text("records-at");
+  if (path !== undefined && !isMemberPath(path)) {
+    throw invalidArgument(
+      "--records-at",
+      'must be names with dots between them, such as "data.items"',
+      path,
+    );
+  }
   return {
-    encoding,
-    delimiter,
-    skip_lines: integerFlag(flags, "skip-lines", 0) ?? 0,
+    encoding: encoding ?? base?.encoding,
+    delimiter: delimiter ?? base?.delimiter,
+    skip_lines: integerFlag(flags, "skip-lines", 0) ?? base?.skip_lines ?? 0,
+    columns: flags.text("columns")?.split(",") ?? base?.columns,
+    records_at: path ?? base?.records_at,
   };
 }
 
-function recordMaker(flags: Flags): (row: InputRow) => Record {
-  const recordType = flags.text("type") ?? "";
+function recordMaker(
+  flags: Flags,
+  file: string,
+  source: SourceReading | undefined,
+): (row: InputRow) => Record {
+  const recordType = flags.text("type") ?? source?.recordType ?? "";
   const metadata = Object.fromEntries(
     flags.texts("metadata").map((entry) => {
       const at = entry.indexOf("=");
@@ -200,6 +236,9 @@ function recordMaker(flags: Flags): (row: InputRow) => Record {
   const none = new Uint8Array(0);
   return ({ payload, end }) => {
     const record = { recordType, key: none, payload, metadata };
+    if (source?.readsFiles) {
+      record.metadata = { file, line: `${end.line}`, ...metadata };
+    }
     if (!keyOf) return record;
     try {
       const key = fieldText(keyOf(batchWith(payload), 0));

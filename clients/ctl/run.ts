@@ -17,6 +17,7 @@ import type { Call, Command } from "./command.ts";
 import { readPipelines } from "./pipeline_file.ts";
 import { inputFlags, readRecords } from "./record_input.ts";
 import { jsonFlag, recordLine } from "./record_line.ts";
+import { sourceReading } from "./source_reading.ts";
 
 export const runCommand: Command = {
   name: "run",
@@ -58,9 +59,14 @@ async function run(call: Call): Promise<void> {
     );
   }
   const lineOf = recordLine(flags);
-  const input = readRecords(path, flags);
   const pipeline = await pipelineOf(call);
   const source = chosen(flags, "source", pipeline.sources);
+  const { hosted } = source.selector;
+  const input = readRecords(
+    path,
+    flags,
+    hosted?.kind === "connector" ? sourceReading(hosted) : undefined,
+  );
   const sourceId = source.selector.serviceName || source.id;
   await using trial = await PipelineTrial.start(pipeline);
   for (const id of trial.skippedStages) {

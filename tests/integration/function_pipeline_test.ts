@@ -235,3 +235,42 @@ edges:
       },
     );
   }));
+
+Deno.test("ctl run and ctl push read with the options of the source", async () => {
+  await using router = await HostedRouter.start();
+  const cwd = router.folder;
+  const pipeline = `id: p
+enabled: true
+stages:
+  - id: in
+    connector:
+      file: { path: "never-*.csv", columns: [id, name], record_type: person }
+  - { id: out, connector: { file: { path: out.jsonl } } }
+edges: [in -> out]`;
+  const files = {
+    "p.yaml": pipeline,
+    "a.csv": "1,Ann\n",
+    "a.jsonl": '{"id":"2"}\n',
+    "a.json": '{"data":[{"id":"3"},{"id":"4"}]}',
+  };
+  for (const [name, text] of Object.entries(files)) {
+    Deno.writeTextFileSync(`${cwd}/${name}`, text);
+  }
+  const run = async (...args: string[]): Promise<string> =>
+    (await ctl(["run", "p.yaml", "-i", ...args], { cwd })).stdout;
+  assertEquals(
+    await run("a.csv"),
+    'out  p/in:0:1  type=person  file=a.csv  line=1  {"id":"1","name":"Ann"}\n',
+  );
+  assertStringIncludes(await run("a.jsonl"), '  {"id":"2"}\n');
+  assertEquals(
+    (await run("a.json", "--records-at", "data")).match(/{.*}/g),
+    ['{"id":"3"}', '{"id":"4"}'],
+  );
+  await router.apply(pipeline);
+  await router.ctl("push", "p/in", "--partition", "1", "-f", "a.csv");
+  assertEquals(
+    Deno.readTextFileSync(`${cwd}/out.jsonl`),
+    '{"id":"1","name":"Ann"}\n',
+  );
+});
