@@ -167,6 +167,10 @@ export const openFilesMax = 4_000;
 /** Time between checks for new files and lines. It grows with the files, as the work does. */
 export const filePollMs = 250;
 export const pollMsPerFile = 0.5;
+/** Time between checks for new files under backpressure. A file that is there for less can be missed. */
+export const fileHoldPollMs = 1_000;
+/** The newest gzip files that are compared with a file that is gone. Older ones are not read. */
+export const rotatedArchivesMax = 16;
 /** Time without a change after which a rotated or deleted file is closed. */
 export const fileQuietMs = 30_000;
 /** Time without a change after which a last row without a line end counts as complete. */

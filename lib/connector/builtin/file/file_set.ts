@@ -2,7 +2,13 @@
 import { basename, dirname, join } from "node:path";
 import { nextTurn } from "../../../base/pause.ts";
 import type { ReadEvent, StageContext } from "../../contract.ts";
-import { fileQuietMs, filesPerTurn, openFilesMax } from "../../limits.ts";
+import {
+  fileQuietMs,
+  filesPerTurn,
+  openFilesMax,
+  rotatedArchivesMax,
+} from "../../limits.ts";
+import { bookmarkInCopy } from "./compressed_copy.ts";
 import { ifFound } from "./disk.ts";
 import {
   type Bookmark,
@@ -20,6 +26,10 @@ export class FileSet implements Disposable {
   readonly #stage: StageContext;
   /** By identity, the oldest file first. */
   readonly #open = new Map<string, OpenFile>();
+  /** Files that appeared during a read. The next read takes them. */
+  readonly #held = new Map<string, OpenFile>();
+  /** True from the end of a scan to the end of its read. */
+  #isReading = false;
   /** The bookmarks of the stored cursor, until the first scan. */
   readonly #stored: Map<string, Bookmark>;
   /** After an edit of `path`, the files of the old path must not count as rotated. */
@@ -48,6 +58,7 @@ export class FileSet implements Disposable {
     const { follow } = this.#options;
     const matching = this.#unread ?? await this.#scan();
     if (!follow) this.#unread ??= new Set(this.#open.keys());
+    this.#isReading = true;
     // A cursor names all files. Sliced and added texts share their memory.
     let before = cursorStart(this.#options.path);
     let after = Array.from(
@@ -73,23 +84,46 @@ export class FileSet implements Disposable {
         yield { kind: "progress", cursor: others };
       } else before += bookmarkText(file.bookmark);
     }
+    this.#isReading = false;
+  }
+
+  /** Opens new files while backpressure holds up a read, so that a rotation cannot take them away. */
+  async holdNewFiles(): Promise<void> {
+    if (!this.#isReading) return;
+    const matching = await matchingFiles(this.#options.path);
+    for await (const { id, path } of inTurns(matching)) {
+      if (!this.#isReading) return;
+      if (this.#has(id)) continue;
+      if (this.#open.size + this.#held.size >= openFilesMax) {
+        throw new Error(`at most ${openFilesMax} files may be open`);
+      }
+      this.#openFile(path, this.#held);
+    }
   }
 
   [Symbol.dispose](): void {
-    for (const file of this.#open.values()) file.close();
-    this.#open.clear();
+    this.#isReading = false;
+    for (const files of [this.#open, this.#held]) {
+      for (const file of files.values()) file.close();
+      files.clear();
+    }
+  }
+
+  #has(id: string): boolean {
+    return this.#open.has(id) || this.#held.has(id);
   }
 
   /** Opens new files. Returns the identities of the files that match. */
   async #scan(): Promise<ReadonlySet<string>> {
     const { path } = this.#options;
+    for (const [id, file] of this.#held) this.#open.set(id, file);
+    this.#held.clear();
     const rotated = this.#isSamePath && this.#stored.size > 0
-      ? (await filesIn(dirname(path), () => true))
-        .filter(({ id }) => this.#stored.has(id))
+      ? await this.#storedFiles()
       : [];
     const matching = await matchingFiles(path);
     for await (const { id, path } of inTurns([...rotated, ...matching])) {
-      if (!this.#open.has(id)) this.#openFile(path);
+      if (!this.#open.has(id)) this.#openFile(path, this.#open);
     }
     if (this.#isSamePath && this.#stored.size > 0) {
       this.#stage.log.warn(
@@ -104,18 +138,56 @@ export class FileSet implements Disposable {
     return new Set(matching.map(({ id }) => id));
   }
 
-  #openFile(path: string): void {
+  /** Finds the files of the stored cursor under any name. A compressed file gets its bookmark back. */
+  async #storedFiles(): Promise<readonly FoundFile[]> {
+    const { path, follow } = this.#options;
+    const stored = this.#stored;
+    const files = await filesIn(dirname(path), () => true);
+    const ids = new Set(files.map(({ id }) => id));
+    const lost = [...stored.values()]
+      .filter(({ id, byte }) => follow && byte > 0 && !ids.has(id))
+      .slice(-rotatedArchivesMax);
+    const start = basename(path).split("*")[0]!;
+    const archives = files.filter(({ id, path }) =>
+      path.endsWith(".gz") && basename(path).startsWith(start) &&
+      !stored.get(id)?.byte
+    ).slice(-rotatedArchivesMax).reverse();
+    for (const bookmark of lost) {
+      for (const { id, path } of archives) {
+        if (stored.get(id)?.byte) continue;
+        using file = ifReadable(path);
+        const found = file && await bookmarkInCopy(file, bookmark);
+        if (found === undefined) continue;
+        stored.delete(bookmark.id);
+        stored.set(found.id, found);
+        break;
+      }
+    }
+    return files.filter(({ id }) => stored.has(id));
+  }
+
+  #openFile(path: string, into: Map<string, OpenFile>): void {
     const file = ifFound(() => Deno.openSync(path));
     if (file === undefined) return;
     // The name can belong to another file by now.
     const id = identityOf(file.statSync());
-    if (this.#open.has(id)) return file.close();
+    if (this.#has(id)) return file.close();
     const bookmark = this.#stored.get(id) ?? firstBookmark(id);
     this.#stored.delete(id);
-    this.#open.set(
+    into.set(
       id,
       new OpenFile(file, path, bookmark, this.#options, this.#stage),
     );
+  }
+}
+
+/** An archive that the source may not read must not stop it. */
+function ifReadable(path: string): Deno.FsFile | undefined {
+  try {
+    return ifFound(() => Deno.openSync(path));
+  } catch (error) {
+    if (error instanceof Deno.errors.PermissionDenied) return undefined;
+    throw error;
   }
 }
 

@@ -26,6 +26,7 @@ import {
   lastRowQuietMs,
 } from "../../limits.ts";
 import { FileRecords, type RowMark } from "../../parts/file_records.ts";
+import { gzipChecksum } from "./compressed_copy.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { readAt } from "./disk.ts";
 import { type Bookmark, bookmarkText, firstBookmark } from "./file_cursor.ts";
@@ -118,7 +119,7 @@ export class OpenFile {
     this.#size = size;
     this.#ageMs = Math.max(0, systemClock.nowMs() - (mtime?.getTime() ?? 0));
     const start = readAt(this.#file, 0, binarySampleBytes);
-    if (isGzip(start)) return yield* this.#readCompressed(size, others);
+    if (isGzip(start)) return yield* this.#readCompressed(others);
     try {
       this.#pass.reader.requireText(start);
     } catch (error) {
@@ -212,14 +213,13 @@ export class OpenFile {
   }
 
   async *#readCompressed(
-    size: number,
     others: OtherBookmarks,
   ): AsyncGenerator<ReadRecords> {
-    if (this.#options.follow) {
+    // A rotation compresses files that were read before. One with a bookmark can have unread lines.
+    if (this.#options.follow && this.bookmark.byte === 0) {
       return this.#warn('Compressed file skipped: it needs "follow: false"');
     }
-    // A gzip file ends with the checksum and the length of its content.
-    const checksum = crc32c(readAt(this.#file, Math.max(0, size - 8), 8));
+    const checksum = gzipChecksum(this.#file);
     if (this.bookmark.byte > 0 && this.bookmark.checksum !== checksum) {
       this.#restart();
     }

@@ -1,5 +1,6 @@
 /** Reads files once, or follows them. It polls, because network file systems report no changes. */
 import { systemClock } from "../../../base/clock.ts";
+import { messageOf } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import type {
   ReadEvent,
@@ -7,7 +8,7 @@ import type {
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
-import { filePollMs, pollMsPerFile } from "../../limits.ts";
+import { fileHoldPollMs, filePollMs, pollMsPerFile } from "../../limits.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { diskError } from "./disk.ts";
 import { FileSet, matchingFiles } from "./file_set.ts";
@@ -32,6 +33,7 @@ async function* read(
   const { path, follow } = options;
   try {
     using files = new FileSet(options, cursor, stage);
+    await using _holder = follow ? holdNewFiles(files, stage) : undefined;
     do {
       let isIdle = true;
       for await (const event of files.read(systemClock.monotonicMs())) {
@@ -51,4 +53,27 @@ async function* read(
   // If the reader ended, the host would start it again.
   if (signal.aborted) return;
   await new Promise((resolve) => signal.addEventListener("abort", resolve));
+}
+
+/** Looks for new files until it is disposed. Under backpressure, the reader itself does not run. */
+function holdNewFiles(files: FileSet, { log }: StageContext): AsyncDisposable {
+  const stop = new AbortController();
+  const running = (async () => {
+    let lastError = "";
+    for (;;) {
+      await pause(fileHoldPollMs + files.size * pollMsPerFile, stop.signal);
+      if (stop.signal.aborted) return;
+      const error = await files.holdNewFiles().then(() => "", messageOf);
+      if (error !== "" && error !== lastError) {
+        log.warn("New files not opened: a rotation can lose them", { error });
+      }
+      lastError = error;
+    }
+  })();
+  return {
+    [Symbol.asyncDispose]() {
+      stop.abort();
+      return running;
+    },
+  };
 }

@@ -236,3 +236,57 @@ Deno.test("FileSet refuses a binary file once, and reads the next one", () =>
     using next = new Follower(`${folder}/*`, first.cursor);
     assertEquals(await next.read(), []);
   }));
+
+Deno.test("FileSet holds the files that are rotated away while a read waits", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/app.log`;
+    append(path, "0\n");
+    using files = new FileSet(
+      optionsOf(fileSource, { path, follow: true }),
+      "",
+      stageOf(),
+    );
+    const waiting = files.read(0);
+    await waiting.next();
+    for (const n of [1, 2, 3]) {
+      Deno.renameSync(path, `${path}-${n}`);
+      append(path, `${n}\n`);
+      await files.holdNewFiles();
+    }
+    assertEquals(await Array.fromAsync(waiting), []);
+    const records = (await Array.fromAsync(files.read(1))).flatMap(recordsOf);
+    assertEquals(records.map(({ payload }) => textOf(payload)), [
+      "1",
+      "2",
+      "3",
+    ]);
+  }));
+
+Deno.test("FileSet reads the rest of a file that was compressed while it was stopped", async () => {
+  for (const name of ["app.log", "app.log*"]) {
+    await inFolder(async (folder) => {
+      const path = `${folder}/app.log`;
+      append(path, Array.from({ length: 20_000 }, (_, n) => `${n}\n`).join(""));
+      using first = new Follower(`${folder}/${name}`);
+      await first.read();
+      append(path, `a\n${"b".repeat(300_000)}\n`);
+      Deno.writeFileSync(
+        `${path}.1.gz`,
+        gzipSync(Deno.readFileSync(path), { level: 0 }),
+      );
+      Deno.writeFileSync(`${path}.2.gz`, gzipSync("other\n".repeat(30_000)));
+      Deno.utimeSync(`${path}.1.gz`, 1, 1);
+      Deno.removeSync(path);
+      append(path, "c\n");
+      const starts = async (files: Follower) =>
+        (await files.read()).map((line) => line[0]);
+      using second = new Follower(`${folder}/${name}`, first.cursor);
+      assertEquals(await starts(second), ["a", "b", "c"]);
+      using third = new Follower(
+        `${folder}/${name}`,
+        second.records[0]!.cursor,
+      );
+      assertEquals(await starts(third), ["b", "c"]);
+    });
+  }
+});
