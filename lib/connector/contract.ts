@@ -9,6 +9,9 @@
  * - `Unavailable`: the server cannot be reached. Records wait, and `apply` only warns.
  * - `FailedPrecondition`: wrong credentials, or a missing table. Records wait, and `apply` refuses.
  * - `InvalidArgument`: the server refuses a record. The record becomes a dead letter.
+ * - `Aborted`: a write failed for an unknown reason. The stage halves the batch and tests other
+ *   records. A record becomes a dead letter only if another record passes.
+ * - `DeadlineExceeded`: a write took too long. The stage halves the batch, and a single record waits.
  */
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";

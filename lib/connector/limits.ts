@@ -181,6 +181,8 @@ export const lastRowOnceQuietMs = 5_000;
 export const fileCheckBytes = 1_024;
 /** Timeout of a request to a server, if the stage's timeout does not apply. */
 export const httpRequestMs = 30_000;
+/** Retries of a whole batch after a timeout or an unknown fault. Then the stage halves the batch. */
+export const unchangedRetriesMax = 2;
 /** Bytes of an HTTP answer that are read. The rest is dropped. */
 export const httpAnswerBytesMax = 32 * 1024 * 1024;
 /** Characters of an HTTP answer in an error. The rest is cut. */

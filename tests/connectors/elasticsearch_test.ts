@@ -78,14 +78,27 @@ testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
       driver,
       options("a", { pipeline: "none" }),
     );
-    await rejection(piped.write(["{}"]), Code.FailedPrecondition);
+    await rejection(piped.write(["{}"]), Code.Aborted);
     await using sink = await openSink(driver, options("a"));
     const full = "index.blocks.read_only_allow_delete";
     await server.ask("PUT", "a/_settings", { [full]: true });
     await rejection(sink.write(["{}"]), Code.Unavailable);
     await server.ask("PUT", "a/_settings", { [full]: null });
     await server.ask("POST", "a/_close");
-    await rejection(sink.write(["{}"]), Code.FailedPrecondition);
+    await rejection(sink.write(["{}"]), Code.Aborted);
+  });
+
+  await step("sink keeps the results beside a read-only index", async () => {
+    await server.ask("PUT", "c-1970-01-01", {
+      settings: { "index.blocks.write": true },
+    });
+    await using sink = await openSink(driver, options("c-{{date}}"));
+    const results = await sink.write([0n, 86_400n].map((seconds) => ({
+      eventTime: { seconds, nanos: 0 },
+      payload: bytesOf(`{"n":${seconds}}`),
+    })));
+    assertMatch(results.join(), /403: cluster_block_exception.*,ok$/);
+    assertEquals(await server.documents("c-1970-01-02"), ['{"n":86400}']);
   });
 });
 
@@ -98,4 +111,21 @@ Deno.test("elasticsearch check refuses wrong credentials", async () => {
   const url = `http://127.0.0.1:${server.addr.port}`;
   const options = optionsOf(elasticsearchSink, { url, index: "a" });
   await rejection(driver.check!(options, stageOf()), Code.FailedPrecondition);
+});
+
+Deno.test("elasticsearch sink repeats only rejected documents and their later versions", async () => {
+  const items = [201, 429, 201, 200].map((status) => ({ index: { status } }));
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    () => Response.json({ items }),
+  );
+  const url = `http://127.0.0.1:${server.addr.port}`;
+  await using sink = await openSink(
+    driver,
+    optionsOf(elasticsearchSink, { url, index: "a", id: "json.id" }),
+  );
+  assertEquals(
+    await sink.write([1, 2, 3, 2].map((id) => `{"id":${id}}`)),
+    ["ok", "not tried", "ok", "not tried"],
+  );
 });

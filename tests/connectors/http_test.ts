@@ -87,16 +87,35 @@ Deno.test("http sink blames the record, the options or the server by the status"
     (await sink.write(["200", "422", "201", "503", "200"])).join(),
     /^ok,.*answered 422: the words,ok,not tried,not tried$/,
   );
-  for (const status of ["307", "401", "404"]) {
+  for (const status of ["307", "401"]) {
     await rejection(sink.write([status]), Code.FailedPrecondition);
   }
-  await rejection(sink.write(["500"]), Code.Unavailable);
+  for (const status of ["404", "500"]) {
+    await rejection(sink.write([status]), Code.Aborted);
+  }
   assertEquals(server.bodies.join(), "200,422,201,503,307,401,404,500");
   await using strict = await sinkOf({
     url: server.url,
     dead_letter_statuses: [500],
   });
   assertMatch((await strict.write(["500"]))[0]!, /answered 500/);
+});
+
+Deno.test("http sink repeats a failed or slow batch before it asks for halves", async () => {
+  await using server = receiver((body) =>
+    new Response("", { status: parseInt(body) })
+  );
+  await using proxy = new TcpProxy(server.port);
+  await using sink = await sinkOf({ url: proxy.url, format: "jsonl" });
+  const { Unavailable, Aborted, DeadlineExceeded } = Code;
+  for (const code of [Unavailable, Unavailable, Aborted]) {
+    await rejection(sink.write(["500", "1"]), code);
+  }
+  await sink.write(["200"]);
+  proxy.hold();
+  for (const code of [Unavailable, Unavailable, DeadlineExceeded]) {
+    await rejection(sink.write(["200", "1"], 20), code);
+  }
 });
 
 Deno.test("http sink sends nothing during the pause of Retry-After", async () => {
@@ -132,7 +151,7 @@ Deno.test("http sink leaves a half-open connection, and keeps the path out of er
   });
   assertEquals(await sink.write(["1"]), ["ok"]);
   proxy.hold();
-  await rejection(sink.write(["2"], 100), Code.Unavailable);
+  await rejection(sink.write(["2"], 100), Code.DeadlineExceeded);
   proxy.freeze();
   proxy.release();
   assertEquals(await sink.write(["2"]), ["ok"]);

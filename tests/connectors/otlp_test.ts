@@ -82,7 +82,7 @@ testOrSkip(
       /record type.*Cannot read.*rejected 1 of 2 items: too old.*larger than max.*,ok$/,
     );
     assertEquals(Deno.readTextFileSync(`${server.folder}/spans`), "a\nb\n");
-    await rejection(sink.write([metrics]), Code.FailedPrecondition);
+    await rejection(sink.write([metrics]), Code.Aborted);
   },
 );
 

@@ -1,6 +1,7 @@
 /** Decides by the status of an HTTP answer who is at fault: the server, the options or the record. */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { httpErrorCharsMax, retryAfterMsMax } from "../limits.ts";
+import { unknownFault } from "./unknown_fault.ts";
 
 export interface Answer {
   /** The scheme, host and port of the server. The rest of a URL can be a secret. */
@@ -12,22 +13,33 @@ export interface Answer {
 }
 
 const temporary = new Set([408, 421, 423, 425, 429]);
+/** A proxy cannot reach the server, or the server says that it is down. */
+const outages = new Set([502, 503, 504]);
+const aboutLogin = new Set([401, 407]);
 const aboutContent = new Set([400, 409, 413, 422]);
 
-/** Any other status, such as a redirect, 401 or 404, would be the same for every record. */
+/** True if the same request may pass later. */
+export function isTemporary(status: number): boolean {
+  return status >= 500 || temporary.has(status);
+}
+
+/** The code for a failed write. A status such as 403, 404 or 500 can be about one record or all. */
 export function codeOfStatus(status: number): Code {
-  if (status >= 500 || temporary.has(status)) return Code.Unavailable;
-  return aboutContent.has(status)
-    ? Code.InvalidArgument
-    : Code.FailedPrecondition;
+  if (outages.has(status) || temporary.has(status)) return Code.Unavailable;
+  if (status < 400 || aboutLogin.has(status)) return Code.FailedPrecondition;
+  return aboutContent.has(status) ? Code.InvalidArgument : unknownFault;
+}
+
+/** The code for a failed write to a server that has another way to refuse a record. */
+export function bulkCode(status: number): Code {
+  const code = codeOfStatus(status);
+  return code === Code.InvalidArgument && status !== 413 ? unknownFault : code;
 }
 
 /** The code for a request that no record can be blamed for. 413 asks for smaller batches. */
 export function blamelessCode(status: number): Code {
-  const code = codeOfStatus(status);
-  return code === Code.InvalidArgument && status !== 413
-    ? Code.FailedPrecondition
-    : code;
+  if (isTemporary(status)) return Code.Unavailable;
+  return status === 413 ? Code.InvalidArgument : Code.FailedPrecondition;
 }
 
 export function textOf({ body }: Answer): string {

@@ -10,7 +10,7 @@ import { joined } from "./node_buffer.ts";
 import {
   type Answer,
   answerError,
-  codeOfStatus,
+  isTemporary,
   retryAfterMs,
 } from "./http_answer.ts";
 import type { ClientOptions } from "./http_options.ts";
@@ -42,11 +42,14 @@ export class HttpClient implements Disposable {
     this.#headers.set("authorization", `Basic ${login}`);
   }
 
-  /** Rejects with Unavailable if there is no answer, or if the server asks for a pause. */
+  /**
+   * Rejects with Unavailable if the server cannot be reached or asks for a pause, and with
+   * DeadlineExceeded if it does not answer in time.
+   */
   async send(url: URL, request: HttpRequest = {}): Promise<Answer> {
     this.#refuseDuringPause();
     const answer = await this.#exchange(url, request);
-    if (codeOfStatus(answer.status) === Code.Unavailable) {
+    if (isTemporary(answer.status)) {
       const asked = answer.headers.get("retry-after");
       const untilMs = systemClock.monotonicMs() +
         retryAfterMs(asked, systemClock.nowMs());
@@ -106,7 +109,7 @@ export class HttpClient implements Disposable {
           "",
         );
       throw new ConveyorError(
-        Code.Unavailable,
+        over.signal.aborted ? Code.DeadlineExceeded : Code.Unavailable,
         `Cannot reach ${origin}: ${reason}`,
       );
     } finally {

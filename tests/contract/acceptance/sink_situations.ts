@@ -52,6 +52,27 @@ export const sinkSituations = {
     assertMatch(letters[0]!.errorMessage, reason);
   },
 
+  /**
+   * The row waits while it is alone, as the server may be at fault. It becomes a dead letter when
+   * other rows pass. A target without such a row has nothing to show.
+   */
+  async "unknown failure"(trial, target): Promise<void> {
+    if (target.unexplained === undefined) return;
+    const { row, reason } = target.unexplained;
+    const rows = rowsTo(80);
+    const [first, ...others] = recordsOf(target, [row, ...rows]);
+    await trial.apply(target.options, { batch, retry: { max_attempts: 2 } });
+    const isAcked = trial.begin(trial.push([first!]));
+    await trial.until(async () => (await trial.stages())["out"]!.errors > 6n);
+    assert(!isAcked(), "no dead letter is made without proof");
+    await trial.push(others);
+    await trial.until(isAcked);
+    await assertStored(trial, target, rows);
+    const letters = await trial.takeDeadLetters();
+    assertEquals(letters.map(({ record }) => textOf(record!.payload)), [row]);
+    assertMatch(letters[0]!.errorMessage, reason);
+  },
+
   /** A batch comes again under new numbers. An equal payload with another key is no repeat. */
   async repeat(trial, target): Promise<void> {
     const rows = rowsTo(batch.max_records);

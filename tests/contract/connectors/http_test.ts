@@ -29,6 +29,9 @@ function targetOf({ name, stack }: Trial, format: "raw" | "jsonl"): Target {
             status: 422,
           });
         }
+        if (body.includes(rowOf(-7))) {
+          return new Response("firewall", { status: 403 });
+        }
         for (
           const [at, row] of (format === "raw" ? [body] : linesOf(body))
             .entries()
@@ -49,6 +52,7 @@ function targetOf({ name, stack }: Trial, format: "raw" | "jsonl"): Target {
     repeats: "kept",
     keys: () => keys,
     bad: { record: { payload: bytesOf(rowOf(-13)) }, reason: /unlucky number/ },
+    unexplained: { row: rowOf(-7), reason: /403: firewall/ },
   };
 }
 

@@ -9,34 +9,11 @@ import type { SinkDriver } from "../../contract.ts";
 import { documentIdBytesMax } from "../../limits.ts";
 import { namesFor, timePlaceholder } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";
-import {
-  type Answer,
-  answerError,
-  blamelessCode,
-  codeOfStatus,
-  textOf,
-} from "../../parts/http_answer.ts";
+import { answerError, blamelessCode, textOf } from "../../parts/http_answer.ts";
 import { HttpClient, urlBelow } from "../../parts/http_client.ts";
-import {
-  asRefusal,
-  type Encode,
-  failureAt,
-  writeEncoded,
-} from "../../parts/write_encoded.ts";
+import { type Encode, writeEncoded } from "../../parts/write_encoded.ts";
+import { type Action, bulkFailures } from "./bulk_answer.ts";
 import type { ElasticsearchOptions } from "./definition.ts";
-
-type Action = "create" | "index";
-
-interface ItemError {
-  readonly type: string;
-  readonly reason: string;
-  readonly caused_by?: ItemError;
-}
-
-interface Item {
-  readonly status: number;
-  readonly error?: ItemError;
-}
 
 export const driver: SinkDriver<ElasticsearchOptions> = {
   async check(options) {
@@ -75,10 +52,12 @@ export const driver: SinkDriver<ElasticsearchOptions> = {
             body: bytes,
             ...call,
           });
-          return itemsOf(answer, indexes.length).flatMap((item, at) => {
-            const refusal = resultOf(item, action, answer);
-            return refusal ? failureAt(indexes[at]!, refusal) : [];
-          });
+          return bulkFailures(
+            answer,
+            action,
+            indexes,
+            (i) => idOf(batch, i, id),
+          );
         }),
       close: () => client.close(),
     };
@@ -118,39 +97,4 @@ function idOf(
       quote(id)
     }`,
   );
-}
-
-function itemsOf(answer: Answer, count: number): readonly Item[] {
-  try {
-    const items: { [action: string]: Item }[] =
-      JSON.parse(textOf(answer)).items;
-    if (items.length === count) {
-      return items.map((item) => Object.values(item)[0]!);
-    }
-  } catch {
-    // The answer is an error, or the page of a proxy.
-  }
-  throw answerError(answer, blamelessCode(answer.status));
-}
-
-/** Errors with status 400 that any document would get. */
-const aboutIndex =
-  /^(index_closed|invalid_index_name|validation)_exception|^illegal_argument_exception: (pipeline with id|no write index|only write ops|Validation Failed)/;
-
-/** Throws unless the document is at fault. The whole batch is repeated then, which keeps its order. */
-function resultOf(
-  { status, error }: Item,
-  action: Action,
-  answer: Answer,
-): Error | undefined {
-  if (status < 300 || status === 409 && action === "create") return undefined;
-  const words = error ? wordsOf(error) : "";
-  const code = aboutIndex.test(words)
-    ? Code.FailedPrecondition
-    : codeOfStatus(status);
-  return asRefusal(answerError({ ...answer, status }, code, words));
-}
-
-function wordsOf({ type, reason, caused_by: cause }: ItemError): string {
-  return `${type}: ${reason}${cause ? `; ${wordsOf(cause)}` : ""}`;
 }

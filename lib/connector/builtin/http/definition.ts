@@ -93,7 +93,7 @@ const sinkOptions = group({
   ),
   dead_letter_statuses: optional(
     list(integer(400, 599)),
-    "Further statuses that blame the record, such as `[500]` for a server that fails on bad input.",
+    "Further statuses that make a dead letter at once, without a test of other records.",
     { readAs: [] },
   ),
   concurrency: optional(

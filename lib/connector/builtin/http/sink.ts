@@ -7,6 +7,7 @@ import { digest } from "../../parts/digest.ts";
 import { answerError } from "../../parts/http_answer.ts";
 import { HttpClient } from "../../parts/http_client.ts";
 import { sendEach } from "../../parts/send_each.ts";
+import { repeatingBeforeHalving } from "../../parts/unknown_fault.ts";
 import { type Encoded, writeEncoded } from "../../parts/write_encoded.ts";
 import type { HttpSinkOptions } from "./definition.ts";
 
@@ -51,13 +52,14 @@ function writer(
     format === "json" ? "jsonl" : format,
     options,
   );
-  return (batch, call) =>
+  return repeatingBeforeHalving((batch, call) =>
     writeEncoded(batch, row, (rows) => {
       const body = format === "json"
         ? jsonArray(rows)
         : withHead(head, rows.bytes);
       return send(body, rows.indexes.map((i) => batch.idempotencyKey(i)), call);
-    });
+    })
+  );
 }
 
 /** Each line end becomes a comma, and the last one the closing bracket. */

@@ -12,6 +12,7 @@ import type { SinkDriver, WriteCall } from "../../contract.ts";
 import { hostOf } from "../../option.ts";
 import { httpRequestMs } from "../../limits.ts";
 import { sendEach } from "../../parts/send_each.ts";
+import { unknownFault } from "../../parts/unknown_fault.ts";
 import {
   countItems,
   exportMethod,
@@ -33,7 +34,7 @@ export const driver: SinkDriver<OtlpSinkOptions> = {
       const { code } = asConveyorError(thrown);
       const servesOthers = code === Code.Unimplemented && !options.signal;
       if (code !== Code.InvalidArgument && !servesOthers) {
-        throw exportError(url, thrown);
+        throw exportError(url, thrown, checkCode);
       }
     } finally {
       await channel.close();
@@ -58,7 +59,7 @@ export const driver: SinkDriver<OtlpSinkOptions> = {
         payload,
         { signal: call.signal, timeoutMs: Math.max(1, Math.ceil(leftMs)) },
       ).then(({ message }) => readAnswer(message)).catch((error) => {
-        throw exportError(url, error);
+        throw exportError(url, error, writeCode);
       });
       // OTLP forbids a retry after a partial success, and does not say which items were rejected.
       if (rejected > 0) {
@@ -112,7 +113,11 @@ function signalOf(
   );
 }
 
-function exportError(url: string, thrown: unknown): ConveyorError {
+function exportError(
+  url: string,
+  thrown: unknown,
+  codeOf: (error: ConveyorError) => Code,
+): ConveyorError {
   const error = asConveyorError(thrown);
   return new ConveyorError(
     codeOf(error),
@@ -123,7 +128,24 @@ function exportError(url: string, thrown: unknown): ConveyorError {
   );
 }
 
-function codeOf(error: ConveyorError): Code {
+/** OTLP expects no success from a retry after these codes, but they do not say who is at fault. */
+const lasting: ReadonlySet<Code> = new Set([
+  Code.AlreadyExists,
+  Code.FailedPrecondition,
+  Code.Internal,
+  Code.NotFound,
+  Code.PermissionDenied,
+  Code.Unimplemented,
+  Code.Unknown,
+]);
+
+function writeCode(error: ConveyorError): Code {
+  return lasting.has(error.code) && !(error instanceof UnansweredError)
+    ? unknownFault
+    : checkCode(error);
+}
+
+function checkCode(error: ConveyorError): Code {
   switch (error.code) {
     case Code.InvalidArgument:
       return error instanceof UnansweredError

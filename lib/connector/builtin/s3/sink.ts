@@ -17,6 +17,7 @@ import type {
 } from "../../contract.ts";
 import { namesFor } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";
+import { repeatingBeforeHalving } from "../../parts/unknown_fault.ts";
 import {
   type Encode,
   type Encoded,
@@ -60,7 +61,7 @@ export const driver: SinkDriver<S3SinkOptions> = {
     const { head, row } = rowWriter(options.format, options);
     const prefixOf = namesFor(options.prefix);
     return {
-      write: (batch, call) => {
+      write: repeatingBeforeHalving((batch, call) => {
         const target = { bucket, options, stage, head, call };
         const prefixes: string[] = [];
         const encode: Encode = (batch, i, out) => {
@@ -72,7 +73,7 @@ export const driver: SinkDriver<S3SinkOptions> = {
           encode,
           (rows) => storeByPrefix(target, entriesOf(batch, rows, prefixes)),
         );
-      },
+      }),
       close: () => bucket.close(),
     };
   },

@@ -1,4 +1,5 @@
 /** Reads the objects of a bucket, the oldest first, and polls for new and overwritten ones. */
+import { Code } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import { DamagedFile, formatOfName } from "../../../formats/format.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
@@ -125,5 +126,5 @@ async function rangeOf(
   if (!answer.ok) throw s3Error(answer);
   if (answer.body.length === length) return answer.body;
   const words = `${answer.body.length} bytes for ${range} of "${key}"`;
-  throw answerError(answer, undefined, words);
+  throw answerError(answer, Code.FailedPrecondition, words);
 }
