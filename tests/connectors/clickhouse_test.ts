@@ -138,7 +138,11 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
       }]
     ) {
       const text = JSON.stringify(row);
-      assertMatch((await sink.write([text]))[0]!, /DB::Exception/, text);
+      assertMatch(
+        (await sink.write([text]))[0]!,
+        /DB::Exception|column "n" must be 0 to/,
+        text,
+      );
     }
     await rejection(sink.write(['{"n":1}', '{"n":9}']), Code.InvalidArgument);
     const good = ['{"n":1,"at":"2026-01-02T03:04:05.678Z"}'];
@@ -147,6 +151,129 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
     ]]);
     assertEquals(await sql("SELECT count() FROM plain"), "1");
   });
+
+  await step("sink stores a value as it is, or refuses it", async () => {
+    const time = "2024-06-10 06:13:20";
+    // Each type has values with their stored forms, and then values that are refused.
+    const types: [string, [unknown, string][], unknown[]][] = [
+      ["Int32", [[2147483647, "2147483647"], [-2147483648, "-2147483648"]], [
+        2147483648,
+        -2147483649,
+        "3000000000",
+      ]],
+      ["Nullable(UInt8)", [[255, "255"], ["7", "7"], [null, "\\N"], [
+        "",
+        "\\N",
+      ]], [256, -1]],
+      ["Array(Array(Int8))", [[[[1], []], "[[1],[]]"]], [[[1], [128]]]],
+      ["Map(String, UInt8)", [[{ a: 1 }, "{'a':1}"]], [{ a: 300 }]],
+      ["Float32", [[1.5, "1.5"]], [1e39]],
+      ["Date", [["2000-02-29", "2000-02-29"], ["20240610", "2024-06-10"]], [
+        "1965-05-01",
+        "2100-02-29",
+        "2023-13-01",
+        1718000000,
+      ]],
+      ["Date32", [["1965-05-01", "1965-05-01"], [19000, "2022-01-08"]], [
+        1718000000,
+      ]],
+      ["DateTime('UTC')", [[1718000000, time], ["1718000000123", time], [
+        "Mon, 10 Jun 2024 06:13:20 GMT",
+        time,
+      ], ["10.06.2024 06:13:20", time]], [
+        1718000000123,
+        -1,
+        "06/10/2024",
+        "06:13:20",
+        "1 May 1965",
+      ]],
+      ["DateTime64(3, 'UTC')", [[1718000000, `${time}.000`], [
+        "1718000000.123",
+        `${time}.123`,
+      ], ["0001-01-01T02:00:00+02:00", "0001-01-01 00:00:00.000"]], [
+        1718000000123,
+      ]],
+    ];
+    for (const [type, good, bad] of types) {
+      for (
+        const given of [{}, { id_column: "id" }, {
+          columns: { n: "json.n", v: "json.v" },
+        }]
+      ) {
+        await sql(
+          `CREATE OR REPLACE TABLE typed (id String, n UInt8, v ${type}) ENGINE Memory`,
+        );
+        await using sink = await openSink(driver, options("typed", given));
+        const values = [...good.map(([value]) => value), ...bad];
+        const results = await sink.write(
+          values.map((v, n) => JSON.stringify({ n, v })),
+        );
+        assertEquals(
+          await sql("SELECT v FROM typed ORDER BY n"),
+          good.map(([, stored]) => stored).join("\n"),
+        );
+        for (const result of results.slice(good.length)) {
+          assertMatch(result, /column "v" must/);
+        }
+      }
+    }
+  });
+
+  await step(
+    "sink follows a server that reads an integer as ticks",
+    async () => {
+      await sql("CREATE TABLE ticked (v DateTime64(3, 'UTC')) ENGINE Memory");
+      const settings = { input_format_read_datetime_number_as_raw_value: 1 };
+      await using sink = await openSink(
+        driver,
+        options("ticked", { settings }),
+      );
+      assertMatch(
+        (await sink.write(['{"v":1718000000123}', '{"v":1718000000}'])).join(),
+        /^ok,.*must count 1.1000 seconds/,
+      );
+      assertEquals(
+        await sql("SELECT v FROM ticked"),
+        "2024-06-10 06:13:20.123",
+      );
+      await sql("SET input_format_read_datetime_number_as_raw_value = 0");
+    },
+  );
+
+  await step("sink notices a column that has become wider", async () => {
+    await sql("CREATE TABLE grown (n Int8) ENGINE MergeTree ORDER BY ()");
+    await using sink = await openSink(driver, options("grown"));
+    await sql("ALTER TABLE grown MODIFY COLUMN n Int32");
+    assertEquals(await sink.write(['{"n":300}']), ["not tried"]);
+    assertEquals(await sink.write(['{"n":300}']), ["ok"]);
+    assertEquals(await sql("SELECT n FROM grown"), "300");
+  });
+
+  await step(
+    "sink asks for no halves that would repeat rows after a view failed",
+    async () => {
+      const rows = ['{"s":"1"}', '{"s":"n/a"}'];
+      for (const engine of ["MergeTree", "ReplacingMergeTree"]) {
+        await sql(
+          `CREATE TABLE ${engine} (s String) ENGINE ${engine} ORDER BY s`,
+        );
+        await using sink = await openSink(driver, options(engine));
+        await sql(
+          `CREATE MATERIALIZED VIEW of${engine} ENGINE Memory AS SELECT toUInt32(s) AS n FROM ${engine}`,
+        );
+        const warnings = await driver.check!(options(engine), stageOf());
+        if (engine === "MergeTree") {
+          assertMatch(warnings.join(), /view.*ofMergeTree/);
+          for (const result of await sink.write(rows)) {
+            assertMatch(result, /may have the row/);
+          }
+        } else {
+          assertEquals(warnings, []);
+          await rejection(sink.write(rows), Code.InvalidArgument);
+        }
+      }
+    },
+  );
 
   await step(
     "sink asks for halves of a batch with too many partitions",

@@ -31,7 +31,8 @@ accept({
       };
       await sql(
         `CREATE TABLE ${name} (id String, n Int64, amount Decimal(38, 9), text Nullable(String),
-        CONSTRAINT lucky CHECK n != -13) ENGINE ReplacingMergeTree ORDER BY id`,
+        CONSTRAINT lucky CHECK n != -13,
+        CONSTRAINT odd CHECK match('a', if(n = -7, '(', 'a'))) ENGINE ReplacingMergeTree ORDER BY id`,
       );
       const proxy = stack.use(new TcpProxy(server.port));
       return {
@@ -49,6 +50,7 @@ accept({
             ),
         repeats: "dropped",
         bad: { record: { payload: bytesOf(rowOf(-13)) }, reason: /lucky/ },
+        unexplained: { row: rowOf(-7), reason: /CANNOT_COMPILE_REGEXP/ },
       };
     },
   },

@@ -1,6 +1,11 @@
 /** Runs queries about one table over the HTTP interface of ClickHouse. Names are parameters. */
-import { Code } from "../../../base/errors.ts";
-import { answerError, blamelessCode, textOf } from "../../parts/http_answer.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
+import {
+  answerError,
+  blamelessCode,
+  bulkCode,
+  textOf,
+} from "../../parts/http_answer.ts";
 import { HttpClient, type HttpRequest } from "../../parts/http_client.ts";
 import type { ClickHouseOptions } from "./definition.ts";
 
@@ -40,6 +45,23 @@ const aboutOptions = new Set([
   "UNKNOWN_TABLE",
   "UNKNOWN_USER",
 ]);
+/** After some of these errors the rows are stored, so the batch must come again unchanged. */
+const aboutServer = new Set([
+  "ALL_CONNECTION_TRIES_FAILED",
+  "KEEPER_EXCEPTION",
+  "NETWORK_ERROR",
+  "NOT_ENOUGH_SPACE",
+  "SOCKET_TIMEOUT",
+  "TABLE_IS_READ_ONLY",
+  "TOO_FEW_LIVE_REPLICAS",
+  "TOO_MANY_PARTS",
+  "TOO_MANY_SIMULTANEOUS_QUERIES",
+  "UNKNOWN_STATUS_OF_INSERT",
+  "UNSATISFIED_QUORUM_FOR_PREVIOUS_WRITE",
+]);
+
+/** An insert that failed in a materialized view. The table and its other views may have the rows. */
+export class ViewError extends ConveyorError {}
 
 export class ClickHouse implements Disposable {
   readonly #options: ClickHouseOptions;
@@ -98,7 +120,11 @@ export class ClickHouse implements Disposable {
     if (answer.ok && (text === "" || !isInsert && text.startsWith("{"))) {
       return text;
     }
-    const code = codeOfError(text) ?? blamelessCode(answer.status);
+    const code = codeOfError(text) ??
+      (isInsert ? bulkCode : blamelessCode)(answer.status);
+    if (isInsert && text.includes("while pushing to view")) {
+      throw new ViewError(code, answerError(answer).message);
+    }
     const isAboutSetting = code === Code.InvalidArgument && !isInsert;
     throw answerError(answer, isAboutSetting ? Code.FailedPrecondition : code);
   }
@@ -109,9 +135,11 @@ function codeOfError(text: string): Code | undefined {
   // The text quotes the bad row before the name.
   const name = [...text.matchAll(/\(([A-Z][A-Z\d_]+)\)/g)].at(-1)?.[1] ?? "";
   if (aboutOptions.has(name)) return Code.FailedPrecondition;
-  const needsHalving = text.includes("Too many partitions for single INSERT");
-  return needsHalving || aboutRow.has(name) ||
-      /^CANNOT_PARSE_|_FROM_TEXT$/.test(name)
+  if (text.includes("Too many partitions for single INSERT")) {
+    return Code.InvalidArgument;
+  }
+  if (aboutServer.has(name)) return Code.Unavailable;
+  return aboutRow.has(name) || /^CANNOT_PARSE_|_FROM_TEXT$/.test(name)
     ? Code.InvalidArgument
     : undefined;
 }
