@@ -209,6 +209,8 @@ export const objectsListedMax = 10_000;
 /** Objects that the cursor of an `s3` source names. Above the maximum, the oldest count as read. */
 export const objectsRemembered = 2_000;
 export const objectsRememberedMax = 2_500;
+/** Unreadable objects that an `s3` source skips and tries again. At the next one it waits. */
+export const objectsSkippedMax = 1_000;
 /** Age of the column types that a `clickhouse` sink uses. Then the next write asks for them again. */
 export const clickHouseTableAgeMs = 10_000;
 /** Bytes of a document's id in Elasticsearch. A record with a longer one becomes a dead letter. */

@@ -167,6 +167,65 @@ testOrSkip(pythonMissing, "s3", async ({ step }) => {
     },
   );
 
+  await step(
+    "source skips a refused object, names it, and reads it later",
+    async () => {
+      for (const name of "abc") {
+        await put(`mixed/${name}`, bytesOf(`${name}\n`));
+      }
+      let isDenied = true;
+      await using front = Deno.serve(
+        { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+        async ({ url }) => {
+          const { pathname, search } = new URL(url);
+          if (isDenied && pathname.endsWith("/b")) {
+            return new Response("<Code>AccessDenied</Code>", { status: 403 });
+          }
+          if (search === "") {
+            const { body } = await bucket.send(
+              pathname.slice("/shop/".length),
+              {},
+            );
+            return new Response(textOf(body));
+          }
+          const [page] = await Array.fromAsync(
+            bucket.list("mixed/", new AbortController().signal),
+          );
+          const entries = page!.map(({ key, size, modifiedMs }) =>
+            `<Contents><Key>${key}</Key><Size>${size}</Size><LastModified>${
+              new Date(modifiedMs).toJSON()
+            }</LastModified>`
+          );
+          return new Response(`${entries.join("")}</ListBucketResult>`);
+        },
+      );
+      const endpoint = `http://127.0.0.1:${front.addr.port}`;
+      const stage = stageOf();
+      const reader = await sourceDriver.open(
+        optionsOf(s3Source, {
+          ...shop,
+          endpoint,
+          prefix: "mixed/",
+          poll: "10ms",
+        }),
+        stage,
+      ) as Reader;
+      await using first = new Reading(reader);
+      assertEquals(shown(await first.take(2)), ["a", "c"]);
+      const { cursor } = await first.next();
+      await reader.stored!(0, cursor);
+      const { message } = await rejection(
+        first.next(),
+        Code.FailedPrecondition,
+      );
+      assertMatch(message, /"mixed.b".*AccessDenied/);
+      assertMatch(stage.logged.join(), /skipped.*mixed.b/s);
+      isDenied = false;
+      await using second = new Reading(reader, cursor);
+      assertEquals(shown(await second.take(1)), ["b"]);
+    },
+  );
+
   await step("source shows that it works while it is idle", async () => {
     await using source = await reading("empty/");
     await source.idle();

@@ -1,11 +1,15 @@
 /** Reads the objects of a bucket, the oldest first, and polls for new and overwritten ones. */
-import { Code } from "../../../base/errors.ts";
+import { systemClock } from "../../../base/clock.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import { DamagedFile, formatOfName } from "../../../formats/format.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import { readWholeFile } from "../../../formats/whole_file.ts";
 import type {
+  Reader,
+  ReadEvent,
   ReadRecords,
+  ReadStart,
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
@@ -31,27 +35,83 @@ export const driver: SourceDriver<S3SourceOptions> = {
     if (!answer.ok) throw s3Error(answer);
     return [];
   },
-  open: (options, stage) => ({
-    async *read({ cursor: stored, signal }) {
-      using bucket = new Bucket(options);
-      const scope = [bucketUrl(options), options.prefix, options.suffix];
-      const cursor = new ObjectCursor(scope, stored);
-      const reading = { bucket, options, cursor, signal, stage };
-      while (!signal.aborted) {
-        const objects = await unreadObjects(reading);
-        if (objects.length === 0) yield { kind: "idle" };
-        for (const object of objects) {
-          yield* recordsOf(reading, object);
-          cursor.markRead(object);
-          yield { kind: "progress", cursor: cursor.text };
-        }
-        if (objects.length < objectsListedMax) {
-          await pause(options.poll, signal);
-        }
-      }
-    },
-  }),
+  open: (options, stage) => new ObjectReader(options, stage),
 };
+
+/** The server refuses the start of one object, for instance if it has another owner or key. */
+class RefusedObject extends ConveyorError {}
+
+class ObjectReader implements Reader {
+  readonly #options: S3SourceOptions;
+  readonly #stage: StageContext;
+  /** The cursor that the cluster has. */
+  #stored: string | undefined;
+  /** The errors of the last listing's refused objects. Each is logged once. */
+  #refusals: ReadonlySet<string> = new Set();
+  #nextListingMs = 0;
+
+  constructor(options: S3SourceOptions, stage: StageContext) {
+    this.#options = options;
+    this.#stage = stage;
+  }
+
+  stored(_partition: number, cursor: string): void {
+    this.#stored = cursor;
+  }
+
+  async *read(
+    { cursor: stored, signal }: ReadStart,
+  ): AsyncGenerator<ReadEvent> {
+    const options = this.#options;
+    using bucket = new Bucket(options);
+    const scope = [bucketUrl(options), options.prefix, options.suffix];
+    const cursor = new ObjectCursor(scope, stored);
+    const reading = { bucket, options, cursor, signal, stage: this.#stage };
+    let lastSent = this.#stored = stored;
+    const leftMs = this.#nextListingMs - systemClock.monotonicMs();
+    if (leftMs > 0) await pause(leftMs, signal);
+    while (!signal.aborted) {
+      const objects = await unreadObjects(reading);
+      const areAll = objects.length < objectsListedMax;
+      if (areAll) cursor.keepSkipped(objects);
+      if (objects.length === 0) yield { kind: "idle" };
+      const refusals = new Set<string>();
+      for (const object of objects) {
+        try {
+          yield* recordsOf(reading, object);
+        } catch (error) {
+          if (!(error instanceof RefusedObject && cursor.skip(object))) {
+            throw error;
+          }
+          refusals.add(this.#logged(error));
+          continue;
+        }
+        cursor.markRead(object);
+        yield { kind: "progress", cursor: lastSent = cursor.text };
+      }
+      this.#refusals = refusals;
+      // Only an error reaches the status. It would repeat the records in flight, so it waits for them.
+      if (refusals.size > 0 && lastSent === this.#stored) {
+        this.#nextListingMs = systemClock.monotonicMs() + options.poll;
+        const [first] = refusals;
+        throw new ConveyorError(
+          Code.FailedPrecondition,
+          `Objects skipped: ${refusals.size}. Allow the source to read them, or remove them. ${first}`,
+        );
+      }
+      if (areAll) await pause(options.poll, signal);
+    }
+  }
+
+  #logged({ message }: RefusedObject): string {
+    if (!this.#refusals.has(message)) {
+      this.#stage.log.warn("Object skipped until it can be read", {
+        error: message,
+      });
+    }
+    return message;
+  }
+}
 
 async function unreadObjects(
   { bucket, options: { prefix, suffix }, cursor, signal }: Reading,
@@ -123,7 +183,13 @@ async function rangeOf(
   });
   const loss = lostObjects.get(errorName(answer));
   if (loss !== undefined) throw new DamagedFile(loss);
-  if (!answer.ok) throw s3Error(answer);
+  if (!answer.ok) {
+    const { code, message } = s3Error(answer);
+    const Fault = byte === 0 && code !== Code.Unavailable
+      ? RefusedObject
+      : ConveyorError;
+    throw new Fault(code, `Cannot read ${JSON.stringify(key)}: ${message}`);
+  }
   if (answer.body.length === length) return answer.body;
   const words = `${answer.body.length} bytes for ${range} of "${key}"`;
   throw answerError(answer, Code.FailedPrecondition, words);
