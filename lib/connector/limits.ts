@@ -114,6 +114,8 @@ export const redisBlockMs = 1_000;
 export const redisEntryFieldsMax = 1_000;
 /** Idempotency keys that a sink keeps in Redis. The oldest are removed first. */
 export const redisRememberedKeys = 200_000;
+/** Estimated memory of one such key. If all need more than half of Redis's memory, `apply` warns. */
+export const redisKeyBytes = 160;
 
 /** Records in one message of a durable buffer, and their bytes. A larger record goes alone. */
 export const bufferMessageRecords = 1_000;

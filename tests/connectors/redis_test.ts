@@ -115,6 +115,25 @@ test("redis sink bounds its keys and the stream, and forgets the keys of a delet
   }
 });
 
+test("redis sink keeps no more keys than entries, and warns if they do not fit", async (server) => {
+  const short = sinkOptions(server, { max_length: 5 });
+  await using sink = await openSink(sinkDriver, short);
+  const keys = () =>
+    server.use((redis) => redis.zcard("orders:conveyor:test/stage"));
+  await sink.write(numbers(10));
+  assertEquals(await keys(), 10);
+  await sink.write(numbers(1));
+  assertEquals(await keys(), 5);
+  await server.use((redis) => redis.config("SET", "maxmemory", "16mb"));
+  const warnings = [
+    await sinkDriver.check!(short, stageOf()),
+    await sinkDriver.check!(sinkOptions(server), stageOf()),
+  ];
+  await server.use((redis) => redis.config("SET", "maxmemory", "0"));
+  assertEquals(warnings[0], []);
+  assertMatch(warnings[1]!.join(), /lower "remembered_keys"/);
+});
+
 test("redis source starts at the beginning of a recreated or another stream", async (server) => {
   await server.use((redis) => redis.xadd("orders", "1", "v", "old"));
   await using reader = await openReader(sourceDriver, sourceOptions(server));

@@ -6,7 +6,11 @@
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { fieldText } from "../../../data/field.ts";
 import type { SinkDriver } from "../../contract.ts";
-import { redisEntryFieldsMax } from "../../limits.ts";
+import {
+  redisEntryFieldsMax,
+  redisKeyBytes,
+  redisRememberedKeys,
+} from "../../limits.ts";
 import { bufferOf } from "../../parts/node_buffer.ts";
 import {
   type Encode,
@@ -34,6 +38,10 @@ local function is_stored(id, record)
   return true
 end
 
+local function forget()
+  redis.call('ZREMRANGEBYRANK', keys, 0, -remembered - 1)
+end
+
 if redis.call('EXISTS', stream) == 0 and redis.call('EXISTS', keys) == 1 then
   redis.call('UNLINK', keys)
 end
@@ -47,13 +55,14 @@ for at, record in ipairs(cmsgpack.unpack(ARGV[3])) do
       rank = rank + 1
       if remembered > 0 then redis.call('ZADD', keys, rank, key) end
     elseif not added.err:find('ID specified') then
+      forget()
       return added
     elseif not is_stored(id, record) then
       refused[#refused + 1] = { at - 1, added.err }
     end
   end
 end
-redis.call('ZREMRANGEBYRANK', keys, 0, -remembered - 1)
+forget()
 if ARGV[2] ~= '0' then redis.call('XTRIM', stream, 'MAXLEN', ARGV[2]) end
 return refused
 `;
@@ -62,27 +71,31 @@ export const driver: SinkDriver<RedisSinkOptions> = {
   check: async (options) => {
     await using connection = redisConnection(options);
     await connection.use((redis) => hasStream(redis, options.stream));
-    return [];
+    // A login may lack the right to INFO.
+    const info = await connection.use((redis) =>
+      redis.info("memory").catch(() => "")
+    );
+    const bytesMax = Number(/^maxmemory:(\d+)/m.exec(info)?.[1]);
+    const keys = keysToRemember(options, 0);
+    const bytes = keys * redisKeyBytes;
+    return bytesMax > 0 && bytes > bytesMax / 2
+      ? [
+        `The sink keeps ${keys} idempotency keys in about ${bytes} bytes, and the maxmemory of Redis is ${bytesMax}: lower "remembered_keys"`,
+      ]
+      : [];
   },
   open: (options, stage) => {
-    const { stream, remembered_keys: remembered, max_length: length = 0 } =
-      options;
-    const head = [
-      append,
-      2,
-      stream,
-      keysName(stream, stage),
-      remembered,
-      length,
-    ];
+    const { stream, max_length: length = 0 } = options;
+    const head = [append, 2, stream, keysName(stream, stage)];
     const connection = redisConnection(options);
     const encode = encoder(options);
     return {
       write: (batch) =>
         writeEncoded(batch, encode, async ({ bytes, indexes }) => {
           const records = bufferOf(listOfLists(indexes.length, bytes));
+          const remembered = keysToRemember(options, indexes.length);
           const refused = await connection.use((redis) =>
-            redis.call("EVAL", [...head, records])
+            redis.call("EVAL", [...head, remembered, length, records])
           ) as [at: number, reason: string][];
           return refused.map(([at, reason]) =>
             failureAt(indexes[at]!, refusal(reason))
@@ -98,6 +111,14 @@ export const driver: SinkDriver<RedisSinkOptions> = {
     );
   },
 };
+
+/** The default follows `max_length`, but covers the last batch, whose answer can get lost. */
+function keysToRemember(
+  { remembered_keys: given, max_length: length = Infinity }: RedisSinkOptions,
+  batchRecords: number,
+): number {
+  return given ?? Math.min(redisRememberedKeys, Math.max(length, batchRecords));
+}
 
 /** A record becomes a list of its idempotency key, its id, and the names and values of its entry. */
 function encoder({ fields, id: idField }: RedisSinkOptions): Encode {
