@@ -1,5 +1,5 @@
 import { createHmac } from "node:crypto";
-import { gzipSync } from "node:zlib";
+import { deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { retryAfterMs } from "../../lib/connector/parts/http_answer.ts";
@@ -206,6 +206,37 @@ Deno.test("http source says why it refuses a request, and takes no part of it", 
   assertEquals(await post(url, gzipSync("1\n2"), gzip), '200 {"accepted":2}');
   assertMatch(await post(url, large), /^413 .*max_bytes/);
   assertEquals(source.payloads(), ["1", "2"]);
+});
+
+Deno.test("http source reads a query, a form, a byte order mark and deflate", async () => {
+  await using source = await webhook({ max_bytes: 100 });
+  const { url } = source;
+  const form = { "content-type": "application/x-www-form-urlencoded" };
+  const deflate = { "content-encoding": "deflate" };
+  await post(`${url}/a?shop=n%C3%B6rd&path=b`, "a=1+%C3%A9&b=&a=2", form);
+  const others = ['{"a":"b=c"}', "cpu,host=a load=1", "a=%E9", "word"];
+  for (const body of others) await post(url, body, form);
+  await post(url, '\ufeff{"a":1}');
+  await post(url, deflateSync("2"), deflate);
+  await post(url, deflateRawSync("3"), deflate);
+  assertMatch(await post(url, deflateSync("4".repeat(101)), deflate), /^413/);
+  assertEquals(source.payloads(), [
+    '{"a":["1 é","2"],"b":""}',
+    ...others,
+    '{"a":1}',
+    "2",
+    "3",
+  ]);
+  assertEquals(source.records[0]!.metadata, {
+    "path": "/a",
+    "query": "shop=n%C3%B6rd&path=b",
+    "query.shop": "nörd",
+    "query.path": "b",
+  });
+  assertEquals(source.records[5]!.payload!.length, 7);
+  await using raw = await webhook({ format: "raw" });
+  await post(raw.url, "a=1", form);
+  assertEquals(raw.payloads(), ["a=1"]);
 });
 
 Deno.test("http source needs its token and signature, and keeps only named headers", async () => {

@@ -85,7 +85,11 @@ testOrSkip(
       }
       const { whole } = router.arrivals("hooks/in");
       assertEquals(whole.length, 6);
-      return whole;
+      // The release dropped the query. It must not change the keys or any other part.
+      return whole.map((seen) => {
+        const { query: _, "query.c": __, ...metadata } = seen.metadata;
+        return { ...seen, metadata };
+      });
     }),
 );
 

@@ -16,6 +16,7 @@ import { RowReader } from "../../../formats/row_reader.ts";
 import { recordsAtOnceMax, requestBytesMax } from "../../limits.ts";
 import { digest } from "../../parts/digest.ts";
 import type { HttpSourceOptions } from "./definition.ts";
+import { formJson, queryMetadata } from "./form_fields.ts";
 
 /** A request that is answered with this status and message. */
 export class RefusedRequest extends Error {
@@ -38,6 +39,7 @@ export function tooLarge(bytesMax: number): RefusedRequest {
 export function recordsOfRequest(
   headers: Headers,
   path: string,
+  query: string,
   body: Uint8Array,
   options: HttpSourceOptions,
 ): readonly MessageInit<Record>[] {
@@ -47,6 +49,7 @@ export function recordsOfRequest(
       .map((name) => [name.toLowerCase(), headers.get(name)!] as const),
     ["path", path] as const,
   ]);
+  if (query !== "") Object.assign(metadata, queryMetadata(query));
   const id = headers.get(options.id_header);
   // A sender that reuses an id for another body must not lose that body.
   const key = id && digest([id, path, body]);
@@ -66,20 +69,30 @@ export async function decompressed(
   bytesMax: number,
 ): Promise<Uint8Array> {
   if (coding === "identity") return body;
-  if (coding !== "gzip") {
+  if (coding !== "gzip" && coding !== "deflate") {
     throw new RefusedRequest(
       415,
-      `Content-Encoding must be gzip, found ${quote(coding)}`,
+      `Content-Encoding must be gzip or deflate, found ${quote(coding)}`,
     );
   }
-  const { gunzipSync } = await import("node:zlib");
+  const zlib = await import("node:zlib");
+  // Some senders leave out the zlib header of deflate.
+  const hasHeader = (body[0]! & 0x0f) === 8 &&
+    (body[0]! << 8 | body[1]!) % 31 === 0;
+  const inflate = hasHeader ? zlib.inflateSync : zlib.inflateRawSync;
+  const expand = coding === "gzip" ? zlib.gunzipSync : inflate;
   try {
-    return gunzipSync(body, { maxOutputLength: bytesMax });
+    return expand(body, { maxOutputLength: bytesMax });
   } catch (error) {
     if (error instanceof RangeError) throw tooLarge(bytesMax);
-    throw new RefusedRequest(400, `The body is not gzip: ${messageOf(error)}`);
+    throw new RefusedRequest(
+      400,
+      `The body is not ${coding}: ${messageOf(error)}`,
+    );
   }
 }
+
+const formType = "application/x-www-form-urlencoded";
 
 const formatsByType = new Map<string, Format>([
   [mediaTypes.jsonl, "jsonl"],
@@ -100,8 +113,11 @@ function payloadsOf(
   const type = contentType.slice(0, end < 0 ? undefined : end).trim()
     .toLowerCase();
   const format = options.format ?? formatsByType.get(type) ?? "raw";
-  if (format === "raw") return [body];
-  if (format === "json") return elementsOf(body);
+  if (options.format === "raw") return [body];
+  if (format === "raw") {
+    return [type === formType && formJson(body) || withoutMark(body)];
+  }
+  if (format === "json") return elementsOf(withoutMark(body));
   const encoding = options.encoding ??
     /charset="?([\w-]+)/i.exec(contentType)?.[1];
   if (encoding !== undefined && !isEncoding(encoding)) {
@@ -122,6 +138,14 @@ function payloadsOf(
     }
   }
   return payloads;
+}
+
+/** Removes the byte order mark before JSON. Any other body stays as it is. */
+function withoutMark(body: Uint8Array): Uint8Array {
+  const hasMark = body[0] === 0xef && body[1] === 0xbb && body[2] === 0xbf;
+  return hasMark && scanJson(viewOf(body), 3, body.length) !== 0
+    ? body.subarray(3)
+    : body;
 }
 
 function elementsOf(payload: Uint8Array): readonly Uint8Array[] {

@@ -73,8 +73,8 @@ class Webhook implements Listener {
     let body: Uint8Array | undefined;
     this.#openRequests++;
     try {
-      const { headers } = request;
-      const path = pathOf(request.url);
+      const { headers, url } = request;
+      const path = pathOf(url);
       requireAllowed(request, path, options);
       body = await this.#bodies.read(request);
       requireSigned(request, body, options);
@@ -82,7 +82,13 @@ class Webhook implements Listener {
       const plain = coding === undefined
         ? body
         : await decompressed(body, coding, options.max_bytes);
-      const records = recordsOfRequest(headers, path, plain, options);
+      const records = recordsOfRequest(
+        headers,
+        path,
+        queryOf(url),
+        plain,
+        options,
+      );
       const reasons = records.length > 0 ? await deliver(records) : [];
       const accepted = records.length - reasons.length;
       return reasons.length === 0
@@ -102,6 +108,11 @@ const plainUrl = /^https?:\/\/[\w.:[\]-]+((?:\/(?!\.)[\w.~-]*)+)(?:\?|$)/;
 
 function pathOf(url: string): string {
   return plainUrl.exec(url)?.[1] ?? new URL(url).pathname;
+}
+
+function queryOf(url: string): string {
+  const at = url.indexOf("?");
+  return at < 0 ? "" : url.slice(at + 1);
 }
 
 function requireAllowed(
