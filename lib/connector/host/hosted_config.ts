@@ -14,6 +14,7 @@ import { longForm } from "../../records/pipeline/long_form.ts";
 import { compilePipeline } from "../../records/pipeline/pipeline.ts";
 import { bufferFaults } from "./buffer_checks.ts";
 import { readOptions, resolvedOptions, specOf } from "./connector_options.ts";
+import { edgeFaults } from "./edge_checks.ts";
 
 const batchCodec = codecOf<BatchPolicy>(
   schema.lookupType("conveyor.router.BatchPolicy"),
@@ -34,7 +35,12 @@ export function checkPipeline(written: PipelineConfig): {
   const distinct = new Map(others.map((each) => [JSON.stringify(each), each]));
   return {
     config,
-    faults: [...faults, ...distinct.values(), ...hostedFaults(config)],
+    faults: [
+      ...faults,
+      ...distinct.values(),
+      ...hostedFaults(config),
+      ...edgeFaults(config),
+    ],
   };
 }
 
