@@ -23,8 +23,10 @@ export interface Session {
 export interface SessionCall {
   /** The session is closed if the write takes longer. */
   readonly timeoutMs: number;
-  /** Reports that record `i` is durable already, or that it can never be written. */
-  settle(i: number, refusal?: Error): void;
+  /** Reports that these records are durable already. The list must not change afterwards. */
+  written(indexes: readonly number[]): void;
+  /** Reports that record `i` can never be written. */
+  refuse(i: number, refusal: Error): void;
 }
 
 /**
@@ -42,14 +44,18 @@ export function sessionWriter(
     write: async (batch, { timeoutMs, signal }) => {
       const session = idle.pop() ?? open();
       all.add(session);
-      const settled = new Uint8Array(batch.count);
+      const settled: (readonly number[])[] = [];
       const refusals: Failure[] = [];
-      const settle = (i: number, refusal?: Error): void => {
-        settled[i] = 1;
-        if (refusal) refusals.push(failureAt(i, refusal));
+      const call: SessionCall = {
+        timeoutMs,
+        written: (indexes) => void settled.push(indexes),
+        refuse: (i, refusal) => {
+          settled.push([i]);
+          refusals.push(failureAt(i, refusal));
+        },
       };
       try {
-        const writing = session.write(batch, { timeoutMs, settle });
+        const writing = session.write(batch, call);
         const code = batch.count > 1 ? lateCode : Code.Unavailable;
         await answerOf(server, timeoutMs, abortable(writing, signal), code);
         idle.push(session);
@@ -57,8 +63,9 @@ export function sessionWriter(
       } catch (error) {
         all.delete(session);
         await session.close();
-        if (!settled.includes(1)) throw error;
-        const rest = [...settled.keys()].filter((i) => !settled[i]);
+        const done = new Set(settled.flat());
+        if (done.size === 0) throw error;
+        const rest = [...Array(batch.count).keys()].filter((i) => !done.has(i));
         return refusals.concat(rest.map((i) => failureAt(i)));
       }
     },

@@ -193,7 +193,7 @@ export class IdempotentProducer implements Session {
     { errorCode, errorMessage, recordErrors }:
       produceV9.ProduceResponsePartition,
     backlog: Backlog,
-    { settle }: SessionCall,
+    { refuse, written }: SessionCall,
   ): void {
     const chunk = backlog.chunks.shift()!;
     backlog.failure = undefined;
@@ -201,7 +201,7 @@ export class IdempotentProducer implements Session {
       const next = (this.#sequences.get(backlog.partition) ?? 0) + chunk.length;
       this.#sequences.set(backlog.partition, next % 2 ** 31);
       backlog.isInDoubt = false;
-      return chunk.forEach((i) => settle(i));
+      return written(chunk);
     }
     const error = new ProtocolError(
       errorCode,
@@ -218,7 +218,7 @@ export class IdempotentProducer implements Session {
       backlog.chunks.unshift(chunk.slice(0, half), chunk.slice(half));
     } else {
       const reason = `Kafka refused the message: ${wordsOf(error)}`;
-      settle(chunk[0]!, new ConveyorError(Code.InvalidArgument, reason));
+      refuse(chunk[0]!, new ConveyorError(Code.InvalidArgument, reason));
     }
   }
 }
@@ -227,7 +227,7 @@ function backlogsOf(
   { count }: BatchView,
   messages: OutgoingMessages,
   { leaders }: Topic,
-  { settle }: SessionCall,
+  { refuse }: SessionCall,
 ): Backlog[] {
   const backlogs = new Map<number, Backlog>();
   for (let i = 0; i < count; i++) {
@@ -237,7 +237,7 @@ function backlogsOf(
       if (backlog) backlog.chunks[0]!.push(i);
       else backlogs.set(partition, { partition, chunks: [[i]] });
     } catch (error) {
-      settle(i, encodingFault(error));
+      refuse(i, encodingFault(error));
     }
   }
   return [...backlogs.values()];

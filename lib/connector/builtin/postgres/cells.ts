@@ -3,7 +3,7 @@
  * one parameter. A value is a range of JSON text, usually in the payload itself.
  */
 import type { BatchView } from "../../../data/batch_view.ts";
-import { ByteWriter } from "../../../data/byte_writer.ts";
+import { ByteWriter, copyRange } from "../../../data/byte_writer.ts";
 import { fieldJson } from "../../../data/field.ts";
 import { JsonFlag } from "../../../data/json_scan.ts";
 import { nullMark, type Parameter, separator } from "./inserts.ts";
@@ -92,11 +92,12 @@ export class Cells {
   }
 
   /** Splits rows into statements. A statement has one list of columns, and updates no row twice. */
-  #runs(indexes: readonly number[]): number[][] {
+  #runs(indexes: readonly number[]): (readonly number[])[] {
     const { columns, keyColumns, onConflict } = this.#table;
     const updates = onConflict === "update";
     // In other columns a missing value is the same as null.
     const shape = columns.filter(({ hasDefault }) => updates || hasDefault);
+    if (shape.length === 0) return indexes.length > 0 ? [indexes] : [];
     const hashes = new Set<number>();
     const runs: number[][] = [];
     let run: number[] | undefined;
@@ -139,31 +140,43 @@ export class Cells {
     out: ByteWriter,
   ): Parameter | undefined {
     const from = out.length;
-    const cells = this.#cells;
+    const cells = this.#cells, firstCell = this.#cell(column, 0);
+    const isText = input === "text";
     for (let k = 0; k < run.length; k++) {
       const i = run[k]!;
-      const cell = this.#cell(column, i);
-      const source = cells[cell + 1]! < 0 ? this.#made : this.#batch;
-      const { view } = source;
-      const start = cells[cell]!, end = Math.abs(cells[cell + 1]!);
+      const signedEnd = cells[firstCell + 2 * i + 1]!;
+      const view = signedEnd < 0 ? this.#made.view : this.#batch.view;
+      const start = cells[firstCell + 2 * i]!, end = Math.abs(signedEnd) | 0;
       const first = end === 0 ? char.n : view.getUint8(start);
-      if (k > 0) out.byte(separator);
-      if (first === char.n) out.byte(nullMark);
-      else if (first !== char.quote || input !== "text") {
-        out.range(view, start, end);
-      } else if (
-        this.flags[i]! & JsonFlag.Escapes && hasEscape(view, start, end)
+      const quotes = isText && first === char.quote ? 1 : 0;
+      if (
+        quotes && this.flags[i]! & JsonFlag.Escapes &&
+        hasEscape(view, start, end)
       ) {
+        const source = signedEnd < 0 ? this.#made : this.#batch;
         const text = fieldJson(source, start, end) as string;
         if (marks.test(text) || !text.isWellFormed()) return undefined;
-        out.text(text);
-      } else out.range(view, start + 1, end - 1);
+        out.text(text).byte(separator);
+      } else if (first === char.n) out.byte(nullMark).byte(separator);
+      else {
+        out.reserve(end - start + 1);
+        const at = copyRange(
+          out.view,
+          out.length,
+          view,
+          start + quotes,
+          end - quotes,
+        );
+        out.view.setUint8(at, separator);
+        out.length = at + 1;
+      }
     }
     return {
       column,
       input,
       count: run.length,
-      bytes: out.bytes.subarray(from, out.length),
+      // The last value needs no separator.
+      bytes: out.bytes.subarray(from, out.length - 1),
     };
   }
 }

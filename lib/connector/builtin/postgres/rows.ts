@@ -1,6 +1,7 @@
 /** Finds the value of each column in the records of a batch, and refuses records that are no rows. */
+import { bytesEqual } from "../../../../proto/field_reader.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
-import { fieldJson, scanPayload } from "../../../data/field.ts";
+import { fieldJson, notJson } from "../../../data/field.ts";
 import { readJson } from "../../../data/json_reader.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../../data/json_scan.ts";
 import { postgresFieldNamesMax } from "../../limits.ts";
@@ -21,6 +22,13 @@ import { doubtOf, isPlainTime } from "./times.ts";
 
 const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
 
+/** The range of a field's name in the batch, and its member. */
+interface LastField {
+  readonly start: number;
+  readonly length: number;
+  readonly member: Member | undefined;
+}
+
 export class Rows {
   readonly table: Table;
   readonly cells: Cells;
@@ -39,6 +47,8 @@ export class Rows {
   readonly #others: readonly Column[];
   /** The new row of a change, if a row of the table cannot show that the change is a delete. */
   readonly #after: Member | undefined;
+  /** The outermost fields of the last record, by position. The next record often has the same names. */
+  readonly #lastFields: LastField[] = [];
   /** The strays of the current record are at the start. */
   readonly #strays: Member[] = [];
 
@@ -68,9 +78,15 @@ export class Rows {
       refuseTombstone(batch, i, table);
     }
     if (this.#others.length < table.columns.length) {
-      const flags = cells.flags[i] = scanPayload(batch, i, this.#parts);
-      payload.start = batch.payloads.starts[i]!;
-      payload.end = batch.payloads.ends[i]!;
+      const start = payload.start = batch.payloads.starts[i]!;
+      const end = payload.end = batch.payloads.ends[i]!;
+      const flags = cells.flags[i] = scanJson(
+        batch.view,
+        start,
+        end,
+        this.#parts,
+      );
+      if (flags === 0) throw notJson(batch.bytes, start, end);
       while (batch.bytes[payload.start]! <= 32) payload.start++;
       while (batch.bytes[payload.end - 1]! <= 32) payload.end--;
       this.#take(payload, i);
@@ -135,18 +151,33 @@ export class Rows {
     let strays = 0;
     for (let k = 0; k < parts.count; k++) {
       const start = parts.nameStarts[k]!, end = parts.nameEnds[k]!;
-      let member = flags & JsonFlag.Escapes && hasEscape(view, start, end)
-        ? outer.named(this.#nameAt(start, end))
-        : outer.namedAt(view, start, end);
-      if (!member) {
-        if (!this.table.matchesByName) continue;
-        member = outer.stray(this.#nameAt(start, end));
-      }
+      const last = outer === this.#payload ? this.#lastFields[k] : undefined;
+      const member = last?.length === end - start &&
+          bytesEqual(view, last.start, start, last.length)
+        ? last.member
+        : this.#memberAt(outer, k, flags);
+      if (!member) continue;
       if (member.isStray) this.#strays[strays++] = member;
       member.start = parts.valueStarts[k]!;
       member.end = parts.valueEnds[k]!;
     }
     if (strays > 0) this.#placeStrays(strays);
+  }
+
+  /** The member for field `k` of the scan. Undefined if the field has no meaning for the table. */
+  #memberAt(outer: Member, k: number, flags: number): Member | undefined {
+    const { view } = this.#batch;
+    const start = this.#parts.nameStarts[k]!, end = this.#parts.nameEnds[k]!;
+    let member = flags & JsonFlag.Escapes && hasEscape(view, start, end)
+      ? outer.named(this.#nameAt(start, end))
+      : outer.namedAt(view, start, end);
+    if (!member && this.table.matchesByName) {
+      member = outer.stray(this.#nameAt(start, end));
+    }
+    if (outer === this.#payload) {
+      this.#lastFields[k] = { start, length: end - start, member };
+    }
+    return member;
   }
 
   #nameAt(start: number, end: number): string {

@@ -110,7 +110,7 @@ class TableSession implements Session {
         rows = new Rows(batch, this.#table);
         await this.#writeInHalves(rows, rows.accepted, call);
       }
-      for (const [i, refusal] of rows.refusals) call.settle(i, refusal);
+      for (const [i, refusal] of rows.refusals) call.refuse(i, refusal);
       this.#warnings.add(rows);
     } catch (error) {
       throw serverFault(this.#options, error);
@@ -160,7 +160,7 @@ class TableSession implements Session {
         this.#sql.batch(this.#queries(rows, indexes, conversionOf));
       const refusal = indexes.length > 0 && await rowFault(error, convert);
       if (!refusal) throw writeFault(this.#options, error);
-      if (indexes.length === 1) return call.settle(indexes[0]!, refusal);
+      if (indexes.length === 1) return call.refuse(indexes[0]!, refusal);
       const half = indexes.length >> 1;
       await this.#writeInHalves(rows, indexes.slice(0, half), call);
       await this.#writeInHalves(rows, indexes.slice(half), call);
@@ -171,7 +171,7 @@ class TableSession implements Session {
   async #commit(
     rows: Rows,
     indexes: readonly number[],
-    { timeoutMs, settle }: SessionCall,
+    { timeoutMs, written }: SessionCall,
     guess?: Guess,
   ): Promise<boolean> {
     const { table } = rows;
@@ -197,7 +197,7 @@ class TableSession implements Session {
       return false;
     }
     await sql`commit`;
-    for (const i of indexes) settle(i);
+    written(indexes);
     const added = inserts.reduce((sum, { count }) => sum + count, 0);
     this.#newRows = added === indexes.length ? this.#newRows + added : 0;
     return true;
