@@ -38,6 +38,8 @@ export class RecordView {
   packed = true;
   /** Serialized fields that belong to every record, in addition to its own bytes. */
   tail: Uint8Array = empty;
+  /** True if the bytes of a record have the field `ingestion_time`. */
+  hasIngestionTime = false;
   readonly ids: RecordIds = new RecordIds();
   readonly recordTypes: string[] = [];
   /** RecordBatch.batch_id of the batch that was read last. */
@@ -65,6 +67,7 @@ export class RecordView {
     this.batchId = "";
     this.packed = true;
     this.tail = empty;
+    this.hasIngestionTime = false;
     this.#ranges = 0;
     this.ids.reset();
     this.#recordType.reset();
@@ -305,7 +308,9 @@ export class RecordView {
       case 0x2a:
         return checkStringEntry(reader);
       case 0x32:
+        return checkTimestamp(reader);
       case 0x3a:
+        this.hasIngestionTime = true;
         return checkTimestamp(reader);
       default:
         return reader.skipUnknown(tag, 7, start);

@@ -19,6 +19,7 @@ export interface RecordColumns {
   readonly ends: Uint32Array;
   readonly ids: RecordIds;
   readonly recordTypes: string[];
+  hasIngestionTime: boolean;
 }
 
 /** The loops read at most this many bytes after a record, so they stop near the end of a buffer. */
@@ -155,12 +156,13 @@ function readNumbers(
  * of the field, or -1 to stop.
  */
 export function readUsualFields(
-  { bytes, starts, ends, recordTypes }: RecordColumns,
+  columns: RecordColumns,
   view: DataView,
   from: number,
   to: number,
   readOther: (i: number, field: number) => number,
 ): number {
+  const { bytes, starts, ends, recordTypes } = columns;
   // The latest type, and the position of its field.
   let type = "";
   let typeAt = -1;
@@ -195,7 +197,10 @@ export function readUsualFields(
         if (isAsciiEntry(view, value, pos)) continue;
         break;
       case 0x32:
+        if (isTime(view, value, pos)) continue;
+        break;
       case 0x3a:
+        columns.hasIngestionTime = true;
         if (isTime(view, value, pos)) continue;
         break;
     }

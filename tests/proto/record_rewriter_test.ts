@@ -2,7 +2,10 @@ import { assertEquals } from "@std/assert";
 import { RecordRewriter } from "../../proto/record_rewriter.ts";
 import { RecordView } from "../../proto/record_view.ts";
 import { recordsOf, viewOf } from "../fixtures/record_buffers.ts";
-import { recordMessage } from "../fixtures/record_messages.ts";
+import {
+  recordBatchMessage,
+  recordMessage,
+} from "../fixtures/record_messages.ts";
 
 Deno.test("RecordRewriter adds fields after those of a record, and does not change the record", () => {
   const view = viewOf(recordsOf(...Array.from({ length: 300 }, (_, i) => i)));
@@ -34,4 +37,31 @@ Deno.test("RecordRewriter lets the last entry of metadata win, and keeps earlier
   assertEquals(seen.metadataValue(0, "a"), "new");
   assertEquals(seen.metadataValue(0, "b"), "kept");
   assertEquals(rewriter.count, 1);
+});
+
+Deno.test("RecordRewriter writes one id, also for a record that had none or two", () => {
+  const id = { sourceId: "shop", partition: 3, sequenceNumber: 9 };
+  const idempotencyKey = new Uint8Array(200).fill(7);
+  const payload = Uint8Array.of(1);
+  const parts = [{ payload }, { id }, {
+    id: { idempotencyKey: Uint8Array.of(2) },
+  }];
+  const twice = Uint8Array.from(
+    parts.flatMap((part) => [...recordMessage.encode(part)]),
+  );
+  const view = new RecordView().reset(twice).addRecord();
+  const rewriter = new RecordRewriter();
+  rewriter.addWithKey(view, 0, idempotencyKey);
+  rewriter.addWithIdentity(view, 0, Uint8Array.of(0x0a, 1, 0x78));
+  rewriter.addWithKey(viewOf([{ payload }]), 0, idempotencyKey);
+  assertEquals(
+    rewriter.batch(),
+    recordBatchMessage.encode({
+      records: [
+        { id: { ...id, idempotencyKey }, payload },
+        { id: { sourceId: "x", idempotencyKey: Uint8Array.of(2) }, payload },
+        { id: { idempotencyKey }, payload },
+      ],
+    }),
+  );
 });

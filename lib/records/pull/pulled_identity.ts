@@ -5,7 +5,6 @@
  * Sequence numbers start at the current time, so that they increase over restarts.
  */
 import type { RecordIds } from "../../../proto/record_ids.ts";
-import { varintSize } from "../../../proto/wire.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
 
 /** The lower bits of a sequence number. They allow 2^20 records for each ms. */
@@ -22,8 +21,8 @@ export class PulledIdentity {
   readonly #startMs: number;
   readonly #baseLow: number;
   readonly #baseHigh: number;
-  /** A serialized field `id` of Record. The sequence number is at its end. */
-  readonly #field: Uint8Array;
+  /** Serialized fields of RecordId. The sequence number is at their end. */
+  readonly #fields: Uint8Array;
 
   /** Numbers start at `startMs`, which must be after the time of all earlier numbers. */
   constructor(sourceId: string, partition: number, startMs: number) {
@@ -35,11 +34,8 @@ export class PulledIdentity {
     this.#baseHigh = Number(base >> 32n);
     const id = new WireWriter().uint32(0x0a).string(sourceId)
       .uint32(0x10).uint32(partition).uint32(0x18).finish();
-    const size = id.length + sequenceBytes;
-    this.#field = new Uint8Array(1 + varintSize(size) + size);
-    this.#field.set(
-      new WireWriter().uint32(0x0a).uint32(size).raw(id).finish(),
-    );
+    this.#fields = new Uint8Array(id.length + sequenceBytes);
+    this.#fields.set(id);
   }
 
   /** The time in a number, in ms. */
@@ -47,25 +43,22 @@ export class PulledIdentity {
     return this.#startMs + Math.floor(number / numbersPerMs);
   }
 
-  /**
-   * The field that gives a record a new id when it is appended. The record keeps its idempotency key. Valid until the
-   * next call.
-   */
-  field(number: number): Uint8Array {
+  /** The source, partition and sequence number of a record, as serialized fields of RecordId. Valid until the next call. */
+  fields(number: number): Uint8Array {
     const sum = this.#baseLow + number;
     const low = sum % two32;
     const high = this.#baseHigh + Math.floor(sum / two32);
-    const field = this.#field;
-    let pos = field.length - sequenceBytes;
+    const fields = this.#fields;
+    let pos = fields.length - sequenceBytes;
     for (let shift = 0; shift < 28; shift += 7) {
-      field[pos++] = low >>> shift & 0x7f | 0x80;
+      fields[pos++] = low >>> shift & 0x7f | 0x80;
     }
-    field[pos++] = low >>> 28 | (high & 0x07) << 4 | 0x80;
+    fields[pos++] = low >>> 28 | (high & 0x07) << 4 | 0x80;
     for (let shift = 3; shift < 31; shift += 7) {
-      field[pos++] = high >>> shift & 0x7f | 0x80;
+      fields[pos++] = high >>> shift & 0x7f | 0x80;
     }
-    field[pos] = high >>> 31;
-    return field;
+    fields[pos] = high >>> 31;
+    return fields;
   }
 
   /** The number of record `i` of `ids`. Undefined if its source, partition or time does not match. */

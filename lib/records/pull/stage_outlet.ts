@@ -199,7 +199,11 @@ export class StageOutlet implements SinkPort {
     this.#numbers?.reserve(this.#identity.timeOf(first + to - from));
     const named = new RecordRewriter();
     for (let i = from; i < to; i++) {
-      named.add(records, i, this.#identity.field(first + i - from));
+      named.addWithIdentity(
+        records,
+        i,
+        this.#identity.fields(first + i - from),
+      );
     }
     return named;
   }

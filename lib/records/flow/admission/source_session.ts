@@ -16,7 +16,7 @@ import {
 } from "../../limits.ts";
 import type { RecordRange } from "../../../../proto/messages/common.ts";
 import type { BackpressureLevel } from "../../../../proto/messages/source.ts";
-import { ingestionTimeField } from "../../../../proto/ingestion_time.ts";
+import { setIngestionTime } from "../../../../proto/ingestion_time.ts";
 import { admit } from "./admission.ts";
 import type { FlowContext, Producer } from "../flow_context.ts";
 import { ResendOrder } from "./resend_order.ts";
@@ -178,7 +178,7 @@ export class SourceSession implements BatchSender, Producer {
     const { context, sources, pipelines, pipelineId } = this.#host;
     const { tracker, budget } = context;
     this.hasPushed = true;
-    view.tail = ingestionTimeField(context.ports.clock.nowMs());
+    setIngestionTime(view, context.ports.clock.nowMs(), badTexts);
     const batch = new InboundBatch(this, view, context);
     tracker.register(batch);
     const slots = new Uint32Array(batch.count);

@@ -3,7 +3,7 @@
  * Calls a sink. A written record is settled, unless the sink answers that it is pending. Then it is settled after a
  * flush. A sink that drops repeated records gets an idempotency key with each record.
  */
-import { idempotencyKeyField } from "./idempotency_key.ts";
+import { newIdempotencyKey } from "./idempotency_key.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
 import { childLineage, sharesKey } from "../lineage.ts";
 import type { ServiceInstance } from "../ports.ts";
@@ -144,7 +144,9 @@ export class SinkCall implements StageCall {
       const parent = buffer.lineageOf(i);
       const sharing = this.#settings.joinsPaths || sharesKey(parent);
       const lineage = childLineage(parent, this.#stageHash, 0, sharing);
-      keyed.add(buffer.view, i, idempotencyKeyField(buffer.view, i, lineage));
+      const key = newIdempotencyKey(buffer.view, i, lineage);
+      if (key === undefined) keyed.add(buffer.view, i);
+      else keyed.addWithKey(buffer.view, i, key);
     }
     join.clear();
     join.addAll(keyed);

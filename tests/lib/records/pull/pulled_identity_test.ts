@@ -19,11 +19,13 @@ function renamed(identity: PulledIdentity, numbers: readonly number[]) {
     payload: new Uint8Array([9]),
   })));
   const rewriter = new RecordRewriter();
-  numbers.forEach((number, i) => rewriter.add(view, i, identity.field(number)));
+  numbers.forEach((number, i) =>
+    rewriter.addWithIdentity(view, i, identity.fields(number))
+  );
   return rewriter.batch();
 }
 
-Deno.test("PulledIdentity.field() has increasing sequence numbers, and keeps the rest of the record", () => {
+Deno.test("PulledIdentity.fields() has increasing sequence numbers, and keeps the rest of the record", () => {
   const identity = new PulledIdentity("line/out", 2, startMs);
   const numbers = [0, 1, 127, 2 ** 28, 2 ** 32 - 1, 2 ** 32, 2 ** 45 + 1];
   const { records } = recordBatchMessage.decode(renamed(identity, numbers)) as {
@@ -41,7 +43,7 @@ Deno.test("PulledIdentity.field() has increasing sequence numbers, and keeps the
   }
 });
 
-Deno.test("PulledIdentity.field() also replaces a partition by partition 0", () => {
+Deno.test("PulledIdentity.fields() also replaces a partition by partition 0", () => {
   const identity = new PulledIdentity("line/out", 0, startMs);
   const view = new RecordView().reset(renamed(identity, [3])).addBatch();
   assertEquals(view.ids.partitions[0], 0);

@@ -1,22 +1,16 @@
 import { assert, assertEquals } from "@std/assert";
-import { idempotencyKeyField } from "../../../../../lib/records/flow/calls/idempotency_key.ts";
+import { newIdempotencyKey } from "../../../../../lib/records/flow/calls/idempotency_key.ts";
 import {
   childLineage,
   sourceLineage,
 } from "../../../../../lib/records/flow/lineage.ts";
 import type { RecordView } from "../../../../../proto/record_view.ts";
-import { recordMessage } from "../../../../fixtures/record_messages.ts";
 import { viewOf } from "../../../../fixtures/record_buffers.ts";
 
-/** The key of a record after the field was appended. */
+/** The key that a sink gets. */
 function keyOf(view: RecordView, i: number, lineage: number): string {
-  const field = idempotencyKeyField(view, i, lineage);
-  const record = view.bytes.subarray(view.starts[i], view.ends[i]);
-  const bytes = new Uint8Array([...record, ...field]);
-  const { id } = recordMessage.decode(bytes) as {
-    id: { idempotencyKey: Uint8Array; sequenceNumber: unknown };
-  };
-  return id.idempotencyKey.toHex();
+  return (newIdempotencyKey(view, i, lineage) ?? view.idempotencyKey(i))
+    .toHex();
 }
 
 const ids = [
@@ -31,23 +25,14 @@ const ids = [
   },
 ];
 
-Deno.test("idempotencyKeyField() always adds the same key to a record's id", () => {
-  const view = viewOf(ids.map((id) => ({ id })));
-  for (let i = 0; i < ids.length; i++) {
-    assertEquals(keyOf(view, i, 5), keyOf(view, i, 5));
-    const field = idempotencyKeyField(view, i, 5);
-    const merged = recordMessage.decode(
-      new Uint8Array([
-        ...view.bytes.subarray(view.starts[i], view.ends[i]),
-        ...field,
-      ]),
-    ) as { id: { sourceId: string; partition: number } };
-    assertEquals(merged.id.sourceId, ids[i]!.sourceId);
-    assertEquals(merged.id.partition, ids[i]!.partition);
-  }
+Deno.test("newIdempotencyKey() makes the keys that sinks have stored", () => {
+  assertEquals(
+    keyOf(viewOf([{ id: ids[1] }]), 0, 5),
+    "6100" + "00000001" + "0000000100000001" + "0000000000000005",
+  );
 });
 
-Deno.test("idempotencyKeyField() is different for each part of the id, and for each lineage", () => {
+Deno.test("newIdempotencyKey() is different for each part of the id, and for each lineage", () => {
   const view = viewOf(ids.map((id) => ({ id })));
   const keys = new Set<string>();
   for (let i = 0; i < ids.length; i++) {
@@ -58,7 +43,7 @@ Deno.test("idempotencyKeyField() is different for each part of the id, and for e
   assertEquals(keys.size, ids.length * 4);
 });
 
-Deno.test("idempotencyKeyField() keeps the key of a record, and distinguishes records that share one", () => {
+Deno.test("newIdempotencyKey() keeps the key of a record, and distinguishes records that share one", () => {
   const idempotencyKey = Uint8Array.of(1, 2, 3);
   const view = viewOf([{ id: { ...ids[0]!, idempotencyKey } }]);
   const alone = childLineage(sourceLineage, 1, 0);
