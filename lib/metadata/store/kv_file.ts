@@ -5,6 +5,7 @@
  */
 import { ConveyorError, messageOf } from "../../base/errors.ts";
 import { isCut } from "./cut_file.ts";
+import { damageReasons, hasFatalDamage } from "./fatal_damage.ts";
 import { FileLock } from "./file_lock.ts";
 import type { Kv } from "./kv.ts";
 import { makePrivate, privateFolderMode } from "./private_files.ts";
@@ -144,6 +145,9 @@ async function openFile(
   if (await isCut(path).catch(() => false)) {
     throw corrupt(`the end of ${file} is missing`, undefined);
   }
+  if (await hasFatalDamage(path)) {
+    throw corrupt(`${file} cannot be opened: it is damaged`, undefined);
+  }
   let kv: Deno.Kv;
   try {
     kv = await openThroughLinks(directory, file);
@@ -151,7 +155,7 @@ async function openFile(
     if (error instanceof Deno.errors.NotCapable) throw unusable(place, error);
     const reason = messageOf(error);
     // Only bad contents make a file unusable for ever. A full or failing disk may be repaired.
-    if (!/not a database|malformed|unsupported file format/.test(reason)) {
+    if (!damageReasons.test(reason)) {
       throw unusable(place, new Error(`${file}: ${reason}`, { cause: error }));
     }
     throw corrupt(`${file} cannot be opened: ${reason}`, error);

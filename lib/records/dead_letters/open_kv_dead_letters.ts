@@ -141,7 +141,11 @@ async function name(
   place: string,
   identity: NodeIdentity,
 ): Promise<boolean> {
-  const { value } = await usable(place, () => kv.get(identityKey));
+  // `recover` reports a file that cannot be read.
+  const value = await kv.get(identityKey).then(
+    ({ value }) => value,
+    () => null,
+  );
   if (!(value instanceof Uint8Array)) return false;
   let owner: IdentityRecord;
   try {
