@@ -29,7 +29,7 @@ export interface ListLettersOptions extends CallOptions {
 
 /** Options of `DeadLetterClient.replay`. */
 export interface ReplayOptions extends CallOptions {
-  /** Starts at the pipeline's source instead of the stage that failed. @default false */
+  /** Sends the source's record through all stages again, instead of the failed record from its stage. @default false */
   readonly fromSource?: boolean;
 }
 

@@ -137,7 +137,7 @@ export const commands: readonly Command[] = [
     help: "send dead letters through their pipelines again",
     flags: [...letterFlags, all, {
       name: "from-source",
-      help: "start at the source instead of the stage that failed",
+      help: "send the source's record through all stages again",
     }],
     run: letters.replay,
   },

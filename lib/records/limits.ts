@@ -249,6 +249,12 @@ export const pipelineLettersMax = 100_000;
 export const deadLetterAgeMs = 30 * 24 * 60 * 60_000;
 /** A larger record is stored in separate values next to its dead letter. */
 export const letterInlineBytesMax = 40_000;
+/** If a larger source record was split, only the first of its dead letters in a row keeps it. */
+export const letterSourceRepeatedBytesMax = 16 * 1024;
+/** Source records that a replay from the source remembers, to send each once. It forgets the oldest. */
+export const replayedSourcesMax = 50_000;
+/** Ways through lookups that are tried for a dead letter without its source's record. Beyond them, it is refused. */
+export const lookupPathsMax = 1_000;
 /** Characters of an error message in a dead letter. The rest is cut. */
 export const letterMessageCharsMax = 4_096;
 /** Time between checks for expired dead letters. */

@@ -10,6 +10,7 @@ import type {
 } from "../records/flow/admission/replayer.ts";
 import { letterOf } from "../records/dead_letters/dead_letter_handler.ts";
 import type { ReplayPort } from "../records/dead_letters/letter_replay.ts";
+import { sourceLineage } from "../records/flow/lineage.ts";
 import { timestampOf } from "../base/wire_time.ts";
 import { relayTimeoutMs } from "./limits.ts";
 import { serviceConnectTimeoutMs } from "../records/limits.ts";
@@ -27,7 +28,11 @@ import { WireWriter } from "../../proto/wire_writer.ts";
 import { ChannelPool } from "../net/channel_pool.ts";
 import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
 import { letterBoundsOf } from "./letter_bounds.ts";
-import { type PlacedState, replayPlace } from "./replay_place.ts";
+import {
+  isUntransformed,
+  type PlacedState,
+  replayPlace,
+} from "./replay_place.ts";
 
 const { receiveRecords } = serviceOf<SidecarDataPlaneMethods>(
   "conveyor.sidecar.SidecarDataPlane",
@@ -66,10 +71,13 @@ export class LetterReplays implements ReplayPort, AsyncDisposable {
 
   /**
    * Like `Flow.replay`. Rejects with FailedPrecondition if neither this router nor a sidecar
-   * reaches the services.
+   * reaches the services, or if a transformed record would start at the source.
    */
-  async replay(replay: Replay): Promise<ReplayOutcome> {
+  async replay(wanted: Replay): Promise<ReplayOutcome> {
     const { state, flow } = this.#parts;
+    const replay = wanted.stageId === undefined
+      ? fromSource(state, wanted)
+      : wanted;
     const place = replayPlace(state, replay.pipelineId, replay.stageId);
     switch (place.kind) {
       case "router":
@@ -128,14 +136,18 @@ export class LetterReplays implements ReplayPort, AsyncDisposable {
 
   /** Stores the dead letters that the replay produced, in place of the original. */
   async #keep(
-    { letterId, pipelineId }: Replay,
+    { letterId, pipelineId, lineage, record, sourceRecord }: Replay,
     left: readonly DeadLetter[],
   ): Promise<ReplayOutcome> {
     const [first] = left;
     if (first === undefined) return { kind: "settled" };
     const { state, letters } = this.#parts;
     const bounds = letterBoundsOf(state, pipelineId);
-    const kept = left.map((letter) => ({
+    const source = lineage === sourceLineage ? record : sourceRecord;
+    const kept = left.map((letter, at) => ({
+      // The first one takes the place of the original, so it must not lose the source's record.
+      ...at === 0 && letter.lineage !== sourceLineage && source &&
+        { sourceRecord: source },
       ...letterOf(letter),
       replayOf: letterId,
     }));
@@ -145,6 +157,20 @@ export class LetterReplays implements ReplayPort, AsyncDisposable {
     const { errorCode: code, errorMessage: message } = first;
     return { kind: "failed", failure: { code, message } };
   }
+}
+
+/** Refuses a record that would be transformed twice. The flow refuses one whose pipeline is gone. */
+function fromSource(state: PlacedState, replay: Replay): Replay {
+  const { pipelineId, lineage } = replay;
+  if (!state.pipelines.get(pipelineId)) return replay;
+  if (isUntransformed(state, pipelineId, lineage)) {
+    return { ...replay, lineage: sourceLineage };
+  }
+  throw refusal(
+    Code.FailedPrecondition,
+    "it has the output of a transform but not the source's record, so a replay from the " +
+      "source would transform it twice; replay it at its stage, without --from-source",
+  );
 }
 
 /** The bytes of the record are copied, so fields that this version does not know are kept. */

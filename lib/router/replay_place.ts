@@ -10,6 +10,12 @@ import {
   outlineOf,
   type StageOutline,
 } from "../metadata/state/pipeline_outline.ts";
+import {
+  childLineage,
+  hashOfNames,
+  sourceLineage,
+} from "../records/flow/lineage.ts";
+import { lookupPathsMax } from "../records/limits.ts";
 import type { State } from "../metadata/state/state.ts";
 
 /** The place, or the reason why there is none. */
@@ -68,6 +74,37 @@ export function replayPlace(
     if (missing.length < inNoPod.length) inNoPod = missing;
   }
   return { kind: "nowhere", reason: reasonOf(unregistered, inNoPod) };
+}
+
+/**
+ * True if a record with this lineage has passed no transform. Lookups only set metadata, so the
+ * record can start at the source again.
+ */
+export function isUntransformed(
+  state: Pick<PlacedState, "pipelines">,
+  pipelineId: string,
+  lineage: number,
+): boolean {
+  const pipeline = state.pipelines.get(pipelineId);
+  const stages = pipeline ? outlineOf(pipeline).stages : [];
+  const lineages = [sourceLineage];
+  const entering = new Map<string, Set<number>>();
+  for (const { id, stageType, next } of stages) {
+    if (lineages.length > lookupPathsMax) break;
+    const leaving = stageType === StageType.Source
+      ? [sourceLineage]
+      : stageType === StageType.Lookup
+      ? Array.from(
+        entering.get(id) ?? [],
+        (parent) => childLineage(parent, hashOfNames(pipelineId, id), 0),
+      )
+      : [];
+    lineages.push(...leaving);
+    for (const after of next) {
+      entering.set(after, new Set([...entering.get(after) ?? [], ...leaving]));
+    }
+  }
+  return lineages.includes(lineage);
 }
 
 /** The stages from `entry` on that need a service. `stages` are in the order of the flow. */

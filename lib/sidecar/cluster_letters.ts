@@ -12,6 +12,7 @@ import type { Clock } from "../base/clock.ts";
 import type { Random } from "../base/random.ts";
 import { LetterIds } from "../records/dead_letters/letter_id.ts";
 import type { DeadLetterPort, FailedRecord } from "../records/flow/ports.ts";
+import { letterBytesAtOnce } from "../records/limits.ts";
 import { timestampOf } from "../base/wire_time.ts";
 
 const record = codecOf<Record>(schema.lookupType("conveyor.common.Record"));
@@ -87,8 +88,13 @@ export class ClusterLetters implements DeadLetterPort {
 function messageOf(letter: FailedRecord): MessageInit<DeadLetter> {
   const { pipelineId, stageId, errorCode, errorMessage, attempts, lineage } =
     letter;
+  const { sourceRecord } = letter;
+  // A message that is too large would stop the stage.
+  const fits = sourceRecord &&
+    sourceRecord.length + letter.record.length <= letterBytesAtOnce;
   return {
     record: record.decode(letter.record),
+    ...fits && { sourceRecord: record.decode(sourceRecord) },
     pipelineId,
     stageId,
     errorCode,

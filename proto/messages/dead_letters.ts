@@ -94,6 +94,11 @@ export interface DeadLetter {
    * router's limit. A replay sends the whole record. 0: the record is included.
    */
   omittedBytes: bigint;
+  /**
+   * The record as its source sent it, if a stage has changed it. Sidecars set
+   * it for a later replay from the source. List and Get leave it out.
+   */
+  sourceRecord?: Record | undefined;
 }
 
 /**
@@ -141,7 +146,9 @@ export interface ReplayDeadLettersRequest {
   /** Selects dead letters. An empty filter is INVALID_ARGUMENT. */
   filter?: DeadLetterFilter | undefined;
   /**
-   * Whether to start at the pipeline's source instead of the stage that failed.
+   * Whether to send the source's record from the start of the pipeline, instead
+   * of the failed record from its stage. A transformed dead letter without the
+   * source's record is refused.
    */
   fromSource: boolean;
 }

@@ -182,6 +182,8 @@ export function letterOf(letter: DeadLetter): FailedRecord {
   const nowMs = systemClock.nowMs();
   return {
     record: record.encode(letter.record),
+    ...letter.sourceRecord &&
+      { sourceRecord: record.encode(letter.sourceRecord) },
     pipelineId: requiredString("letters.pipeline_id", letter.pipelineId),
     stageId: requiredString("letters.stage_id", letter.stageId),
     lineage: integerOption("letters.lineage", letter.lineage, 0, 0),

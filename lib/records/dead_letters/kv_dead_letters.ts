@@ -46,6 +46,7 @@ import {
   type LetterRoomBounds,
   type Refusal,
 } from "./letter_room.ts";
+import { joinRecords } from "./letter_source.ts";
 import { LetterTally } from "./letter_tally.ts";
 import type { LetterWriter } from "./letter_writer.ts";
 import { checkOpen } from "../../metadata/store/store_refusals.ts";
@@ -308,7 +309,7 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
       const expiresAtMs = Math.max(letter.lastFailureMs, clock.nowMs()) +
         (bounds.ageMsMax ?? ageMs);
       const head = headOf(letter, place.id, expiresAtMs);
-      const { record } = letter;
+      const record = joinRecords(letter);
       const body = bodyOf(record.length, place.generation);
       const old = index.get(place.id)?.body;
       // One that is stored already stays, even if the limits are lower now.

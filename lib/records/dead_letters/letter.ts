@@ -24,6 +24,8 @@ export interface LetterHead {
 /** A dead letter with the record that entered the stage. */
 export interface KeptLetter extends LetterHead {
   readonly record: Uint8Array;
+  /** As in `FailedRecord`. */
+  readonly sourceRecord?: Uint8Array;
   /** The node that stores it. */
   readonly nodeId: number;
 }

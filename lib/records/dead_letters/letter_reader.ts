@@ -15,13 +15,12 @@ import {
   joinParts,
   partKey,
 } from "./letter_record.ts";
+import { type LetterRecords, splitRecords } from "./letter_source.ts";
 import { bytesOf, RecordError } from "../../metadata/store/record.ts";
 import { StorageError } from "../../metadata/store/storage_error.ts";
 
 /** A stored dead letter. */
-export interface ReadLetter extends LetterHead {
-  readonly record: Uint8Array;
-}
+export type ReadLetter = LetterHead & LetterRecords;
 
 export class LetterReader {
   readonly #kv: Kv;
@@ -87,14 +86,14 @@ export class LetterReader {
       await this.#value(headKey(id)),
       id,
     );
-    if (body.parts === 0) return { ...head, record: inline };
+    if (body.parts === 0) return { ...head, ...splitRecords(inline) };
     const { generation } = body;
     const parts: Uint8Array[] = [];
     for (let part = 0; part < body.parts; part++) {
       const value = await this.#value(partKey(id, generation, part));
       parts.push(decodePart(value, id, generation, part));
     }
-    return { ...head, record: joinParts(body, parts) };
+    return { ...head, ...splitRecords(joinParts(body, parts)) };
   }
 
   async #value(key: Deno.KvKey): Promise<Uint8Array> {

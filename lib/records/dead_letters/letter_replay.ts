@@ -1,18 +1,27 @@
 /**
  * Replays dead letters, a limited number at a time. A dead letter is deleted only when its record
  * is settled. If the caller leaves, no further ones are started, and those in flight finish.
+ *
+ * Several dead letters can be made of one source record. A replay from the source sends that record
+ * once, and its outcome counts for all of them.
  */
+import { createHash } from "node:crypto";
 import { pause } from "../../base/pause.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import {
   type ReplayResult,
   ReplayStatus,
 } from "../../../proto/messages/dead_letters.ts";
-import { codeName } from "../flow/failure.ts";
+import { codeName, noRoute } from "../flow/failure.ts";
+import { sourceLineage } from "../flow/lineage.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import type { Flow } from "../flow/flow.ts";
-import type { ReplayOutcome } from "../flow/admission/replayer.ts";
-import { letterReplayPauseMs, letterReplaysMax } from "../limits.ts";
+import type { Replay, ReplayOutcome } from "../flow/admission/replayer.ts";
+import {
+  letterReplayPauseMs,
+  letterReplaysMax,
+  replayedSourcesMax,
+} from "../limits.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import type { KvDeadLetters } from "./kv_dead_letters.ts";
 import type { KeptLetter, LetterFilter } from "./letter.ts";
@@ -39,6 +48,8 @@ export class LetterReplay {
   readonly #parts: LetterReplayParts;
   readonly #fromSource: boolean;
   readonly #signal: AbortSignal;
+  /** The replays from the source, by a digest of pipeline and record. */
+  readonly #sent: Map<string, Promise<ReplayOutcome>> = new Map();
   #results: Result[] = [];
   #failed: { readonly reason: unknown } | undefined;
   #inFlight = 0;
@@ -110,8 +121,13 @@ export class LetterReplay {
       if (letter === undefined) {
         return { deadLetterId: id, status: ReplayStatus.NotFound };
       }
-      const outcome = await this.#replay(letter);
-      settled = outcome.kind === "settled";
+      const { sending, isShared } = this.#start(
+        replayOf(letter, this.#fromSource),
+      );
+      const outcome = await sending;
+      // If a shared replay failed, it has stored a dead letter for each part that failed.
+      settled = outcome.kind === "settled" ||
+        isShared && outcome.kind === "failed";
       if (settled) await letters.settle(id);
       return resultOf(id, outcome);
     } catch (error) {
@@ -122,23 +138,31 @@ export class LetterReplay {
     }
   }
 
+  /** Starts a replay, or shares the one that sends the same record from the source. */
+  #start(
+    replay: Replay,
+  ): { readonly sending: Promise<ReplayOutcome>; readonly isShared: boolean } {
+    if (!this.#fromSource || replay.lineage !== sourceLineage) {
+      return { sending: this.#replay(replay), isShared: false };
+    }
+    const digest = createHash("sha256").update(`${replay.pipelineId}\0`)
+      .update(replay.record).digest("base64");
+    const shared = this.#sent.get(digest);
+    if (shared) return { sending: shared, isShared: true };
+    if (this.#sent.size === replayedSourcesMax) {
+      this.#sent.delete(this.#sent.keys().next().value!);
+    }
+    const sending = this.#replay(replay);
+    this.#sent.set(digest, sending);
+    return { sending, isShared: false };
+  }
+
   /** Starts the replay as soon as there is room for the record. */
-  async #replay(letter: KeptLetter): Promise<ReplayOutcome> {
+  async #replay(replay: Replay): Promise<ReplayOutcome> {
     const { flow, scheduler } = this.#parts;
-    const { id: letterId, record, lineage, pipelineId, attempts } = letter;
-    const { firstFailureMs } = letter;
-    const stageId = this.#fromSource ? undefined : letter.stageId;
     for (;;) {
       try {
-        return await flow.replay({
-          letterId,
-          record,
-          lineage,
-          pipelineId,
-          stageId,
-          attempts,
-          firstFailureMs,
-        });
+        return await flow.replay(replay);
       } catch (error) {
         const full = error instanceof ConveyorError &&
           error.code === Code.ResourceExhausted;
@@ -147,6 +171,28 @@ export class LetterReplay {
       }
     }
   }
+}
+
+function replayOf(letter: KeptLetter, fromSource: boolean): Replay {
+  const { id: letterId, pipelineId, attempts, firstFailureMs } = letter;
+  const { record, sourceRecord, lineage, stageId } = letter;
+  const history = { letterId, pipelineId, attempts, firstFailureMs };
+  if (!fromSource) {
+    return {
+      ...history,
+      record,
+      lineage,
+      stageId,
+      ...sourceRecord && { sourceRecord },
+      ...letter.errorMessage === noRoute.message && { isUnrouted: true },
+    };
+  }
+  return {
+    ...history,
+    record: sourceRecord ?? record,
+    lineage: sourceRecord ? sourceLineage : lineage,
+    stageId: undefined,
+  };
 }
 
 function resultOf(deadLetterId: string, outcome: ReplayOutcome): Result {

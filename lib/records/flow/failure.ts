@@ -45,3 +45,9 @@ export function stopping(what: string): ConveyorError {
     `Cannot ${what}: the router is stopping`,
   );
 }
+
+/** The failure of a record that no stage takes. A replay knows stored dead letters by this text. */
+export const noRoute: Failure = {
+  code: "NOT_FOUND",
+  message: "no edge or rule of the stage matches the record",
+};

@@ -65,6 +65,8 @@ export interface ReplayHistory {
   readonly attempts: number;
   /** In ms since the epoch. */
   readonly firstFailureMs: number;
+  /** As in `FailedRecord`. */
+  readonly sourceRecord?: Uint8Array;
   /** Why the replay failed. Undefined if it has not failed. */
   failure: Failure | undefined;
   /** Dead letters that other sidecars made of the record and did not store. */

@@ -110,6 +110,8 @@ export interface ServiceDirectory {
 export interface FailedRecord {
   /** The serialized Record as the stage received it. Valid until `put` resolves. */
   readonly record: Uint8Array;
+  /** The serialized Record as its source sent it. Only set if a stage has changed the record, and this process had it. */
+  readonly sourceRecord?: Uint8Array;
   /** Identifies the record among those that were made of the same source record. */
   readonly lineage: number;
   readonly pipelineId: string;

@@ -150,6 +150,13 @@ export class InboundBatch {
     return bytes.subarray(starts[place]!, ends[place]!);
   }
 
+  /** A copy of a record as its source sent it. Undefined if a stage changed it before it came here. Only valid while the batch is open. */
+  sourceRecordAt(place: number): Uint8Array | undefined {
+    const lineage = this.#lineage;
+    const own = typeof lineage === "number" ? lineage : lineage[place];
+    return own === sourceLineage ? this.view.record(place) : undefined;
+  }
+
   /** Notes that the sender has all acks. */
   close(): void {
     this.#closed = true;

@@ -19,6 +19,10 @@ export interface Replay {
   readonly letterId: string;
   /** The serialized Record. The flow owns these bytes. */
   readonly record: Uint8Array;
+  /** As in `FailedRecord`. It stays with the dead letter if the record fails again. */
+  readonly sourceRecord?: Uint8Array;
+  /** True if the record had passed its stage, and no edge or rule took it. */
+  readonly isUnrouted?: boolean;
   readonly lineage: number;
   readonly pipelineId: string;
   /** The stage at which the record continues. Undefined for the start of the pipeline. */
@@ -62,15 +66,20 @@ export class Replayer {
   replay(replay: Replay): Promise<ReplayOutcome> {
     const context = this.#context;
     const run = this.#pipelines.get(replay.pipelineId);
-    const stage = run && entryOf(run, replay);
-    if (run === undefined || stage === undefined) return gone(replay);
+    if (run === undefined) return gone(replay);
     const bytes = replay.record.length;
-    if (!this.#entry.hasRoom(this.#account, 1, bytes)) return full();
     const view = context.views.records.take();
     try {
       view.reset(replay.record).addRecord();
     } catch (error) {
       return malformed(error);
+    }
+    const stage = replay.stageId === undefined
+      ? startOf(run, view.ids.firstSourceId)
+      : stageOf(run, replay.stageId);
+    if (stage === undefined || !this.#entry.hasRoom(this.#account, 1, bytes)) {
+      context.views.records.give(view);
+      return stage === undefined ? gone(replay) : full();
     }
     const history: ReplayHistory = {
       ...replay,
@@ -86,6 +95,9 @@ export class Replayer {
         bytes,
         account: this.#account,
         lineage: replay.lineage,
+        // The record is an output of the transform, so it must not be transformed again.
+        hasPassed: replay.isUnrouted === true &&
+          run.pipeline.stages[stage]!.kind === "transform",
         opened: ([first]) => {
           slot = first!;
           context.replays.set(slot, history);
@@ -112,17 +124,21 @@ function outcomeOf(
   };
 }
 
-/** Index of the stage at which the record continues. */
-function entryOf(
+/** Index of the source stage that takes the records of this source. The first one if none does. */
+function startOf(run: PipelineRun, sourceId: string): number | undefined {
+  const { sources, stages } = run.pipeline;
+  const [entry] = run.entriesOf(sourceId);
+  const own = entry === undefined ? sources[0] : stages[entry];
+  // A durable buffer would drop the record as a repeat, so the record starts behind it.
+  return (sources.find(({ id }) => id === own?.id + readerSuffix) ?? own)
+    ?.index;
+}
+
+/** Index of the stage with this id. */
+function stageOf(
   { pipeline }: PipelineRun,
-  { stageId }: Replay,
+  stageId: string,
 ): number | undefined {
-  if (stageId === undefined) {
-    // A durable buffer would drop the record as a repeat, so the record starts behind it.
-    const { sources } = pipeline;
-    return (sources.find(({ id }) => id.endsWith(readerSuffix)) ?? sources[0])
-      ?.index;
-  }
   // A stage of another sidecar is skipped. If both sidecars believed that the other one runs the stage, the record
   // would never arrive.
   return pipeline.stages.find(({ id, kind }) =>

@@ -20,6 +20,8 @@ export interface Entry {
   readonly account: SourceAccount;
   /** The lineages of the records, as in a RecordBuffer. */
   readonly lineage: number | Float64Array;
+  /** True if the records have passed the stage, and only need to be routed. */
+  readonly hasPassed?: boolean;
   /** The records that another sidecar has sampled. Undefined if they are sampled here. */
   readonly traceparents?: Traceparents;
   /** Called with the slots of the records before they move. */
@@ -69,7 +71,7 @@ export class StageEntry implements BatchSender {
     entry.opened?.(slots);
     context.tracer?.accepted(batch, slots, entry.traceparents);
     const buffer = batch.bufferOf(slots);
-    run.enterAt(stage, buffer);
+    run.enterAt(stage, buffer, entry.hasPassed);
     buffer.release();
     context.flushAcks();
   }

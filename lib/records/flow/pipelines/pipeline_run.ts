@@ -2,6 +2,7 @@
  * Runs one version of a pipeline. Records from sources wait until all older versions are done. A record has one
  * branch for each place in the pipeline where it, or an output made of it, is in flight.
  */
+import { noRoute } from "../failure.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { RegisteredSource } from "../ports.ts";
 import { Router } from "../../pipeline/route.ts";
@@ -134,10 +135,11 @@ export class PipelineRun implements PipelineScope {
   }
 
   /** Accepts all records of a buffer at any stage. Each record has a branch for it already. */
-  enterAt(stage: number, buffer: RecordBuffer): void {
+  enterAt(stage: number, buffer: RecordBuffer, hasPassed = false): void {
     const run = this.stages[stage]!;
     if (run.settings.kind === "source") return this.enter(stage, buffer, "all");
     this.#branches += buffer.view.count;
+    if (hasPassed) return this.forward(stage, buffer, "all");
     if (run.settings.kind === "sink") this.#tap(stage, buffer, "all");
     run.add(buffer, "all");
   }
@@ -312,11 +314,7 @@ export class PipelineRun implements PipelineScope {
       );
     }
     const { deadLetters } = this.stages[stage]!;
-    const failure = {
-      code: "NOT_FOUND",
-      message: "no edge or rule of the stage matches the record",
-    };
-    forEach(buffer, records, (i) => deadLetters.add(buffer, i, failure));
+    forEach(buffer, records, (i) => deadLetters.add(buffer, i, noRoute));
   }
 }
 

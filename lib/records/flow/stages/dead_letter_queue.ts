@@ -3,6 +3,7 @@
  * dead letters wait here. If too many wait, the stage stops taking records.
  */
 import { type Failure, failureOf } from "../failure.ts";
+import { sourceLineage } from "../lineage.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
 import type { FailedRecord } from "../ports.ts";
 import { backoffMs } from "../../../base/retry.ts";
@@ -11,6 +12,7 @@ import {
   letterBytesAtOnce,
   letterBytesWaitingMax,
   lettersAtOnceMax,
+  letterSourceRepeatedBytesMax,
   lettersWaitingMax,
 } from "../../limits.ts";
 import type { DeadLetter } from "../../../../proto/messages/dead_letters.ts";
@@ -33,6 +35,8 @@ export class DeadLetterQueue {
   #trouble: Failure | undefined;
   #cancelTimer: (() => void) | undefined;
   #closed = false;
+  /** The source record that the latest dead letter was made of. */
+  #lastOrigin = { order: -1, place: 0 };
 
   constructor(stage: StageScope) {
     this.#stage = stage;
@@ -72,26 +76,26 @@ export class DeadLetterQueue {
     const slot = buffer.slots[i]!;
     const replay = run.context.replays.get(slot);
     if (replay !== undefined) replay.failure = failure;
-    const record = buffer.view.record(i);
-    this.#bytes += record.length;
-    run.context.budget.addDerived(record.length);
-    this.#waiting.push({
-      slot,
-      sinceMs: buffer.queuedMs,
-      deadLetter: {
-        record,
-        lineage: buffer.lineageOf(i),
-        pipelineId: run.pipeline.id,
-        stageId: settings.id,
-        errorCode: failure.code,
-        errorMessage: failure.message,
-        attempts: attempts + (replay?.attempts ?? 0),
-        firstFailureMs: replay?.firstFailureMs ?? firstFailureMs ??
-          nowMs,
-        lastFailureMs: nowMs,
-        replayOf: replay?.letterId,
-      },
-    });
+    const lineage = buffer.lineageOf(i);
+    const sourceRecord = lineage === sourceLineage
+      ? undefined
+      : replay?.sourceRecord ?? this.#sourceRecordOf(slot);
+    const deadLetter: FailedRecord = {
+      record: buffer.view.record(i),
+      ...sourceRecord && { sourceRecord },
+      lineage,
+      pipelineId: run.pipeline.id,
+      stageId: settings.id,
+      errorCode: failure.code,
+      errorMessage: failure.message,
+      attempts: attempts + (replay?.attempts ?? 0),
+      firstFailureMs: replay?.firstFailureMs ?? firstFailureMs ?? nowMs,
+      lastFailureMs: nowMs,
+      replayOf: replay?.letterId,
+    };
+    this.#bytes += bytesOf(deadLetter);
+    run.context.budget.addDerived(bytesOf(deadLetter));
+    this.#waiting.push({ slot, sinceMs: buffer.queuedMs, deadLetter });
     this.#put();
   }
 
@@ -125,6 +129,16 @@ export class DeadLetterQueue {
     this.#cancelTimer = undefined;
   }
 
+  /** The batch of a record is kept until its ack anyway. A large record that was split is copied for its first part only. */
+  #sourceRecordOf(slot: number): Uint8Array | undefined {
+    const { batch, place } = this.#stage.run.context.tracker.originOf(slot);
+    const last = this.#lastOrigin;
+    this.#lastOrigin = { order: batch.order, place };
+    const isRepeated = last.order === batch.order && last.place === place;
+    const isLarge = batch.recordAt(place).length > letterSourceRepeatedBytesMax;
+    return isRepeated && isLarge ? undefined : batch.sourceRecordAt(place);
+  }
+
   #put(): void {
     if (this.#putting || this.#cancelTimer || this.#closed) return;
     const batch = this.#nextBatch();
@@ -142,7 +156,7 @@ export class DeadLetterQueue {
     let bytes = 0;
     let count = 0;
     while (count < this.#waiting.length && count < lettersAtOnceMax) {
-      bytes += this.#waiting[count]!.deadLetter.record.length;
+      bytes += bytesOf(this.#waiting[count]!.deadLetter);
       if (count > 0 && bytes > letterBytesAtOnce) break;
       count++;
     }
@@ -171,9 +185,9 @@ export class DeadLetterQueue {
 
   #remove(batch: readonly Waiting[]): void {
     const { budget } = this.#stage.run.context;
-    for (const { deadLetter: { record } } of batch) {
-      this.#bytes -= record.length;
-      budget.removeDerived(record.length);
+    for (const { deadLetter } of batch) {
+      this.#bytes -= bytesOf(deadLetter);
+      budget.removeDerived(bytesOf(deadLetter));
     }
   }
 
@@ -194,4 +208,8 @@ export class DeadLetterQueue {
     );
     run.callEnded();
   }
+}
+
+function bytesOf({ record, sourceRecord }: FailedRecord): number {
+  return record.length + (sourceRecord?.length ?? 0);
 }
