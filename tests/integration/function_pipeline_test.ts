@@ -106,6 +106,18 @@ Deno.test("a killed function costs no record, and a looping one ends with its ki
   });
 });
 
+Deno.test("a new version of a pipeline has new processes for an unchanged function", async () => {
+  await using router = await HostedRouter.start();
+  const counting =
+    "({ text: `call ${globalThis.calls = (globalThis.calls ?? 0) + 1}` })";
+  await router.apply(evaluating("5s"));
+  await push(router, [counting, counting]);
+  await router.apply(`${evaluating("5s")}\ndescription: second`);
+  await push(router, [counting]);
+  await router.process.line("id=in:0:3");
+  assertEquals(router.logged, ["call 1", "call 2", "call 1"]);
+});
+
 Deno.test("a router without the permission names the flag, and works with it", async () => {
   const deno = [
     ...onLoopback.filter((flag) => !/^--allow-(run|env)$/.test(flag)),

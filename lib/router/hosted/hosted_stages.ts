@@ -1,6 +1,7 @@
 /**
  * The connectors and functions that run on this router. Sources run while their pipeline is enabled.
- * Sinks and functions start with their first call. An update keeps the stages that it does not change.
+ * Sinks and functions start with their first call. An update keeps the connectors that it does not change.
+ * Each version has its own processes for functions, as records that start again must not meet old variables.
  */
 import { Code, UnansweredError } from "../../base/errors.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
@@ -171,6 +172,14 @@ export class HostedStages {
   }
 }
 
-function keyOf({ serviceName, hosted }: ServiceSelection): string {
-  return JSON.stringify([serviceName, hosted]);
+/** Each version of a pipeline has its own selectors. */
+const functionKeys: WeakMap<ServiceSelection, string> = new WeakMap();
+
+/** Stages with the same key share their work. */
+function keyOf(selector: ServiceSelection): string {
+  const { serviceName, hosted } = selector;
+  if (hosted?.kind !== "function") return JSON.stringify([serviceName, hosted]);
+  const key = functionKeys.get(selector) ?? crypto.randomUUID();
+  functionKeys.set(selector, key);
+  return key;
 }
