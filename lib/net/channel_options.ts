@@ -26,6 +26,7 @@ import {
 } from "../base/options.ts";
 import { ClientCredentials, type ClientPem } from "./tls/client_credentials.ts";
 import type { grpc } from "./runtime/grpc.ts";
+import { ownConnection } from "./runtime/own_connections.ts";
 import { requireCertificates, requireKeyPair } from "./runtime/pem.ts";
 import type { Address } from "./address.ts";
 import { requireMetadata, requireSignal } from "./call_options.ts";
@@ -183,6 +184,7 @@ export async function resolveConnectOptions(
       "grpc.enable_retries": 0,
       // Connections are direct: a proxy from the environment would see every record.
       "grpc.enable_http_proxy": 0,
+      ...ownConnection,
       // Clients of the same address must close independently of each other.
       "grpc.use_local_subchannel_pool": 1,
       ...(tls.serverName === undefined ? {} : {

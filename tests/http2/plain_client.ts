@@ -1,13 +1,11 @@
 /** Sends one request to a URL over the HTTP/2 under grpc-js, and stays until the server closes. */
-import http2 from "node:http2";
-// This import installs the right HTTP/2 as node:http2.
-import "../../lib/net/runtime/grpc.ts";
+import { chosenHttp2 } from "./chosen_http2.ts";
 import net from "node:net";
 
 const url = new URL(Deno.args[0]!);
 const socket = net.connect(Number(url.port), url.hostname);
 socket.on("connect", () => {
-  const session = http2.connect(url, {
+  const session = chosenHttp2.connect(url, {
     maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER,
     createConnection: () => socket,
   });

@@ -3,10 +3,9 @@
  * speak gRPC. Prints its port. The argument is the delay of each answer in ms.
  */
 import { Buffer } from "node:buffer";
-import http2 from "node:http2";
+import type http2 from "node:http2";
 import type { AddressInfo } from "node:net";
-// This import installs the right HTTP/2 as node:http2.
-import "../../lib/net/runtime/grpc.ts";
+import { chosenHttp2 } from "./chosen_http2.ts";
 
 const content = Buffer.from("An answer of some bytes");
 const answerMs = Number(Deno.args[0] ?? 0);
@@ -14,7 +13,7 @@ const options = {
   maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER,
   settings: { maxConcurrentStreams: 100 },
 };
-const server = http2.createServer(options);
+const server = chosenHttp2.createServer(options);
 server.on("stream", (stream: http2.ServerHttp2Stream) => {
   stream.on("error", () => {});
   stream.resume();

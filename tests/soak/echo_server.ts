@@ -5,6 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import type { grpc } from "../../lib/net/runtime/grpc.ts";
+import { ownConnection } from "../../lib/net/runtime/own_connections.ts";
 import { echoService } from "./echo.ts";
 import { say } from "./lines.ts";
 
@@ -14,7 +15,10 @@ const { Server, ServerCredentials } = Deno.args.includes(flag)
   : (await import("../../lib/net/runtime/grpc.ts")).grpc;
 const port = Deno.args.find((argument) => argument !== flag) ?? "0";
 
-const server = new Server({ "grpc.max_concurrent_streams": 1_000 });
+const server = new Server({
+  ...ownConnection,
+  "grpc.max_concurrent_streams": 1_000,
+});
 const echo: grpc.handleUnaryCall<Buffer, Buffer> = (call, answer) =>
   answer(null, call.request);
 const rss: grpc.handleUnaryCall<Buffer, Buffer> = (_call, answer) =>

@@ -14,6 +14,7 @@ import {
   requiredObject,
   timeOption,
 } from "../../base/options.ts";
+import { ownConnection } from "../runtime/own_connections.ts";
 import { grpc } from "../runtime/grpc.ts";
 import { requireCertificates, requireKeyPair } from "../runtime/pem.ts";
 
@@ -63,6 +64,7 @@ export function resolveRpcServerOptions(
   return {
     credentials: credentialsFor(options.tls),
     server: {
+      ...ownConnection,
       "grpc.max_receive_message_length": bytesMax,
       "grpc.max_send_message_length": bytesMax,
       "grpc.max_concurrent_streams": integerOption(

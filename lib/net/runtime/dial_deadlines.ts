@@ -9,6 +9,7 @@
 import net from "node:net";
 import { Http2SubchannelConnector } from "@grpc/grpc-js/build/src/transport.js";
 import { dialTimeoutMs } from "../limits.ts";
+import { isOwnConnection } from "./own_connections.ts";
 
 /** Marks grpc-js as patched, for every copy of this package in the process. */
 const installed = Symbol.for("@conveyor/grpc dial deadlines");
@@ -33,7 +34,7 @@ export function installDialDeadlines(ms: number = dialTimeoutMs): void {
   const dial = connector.tcpConnect;
   connector.tcpConnect = function (this: Connector, address, options) {
     // Channels of this package use no HTTP proxy. Other channels of the process may use one.
-    return options["grpc.enable_http_proxy"] === 0
+    return isOwnConnection(options)
       ? connected(address, ms)
       : dial.call(this, address, options);
   };

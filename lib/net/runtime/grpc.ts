@@ -20,8 +20,7 @@ import { installOwnHttp2, isOwnHttp2Chosen } from "./own_http2.ts";
 
 export * as grpc from "@grpc/grpc-js";
 
-// grpc-js reads these functions from node:http2 at every use. The patches run before any file can
-// use grpc-js.
+// The patches run before any file can use grpc-js.
 installClosedChannels();
 installCallDeadlines();
 installDialDeadlines();

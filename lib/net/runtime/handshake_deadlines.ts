@@ -6,57 +6,71 @@
  * Can be removed when grpc-js ends the attempts of closed channels. The test of this file then
  * passes without it.
  */
-import http2 from "node:http2";
-import tls from "node:tls";
+import type { Socket } from "node:net";
+import { Http2SubchannelConnector } from "@grpc/grpc-js/build/src/transport.js";
 import { handshakeTimeoutMs } from "../limits.ts";
+import { isOwnConnection } from "./own_connections.ts";
 
-/** The timeout of a patched module, for every copy of this package in the process. */
+/** The timeout of a patched grpc-js, for every copy of this package in the process. */
 const installed = Symbol.for("@conveyor/grpc handshake deadlines");
 
-/** The patched part of a module, for all its overloads. */
-interface Dialling {
+/** Makes the TLS handshake on a connected socket, if the channel has TLS. */
+interface Securing {
+  waitForReady(): Promise<void>;
+  connect(socket: Socket): Promise<{ readonly socket: Socket }>;
+}
+
+/** The part of grpc-js that creates connections. `connect` resolves after the first HTTP/2 frame. */
+interface Connector {
+  connect(
+    address: unknown,
+    securing: Securing,
+    options: object,
+  ): Promise<unknown>;
   [installed]?: number;
-  connect(...args: unknown[]): Opening;
 }
 
-/** A connection that is not open yet. */
-interface Opening {
-  once(event: string, listener: () => void): unknown;
-  destroy(error: Error): void;
-}
+const connector = Http2SubchannelConnector.prototype as unknown as Connector;
 
-/** Limits all client handshakes from now on. Idempotent. */
+/** Limits the handshakes of this package's clients from now on. Idempotent. */
 export function installHandshakeDeadlines(
   ms: number = handshakeTimeoutMs,
 ): void {
-  bound(http2 as unknown as Dialling, "remoteSettings", ms);
-  bound(tls as unknown as Dialling, "secureConnect", ms);
+  if (connector[installed]) return;
+  connector[installed] = ms;
+  const connect = connector.connect;
+  connector.connect = function (this: Connector, address, securing, options) {
+    if (!isOwnConnection(options)) {
+      return connect.call(this, address, securing, options);
+    }
+    let timer: NodeJS.Timeout | undefined;
+    const bounded: Securing = {
+      waitForReady: () => securing.waitForReady(),
+      connect: (plain) =>
+        new Promise((resolve, reject) => {
+          let secured: Socket | undefined;
+          timer = setTimeout(() => {
+            const error = new Error(
+              `no answer to the handshake within ${ms} ms`,
+            );
+            // After a rejection, grpc-js destroys the socket itself.
+            if (secured) secured.destroy(error);
+            else reject(error);
+          }, ms);
+          // The timer does not keep the process running.
+          timer.unref();
+          securing.connect(plain).then((result) => {
+            secured = result.socket;
+            resolve(result);
+          }, reject);
+        }),
+    };
+    return connect.call(this, address, bounded, options)
+      .finally(() => clearTimeout(timer));
+  };
 }
 
 /** Time that a client waits for the first HTTP/2 frame. */
 export function handshakeDeadlineMs(): number {
-  return (http2 as unknown as Dialling)[installed] ?? handshakeTimeoutMs;
-}
-
-/** `answerEvent` is the event of an answer from the peer. */
-function bound(target: Dialling, answerEvent: string, ms: number): void {
-  if (target[installed]) return;
-  target[installed] = ms;
-  const connect = target.connect;
-  target.connect = (...args) => {
-    const opening = connect.apply(target, args);
-    const timer = setTimeout(
-      () =>
-        opening.destroy(
-          new Error(`no answer to the handshake within ${ms} ms`),
-        ),
-      ms,
-    );
-    // The timer does not keep the process running.
-    timer.unref();
-    for (const event of [answerEvent, "close"]) {
-      opening.once(event, () => clearTimeout(timer));
-    }
-    return opening;
-  };
+  return connector[installed] ?? handshakeTimeoutMs;
 }

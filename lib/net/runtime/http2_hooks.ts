@@ -1,7 +1,7 @@
 /**
- * The only place that patches node:http2. grpc-js reads the functions of node:http2 at every use,
- * so hooks see all its later sessions and calls. Other users of node:http2 in this process are not
- * affected.
+ * Patches node:http2 if CONVEYOR_HTTP2 is `node`. grpc-js reads the functions of node:http2 at every
+ * use, so hooks see all its later sessions and calls. They also see the sessions of other users of
+ * node:http2 in this process.
  */
 import http2 from "node:http2";
 import type {

@@ -1,35 +1,42 @@
 /**
- * Selects the HTTP/2 of grpc-js. By default that is the one of this package. If the variable
- * CONVEYOR_HTTP2 is `node`, it is node:http2 with the guards in this folder. Other users of
- * node:http2 in this process are not affected. The same holds under Node.js.
+ * Selects the HTTP/2 for the channels and servers of this package. By default that is its own one.
+ * Other users of node:http2 and of grpc-js in this process are not affected. If the variable
+ * CONVEYOR_HTTP2 is `node`, it is node:http2 with the guards in this folder. The same holds under
+ * Node.js.
  */
 import http2 from "node:http2";
+import { Server } from "@grpc/grpc-js/build/src/server.js";
+import { Http2SubchannelConnector } from "@grpc/grpc-js/build/src/transport.js";
 import { connect, type ConnectOptions } from "../http2/client.ts";
 import {
   createSecureServer,
   createServer,
   type ServerOptions,
 } from "../http2/server.ts";
+import type { SessionOptions } from "../http2/session.ts";
 import { permittedVariable } from "../../base/permissions.ts";
 import { frameWritten, watchFrames } from "./grpc_frames.ts";
 import { handshakeDeadlineMs } from "./handshake_deadlines.ts";
 import { trackEnd } from "./http2_session_guard.ts";
+import { isOwnConnection } from "./own_connections.ts";
 import { installWholeMessages } from "./whole_messages.ts";
 
 /** The variable that selects the HTTP/2 of grpc-js. */
 export const http2Variable = "CONVEYOR_HTTP2";
 
-/** Marks node:http2 as patched, for every copy of this package in the process. */
+/** Marks grpc-js as patched, for every copy of this package in the process. */
 const installed = Symbol.for("@conveyor/grpc own http2");
 
-type Make = (...args: unknown[]) => unknown;
-
-/** The patched functions of node:http2, for all their overloads. */
-interface ReplacedHttp2 {
+/** The part of grpc-js that calls `connect` of node:http2. */
+interface Connector {
+  createSession(secured: unknown, address: unknown, options: object): unknown;
   [installed]?: true;
-  connect: Make;
-  createServer: Make;
-  createSecureServer: Make;
+}
+
+/** The part of grpc-js that creates the servers of node:http2. */
+interface Listening {
+  readonly options: object;
+  createHttp2Server(credentials: unknown): unknown;
 }
 
 /** True if grpc-js uses the HTTP/2 of this package. */
@@ -37,57 +44,57 @@ export function isOwnHttp2Chosen(): boolean {
   return permittedVariable(http2Variable) !== "node";
 }
 
-/** Makes grpc-js use the HTTP/2 of this package from now on. Idempotent. */
+/** Makes the channels and servers of this package use its HTTP/2 from now on. Idempotent. */
 export function installOwnHttp2(): void {
-  const target = http2 as unknown as ReplacedHttp2;
-  if (target[installed]) return;
-  target[installed] = true;
+  const connector = Http2SubchannelConnector.prototype as unknown as Connector;
+  if (connector[installed]) return;
+  connector[installed] = true;
   watchFrames();
   installWholeMessages();
-  const sessions = {
-    onWritten: frameWritten,
-    handshakeTimeoutMs: handshakeDeadlineMs(),
+  const { createSession } = connector;
+  connector.createSession = function (this: Connector, ...args) {
+    return withHttp2For(args[2], () => createSession.apply(this, args));
   };
-  replace(target, "connect", 1, (authority, options) => {
-    const session = connect(authority as string, {
-      ...options as ConnectOptions,
-      ...sessions,
-    });
+  const server = Server.prototype as unknown as Listening;
+  const { createHttp2Server } = server;
+  server.createHttp2Server = function (this: Listening, credentials) {
+    return withHttp2For(
+      this.options,
+      () => createHttp2Server.call(this, credentials),
+    );
+  };
+}
+
+/** The functions of node:http2 that grpc-js calls, made with the HTTP/2 of this package. */
+export const ownHttp2 = {
+  connect: (
+    authority: string,
+    options: ConnectOptions,
+  ): ReturnType<typeof connect> => {
+    const session = connect(authority, { ...options, ...sessionOptions() });
     trackEnd(session);
     return session;
-  });
-  for (
-    const [name, create] of [
-      ["createServer", createServer],
-      ["createSecureServer", createSecureServer],
-    ] as const
-  ) {
-    replace(
-      target,
-      name,
-      0,
-      (options) => create({ ...options as ServerOptions, ...sessions }),
-    );
+  },
+  createServer: (options: ServerOptions): ReturnType<typeof createServer> =>
+    createServer({ ...options, ...sessionOptions() }),
+  createSecureServer: (
+    options: ServerOptions,
+  ): ReturnType<typeof createSecureServer> =>
+    createSecureServer({ ...options, ...sessionOptions() }),
+};
+
+function sessionOptions(): SessionOptions {
+  return { onWritten: frameWritten, handshakeTimeoutMs: handshakeDeadlineMs() };
+}
+
+/** grpc-js cannot be given another HTTP/2. So node:http2 is changed while `create` runs, which never waits. */
+function withHttp2For<T>(options: object, create: () => T): T {
+  if (!isOwnConnection(options)) return create();
+  const { connect, createServer, createSecureServer } = http2;
+  Object.assign(http2, ownHttp2);
+  try {
+    return create();
+  } finally {
+    Object.assign(http2, { connect, createServer, createSecureServer });
   }
-}
-
-/**
- * Calls `make` instead of the original function if grpc-js is the caller. Its options are the
- * argument at index `at`.
- */
-function replace(
-  target: ReplacedHttp2,
-  name: "connect" | "createServer" | "createSecureServer",
-  at: number,
-  make: Make,
-): void {
-  const original = target[name];
-  target[name] = (...args) =>
-    isOfGrpcJs(args[at]) ? make(...args) : original.apply(http2, args);
-}
-
-/** Recognizes grpc-js by a number that no other caller has a reason to set. */
-function isOfGrpcJs(options: unknown): boolean {
-  return (options as { readonly maxSendHeaderBlockLength?: number } | undefined)
-    ?.maxSendHeaderBlockLength === Number.MAX_SAFE_INTEGER;
 }

@@ -2,6 +2,7 @@
 /** The floor of heartbeats: plain grpc-js that answers each with the same bytes. Prints its address. */
 import { Buffer } from "node:buffer";
 import { grpc } from "../../../lib/net/runtime/grpc.ts";
+import { ownConnection } from "../../../lib/net/runtime/own_connections.ts";
 import { registryService } from "../../../lib/router/handlers/registry_handler.ts";
 
 const { heartbeat } = registryService.methods;
@@ -10,7 +11,7 @@ const answer = Buffer.from(heartbeat.response.encode({
   nextHeartbeatDeadline: { seconds: 15n, nanos: 0 },
 }));
 const asItIs = (bytes: Buffer) => bytes;
-const server = new grpc.Server();
+const server = new grpc.Server(ownConnection);
 server.addService({
   heartbeat: {
     path: heartbeat.path,

@@ -8,6 +8,7 @@ import { asConveyorError, Code } from "../../../../lib/base/errors.ts";
 import { callUnary } from "../../../../lib/net/call.ts";
 import { createServer } from "../../../../lib/net/http2/server.ts";
 import { grpc } from "../../../../lib/net/runtime/grpc.ts";
+import { ownConnection } from "../../../../lib/net/runtime/own_connections.ts";
 import { isOwnHttp2Chosen } from "../../../../lib/net/runtime/own_http2.ts";
 
 const bytesMax = 1_000;
@@ -91,6 +92,7 @@ for (const [name, frames, expected] of cases) {
       `127.0.0.1:${(server.address() as AddressInfo).port}`,
       grpc.credentials.createInsecure(),
       {
+        ...ownConnection,
         "grpc.max_receive_message_length": bytesMax,
         "grpc.use_local_subchannel_pool": 1,
       },

@@ -1,3 +1,5 @@
+import http2 from "node:http2";
+import tls from "node:tls";
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { installHandshakeDeadlines } from "../../../../lib/net/runtime/handshake_deadlines.ts";
@@ -7,6 +9,7 @@ import { rejection } from "../../../fixtures/rejection.ts";
 const ms = 200;
 installHandshakeDeadlines(ms);
 const { Channel } = await import("../../../../lib/net/channel.ts");
+const { grpc } = await import("../../../../lib/net/runtime/grpc.ts");
 const { identityHandlers, startTransform, transformService } = await import(
   "../../../fixtures/transform_server.ts"
 );
@@ -50,4 +53,42 @@ Deno.test("installHandshakeDeadlines() does not close a connection whose peer ha
   }
   assertEquals(channel.losses, 0);
   await channel.close();
+});
+
+Deno.test({
+  name:
+    "installHandshakeDeadlines() leaves other connections of the program open",
+  // grpc-js may still be dialling an address that is gone.
+  sanitizeOps: false,
+  sanitizeResources: false,
+  fn: async () => {
+    using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    using open = new DisposableStack();
+    const { port } = silent.addr as Deno.NetAddr;
+    const address = `127.0.0.1:${port}`;
+    const secure = tls.connect(port, "127.0.0.1").on("error", () => {});
+    const session = http2.connect(`http://${address}`).on("error", () => {});
+    const other = new grpc.Channel(
+      address,
+      grpc.credentials.createInsecure(),
+      {},
+    );
+    other.getConnectivityState(true);
+    for (let n = 0; n < 3; n++) open.use(await silent.accept());
+    // This connection begins later, so the others are past the deadline when it ends.
+    const refused = rejection(
+      Channel.connect(`http://${address}`, { connectTimeoutMs: 50 }),
+      Code.Unavailable,
+    );
+    await (await silent.accept()).readable.pipeTo(new WritableStream()).catch(
+      () => {},
+    );
+    await refused;
+    assertEquals(
+      [secure.destroyed, session.destroyed, other.getConnectivityState(false)],
+      [false, false, grpc.connectivityState.CONNECTING],
+    );
+    secure.destroy();
+    other.close();
+  },
 });

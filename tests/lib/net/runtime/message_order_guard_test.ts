@@ -9,6 +9,7 @@ import type { ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { assertEquals, assertInstanceOf } from "@std/assert";
 import { grpc } from "../../../../lib/net/runtime/grpc.ts";
+import { ownConnection } from "../../../../lib/net/runtime/own_connections.ts";
 
 const path = "/test.Order/Stream";
 const identity = (bytes: Buffer): Buffer => bytes;
@@ -33,7 +34,7 @@ async function withClient(
   const client = new grpc.Client(
     `127.0.0.1:${port}`,
     grpc.credentials.createInsecure(),
-    { "grpc.initial_reconnect_backoff_ms": 50 },
+    { ...ownConnection, "grpc.initial_reconnect_backoff_ms": 50 },
   );
   try {
     await use(client);
@@ -47,7 +48,7 @@ async function withServer(
   handle: (call: Call) => void,
   use: (client: grpc.Client) => Promise<void>,
 ): Promise<void> {
-  const server = new grpc.Server();
+  const server = new grpc.Server(ownConnection);
   server.addService({ stream: method }, { stream: handle });
   const port = await new Promise<number>((resolve, reject) =>
     server.bindAsync(

@@ -1,13 +1,24 @@
 import http2 from "node:http2";
-import type { ServerHttp2Stream } from "node:http2";
+import tls from "node:tls";
 import { assert, assertEquals } from "@std/assert";
-import "../../../../lib/net/runtime/grpc.ts";
-import {
-  http2Variable,
-  installOwnHttp2,
-  isOwnHttp2Chosen,
-} from "../../../../lib/net/runtime/own_http2.ts";
 import { Session } from "../../../../lib/net/http2/session.ts";
+
+const functions = () => [
+  tls.connect,
+  http2.connect,
+  http2.createServer,
+  http2.createSecureServer,
+];
+// Read before the package is loaded.
+const original = functions();
+const { grpc } = await import("../../../../lib/net/runtime/grpc.ts");
+const { ownConnection } = await import(
+  "../../../../lib/net/runtime/own_connections.ts"
+);
+const { http2Variable, isOwnHttp2Chosen } = await import(
+  "../../../../lib/net/runtime/own_http2.ts"
+);
+await import("../../../../lib/connector/connector.ts");
 
 Deno.test("isOwnHttp2Chosen() depends on the variable", () => {
   const before = Deno.env.get(http2Variable);
@@ -24,28 +35,44 @@ Deno.test("isOwnHttp2Chosen() depends on the variable", () => {
   }
 });
 
-Deno.test("installOwnHttp2() affects only grpc-js, and other clients use node:http2", async () => {
-  installOwnHttp2();
-  const { connect } = http2;
-  installOwnHttp2();
-  assertEquals(http2.connect, connect);
-  const ofGrpcJs = { maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER };
-  const server = http2.createServer(ofGrpcJs);
-  const session = new Promise((resolve) => server.once("session", resolve));
-  server.on("stream", (stream: ServerHttp2Stream) => {
-    stream.respond({ ":status": 200 });
-    stream.end();
+/** The parts of grpc-js that hold the sessions. */
+interface Served {
+  readonly http2Servers: ReadonlyMap<
+    unknown,
+    { readonly sessions: ReadonlySet<unknown> }
+  >;
+}
+
+for (
+  const [whose, options] of [["this package", ownConnection], [
+    "the program",
+    {},
+  ]] as const
+) {
+  Deno.test({
+    name:
+      `installOwnHttp2() chooses the HTTP/2 for a server of ${whose}, and leaves node:http2 and node:tls as they are`,
+    ignore: !isOwnHttp2Chosen(),
+    fn: async () => {
+      const server = new grpc.Server(options);
+      const port = await new Promise<number>((resolve) =>
+        server.bindAsync(
+          "127.0.0.1:0",
+          grpc.ServerCredentials.createInsecure(),
+          (_, port) => resolve(port),
+        )
+      );
+      const client = http2.connect(`http://127.0.0.1:${port}`);
+      await new Promise((resolve) => client.once("remoteSettings", resolve));
+      const [listener] = (server as unknown as Served).http2Servers.values();
+      const [session] = listener!.sessions;
+      assert(session);
+      assertEquals(session instanceof Session, options === ownConnection);
+      assertEquals(functions(), original);
+      client.on("error", () => {});
+      const closed = new Promise((resolve) => client.once("close", resolve));
+      server.forceShutdown();
+      await closed;
+    },
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as { port: number };
-  const client = http2.connect(`http://127.0.0.1:${port}`);
-  const call = client.request({ ":path": "/" });
-  const status = await new Promise((resolve) =>
-    call.once("response", (headers) => resolve(headers[":status"]))
-  );
-  assertEquals([status, client instanceof Session], [200, false]);
-  assert(await session instanceof Session);
-  call.resume();
-  await new Promise<void>((resolve) => client.close(resolve));
-  await new Promise<void>((resolve) => server.close(() => resolve()));
-});
+}
