@@ -2,7 +2,8 @@
  * Calls a function for each record of a batch, and keeps the order within a key. Different keys run
  * in parallel, and records of one key run one after the other. If a record fails, later records of
  * its key are held back until it has been sent again. Records without a key are ordered within
- * their partition, as in the lanes of a stage.
+ * their partition, as in the lanes of a stage. A function that never waits gets all records in the
+ * order of their batch.
  */
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
@@ -55,33 +56,39 @@ export async function workInOrder<R>(
 ): Promise<(R | undefined)[]> {
   const results = new Array<R | undefined>(records.length).fill(undefined);
   // Records can be held back only if the caller understands "not tried".
-  const lines = order === "key" && acceptsNotTried
-    ? linesOf(records)
-    : records.map((_, at) => [at]);
+  const isKeyed = order === "key" && acceptsNotTried;
+  const lines = isKeyed ? records.map(lineOf) : records.map((_, at) => at);
   const { signal, timeLeftMs = Infinity } = call;
   const startMs = systemClock.monotonicMs();
   const isLate = (): boolean =>
     acceptsNotTried && systemClock.monotonicMs() - startMs > timeLeftMs / 2;
-  let next = 0;
-  let begun = 0;
+  const held = new Set<Line>();
   let thrown: { readonly error: unknown } | undefined;
+  const attempt = async (at: number): Promise<void> => {
+    if (thrown || signal.aborted || held.has(lines[at]!)) return;
+    // At least one record is tried. Otherwise a slow one never would be.
+    if (at > 0 && isLate()) return;
+    try {
+      const result = results[at] = await work(records[at]!);
+      if (isKeyed && isOpen(result)) held.add(lines[at]!);
+    } catch (error) {
+      thrown ??= { error };
+    }
+  };
+  const { from, waiting } = isKeyed
+    ? await untilOneWaits(records.length, attempt)
+    : { from: 0, waiting: undefined };
+  const groups = groupsOf(lines, from);
+  let next = 0;
   const worker = async (): Promise<void> => {
-    while (next < lines.length) {
-      for (const at of lines[next++]!) {
-        // At least one record is tried. Otherwise a slow one never would be.
-        if (thrown || signal.aborted || begun++ > 0 && isLate()) return;
-        try {
-          const result = await work(records[at]!);
-          results[at] = result;
-          if (acceptsNotTried && isOpen(result)) break;
-        } catch (error) {
-          thrown ??= { error };
-        }
+    while (next < groups.length) {
+      for (const at of groups[next++]!) {
+        await (at === from && waiting || attempt(at));
       }
     }
   };
   await Promise.all(
-    Array.from({ length: Math.min(concurrency, lines.length) }, worker),
+    Array.from({ length: Math.min(concurrency, groups.length) }, worker),
   );
   const isOfUse = acceptsNotTried &&
     results.some((result) => result !== undefined);
@@ -124,16 +131,48 @@ export function orderOption(order: unknown): RecordOrder {
   throw invalidArgument("order", 'must be "key" or "none"', order);
 }
 
-/** Groups the indexes of records by key, under the index of the first record. */
-function linesOf(records: readonly Record[]): readonly (readonly number[])[] {
-  const lines = new Map<string, number[]>();
-  for (const [at, record] of records.entries()) {
-    const name = lineOf(record);
-    const line = lines.get(name);
-    if (line) line.push(at);
-    else lines.set(name, [at]);
+/** The records of a line run one after the other. */
+type Line = string | number;
+
+/**
+ * Attempts the records one after the other, until one takes longer than this turn of the event loop.
+ * Resolves with its index and its attempt, or with `count` if none did.
+ */
+async function untilOneWaits(
+  count: number,
+  attempt: (at: number) => Promise<void>,
+): Promise<{ from: number; waiting: Promise<void> | undefined }> {
+  let from = 0;
+  let waiting: Promise<void> | undefined;
+  let isTurnOver = false;
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const turn = setImmediate(() => {
+    isTurnOver = true;
+    resolve();
+  });
+  const attemptAll = async (): Promise<void> => {
+    for (; from < count; from++) {
+      await (waiting = attempt(from));
+      if (isTurnOver) return;
+    }
+    clearImmediate(turn);
+  };
+  await Promise.race([attemptAll(), promise]);
+  return { from, waiting };
+}
+
+/** Groups the indexes from `from` on by their line, in the order of each line's first record. */
+function groupsOf(
+  lines: readonly Line[],
+  from: number,
+): readonly (readonly number[])[] {
+  const groups = new Map<Line, number[]>();
+  for (let at = from; at < lines.length; at++) {
+    const group = groups.get(lines[at]!);
+    if (group) group.push(at);
+    else groups.set(lines[at]!, [at]);
   }
-  return [...lines.values()];
+  return [...groups.values()];
 }
 
 /** Converts bytes to a string, one character per byte, so that any key can be a map key. */

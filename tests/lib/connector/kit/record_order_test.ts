@@ -289,3 +289,28 @@ Deno.test("a service refuses an unknown order", async () => {
   );
   assertEquals(error.details[0]?.field, "order");
 });
+
+Deno.test("serveSink() gives a function that never waits all records in the order of their batch", async () => {
+  const records = keyed(..."aabacbbdaa".repeat(20));
+  const seen: number[] = [];
+  const note = (record: Record): void => void seen.push(numberOf(record));
+  for (
+    const write of [note, (record: Record) => Promise.resolve(note(record))]
+  ) {
+    await answersOf(write, records);
+    assertEquals(seen.splice(0), records.map((_, at) => at + 1));
+  }
+});
+
+Deno.test("serveSink() keeps the order of each key if a function begins to wait within a batch", async () => {
+  const written: number[] = [];
+  const barrier = new Barrier(2);
+  const answers = await answersOf(async (record) => {
+    const number = numberOf(record);
+    if (number === 1) throw new Error("the disk is full");
+    if (number === 3 || number === 6) await barrier.arrive();
+    written.push(number);
+  }, keyed("a", "b", "b", "b", "a", "c"));
+  assertEquals([answers[0], answers[4]], ["failed", "not tried"]);
+  assertEquals(written.filter((number) => number !== 6), [2, 3, 4]);
+});
