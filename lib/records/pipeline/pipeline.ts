@@ -46,7 +46,7 @@ export function compilePipeline(
   const faults = new Faults(isStored);
   if (tooLarge(config, faults)) return invalid(faults);
   const read = new SettingReader(faults);
-  read.id("id", config.id, false);
+  read.name("id", config.id, false);
   const deadLetter = deadLetterSettings(config, read);
   const unrouted = read.choice("unrouted", config.unrouted, unroutedPolicies);
 
@@ -123,7 +123,7 @@ function deadLetterSettings(
   read: SettingReader,
 ): DeadLetterSettings {
   return {
-    sinkService: read.id(
+    sinkService: read.name(
       "dead_letter.sink_service",
       policy?.sinkService ?? "",
       false,
@@ -147,7 +147,7 @@ function stageIndexes(
   const read = new SettingReader(faults);
   const indexes = new Map<string, number>();
   stages.forEach(({ id }, i) => {
-    read.id(`stages[${i}].id`, id, true);
+    read.name(`stages[${i}].id`, id, true);
     // A sink that is pulled from has the source id "<pipeline id>/<stage id>", which is split at
     // the last slash.
     if (id.includes("/")) {

@@ -6,12 +6,6 @@ import type { Duration } from "../../../proto/messages/google.ts";
 import { nameCharsMax } from "../limits.ts";
 import type { Faults } from "./faults.ts";
 
-/**
- * Spaces at the ends, and control characters. They are invisible, but make a name differ from that
- * of the service.
- */
-const invisible = /^\s|\s$|\p{Cc}/u;
-
 /** Reads the settings of one pipeline. */
 export class SettingReader {
   readonly #faults: Faults;
@@ -77,18 +71,6 @@ export class SettingReader {
       value,
     );
     return choices[0]!;
-  }
-
-  /** The name of a pipeline, a stage or a service. The rules of `name` apply too. */
-  id(path: string, value: string, required: boolean): string {
-    if (invisible.test(value)) {
-      this.#faults.addIfNew(
-        path,
-        "must not begin or end with a space, or contain control characters",
-        value,
-      );
-    }
-    return this.name(path, value, required);
   }
 
   /** A name. It must not be empty if it is required. */

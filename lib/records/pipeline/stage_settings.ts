@@ -162,12 +162,12 @@ function selection(
     );
   }
   return {
-    serviceName: read.id(
+    serviceName: read.name(
       `${path}.service_name`,
       selector?.serviceName ?? "",
       required,
     ),
-    groupId: read.id(`${path}.group_id`, selector?.groupId ?? "", false),
+    groupId: read.name(`${path}.group_id`, selector?.groupId ?? "", false),
     labels,
     loadBalance: read.choice(
       `${path}.load_balance`,

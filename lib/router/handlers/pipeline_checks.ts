@@ -15,6 +15,7 @@ import {
   hostedCountIn,
 } from "../../metadata/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
+import { nameWarnings } from "../../records/pipeline/name_warnings.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { hostedStagesMax } from "../limits.ts";
 
@@ -39,7 +40,7 @@ export function checkedConfig(
   return config;
 }
 
-/** Checks the connectors and functions of a pipeline, and returns their warnings. */
+/** Checks the connectors and functions of a pipeline, and returns all warnings about it. */
 export async function checkHosted(
   config: PipelineConfig,
   pipelines: PipelinesView,
@@ -60,7 +61,7 @@ export async function checkHosted(
     before && codec.decode(before),
   );
   refuse(config, faults);
-  return warnings;
+  return [...nameWarnings(config), ...warnings];
 }
 
 function refuse(

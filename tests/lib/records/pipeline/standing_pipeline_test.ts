@@ -13,16 +13,6 @@ const onEdge = (condition: Condition) => ({
 
 for (
   const [name, parts, field] of [
-    ["a space after its id", { id: "orders " }, "id"],
-    ["a line break in its id", { id: "a\nb" }, "id"],
-    [
-      "a service with a space before its name",
-      {
-        stages: [stage("in", "source"), stage(" out", "sink")],
-        edges: [edge("in", " out")],
-      },
-      "stages[1].id",
-    ],
     [
       "re: in a record type",
       onEdge({ recordType: "re:^order" }),
@@ -39,7 +29,6 @@ for (
     const config = pipelineConfig(
       {
         stages: [stage("in", "source"), stage("out", "sink")],
-        edges: [edge("in", "out")],
         ...parts,
       } as Parameters<typeof pipelineConfig>[0],
     );
