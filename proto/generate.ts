@@ -19,6 +19,14 @@ import { parseContract, protoFiles } from "./proto_files.ts";
 const folder = new URL("./", import.meta.url);
 const lineWidth = 80;
 
+/**
+ * Fields that came after the first release, in exported types that programs pass in. They are
+ * optional in TypeScript, so that older programs still pass the type check.
+ */
+const addedInputs: ReadonlySet<string> = new Set([
+  ".conveyor.sink.WriteOptions.acceptsNotTried",
+]);
+
 /** The modules of proto/messages by name, one for each `.proto` of `root`. */
 export async function messageModules(
   root: Root,
@@ -201,6 +209,7 @@ function interfaceText(type: Type, name: NameOf): string {
 }
 
 function isOptional(field: Field): boolean {
+  if (addedInputs.has(field.fullName)) return true;
   if (field.repeated || field instanceof MapField) return false;
   return field.partOf !== null || field.resolvedType instanceof Type;
 }

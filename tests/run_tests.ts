@@ -40,6 +40,7 @@ const long: readonly string[] = [
   "integration/pull_kills",
   "integration/raft_process",
   "integration/readme",
+  "integration/replay_from_source",
   "integration/router_backup",
   "integration/router_cluster",
   "integration/server_process",
@@ -47,6 +48,7 @@ const long: readonly string[] = [
   "integration/sidecar_moves",
   "integration/sidecar_process",
   "integration/silent_connections",
+  "integration/single_fields",
   "integration/stalled_reader",
   "integration/tls_cluster",
   "integration/token_cluster",
@@ -55,6 +57,7 @@ const long: readonly string[] = [
   "lib/metadata/consensus/grpc_transport_process",
   "lib/metadata/store/kv_process",
   "lib/records/dead_letters/letters_process",
+  "releases/programs",
 ].map((name) => `tests/${name}_test.ts`);
 
 interface Suite {

@@ -59,7 +59,7 @@ export interface WriteOptions {
    * Whether the caller understands RecordWriteResult.not_tried. If not, every
    * record needs its own result.
    */
-  acceptsNotTried: boolean;
+  acceptsNotTried?: boolean | undefined;
 }
 
 /** How often the sink may store a record. */

@@ -1,0 +1,50 @@
+/**
+ * Goal: programs that were written for a release still pass the type check and run. Method: one program for
+ * each release, with this version of the library. It also runs with its own release, which shows that it
+ * was not adapted.
+ */
+import { assert } from "@std/assert";
+import { inFolder } from "../fixtures/in_folder.ts";
+import {
+  firstRelease,
+  releaseMissing,
+  secondRelease,
+  unpackReleased,
+} from "../fixtures/released_source.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+
+const root = new URL("../../", import.meta.url).pathname;
+const permissions = [
+  "--allow-net=127.0.0.1,localhost",
+  ...["read", "write", "env", "run", "sys"].map((name) => `--allow-${name}`),
+];
+
+/** Checks the types of a program and runs it, with the package in `home`. */
+async function assertRuns(home: string, program: string): Promise<void> {
+  const { success, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: ["run", "--quiet", "--check", ...permissions, program],
+    cwd: home,
+  }).output();
+  assert(success, new TextDecoder().decode(stderr));
+}
+
+for (
+  const [release, program] of [
+    [firstRelease, "first_program.ts"],
+    [secondRelease, "second_program.ts"],
+  ] as const
+) {
+  const path = `${root}tests/releases/${program}`;
+  Deno.test(`${program} runs with this version`, () => assertRuns(root, path));
+
+  testOrSkip(
+    await releaseMissing(release),
+    `${program} runs with its release`,
+    () =>
+      inFolder(async (folder) => {
+        await unpackReleased(folder, release);
+        await Deno.copyFile(path, `${folder}/${program}`);
+        await assertRuns(folder, program);
+      }),
+  );
+}
