@@ -6,6 +6,7 @@ import {
   stage,
   validPipeline,
 } from "../../../fixtures/pipelines.ts";
+import { RouterSetup } from "../../../fixtures/router_setup.ts";
 
 Deno.test("nameWarnings() names each invisible character of a pipeline that compiles", () => {
   const parts = {
@@ -22,4 +23,13 @@ Deno.test("nameWarnings() names each invisible character of a pipeline that comp
   ]);
   assertStringIncludes(warnings[0]!, '"a\\nb"');
   assertEquals(nameWarnings(pipelineConfig()), []);
+});
+
+Deno.test("a router accepts an id with a control character, and warns", async () => {
+  await using setup = await RouterSetup.start();
+  const config = pipelineConfig({ id: "a\tb" });
+  const warnings: string[] = [];
+  const onWarning = (text: string): void => void warnings.push(text);
+  await (await setup.admin()).createPipeline(config, { onWarning });
+  assertEquals([warnings.length, warnings], [1, nameWarnings(config)]);
 });
