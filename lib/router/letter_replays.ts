@@ -175,7 +175,7 @@ function fromSource(state: PlacedState, replay: Replay): Replay {
 
 /** The bytes of the record are copied, so fields that this version does not know are kept. */
 function requestOf(
-  { pipelineId, record, lineage, attempts, firstFailureMs }: Replay,
+  { pipelineId, record, lineage, attempts, firstFailureMs, isUnrouted }: Replay,
   stageId: string,
   sourceSidecarId: string,
 ): Uint8Array {
@@ -185,7 +185,7 @@ function requestOf(
     stageId,
     sourceSidecarId,
     lineages: lineage === 0 ? [] : [lineage],
-    replayed: { attempts, firstFailure },
+    replayed: { attempts, firstFailure, unrouted: isUnrouted },
   });
   const batch = new WireWriter(record.length + 16).uint32(batchTag).fork()
     .uint32(recordsTag).bytes(record).ldelim().finish();

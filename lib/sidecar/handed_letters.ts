@@ -31,7 +31,7 @@ export async function replayHanded(
   flow: Pick<Flow, "replay">,
   letters: Pick<ClusterLetters, "collect">,
   handover: Handover,
-  { attempts, firstFailure }: ReplayedLetter,
+  { attempts, firstFailure, unrouted }: ReplayedLetter,
 ): Promise<MessageInit<ReceiveRecordsResponse>> {
   const { pipelineId, stageId, lineages } = handover;
   const record = onlyRecord(handover);
@@ -43,6 +43,7 @@ export async function replayHanded(
         lineage: lineages?.[0] ?? 0,
         pipelineId,
         stageId,
+        isUnrouted: unrouted,
         attempts,
         firstFailureMs: msOf(firstFailure) ?? 0,
       })

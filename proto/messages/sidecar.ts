@@ -463,6 +463,11 @@ export interface ReplayedLetter {
   attempts: number;
   /** When the first attempt failed. */
   firstFailure?: Timestamp | undefined;
+  /**
+   * Whether the record had passed its stage, and no edge or rule took it. A
+   * transform then does not get it again.
+   */
+  unrouted: boolean;
 }
 
 /** Answers a batch. */

@@ -9,10 +9,16 @@ import {
   DeadLetterClient,
   type PipelineInit,
   ReplayStatus,
+  Sidecar,
+  SourceClient,
   StageType,
   UnroutedPolicy,
 } from "@conveyor/grpc";
-import { serveLookup } from "@conveyor/grpc/connector";
+import {
+  serveLookup,
+  serveSink,
+  serveTransform,
+} from "@conveyor/grpc/connector";
 import { PickyPods } from "../fixtures/picky_pods.ts";
 import { registered } from "../fixtures/registered.ts";
 import {
@@ -143,4 +149,44 @@ Deno.test("a dead letter of a pod keeps the source's record", async () => {
   pods.refuses.store = false;
   assertEquals((await pods.replay(true)).status, Settled);
   assertEquals(pods.stored.toSorted(), [1, 2, 3]);
+});
+
+Deno.test("a pod does not transform an output again that no edge took", async () => {
+  await using setup = await RouterSetup.start();
+  const { edges: [first, last], ...rest } = line("times", "store");
+  await (await setup.admin()).createPipeline({
+    ...rest,
+    unrouted: UnroutedPolicy.DeadLetter,
+    edges: [first!, { ...last, condition: { recordType: "none" } }],
+  });
+  const local = { address: "127.0.0.1:0", signals: false };
+  const times = setup.own(
+    await serveTransform((record) => ({
+      ...record,
+      payload: new TextEncoder().encode(`${numberOf(record) * 100}`),
+    }), local),
+  );
+  const store = setup.own(await serveSink(() => {}, local));
+  const { grpc } = await setup.own(
+    new Sidecar({
+      sidecarId: "pod-1",
+      routers: setup.url,
+      grpcAddr: "127.0.0.1:0",
+      services: [
+        { name: "times", type: "transform", url: `http://${times.address}` },
+        { name: "store", type: "sink", url: `http://${store.address}` },
+      ],
+    }),
+  ).start();
+  await using source = await SourceClient.connectToSidecar(
+    `http://${grpc}`,
+    "numbers",
+  );
+  await source.push(numbers(1, 5));
+  await using letters = await DeadLetterClient.connect(setup.url);
+  const [result] = await Array.fromAsync(
+    letters.replay({ pipelineId: "line" }),
+  );
+  const [letter] = await Array.fromAsync(letters.list());
+  assertEquals([result!.status, numberOf(letter!.record!)], [Failed, 500]);
 });
