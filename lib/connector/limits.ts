@@ -36,6 +36,10 @@ export const postgresStatusMs = 1_000;
 export const postgresSilenceMs = 30_000;
 /** Time for one statement that prepares a source. Then the server cancels it, and it is tried again. */
 export const postgresStatementTimeoutMs = 15_000;
+/** Time for which a source waits for the lock of a table. Then it tries again later. */
+export const postgresLockTimeoutMs = 2_000;
+/** Time after a warning of text that is not UTF-8. Until then, more such text gets no warning. */
+export const postgresTextWarningMs = 600_000;
 /** Pause between two checks of a source's tables. A new table misses the changes of this time. */
 export const postgresTablesCheckMs = 5_000;
 /** The share of time that these checks may take. With slower checks, the pause is longer. */

@@ -105,6 +105,19 @@ testOrSkip(postgresMissing, "postgres source and its gaps", async (t) => {
     );
   });
 
+  await t.step("starts although it cannot add a child table", async () => {
+    const { open, logs } = trialOn(server);
+    await sql`create table base (id int primary key)`;
+    await using source = await open({ tables: ["base"] });
+    await sql.unsafe(`create table busy (primary key (id)) inherits (base);
+      insert into base values (1)`);
+    await sql.begin(async (maintenance) => {
+      await maintenance`lock table busy in share update exclusive mode`;
+      assertEquals(aftersOf(await source.take(1)), [{ id: 1 }]);
+      await logs(/Cannot add busy to publication.*lock timeout/);
+    });
+  });
+
   await t.step("reads on if a published table loses its key", async () => {
     const { open, refusal, logs } = trialOn(server);
     await sql`create table loose (id int primary key)`;
@@ -195,7 +208,11 @@ testOrSkip(postgresMissing, "postgres source and its gaps", async (t) => {
       '"after":{"name":"Renée"}',
     );
     assertEquals(aftersOf([next!]), [{ name: "Zoë" }]);
-    assertMatch(stage.logged.join(), /not UTF-8/);
+    await source.take(2);
+    assertEquals(
+      stage.logged.filter((line) => /not UTF-8/.test(line)).length,
+      1,
+    );
 
     await sql`create database windows encoding 'WIN1252' template template0`;
     const windows = server.clientOf("windows");
@@ -256,14 +273,36 @@ testOrSkip(postgres18Missing, "postgres source on version 18", async (t) => {
     assertMatch(await trialOn(server).check(given), /synchronized_standby/);
   });
 
-  await t.step("mends what an earlier version created", async () => {
+  await t.step("reads an older slot while a standby is down", async () => {
     await sql.unsafe(`create publication posts for table posts;
       comment on publication posts is 'Created by a Conveyor pipeline'`);
     await sql`select pg_create_logical_replication_slot('posts', 'pgoutput')`;
-    await using source = await trialOn(server).open(given);
-    await sql`update posts set id = 3`;
-    assertEquals(aftersOf(await source.take(1)), [{ id: 3, twice: 6 }]);
-    assertEquals(await hasFailover(), true);
+    await sql`select pg_create_physical_replication_slot('down')`;
+    await server.restart("synchronized_standby_slots=down");
+    {
+      const { check, open } = trialOn(server);
+      assertMatch(
+        await check({ tables: ["posts"] }),
+        /no changes until.*"down"/,
+      );
+      assertEquals(await check(given), "");
+      await using source = await open(given);
+      await sql`update posts set id = 3`;
+      assertEquals(aftersOf(await source.take(1)), [{ id: 3, twice: 6 }]);
+    }
+    await sql`select pg_drop_replication_slot('down')`;
+    await server.restart();
+  });
+
+  await t.step("starts while a table of the user is locked", async () => {
+    await sql.unsafe(`create table busy (id int primary key);
+      create publication busy for table busy`);
+    await using source = await trialOn(server).open({ publication: "busy" });
+    await sql`insert into busy values (1)`;
+    await sql.begin(async (migration) => {
+      await migration`lock table busy`;
+      assertEquals(aftersOf(await source.take(1)), [{ id: 1 }]);
+    });
   });
 
   await t.step("never publishes a virtual column of an identity", async () => {

@@ -3,7 +3,7 @@
  * whose updates PostgreSQL would then refuse.
  */
 import { quote } from "../../../base/errors.ts";
-import { postgresWarningsMax } from "../../limits.ts";
+import { postgresLockTimeoutMs, postgresWarningsMax } from "../../limits.ts";
 import { identifier, misfit, type Sql } from "./database.ts";
 import type { SourceOptions } from "./definition.ts";
 import {
@@ -20,7 +20,14 @@ import {
  */
 const ownMark = "Created by a Conveyor pipeline";
 
+/** Applies to the statements that follow it in the same query. */
+export const lockTimeoutSql =
+  `set local lock_timeout = ${postgresLockTimeoutMs}`;
+/** The SQLSTATEs of a lock timeout and a statement timeout. */
+const timeouts = ["55P03", "57014"];
+
 export interface Publication {
+  readonly id: number;
   readonly isOwn: boolean;
   /** The tables that it names. */
   readonly tables: readonly string[];
@@ -31,8 +38,11 @@ export interface Publication {
 export interface PublicationPlan {
   /** The statements that make the publication match `tables`. */
   readonly statements: readonly string[];
-  /** The tables that are published after the statements, and those among them that are new. */
-  readonly tables: readonly string[];
+  /** True if they only add child tables or generated columns, so the source can read without them. */
+  readonly canWait: boolean;
+  /** The tables that are published after the statements. Undefined if a lock hides them. */
+  readonly tables: readonly string[] | undefined;
+  /** The tables that the statements add. */
   readonly added: readonly string[];
   /** Why tables of `tables` cannot be published. */
   readonly refusals: readonly string[];
@@ -46,7 +56,8 @@ export async function publicationNamed(
   name: string,
 ): Promise<Publication | undefined> {
   const [publication] = await sql<Publication[]>`
-    select obj_description(p.oid, 'pg_publication') is not distinct from ${ownMark} as "isOwn",
+    select p.oid::bigint::float8 as id,
+      obj_description(p.oid, 'pg_publication') is not distinct from ${ownMark} as "isOwn",
       to_json(array(
         select prrelid::regclass::text from pg_publication_rel where prpubid = p.oid
       )) as tables,
@@ -68,7 +79,9 @@ export async function planPublication(
     select current_setting('server_version_num')::int >= 180000 as sends_generated`;
   const sendsGenerated: boolean = server!.sends_generated;
   if (!options.tables) {
-    if (publication) return await usersPlan(sql, name, sendsGenerated);
+    if (publication) {
+      return await usersPlan(sql, name, publication.id, sendsGenerated);
+    }
     throw misfit(`Cannot read publication ${quote(name)}: it does not exist`);
   }
   if (publication ? !publication.isOwn : hasSlot) {
@@ -97,6 +110,8 @@ export async function planPublication(
   return {
     ...findings,
     statements: statementsFor(name, publication, tables, sendsGenerated),
+    canWait: published.isSubsetOf(tables) &&
+      trees.values().every(({ name }) => published.has(name)),
     tables: [...tables],
     added: [...tables.difference(published)],
   };
@@ -189,14 +204,18 @@ function statementsFor(
 async function usersPlan(
   sql: Sql,
   name: string,
+  publicationId: number,
   sendsGenerated: boolean,
 ): Promise<PublicationPlan> {
-  const found = await sql<{ id: number; columns: string[] | null }[]>`
-    select c.oid::bigint::float8 as id, to_jsonb(t) -> 'attnames' as columns
-    from pg_publication_tables t
-    join pg_namespace n on nspname = schemaname
-    join pg_class c on relnamespace = n.oid and relname = tablename
-    where pubname = ${name}`;
+  const unchanged = {
+    statements: [],
+    canWait: true,
+    added: [],
+    refusals: [],
+    hazards: [],
+  };
+  const found = await publishedTables(sql, publicationId);
+  if (!found) return { ...unchanged, tables: undefined, warnings: [] };
   const trees = await describeTables(sql, found.map(({ id }) => id));
   const tables = new Set(trees.values().map(({ name }) => name));
   const warnings = found.flatMap(({ id, columns }) => {
@@ -210,14 +229,29 @@ async function usersPlan(
   if (tables.size === 0) {
     warnings.push(`Publication ${quote(name)} has no tables: add them to it`);
   }
-  return {
-    statements: [],
-    tables: [...tables],
-    added: [],
-    refusals: [],
-    hazards: [],
-    warnings: bounded(warnings),
-  };
+  return { ...unchanged, tables: [...tables], warnings: bounded(warnings) };
+}
+
+interface PublishedTable {
+  readonly id: number;
+  readonly columns: readonly string[] | null;
+}
+
+/** Returns undefined after a timeout. From PostgreSQL 16 on, the view waits for a locked table. */
+function publishedTables(
+  sql: Sql,
+  publicationId: number,
+): Promise<readonly PublishedTable[] | undefined> {
+  return sql.unsafe<PublishedTable[][]>(`${lockTimeoutSql};
+    select c.oid::bigint::float8 as id, to_jsonb(t) -> 'attnames' as columns
+    from pg_publication_tables t
+    join pg_namespace n on nspname = schemaname
+    join pg_class c on relnamespace = n.oid and relname = tablename
+    where pubname = (select pubname from pg_publication where oid = ${publicationId})`)
+    .then((results) => results[1], (error) => {
+      if (timeouts.includes(error.code)) return undefined;
+      throw error;
+    });
 }
 
 function bounded(warnings: readonly string[]): readonly string[] {

@@ -23,7 +23,11 @@ import {
   type Sql,
 } from "./database.ts";
 import type { SourceOptions } from "./definition.ts";
-import { planPublication, type PublicationPlan } from "./publication.ts";
+import {
+  lockTimeoutSql,
+  planPublication,
+  type PublicationPlan,
+} from "./publication.ts";
 
 export class PublicationKeeper {
   /** The columns of each primary key, by the id of its table. New tables appear here. */
@@ -51,8 +55,9 @@ export class PublicationKeeper {
     const publication = this.#options.publication ?? this.#slot;
     // The keys come first, because changes of an added table can arrive at once.
     await this.#loadKeys(sql);
-    if (plan.statements.length > 0) await sql.unsafe(plan.statements.join(";"));
-    if (hasSlot && plan.added.length > 0) {
+    if (!plan.tables) return;
+    const failures = await this.#run(sql, plan);
+    if (failures.length === 0 && hasSlot && plan.added.length > 0) {
       this.#log.error(
         "Tables were missing from the publication: their changes until now are not read",
         { publication, tables: plan.added.join(", ") },
@@ -66,7 +71,7 @@ export class PublicationKeeper {
       );
     }
     this.#tables = plan.tables;
-    const faults = [...plan.refusals, ...plan.hazards];
+    const faults = [...failures, ...plan.refusals, ...plan.hazards];
     const findings = new Set([...faults, ...plan.warnings]);
     for (const finding of findings.difference(this.#logged)) {
       this.#log[faults.includes(finding) ? "error" : "warn"](finding);
@@ -109,6 +114,25 @@ export class PublicationKeeper {
       }
     } finally {
       if (sql) await disconnect(sql);
+    }
+  }
+
+  /** Runs the statements of the plan. Returns their failure if the source can read without them. */
+  async #run(
+    sql: Sql,
+    { statements, canWait, added }: PublicationPlan,
+  ): Promise<string[]> {
+    if (statements.length === 0) return [];
+    try {
+      await sql.unsafe([lockTimeoutSql, ...statements].join(";"));
+      return [];
+    } catch (error) {
+      if (!canWait) throw error;
+      const missing = added.join(", ") || "generated columns";
+      return [
+        `Cannot add ${missing} to publication "${this.#slot}". The source reads the rest, and tries again. ` +
+        serverFault(this.#options, error).message,
+      ];
     }
   }
 

@@ -25,7 +25,10 @@ export interface Inspection {
   readonly encoding: string;
   /** True if the server can copy slots to its standbys. */
   readonly offersFailover: boolean;
-  /** True if the slot has that property, or the source will set it. */
+  /**
+   * True if the slot is a failover slot, or will be created as one. An existing slot is not changed,
+   * because a failover slot sends nothing while a standby of `synchronized_standby_slots` is down.
+   */
   readonly getsFailover: boolean;
 }
 
@@ -41,8 +44,6 @@ export interface PreparedSlot {
   readonly isNew: boolean;
   /** The server no longer sends transactions that committed before this LSN. */
   readonly confirmedLsn: bigint;
-  /** True if the slot must become a failover slot. Only a replication connection can do that. */
-  readonly needsFailover: boolean;
   readonly encoding: string;
 }
 
@@ -81,9 +82,7 @@ export async function inspect(
   }
   const plan = await planPublication(sql, options, name, slot !== undefined);
   if (plan.refusals.length > 0) throw misfit(plan.refusals[0]!);
-  const mayBeUsers = options.slot !== undefined && !options.tables;
-  const getsFailover = offersFailover &&
-    (!slot || slot.hasFailover || !mayBeUsers);
+  const getsFailover = offersFailover && (!slot || slot.hasFailover);
   return { slot, plan, encoding, offersFailover, getsFailover };
 }
 
@@ -116,7 +115,6 @@ export function prepareSlot(
     return {
       isNew: !slot,
       confirmedLsn: lsnOf(lsn),
-      needsFailover: getsFailover && slot !== undefined && !slot.hasFailover,
       encoding,
     };
   };

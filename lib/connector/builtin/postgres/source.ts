@@ -14,7 +14,11 @@ import type {
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
-import { postgresSilenceMs, postgresStatusMs } from "../../limits.ts";
+import {
+  postgresSilenceMs,
+  postgresStatusMs,
+  postgresTextWarningMs,
+} from "../../limits.ts";
 import { answerOf } from "../../parts/session_writer.ts";
 import { ChangeRecords } from "./change_records.ts";
 import { cursorGap, originOf, type ServerIdentity } from "./cursor_gap.ts";
@@ -82,6 +86,7 @@ class SlotReader implements Reader {
   readonly #stage: StageContext;
   readonly #keeper: PublicationKeeper;
   #lastNotice: string | undefined;
+  #textWarningDueMs = 0;
   #latest: { readonly origin: string; readonly wal: WalStream } | undefined;
 
   constructor(options: SourceOptions, stage: StageContext) {
@@ -176,11 +181,6 @@ class SlotReader implements Reader {
     if (gap) {
       stage.log.error(gap, { slot, cursor, slotLsn: commitLsnText(slotStart) });
     }
-    if (prepared.needsFailover) {
-      await answer(
-        sql.unsafe(`ALTER_REPLICATION_SLOT ${identifier(slot)} (FAILOVER)`),
-      );
-    }
     // With UTF8, the server would end every stream at the same text that is not UTF-8.
     const checksText = prepared.encoding === "SQL_ASCII";
     if (checksText) await answer(sql.unsafe("set client_encoding = SQL_ASCII"));
@@ -201,7 +201,9 @@ class SlotReader implements Reader {
   };
 
   #checkText({ batch, cursorAfter }: ReadRecords): void {
-    if (isUtf8(batch.payload.written)) return;
+    const nowMs = systemClock.monotonicMs();
+    if (nowMs < this.#textWarningDueMs || isUtf8(batch.payload.written)) return;
+    this.#textWarningDueMs = nowMs + postgresTextWarningMs;
     this.#stage.log.warn(
       "Changes have text that is not UTF-8: they keep their bytes, and a sink may refuse them",
       { upToCursor: cursorAfter(batch.count - 1) },

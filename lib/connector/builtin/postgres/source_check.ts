@@ -11,6 +11,8 @@ interface Server {
   readonly writers: readonly number[];
   readonly hasStandby: boolean;
   readonly waitsForStandby: boolean;
+  /** The slots of `synchronized_standby_slots` that no standby reads. */
+  readonly absentStandbys: readonly string[];
   readonly synchronousNames: string;
 }
 
@@ -34,6 +36,12 @@ export async function checkSource(
         select from pg_stat_replication join pg_stat_activity using (pid) where datid is null
       ) as "hasStandby",
       coalesce(current_setting('synchronized_standby_slots', true), '') <> '' as "waitsForStandby",
+      to_json(array(
+        select name from regexp_split_to_table(
+          lower(current_setting('synchronized_standby_slots', true)), '[ ,"]+') name
+        where name <> ''
+          and not exists(select from pg_replication_slots where slot_name = name and active)
+      )) as "absentStandbys",
       current_setting('synchronous_standby_names') as "synchronousNames"`)[0]!;
   if (
     !server.mayCreate &&
@@ -49,6 +57,11 @@ export async function checkSource(
     `Changes of ${plan.added.join(", ")} are not kept yet. ` +
       `They are kept when the source has started and has added the tables to publication "${name}"`,
     ...plan.warnings,
+    inspection.getsFailover && server.absentStandbys.length > 0 &&
+    `The source gets no changes until a standby reads slot ${
+        server.absentStandbys.map(quote).join(", ")
+      }. ` +
+      "Start that standby, or remove its slot from synchronized_standby_slots",
     server.hasStandby && failoverWarning(name, inspection, server),
     /\*|\bconveyor\b/i.test(server.synchronousNames) &&
     `synchronous_standby_names is ${quote(server.synchronousNames)}, ` +
@@ -90,6 +103,6 @@ function failoverWarning(
   }
   return `A failover to the standby loses replication slot "${slot}" and its unread changes. ` +
     (offersFailover
-      ? "Create the slot with failover => true"
+      ? `Disable the pipeline, and run on a replication connection: ALTER_REPLICATION_SLOT "${slot}" (FAILOVER)`
       : "A primary of PostgreSQL 17 or later can copy the slot to its standbys");
 }
