@@ -143,9 +143,14 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
       '{"day":"1767220101"}': "found the number",
       '{"own":1767220101}': "found the number",
       '{"days":["2026-01-01",1767220101]}': "found the number",
+      '{"day":20454}': "found the number",
       '{"day":"20260131","days":["2026-01-01"]}': "ok",
+      '{"day":20260201}': "ok",
     });
-    assertEquals(await rows("times"), ["(,2026-01-31,,{2026-01-01})"]);
+    assertEquals(await rows("times"), [
+      "(,2026-01-31,,{2026-01-01})",
+      "(,2026-02-01,,)",
+    ]);
     await sink.write([
       '{"at":"2026-01-31T13:45:00+02:00","day":"01/31/2026","own":"2026-01-31T13:45:00+00:00"}',
       '{"own":"2026-01-31"}',
@@ -202,6 +207,45 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
       assertEquals(await rows("parts"), ["(a,7,bolt,1)", "(a,8,nut,2)"]);
     },
   );
+
+  await t.step("updates by a key that the server completes", async () => {
+    await sql.unsafe(`create table daily (
+        month timestamptz default date_trunc('month', now()), day date default now(),
+        who text default current_user, code text, name text, n int,
+        id uuid unique default gen_random_uuid(), at timestamptz unique default now(),
+        primary key (month, day, who, code));
+      create function code() returns trigger language plpgsql as $$ begin
+        new.code = lower(new.name); return new; end $$;
+      create trigger code before insert on daily for each row execute function code()`);
+    const given = { table: "daily", on_conflict: "update" };
+    await using sink = await open(given);
+    await assertResults(sink, {
+      '{"name":"A","n":1}': "ok",
+      '{"name":"a","n":2}': "ok",
+    });
+    await assertResults(sink, { '{"n":3}': "violates not-null" });
+    for (const key of ["id", "at"]) {
+      await using other = await open({ ...given, key: [key] });
+      await assertResults(other, { '{"name":"b"}': `key column "${key}"` });
+    }
+    assertEquals(await rows("(select code, n from daily)"), ["(a,2)"]);
+  });
+
+  await t.step("needs no grant for a column that a trigger sets", async () => {
+    await sql.unsafe(
+      `create table coded (id int primary key, name text, code text not null);
+      create trigger code before insert on coded for each row execute function code();
+      create user writer password 'elephant';
+      grant select, insert (id, name), update (name) on coded to writer`,
+    );
+    await using sink = await open({
+      url: url.replace("//postgres", "//writer"),
+      table: "coded",
+      on_conflict: "update",
+    });
+    await assertResults(sink, { '{"id":1,"name":"A"}': "ok" });
+    assertEquals(await rows("coded"), ["(1,A,a)"]);
+  });
 
   await t.step("makes no row of a delete, except in a history", async () => {
     await sql`create table copy (id serial primary key, note text)`;

@@ -17,7 +17,7 @@ export interface Table {
   readonly onConflict: SinkOptions["on_conflict"];
   /** The columns that the sink writes. */
   readonly columns: readonly Column[];
-  /** The readable columns that are NOT NULL and have no default, written or not. */
+  /** The columns that are NOT NULL and have no default, if the user may read and insert them. */
   readonly requiredColumns: readonly CatalogColumn[];
   /** The unique key that `on_conflict` uses. Empty if it uses all of them. */
   readonly key: readonly string[];
@@ -52,7 +52,7 @@ export interface Column extends CatalogColumn {
   readonly emptyIsNull: boolean;
   /** True for a time without a time zone. */
   readonly dropsOffset: boolean;
-  /** True for a constant default, with which a key still finds its row. */
+  /** True if a key without this value can still find its row, by a default or a trigger. */
   readonly hasFixedDefault: boolean;
 }
 
@@ -74,7 +74,12 @@ interface CatalogColumn {
   readonly hasDefault: boolean;
   readonly defaultSql: string | null;
   readonly isNotNull: boolean;
-  readonly maySelect: boolean;
+  /** True if the default calls a function such as `nextval` or `random`. */
+  readonly hasVolatileDefault: boolean;
+  /** True if the table has a BEFORE INSERT trigger for each row. */
+  readonly hasTrigger: boolean;
+  /** True with the privileges SELECT and INSERT. */
+  readonly mayCopy: boolean;
   readonly isIdentity: boolean;
   readonly isAlwaysIdentity: boolean;
 }
@@ -86,7 +91,8 @@ const spellingOutputs = /^(float[48]out|numeric_out|jsonb?_out)$/;
 /** Arrays, booleans, rows, times, enums, shapes, addresses, numbers, ranges and intervals. */
 const neverEmptyCategories = "ABCDEGINRT";
 const neverEmptyOutputs = /^(uuid|macaddr8?|pg_lsn)_out$/;
-const constantSql = /^('([^']|'')*'(::[\w ."]+)?|[\d.]+|true|false)$/;
+const clockSql = /now\(\)|_timestamp\(\)|CURRENT_TIME|LOCALTIME/;
+const roundingSql = /date_(trunc|bin)\(|::date\b/;
 /** The parts of a record that have all of a change, or its operation. */
 const wholeChanges = ["json", "text", "type"].map(fieldNamed);
 
@@ -172,7 +178,7 @@ export async function readTable(
     onConflict: options.on_conflict,
     columns,
     requiredColumns: entry.columns.filter((each) =>
-      each.isNotNull && !each.hasDefault && each.maySelect
+      each.isNotNull && !each.hasDefault && each.mayCopy
     ),
     key: key.columns,
     keyColumns: columns.filter(({ name }) => key.columns.includes(name)),
@@ -209,9 +215,18 @@ function columnOf(
     emptyIsNull: neverEmptyOutputs.test(output) ||
       neverEmptyCategories.includes(category) && !column.hasEmptyLabel,
     dropsOffset: output === "timestamp_out" || output === "time_out",
-    hasFixedDefault: constantSql.test(column.defaultSql ?? ""),
+    hasFixedDefault: hasFixedDefault(column),
     ...column,
   };
+}
+
+function hasFixedDefault(column: CatalogColumn): boolean {
+  const { defaultSql, output } = column;
+  // If the trigger sets no value, the server refuses the row.
+  if (!column.hasDefault) return column.hasTrigger && column.isNotNull;
+  if (defaultSql === null || column.hasVolatileDefault) return false;
+  return !clockSql.test(defaultSql) || roundingSql.test(defaultSql) ||
+    output === "date_out";
 }
 
 function isSubset(some: readonly string[], all: readonly string[]): boolean {
@@ -242,7 +257,12 @@ async function catalogEntry(
           'defaultSql', (
             select pg_get_expr(adbin, adrelid) from pg_attrdef where adrelid = c.oid and adnum = attnum),
           'isNotNull', attnotnull,
-          'maySelect', has_column_privilege(c.oid, attnum, 'select'),
+          'hasVolatileDefault', exists(
+            select from pg_attrdef, regexp_matches(adbin::text, ':funcid ([0-9]+)', 'g') called, pg_proc p
+            where adrelid = c.oid and adnum = attnum and p.oid = called[1]::oid and provolatile = 'v'),
+          'hasTrigger', exists(select from pg_trigger where tgrelid = c.oid and tgtype & 7 = 7),
+          'mayCopy', has_column_privilege(c.oid, attnum, 'select')
+            and has_column_privilege(c.oid, attnum, 'insert'),
           'isIdentity', attidentity <> '',
           'isAlwaysIdentity', attidentity = 'a')
         from pg_attribute join pg_type t on t.oid = atttypid

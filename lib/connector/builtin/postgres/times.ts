@@ -7,6 +7,8 @@ const { isRawJSON } = JSON as unknown as { isRawJSON(value: unknown): boolean };
 const char = { quote: 34, plus: 43, minus: 45, zero: 48, colon: 58 };
 /** `20260131` and `134500` are ISO 8601. More digits are a Unix time. */
 const unixTime = /^\s*[+-]?\d{9,}(\.\d*)?\s*$/;
+/** As Unix times, these numbers would be in August 1970. */
+const compactDay = /^(19|20)\d\d(0[1-9]|1[012])(0[1-9]|[12]\d|3[01])$/;
 const dayAndMonth = /^\s*(0?[1-9]|1[012])[-/.](0?[1-9]|1[012])[-/.]\d\d/;
 const offset = /:\d\d(\.\d+)? ?[+-](?![0:]+$)[\d:]{2,5}$/;
 
@@ -33,7 +35,7 @@ export function isPlainTime(
 
 /**
  * The warning for a value of a column of dates or times, if it needs one. Throws InvalidArgument for
- * a number, because the server reads 1767220101 as 176722-01-01.
+ * a number that is no day such as 20260131, because the server reads 1767220101 as 176722-01-01.
  */
 export function doubtOf(column: Column, value: unknown): string | undefined {
   if (Array.isArray(value)) {
@@ -41,7 +43,9 @@ export function doubtOf(column: Column, value: unknown): string | undefined {
   }
   const isNumber = typeof value === "string"
     ? unixTime.test(value)
-    : typeof value === "number" || isRawJSON(value);
+    : typeof value === "number"
+    ? !compactDay.test(`${value}`)
+    : isRawJSON(value);
   if (isNumber) {
     throw new ConveyorError(
       Code.InvalidArgument,
