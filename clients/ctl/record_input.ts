@@ -90,8 +90,8 @@ export function readRecords(
   const named = shownFormat(path);
   const ofSource = source?.format ?? source?.namedFormat;
   // A file with sample records can have another format than the files of the source.
-  const isSample = (named === "json" || named === "jsonl") && !!ofSource &&
-    !ofSource.startsWith("json");
+  const isSample = !!named && !!ofSource &&
+    named.startsWith("json") !== ofSource.startsWith("json");
   const format = flags.text("format") ??
     (isSample ? named : source?.format ?? named ?? ofSource ?? "text");
   if (![...readFormats, "whole"].includes(format)) {

@@ -279,6 +279,12 @@ edges: [in -> out]`;
     (await run("a.json", "--records-at", "data")).match(/{.*}/g),
     ['{"id":"3"}', '{"id":"4"}'],
   );
+  Deno.writeTextFileSync(`${cwd}/b.csv`, "id\n5\n");
+  Deno.writeTextFileSync(
+    `${cwd}/p.yaml`,
+    pipeline.replace("columns: [id, name]", "format: jsonl"),
+  );
+  assertStringIncludes(await run("b.csv"), '  {"id":"5"}\n');
   await router.apply(pipeline);
   await router.ctl("push", "p/in", "--partition", "1", "-f", "a.csv");
   assertEquals(
