@@ -1,8 +1,10 @@
 /** The `postgres` sink stores each value as it is, or says why it does not. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { Code } from "../../lib/base/errors.ts";
 import { postgresSink } from "../../lib/connector/builtin/postgres/definition.ts";
 import { driver } from "../../lib/connector/builtin/postgres/sink.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
 import {
@@ -245,6 +247,23 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
     });
     await assertResults(sink, { '{"id":1,"name":"A"}': "ok" });
     assertEquals(await rows("coded"), ["(1,A,a)"]);
+  });
+
+  await t.step("blames no record for a missing grant or a lock", async () => {
+    await using sink = await open({
+      url: url.replace("//postgres", "//writer"),
+      table: "coded",
+    });
+    await rejection(
+      sink.write(['{"id":2,"code":"b"}']),
+      Code.FailedPrecondition,
+    );
+    await sql.unsafe(
+      `create function busy() returns trigger language plpgsql as $$ begin
+        raise lock_not_available; end $$;
+      create trigger busy before insert on coded for each row execute function busy()`,
+    );
+    await rejection(sink.write(['{"id":2,"name":"b"}']), Code.Unavailable);
   });
 
   await t.step("makes no row of a delete, except in a history", async () => {

@@ -76,6 +76,9 @@ export function serverOf(options: ServerOptions): string {
 
 /** SQLSTATEs of temporary errors: connections, deadlocks, resources, shutdowns and locks. */
 const temporary = /^(08|25|40|53|57|58|55006|55P03)/;
+/** SQLSTATEs with which a trigger asks for a retry. */
+const ofLock = /^(40001|40P01|55P03)/;
+const missingGrant = "42501";
 /** SQLSTATEs that a row causes: its values, constraints, sizes, and errors raised by triggers. */
 const ofRow = /^(21|22|23|44|54|P0)/;
 /** SQLSTATEs that a value can cause, but also a broken trigger or server. */
@@ -138,7 +141,10 @@ export function writeFault(
   }
   const isRaised = error.routine === "exec_stmt_raise";
   const isTemporary = temporary.test(error.code);
-  if (isTemporary && !isRaised) return serverFault(options, error);
+  const mustWait = isRaised
+    ? ofLock.test(error.code)
+    : isTemporary || error.code === missingGrant;
+  if (mustWait) return serverFault(options, error);
   return new ConveyorError(
     isRaised && !isTemporary ? Code.Unknown : Code.Aborted,
     `Cannot write to ${serverOf(options)}: ${wordsOf(error)}`,
