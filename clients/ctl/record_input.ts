@@ -12,6 +12,8 @@ import { BatchBuilder } from "../../lib/data/batch_builder.ts";
 import { BatchView } from "../../lib/data/batch_view.ts";
 import { fieldNamed, fieldText } from "../../lib/data/field.ts";
 import {
+  type InputFormat,
+  inputFormat,
   isEncoding,
   isMemberPath,
   type ReadFormat,
@@ -105,11 +107,13 @@ export function readRecords(
     flags,
     format === (ofSource ?? format) ? source?.options : undefined,
   );
+  const isSet = format === (flags.text("format") ?? source?.format);
+  const known = format as ReadFormat;
   const chunks = path === "-" ? standardInput() : readBytes(path);
   return recordsOf(
     format === "whole"
       ? oneRow(chunks)
-      : rowsOf(chunks, format as ReadFormat, options),
+      : rowsOf(chunks, isSet ? known : inputFormat(known), options),
     recordMaker(flags, path, source),
     path === "-" ? "standard input" : `"${path}"`,
   );
@@ -152,7 +156,7 @@ function withFlagNames(fault: string): string {
 
 async function* rowsOf(
   chunks: AsyncIterable<Uint8Array>,
-  format: ReadFormat,
+  format: InputFormat,
   options: ReadOptions,
 ): AsyncGenerator<readonly InputRow[]> {
   const iterator = chunks[Symbol.asyncIterator]();

@@ -61,6 +61,15 @@ export function formatOfName(name: string): ReadFormat {
   return readFormats.find((format) => format === extension) ?? "text";
 }
 
+/** The names `.json` and `.tsv` each stand for two formats. The first bytes of the file decide. */
+export type InputFormat = ReadFormat | "json or jsonl" | "tsv or csv";
+
+/** The format for an input whose options set none. */
+export function inputFormat(named: ReadFormat): InputFormat {
+  if (named === "tsv") return "tsv or csv";
+  return named === "json" ? "json or jsonl" : named;
+}
+
 /** True for the formats whose rows have columns. */
 export function isTable(format: string): boolean {
   return format === "csv" || format === "tsv";

@@ -1,6 +1,12 @@
 /** Reads the rows of one file, object or request, from its start or from a position in it. */
 import { binaryFault } from "./encoding.ts";
-import { DamagedFile, type ReadFormat, type ReadOptions } from "./format.ts";
+import {
+  DamagedFile,
+  type Format,
+  type InputFormat,
+  type ReadOptions,
+} from "./format.ts";
+import { hasCsv, hasJsonLines } from "./format_probe.ts";
 import { JsonRows } from "./json_rows.ts";
 import { readChunkBytes } from "./limits.ts";
 import { LineRows } from "./line_rows.ts";
@@ -12,20 +18,30 @@ import {
 } from "./row.ts";
 
 export class RowReader {
-  readonly #rows: FormatReader;
+  #rows: FormatReader;
+  /** Returns another reader if the first bytes need one. */
+  #probe: ((start: Uint8Array) => FormatReader | false) | undefined;
   readonly #encoding: string | undefined;
 
   /** With `records_at`, any input is read as `json`. */
   constructor(
-    format: ReadFormat,
+    format: InputFormat,
     options: ReadOptions,
     out: RowOutput,
     from: Start = beginning,
   ) {
-    this.#rows = format === "json" || options.records_at !== undefined
-      ? new JsonRows(options, out, from)
-      : new LineRows(format, options, out, from);
+    const lines = (format: Format): FormatReader =>
+      new LineRows(format, options, out, from);
     this.#encoding = options.encoding;
+    if (format === "json" || options.records_at !== undefined) {
+      this.#rows = new JsonRows(options, out, from);
+    } else if (format === "json or jsonl") {
+      this.#rows = new JsonRows(options, out, from);
+      this.#probe = (start) => hasJsonLines(start, options) && lines("jsonl");
+    } else if (format === "tsv or csv") {
+      this.#rows = lines("tsv");
+      this.#probe = (start) => hasCsv(start, options) && lines("csv");
+    } else this.#rows = lines(format);
   }
 
   /** The position of the byte that `push` expects next. It never goes back. */
@@ -45,7 +61,10 @@ export class RowReader {
 
   /** Reads some of the bytes: `nextByte` says how many. The caller may then reuse their memory. */
   push(bytes: Uint8Array): void {
-    this.#rows.push(bytes.subarray(0, readChunkBytes));
+    const chunk = bytes.subarray(0, readChunkBytes);
+    this.#rows = this.#probe?.(chunk) || this.#rows;
+    this.#probe = undefined;
+    this.#rows.push(chunk);
   }
 
   /** Reads a chunk whose first byte has the position `start`. At each step, the output may be full. */

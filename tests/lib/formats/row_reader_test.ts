@@ -133,3 +133,12 @@ Deno.test("RowReader repeats no row after a TSV header with an open quote", () =
   const [first, second] = rowsOf("tsv", bytes);
   assertEquals(rowsOf("tsv", bytes, {}, { from: first!.end }), [second]);
 });
+
+Deno.test("RowReader reads a file named .tsv whose header has commas as CSV", () => {
+  const read = (text: string): string[] =>
+    rowsOf("tsv or csv", Buffer.from(text)).map(shown);
+  assertEquals(read("a,b\tc\n1,5\t2\n"), ['{"a,b":"1,5","c":"2"}']);
+  assertEquals(read('a,b\n"1,5",2\n'), ['{"a":"1,5","b":"2"}']);
+  assertEquals(read("sep=;\na;b\n1;2\n"), ['{"a":"1","b":"2"}']);
+  assertEquals(read("a\n1,5\n"), ['{"a":"1,5"}']);
+});

@@ -9,7 +9,8 @@ import { sameBytes } from "../../../base/same_bytes.ts";
 import {
   DamagedFile,
   formatOfName,
-  type ReadFormat,
+  type InputFormat,
+  inputFormat,
 } from "../../../formats/format.ts";
 import { isGzip } from "../../../formats/gzip.ts";
 import { binarySampleBytes, readChunkBytes } from "../../../formats/limits.ts";
@@ -47,7 +48,7 @@ export class OpenFile {
   readonly #path: string;
   readonly #options: FileSourceOptions;
   readonly #stage: StageContext;
-  readonly #format: ReadFormat;
+  readonly #format: InputFormat;
   #pass: Pass;
   /** The first bytes of the file. */
   #head: Uint8Array = new Uint8Array(0);
@@ -75,7 +76,7 @@ export class OpenFile {
     this.#options = options;
     this.#stage = stage;
     this.#format = options.records_at === undefined
-      ? options.format ?? formatOfName(path)
+      ? options.format ?? inputFormat(formatOfName(path))
       : "json";
     this.#pass = this.#newPass(bookmark);
   }

@@ -2,7 +2,11 @@
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
-import { DamagedFile, formatOfName } from "../../../formats/format.ts";
+import {
+  DamagedFile,
+  formatOfName,
+  inputFormat,
+} from "../../../formats/format.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import { readWholeFile } from "../../../formats/whole_file.ts";
 import type {
@@ -132,7 +136,7 @@ async function* recordsOf(
   object: ListedObject,
 ): AsyncGenerator<ReadRecords> {
   const { options, cursor, stage } = reading;
-  const { format = formatOfName(object.key) } = options;
+  const { format = inputFormat(formatOfName(object.key)) } = options;
   const version = versionOf(object);
   const name = `${options.bucket}:${version}`;
   const records = new FileRecords(

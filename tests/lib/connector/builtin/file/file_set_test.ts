@@ -290,3 +290,22 @@ Deno.test("FileSet reads the rest of a file that was compressed while it was sto
     });
   }
 });
+
+Deno.test("FileSet gives JSON lines in a .json file the keys and cursors of jsonl", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a.json`;
+    for (
+      const text of ['{"a":1} \r\n{"a":\n  {"a":2}\n[3]\n', "[1,2]\n[3]\n"]
+    ) {
+      Deno.writeTextFileSync(path, text);
+      using named = new Follower(path);
+      using lines = new Follower(path, "", { format: "jsonl" });
+      assertEquals(await named.read(), await lines.read());
+      assertEquals([named.keys, named.cursor], [lines.keys, lines.cursor]);
+    }
+    for (const text of ["[{},{}]\n", "{}{}\n", "{}\n{\n}\n", "[\n{},\n{}\n]"]) {
+      Deno.writeTextFileSync(path, text);
+      using named = new Follower(path);
+      assertEquals(await named.read(), ["{}", "{}"]);
+    }
+  }));
