@@ -208,7 +208,7 @@ Deno.test("http source says why it refuses a request, and takes no part of it", 
   assertEquals(source.payloads(), ["1", "2"]);
 });
 
-Deno.test("http source reads a query, a form, a byte order mark and deflate", async () => {
+Deno.test("http source reads a query, a byte order mark and deflate", async () => {
   await using source = await webhook({ max_bytes: 100 });
   const { url } = source;
   const form = { "content-type": "application/x-www-form-urlencoded" };
@@ -221,7 +221,7 @@ Deno.test("http source reads a query, a form, a byte order mark and deflate", as
   await post(url, deflateRawSync("3"), deflate);
   assertMatch(await post(url, deflateSync("4".repeat(101)), deflate), /^413/);
   assertEquals(source.payloads(), [
-    '{"a":["1 é","2"],"b":""}',
+    "a=1+%C3%A9&b=&a=2",
     ...others,
     '{"a":1}',
     "2",
@@ -234,9 +234,33 @@ Deno.test("http source reads a query, a form, a byte order mark and deflate", as
     "query.path": "b",
   });
   assertEquals(source.records[5]!.payload!.length, 7);
-  await using raw = await webhook({ format: "raw" });
-  await post(raw.url, "a=1", form);
-  assertEquals(raw.payloads(), ["a=1"]);
+});
+
+Deno.test("http source makes JSON of a form with the format form", async () => {
+  await using source = await webhook({ format: "form" });
+  await post(source.url, "a=1+%C3%A9&b=&a=2");
+  for (const body of ['{"a":"b=c"}', "a=%E9", "word"]) {
+    assertMatch(await post(source.url, body), /^400 .*must be a form/);
+  }
+  assertEquals(source.payloads(), ['{"a":["1 é","2"],"b":""}']);
+});
+
+Deno.test("http source keeps secrets of the query out of the metadata", async () => {
+  const query = "/?access_token=s&n=1&api%5Fkey=s&code=7&a+b=2&text=x%0Ay";
+  await using usual = await webhook({});
+  await post(usual.url + query, "1");
+  assertEquals(usual.records[0]!.metadata, {
+    "path": "/",
+    "query": "n=1&a+b=2&text=x%0Ay",
+    "query.n": "1",
+  });
+  await using chosen = await webhook({ keep_query: ["code"] });
+  await post(chosen.url + query, "1");
+  assertEquals(chosen.records[0]!.metadata, {
+    "path": "/",
+    "query": "code=7",
+    "query.code": "7",
+  });
 });
 
 Deno.test("http source needs its token and signature, and keeps only named headers", async () => {

@@ -26,8 +26,6 @@ import {
   listenFields,
 } from "../../parts/http_options.ts";
 
-const format = choice("raw", "json", ...formats);
-
 const sourceOptions = group({
   ...listenFields,
   path: optional(
@@ -58,9 +56,14 @@ const sourceOptions = group({
     "Headers to copy into the metadata, in lower case.",
     { readAs: [] },
   ),
+  keep_query: optional(
+    list(text()),
+    "Fields of the query to copy into the metadata.",
+    { unset: "all that do not look secret" },
+  ),
   ...readFields,
   format: optional(
-    format,
+    choice("raw", "json", "form", ...formats),
     "With `raw`, the body is one record. With `json`, each element of an array is one.",
     { unset: "by `Content-Type`" },
   ),
@@ -87,7 +90,7 @@ const sinkOptions = group({
     { default: "POST" },
   ),
   format: optional(
-    format,
+    choice("raw", "json", ...formats),
     "`raw` makes a request for each payload, and the others for each batch. `json` is an array.",
     { default: "raw" },
   ),

@@ -49,7 +49,9 @@ export function recordsOfRequest(
       .map((name) => [name.toLowerCase(), headers.get(name)!] as const),
     ["path", path] as const,
   ]);
-  if (query !== "") Object.assign(metadata, queryMetadata(query));
+  if (query !== "") {
+    Object.assign(metadata, queryMetadata(query, options.keep_query));
+  }
   const id = headers.get(options.id_header);
   // A sender that reuses an id for another body must not lose that body.
   const key = id && digest([id, path, body]);
@@ -92,8 +94,6 @@ export async function decompressed(
   }
 }
 
-const formType = "application/x-www-form-urlencoded";
-
 const formatsByType = new Map<string, Format>([
   [mediaTypes.jsonl, "jsonl"],
   ["application/jsonl", "jsonl"],
@@ -114,8 +114,14 @@ function payloadsOf(
     .toLowerCase();
   const format = options.format ?? formatsByType.get(type) ?? "raw";
   if (options.format === "raw") return [body];
-  if (format === "raw") {
-    return [type === formType && formJson(body) || withoutMark(body)];
+  if (format === "raw") return [withoutMark(body)];
+  if (format === "form") {
+    const fields = formJson(body);
+    if (fields) return [fields];
+    throw new RefusedRequest(
+      400,
+      'The body must be a form in UTF-8, such as "a=1&b=2"',
+    );
   }
   if (format === "json") return elementsOf(withoutMark(body));
   const encoding = options.encoding ??
