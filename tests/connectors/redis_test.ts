@@ -115,16 +115,20 @@ test("redis sink bounds its keys and the stream, and forgets the keys of a delet
   }
 });
 
-test("redis sink keeps no more keys than entries, and warns if they do not fit", async (server) => {
+test("redis sink keeps fewer keys only in a small Redis, and warns if they do not fit", async (server) => {
   const short = sinkOptions(server, { max_length: 5 });
-  await using sink = await openSink(sinkDriver, short);
   const keys = () =>
     server.use((redis) => redis.zcard("orders:conveyor:test/stage"));
-  await sink.write(numbers(10));
+  await using large = await openSink(sinkDriver, short);
+  await large.write(numbers(10));
+  await large.write(numbers(1));
   assertEquals(await keys(), 10);
-  await sink.write(numbers(1));
-  assertEquals(await keys(), 5);
   await server.use((redis) => redis.config("SET", "maxmemory", "16mb"));
+  await using small = await openSink(sinkDriver, short);
+  await small.write(numbers(20));
+  assertEquals(await keys(), 20);
+  await small.write(numbers(1));
+  assertEquals(await keys(), 5);
   const warnings = [
     await sinkDriver.check!(short, stageOf()),
     await sinkDriver.check!(sinkOptions(server), stageOf()),

@@ -62,7 +62,7 @@ const sinkOptions = group({
   remembered_keys: optional(
     integer(0, 100_000_000),
     "How many of the latest idempotency keys Redis keeps. 0 keeps none.",
-    { unset: `${redisRememberedKeys}, or \`max_length\` if that is less` },
+    { unset: `${redisRememberedKeys}, or fewer in a small Redis` },
   ),
 });
 

@@ -3,6 +3,7 @@
  * idempotency keys, so a repeated batch adds nothing. Ids made from sequence numbers could not do
  * that: ids must rise, but records come from several partitions and routers.
  */
+import type { Redis } from "ioredis";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { fieldText } from "../../../data/field.ts";
 import type { SinkDriver } from "../../contract.ts";
@@ -71,14 +72,10 @@ export const driver: SinkDriver<RedisSinkOptions> = {
   check: async (options) => {
     await using connection = redisConnection(options);
     await connection.use((redis) => hasStream(redis, options.stream));
-    // A login may lack the right to INFO.
-    const info = await connection.use((redis) =>
-      redis.info("memory").catch(() => "")
-    );
-    const bytesMax = Number(/^maxmemory:(\d+)/m.exec(info)?.[1]);
-    const keys = keysToRemember(options, 0);
+    const bytesMax = await connection.use(memoryMax);
+    const keys = keysToRemember(options, bytesMax, 0);
     const bytes = keys * redisKeyBytes;
-    return bytesMax > 0 && bytes > bytesMax / 2
+    return bytes > bytesMax / 2
       ? [
         `The sink keeps ${keys} idempotency keys in about ${bytes} bytes, and the maxmemory of Redis is ${bytesMax}: lower "remembered_keys"`,
       ]
@@ -89,11 +86,13 @@ export const driver: SinkDriver<RedisSinkOptions> = {
     const head = [append, 2, stream, keysName(stream, stage)];
     const connection = redisConnection(options);
     const encode = encoder(options);
+    let bytesMax: number | undefined;
     return {
       write: (batch) =>
         writeEncoded(batch, encode, async ({ bytes, indexes }) => {
           const records = bufferOf(listOfLists(indexes.length, bytes));
-          const remembered = keysToRemember(options, indexes.length);
+          bytesMax ??= length > 0 ? await connection.use(memoryMax) : Infinity;
+          const remembered = keysToRemember(options, bytesMax, indexes.length);
           const refused = await connection.use((redis) =>
             redis.call("EVAL", [...head, remembered, length, records])
           ) as [at: number, reason: string][];
@@ -112,12 +111,28 @@ export const driver: SinkDriver<RedisSinkOptions> = {
   },
 };
 
-/** The default follows `max_length`, but covers the last batch, whose answer can get lost. */
+/** Infinity if Redis has no `maxmemory`, or if the login lacks the right to INFO. */
+async function memoryMax(redis: Redis): Promise<number> {
+  const info = await redis.info("memory").catch((error) => {
+    if (redis.status !== "ready") throw error;
+    return "";
+  });
+  return Number(/^maxmemory:(\d+)/m.exec(info)?.[1]) || Infinity;
+}
+
+/**
+ * Fewer keys let repeats through after a crash. So the default follows `max_length` only in a small
+ * Redis. It then still covers the last batch, whose answer can get lost.
+ */
 function keysToRemember(
   { remembered_keys: given, max_length: length = Infinity }: RedisSinkOptions,
+  bytesMax: number,
   batchRecords: number,
 ): number {
-  return given ?? Math.min(redisRememberedKeys, Math.max(length, batchRecords));
+  if (given !== undefined) return given;
+  return redisRememberedKeys * redisKeyBytes <= bytesMax / 2
+    ? redisRememberedKeys
+    : Math.min(redisRememberedKeys, Math.max(length, batchRecords));
 }
 
 /** A record becomes a list of its idempotency key, its id, and the names and values of its entry. */
