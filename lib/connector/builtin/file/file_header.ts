@@ -31,7 +31,9 @@ export function headerFault(
   const [first] = rows.take();
   if (first && first.fault === undefined) {
     const names: string[] = JSON.parse(decoder.decode(first.payload));
-    if (columns.every((name, at) => names[at]!.trim() === name)) return;
+    const isSame = (name: string, at: number): boolean =>
+      names[at]!.trim().toLowerCase() === name.toLowerCase();
+    if (columns.every(isSame)) return;
   }
   const [found, wanted] = [bytes, head].map((each) =>
     quote(decoder.decode(each).split(/[\r\n]/, 1)[0])

@@ -149,7 +149,7 @@ Deno.test("file sink lets others write during a flush, and takes back only its o
 Deno.test("file sink appends no row below the header of other columns", () =>
   inFolder(async (folder) => {
     const path = `${folder}/a.csv`;
-    const old = '\ufeff"id","total"\r\n';
+    const old = '\ufeff"ID","Total"\r\n';
     Deno.writeTextFileSync(path, old);
     const row = '{"id":1,"tax":19,"total":100}';
     for (const columns of [["id", "tax", "total"], ["total", "id"], ["id"]]) {
