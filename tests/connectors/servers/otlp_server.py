@@ -11,6 +11,8 @@ class Traces(services.TraceServiceServicer):
     def Export(self, request, context):
         scopes = [scope for resource in request.resource_spans for scope in resource.scope_spans]
         names = [span.name for scope in scopes for span in scope.spans]
+        if "odd" in names:
+            context.abort(grpc.StatusCode.INTERNAL, "the exporter has crashed")
         with open("spans", "a", encoding="utf-8") as file:
             file.writelines(f"{name}\n" for name in names if name != "old")
         rejected = {"rejected_spans": names.count("old"), "error_message": "too old"}

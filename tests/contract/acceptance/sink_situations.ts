@@ -54,11 +54,10 @@ export const sinkSituations = {
 
   /**
    * The row waits while it is alone, as the server may be at fault. It becomes a dead letter when
-   * other rows pass. A target without such a row has nothing to show.
+   * other rows pass.
    */
   async "unknown failure"(trial, target): Promise<void> {
-    if (target.unexplained === undefined) return;
-    const { row, reason } = target.unexplained;
+    const { row, reason } = needed(target, "unexplained");
     const rows = rowsTo(80);
     const [first, ...others] = recordsOf(target, [row, ...rows]);
     await trial.apply(target.options, { batch, retry: { max_attempts: 2 } });
@@ -69,7 +68,9 @@ export const sinkSituations = {
     await trial.until(isAcked);
     await assertStored(trial, target, rows);
     const letters = await trial.takeDeadLetters();
-    assertEquals(letters.map(({ record }) => textOf(record!.payload)), [row]);
+    assertEquals(letters.map(({ record }) => record!.payload.toHex()), [
+      first!.payload!.toHex(),
+    ]);
     assertMatch(letters[0]!.errorMessage, reason);
   },
 

@@ -23,6 +23,10 @@ accept({
     return server;
   },
   sink: {
+    exempt: {
+      "unknown failure":
+        "without ingest scripts, one index fails for all rows or names the bad row",
+    },
     async open({ name, stack }, server) {
       await server.ask("PUT", name, { mappings: { properties } });
       const proxy = stack.use(new TcpProxy(server.port));

@@ -59,13 +59,18 @@ accept({
       };
     },
   },
-  sink: { open: (trial) => targetOf(trial, (folder) => ({ folder })) },
+  sink: {
+    exempt: { "unknown failure": "a disk does not look at the rows" },
+    open: (trial) => targetOf(trial, (folder) => ({ folder })),
+  },
 });
 
 accept({
   connector: "file",
   variant: "with one path",
   sink: {
+    exempt: { "unknown failure": "a disk does not look at the rows" },
+
     open: (trial) =>
       targetOf(trial, (folder) => ({ path: `${folder}/all.jsonl` })),
   },

@@ -50,6 +50,8 @@ accept({
     },
   },
   sink: {
+    exempt: { "unknown failure": "a stream does not look at the payloads" },
+
     open: ({ name, receiver }, server) => ({
       ...placeOf(server, name, 4),
       read: () => receiver.rows,

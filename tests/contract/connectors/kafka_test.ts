@@ -39,6 +39,8 @@ accept({
     },
   },
   sink: {
+    exempt: { "unknown failure": "a broker does not look at the payloads" },
+
     async open({ name }, server) {
       await server.createTopic(name, 3, { "max.message.bytes": "200000" });
       return {

@@ -5,6 +5,7 @@ accept({
   connector: "log",
   sink: {
     exempt: {
+      "unknown failure": "the sink has no server",
       "outage": "the sink has no server",
       "bad record": "the log takes any bytes",
       "hidden secrets": "the sink has no server",

@@ -42,6 +42,8 @@ accept({
     }),
   },
   sink: {
+    exempt: { "unknown failure": "a stream does not look at the payloads" },
+
     open: async ({ name }, server) => ({
       ...await placeOf(server, name, { subject: name }),
       read: () =>

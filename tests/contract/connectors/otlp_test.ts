@@ -86,6 +86,7 @@ accept({
         payloadOf: (row) => requestOf([row]),
         read: () => linesOf(Deno.readTextFileSync(path)),
         repeats: "kept",
+        unexplained: { row: "odd", reason: /exporter has crashed/ },
         bad: { record: { payload: requestOf(["old"]) }, reason: /too old/ },
       };
     },

@@ -57,7 +57,8 @@ const subject: Subject<PostgresServer> = {
     async open({ name }, server) {
       const { sql } = server;
       await sql.unsafe(
-        `create table ${name} (once text primary key, arrival serial, ${columns})`,
+        `create table ${name} (once text primary key, arrival serial, ${columns},
+        check (case when n = -7 then current_setting('odd.' || n::text) = '' else true end))`,
       );
       return {
         ...placeOf(server, {
@@ -75,6 +76,7 @@ const subject: Subject<PostgresServer> = {
             { n, amount, text },
           ) => rowOf(n, amount, text)),
         repeats: "dropped",
+        unexplained: { row: rowOf(-7), reason: /odd\.-7/ },
         bad: {
           record: { payload: bytesOf(rowOf(-13)) },
           reason: /check constraint/,

@@ -34,6 +34,8 @@ accept({
     }),
   },
   sink: {
+    exempt: { "unknown failure": "Redis does not look at the values" },
+
     open: ({ name }, server) => ({
       ...placeOf(server, name),
       read: async () =>

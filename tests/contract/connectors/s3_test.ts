@@ -41,6 +41,8 @@ accept({
     },
   },
   sink: {
+    exempt: { "unknown failure": "a bucket does not look at the rows" },
+
     open: async (trial, server) => ({
       ...await placeOf(trial, server),
       async read() {

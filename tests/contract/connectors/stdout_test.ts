@@ -7,6 +7,7 @@ accept({
   connector: "stdout",
   sink: {
     exempt: {
+      "unknown failure": "the sink has no server",
       "outage": "a closed pipe never opens again",
       "hidden secrets": "the sink has no server",
     },
