@@ -69,14 +69,6 @@ export class BatchBuilder {
     this.end();
   }
 
-  /** Adds metadata with a number. `name` is from `metadataName`. */
-  metadataNumber(name: Uint8Array, value: number): void {
-    const { fields } = this;
-    const entry = fields.open(0x2a);
-    const digits = fields.raw(name).open(0x12);
-    fields.decimal(value).close(digits).close(entry);
-  }
-
   eventTime(seconds: number | bigint, nanos: number): void {
     writeEventTime(this.fields, seconds, nanos);
   }
@@ -157,6 +149,41 @@ export class BatchBuilder {
     at = writeRange(out, at, 0x1a, this.key, key, keyEnd);
     at = writeRange(out, at, 0x22, this.payload, payload, payloadEnd);
     return copyRange(out, at, this.fields.view, fields, fieldsEnd);
+  }
+}
+
+/** A type and metadata that many records share, and one more entry with a number of each record. */
+export class NumberedFields {
+  readonly #shared: Pick<MessageInit<Record>, "recordType" | "metadata">;
+  readonly #name: string;
+  /** The bytes before the digits, for the numbers from `#from` to before `#to`. */
+  #start: DataView = viewOf(none);
+  #size = 0;
+  #from = 0;
+  #to = 0;
+
+  constructor(
+    shared: Pick<MessageInit<Record>, "recordType" | "metadata">,
+    name: string,
+  ) {
+    this.#shared = shared;
+    this.#name = name;
+  }
+
+  write(fields: ByteWriter, number: number): void {
+    if (number < this.#from || number >= this.#to) this.#share(number);
+    fields.range(this.#start, 0, this.#size).decimal(number);
+  }
+
+  /** Numbers with as many digits have the same bytes before them. */
+  #share(number: number): void {
+    const digits = `${number}`;
+    const metadata = { ...this.#shared.metadata, [this.#name]: digits };
+    const bytes = sharedFields({ ...this.#shared, metadata });
+    this.#start = viewOf(bytes);
+    this.#size = bytes.length - digits.length;
+    this.#from = number;
+    this.#to = 10 ** digits.length;
   }
 }
 

@@ -1,7 +1,7 @@
 /** Makes batches of the rows of one file or object, and logs the rows that are unreadable. */
 import {
   BatchBuilder,
-  metadataName,
+  NumberedFields,
   sharedFields,
 } from "../../data/batch_builder.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
@@ -25,14 +25,13 @@ export interface RowMark extends Position {
 }
 
 const markNumbers = 5;
-const lineName = metadataName("line");
 
 export class FileRecords implements RowOutput {
   readonly #file: string;
   readonly #stage: StageContext;
   readonly #keyStart: ByteWriter;
   readonly #checksumOf: RowKeys["checksumOf"];
-  readonly #fields: ByteWriter;
+  readonly #fields: NumberedFields;
   /** An idle file has no batch. */
   #batch: BatchBuilder | undefined;
   /** The numbers of a RowMark for each record of the batch. Later batches reuse the array. */
@@ -50,8 +49,10 @@ export class FileRecords implements RowOutput {
     this.#stage = stage;
     this.#keyStart = new ByteWriter().raw(sourceKey(stage, `${name}:`));
     this.#checksumOf = checksumOf;
-    this.#fields = new ByteWriter()
-      .raw(sharedFields({ recordType, metadata: { file } }));
+    this.#fields = new NumberedFields(
+      { recordType, metadata: { file } },
+      "line",
+    );
   }
 
   get payload(): ByteWriter {
@@ -77,10 +78,8 @@ export class FileRecords implements RowOutput {
     const checksum = this.#checksumOf?.(end) ?? 0;
     key.range(this.#keyStart.view, 0, this.#keyStart.length).decimal(start);
     if (this.#checksumOf) key.byte(0x3a).decimal(checksum);
-    if (fault === undefined) {
-      fields.range(this.#fields.view, 0, this.#fields.length);
-      batch.metadataNumber(lineName, line);
-    } else fields.raw(this.#unreadable(fault));
+    if (fault === undefined) this.#fields.write(fields, line);
+    else fields.raw(this.#unreadable(fault));
     const marks = this.#marks, at = batch.count * markNumbers;
     marks[at] = byte;
     marks[at + 1] = line;

@@ -1,6 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../../../lib/base/random.ts";
-import { BatchBuilder, metadataName } from "../../../lib/data/batch_builder.ts";
+import {
+  BatchBuilder,
+  NumberedFields,
+} from "../../../lib/data/batch_builder.ts";
 import { batchCodec, randomRecords } from "../../fixtures/batches.ts";
 
 Deno.test("BatchBuilder serializes any part of its records with consecutive numbers", () => {
@@ -29,13 +32,21 @@ Deno.test("BatchBuilder serializes any part of its records with consecutive numb
   }
 });
 
-Deno.test("BatchBuilder writes numbers as metadata, and times before 1970", () => {
+Deno.test("BatchBuilder writes numbers of any length as metadata, and times before 1970", () => {
   const batch = new BatchBuilder();
-  batch.metadataNumber(metadataName("line"), 2 ** 40);
-  batch.eventTime(-5, 7);
-  batch.end();
+  const fields = new NumberedFields({ metadata: { file: "a" } }, "line");
+  const lines = [0, 9, 10, 99, 2 ** 40, 7];
+  for (const line of lines) {
+    fields.write(batch.fields, line);
+    batch.eventTime(-5, 7);
+    batch.end();
+  }
   const first = { sourceId: "a", partition: 0, sequenceNumber: 1n };
-  const [record] = batchCodec.decode(batch.serialize(first)).records;
-  assertEquals(record!.metadata, { line: "1099511627776" });
-  assertEquals(record!.eventTime, { seconds: -5n, nanos: 7 });
+  assertEquals(
+    batchCodec.decode(batch.serialize(first)).records
+      .map(({ metadata, eventTime }) => [metadata, eventTime]),
+    lines.map((
+      line,
+    ) => [{ file: "a", line: `${line}` }, { seconds: -5n, nanos: 7 }]),
+  );
 });

@@ -4,7 +4,11 @@
  */
 import { Buffer, isUtf8 } from "node:buffer";
 import { compressionsAlgorithmsByBitmask } from "@platformatic/kafka";
-import { BatchBuilder, sharedFields } from "../../../data/batch_builder.ts";
+import {
+  BatchBuilder,
+  NumberedFields,
+  sharedFields,
+} from "../../../data/batch_builder.ts";
 import { type ByteWriter, viewOf } from "../../../data/byte_writer.ts";
 import type { ReadEvent, StageName } from "../../contract.ts";
 import { kafkaEventBytes, kafkaEventRecords } from "../../limits.ts";
@@ -37,9 +41,7 @@ const noView = viewOf(noBytes);
 export class FetchedRecords {
   readonly #origin: string;
   readonly #keepsTombstones: boolean;
-  /** The fields of a record up to the digits of its offset, for offsets from `from` to before `to`. */
-  #shared = { view: noView, size: 0, from: 0, to: 0 };
-  readonly #fieldsOf: (offset: string) => Uint8Array;
+  readonly #fields: NumberedFields;
   readonly #keyStartOf: (epoch: number) => DataView;
   #keyStart = noView;
   #epoch = NaN;
@@ -75,11 +77,7 @@ export class FetchedRecords {
     };
     this.#origin = origin;
     this.#keepsTombstones = tombstones === "keep";
-    this.#fieldsOf = (offset) =>
-      sharedFields({
-        recordType,
-        metadata: { ...metadata, "kafka.offset": offset },
-      });
+    this.#fields = new NumberedFields({ recordType, metadata }, "kafka.offset");
     this.#keyStartOf = (epoch) =>
       viewOf(sourceKey(stage, `${partition}/${cursorStart(origin, epoch)}`));
   }
@@ -231,10 +229,7 @@ export class FetchedRecords {
     batch.payload.range(this.#view, this.#skip(valueSize), this.#at);
     batch.idempotencyKey.range(this.#keyStart, 0, this.#keyStart.byteLength)
       .decimal(offset + 1);
-    if (offset < this.#shared.from || offset >= this.#shared.to) {
-      this.#share(offset);
-    }
-    fields.range(this.#shared.view, 0, this.#shared.size).decimal(offset);
+    this.#fields.write(fields, offset);
     if (valueSize < 0) fields.raw(tombstone);
     for (let left = this.#size(end); left > 0; left--) {
       this.#addHeader(fields, end);
@@ -242,13 +237,6 @@ export class FetchedRecords {
     if (ms >= 0 && ms <= timeMsMax) this.#addTime(batch, ms);
     batch.end();
     return true;
-  }
-
-  /** Offsets with the same number of digits have the same bytes before them. */
-  #share(from: number): void {
-    const digits = `${from}`, bytes = this.#fieldsOf(digits);
-    const size = bytes.length - digits.length;
-    this.#shared = { view: viewOf(bytes), size, from, to: 10 ** digits.length };
   }
 
   /** In a busy partition, most messages have the time of the previous one. */
