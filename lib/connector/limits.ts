@@ -83,7 +83,7 @@ export const kafkaLookupMs = 200;
 export const kafkaFetchBytes = 2 * 1024 * 1024;
 export const kafkaPartitionFetchBytes = 1024 * 1024;
 /** Bytes that a source has fetched and not decoded. Above them, no fetch starts. */
-export const kafkaFetchedBytesMax = 6 * 1024 * 1024;
+export const kafkaFetchedBytesMax = 4 * 1024 * 1024;
 /** Bytes that a source has decoded and not sent. Above them, its partitions wait in turn. */
 export const kafkaDecodedBytesMax = 4 * 1024 * 1024;
 /** Records and bytes of one event of a read. More go into the next event. */

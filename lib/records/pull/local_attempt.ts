@@ -62,9 +62,15 @@ export class LocalAttempt implements Attempt, SourceListener {
     this.#intake = intake;
     this.#signals = signals;
     const { sourceId, inFlightMax: records } = target;
-    const bytes = local.bounds.sourceBytesMax * localBytesShare;
+    const bytesMax = local.bounds.sourceBytesMax * localBytesShare;
+    const window = {
+      records,
+      get bytes(): number {
+        return Math.min(bytesMax, local.source.usefulBytes);
+      },
+    };
     this.#session = intake.openSource(this, {
-      pulled: { sourceId, batchRecords: 1, window: { records, bytes } },
+      pulled: { sourceId, batchRecords: 1, window },
     });
   }
 

@@ -14,6 +14,8 @@ export interface LocalSource {
   readonly partitions: number | "local";
   /** Why the partitions are not known now. */
   readonly trouble: ConveyorError | undefined;
+  /** The bytes in flight that keep the pipeline busy. An update of the pipeline can change them. */
+  readonly usefulBytes: number;
   /** The largest record that the source may send. */
   readonly messageBytesMax: number;
   /**

@@ -29,6 +29,7 @@ export class HostedSource implements LocalSource {
   readonly read: LocalSource["read"];
   readonly key: string = crypto.randomUUID();
   partitions: LocalSource["partitions"] = 0;
+  usefulBytes: number = Infinity;
   trouble: ConveyorError | undefined;
   readonly #connector: HostedConnector;
   readonly #closing = new AbortController();

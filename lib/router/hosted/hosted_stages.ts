@@ -20,6 +20,7 @@ import type { LocalSource } from "../../records/pull/local_source.ts";
 import { replacedStageIdleMs } from "../limits.ts";
 import { HostedSink } from "./hosted_sink.ts";
 import { HostedSource, type SourceHost } from "./hosted_source.ts";
+import { usefulBytes } from "./useful_bytes.ts";
 
 /** A sink or a function that was called. */
 interface Called {
@@ -48,20 +49,18 @@ export class HostedStages {
     return this.#sources.values();
   }
 
-  set({ id: pipelineId, stages, sources }: CompiledPipeline): void {
+  set(pipeline: CompiledPipeline): void {
+    const { id: pipelineId, stages, sources } = pipeline;
     const keys = stages.flatMap(({ selector }) =>
       selector.hosted ? [keyOf(selector)] : []
     );
     this.#keepOnly(pipelineId, new Set(keys));
     for (const { id: stageId, selector } of sources) {
       const { hosted } = selector;
-      if (hosted?.kind !== "connector" || this.#sources.has(keyOf(selector))) {
-        continue;
-      }
-      const source = new HostedSource(
-        { ...hosted, pipelineId, stageId },
-        this.#host,
-      );
+      if (hosted?.kind !== "connector") continue;
+      const source = this.#sources.get(keyOf(selector)) ??
+        new HostedSource({ ...hosted, pipelineId, stageId }, this.#host);
+      source.usefulBytes = usefulBytes(pipeline);
       this.#sources.set(keyOf(selector), source);
     }
   }

@@ -1,0 +1,17 @@
+// Pure: no I/O, no clock, no randomness.
+/** Finds how many bytes in flight keep the stages of a pipeline busy. More bytes would only take memory. */
+import type { CompiledPipeline } from "../../records/pipeline/types.ts";
+
+/**
+ * Each lane needs one batch in its call, and one that waits. Infinity if a stage collects records or is a
+ * service, because the time for which it keeps records is not known.
+ */
+export function usefulBytes({ stages }: CompiledPipeline): number {
+  let bytes = 0;
+  for (const { kind, selector, batch, parallelism } of stages) {
+    if (kind === "source") continue;
+    if (!selector.hosted || batch.lingerMs > 0) return Infinity;
+    bytes += 2 * parallelism * batch.bytesMax;
+  }
+  return bytes;
+}
