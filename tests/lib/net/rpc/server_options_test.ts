@@ -10,6 +10,7 @@ import {
 
 Deno.test("resolveRpcServerOptions() limits messages, calls and connections by default", () => {
   assertEquals(resolveRpcServerOptions().server, {
+    "conveyor.own_connection": 1,
     "grpc.max_receive_message_length": 64 * 2 ** 20,
     "grpc.max_send_message_length": 64 * 2 ** 20,
     "grpc.max_concurrent_streams": 1_000,
