@@ -14,10 +14,9 @@ import { MetadataReader } from "./metadata_reader.ts";
 import { checkStringEntry, checkTimestamp, checkWatermark } from "./shape.ts";
 import { RepeatedText, textIn } from "./text_cache.ts";
 import {
-  headBytes,
+  findNeighbours,
   readUsualFields,
   readUsualIds,
-  valueBytes,
 } from "./usual_records.ts";
 import { varintSize } from "./wire.ts";
 import { WireWriter } from "./wire_writer.ts";
@@ -40,6 +39,8 @@ export class RecordView {
   tail: Uint8Array = empty;
   /** True if the bytes of a record have the field `ingestion_time`. */
   hasIngestionTime = false;
+  /** True only if each record has an idempotency key. Records in an unusual layout can make it false. */
+  hasAllKeys = true;
   readonly ids: RecordIds = new RecordIds();
   readonly recordTypes: string[] = [];
   /** RecordBatch.batch_id of the batch that was read last. */
@@ -68,6 +69,7 @@ export class RecordView {
     this.packed = true;
     this.tail = empty;
     this.hasIngestionTime = false;
+    this.hasAllKeys = true;
     this.#ranges = 0;
     this.ids.reset();
     this.#recordType.reset();
@@ -95,7 +97,8 @@ export class RecordView {
           this.count > 0 && this.ends[this.count - 1] !== from
         ) this.packed = false;
         this.#addRange(reader.pos, reader.valueEnd);
-        const next = this.#addNeighbours(reader.valueEnd, end);
+        this.#ranges = findNeighbours(this, reader.view, this.#ranges, end);
+        const next = this.ends[this.#ranges - 1]!;
         this.readNoted(badTexts);
         this.#within(next, end);
       } else if (tag === 0x0a) {
@@ -192,21 +195,6 @@ export class RecordView {
     return found;
   }
 
-  /** Makes no object, so it can run for each record of a batch. */
-  hasIdempotencyKey(i: number): boolean {
-    const record = this.#open(i);
-    const recordEnd = record.end;
-    let hasKey = false;
-    while (record.next(0x0a)) {
-      record.end = record.valueEnd;
-      for (; record.next(0x22); record.pos = record.valueEnd) {
-        hasKey = record.valueEnd > record.pos;
-      }
-      record.end = recordEnd;
-    }
-    return hasKey;
-  }
-
   /** The event time as a serialized google.protobuf.Timestamp, if there is one. */
   eventTime(i: number): Uint8Array | undefined {
     const record = this.#open(i);
@@ -274,7 +262,9 @@ export class RecordView {
     this.recordTypes[i] = "";
     try {
       while (reader.pos < reader.end) this.#readField(i);
+      this.hasAllKeys &&= this.idempotencyKey(i).length > 0;
     } catch (error) {
+      this.hasAllKeys = false;
       if (badTexts === undefined) throw error;
       badTexts.set(i, badTextField(error, this.#open(i), this.ids, i));
     }
@@ -284,6 +274,8 @@ export class RecordView {
   readonly #tryField = (i: number, pos: number): number => {
     const reader = this.#within(pos, this.ends[i]!);
     try {
+      // The field can be a second id, which replaces the idempotency key.
+      if (((this.bytes[pos]! & 0x7f) >> 3) === 1) this.hasAllKeys = false;
       this.#readField(i);
       return reader.pos;
     } catch {
@@ -315,25 +307,6 @@ export class RecordView {
       default:
         return reader.skipUnknown(tag, 7, start);
     }
-  }
-
-  /** Notes the records of a batch from `start` on, while they are short and packed. Returns their end. */
-  #addNeighbours(start: number, end: number): number {
-    const { starts, ends } = this;
-    const { view } = this.#reader;
-    let pos = start;
-    let i = this.#ranges;
-    for (; i < starts.length && pos + 4 <= end; i++) {
-      const word = view.getInt32(pos, true);
-      const length = valueBytes(word);
-      const value = pos + headBytes(word);
-      const isPacked = length >= (value - pos === 2 ? 0 : 128);
-      if ((word & 0xff) !== 0x12 || !isPacked || value + length > end) break;
-      starts[i] = value;
-      ends[i] = pos = value + length;
-    }
-    this.#ranges = i;
-    return pos;
   }
 
   #addRange(start: number, end: number): void {

@@ -20,6 +20,7 @@ export interface RecordColumns {
   readonly ids: RecordIds;
   readonly recordTypes: string[];
   hasIngestionTime: boolean;
+  hasAllKeys: boolean;
 }
 
 /** The loops read at most this many bytes after a record, so they stop near the end of a buffer. */
@@ -27,6 +28,30 @@ const readAheadBytes = 24;
 /** Records that pass all loops together, while their bytes are in the processor's cache. */
 const stepRecords = 128;
 const highBits = 0x8080_8080 | 0;
+
+/**
+ * Notes the ranges of the records behind the first `count` ones, while they are short and packed, and
+ * before `end`. Returns the new count.
+ */
+export function findNeighbours(
+  { starts, ends }: RecordColumns,
+  view: DataView,
+  count: number,
+  end: number,
+): number {
+  let pos = ends[count - 1]! | 0;
+  let i = count;
+  for (; i < starts.length && pos + 4 <= end; i++) {
+    const word = view.getInt32(pos, true);
+    const length = valueBytes(word);
+    const value = pos + headBytes(word);
+    const isPacked = length >= (value - pos === 2 ? 0 : 128);
+    if ((word & 0xff) !== 0x12 || !isPacked || value + length > end) break;
+    starts[i] = value;
+    ends[i] = pos = value + length;
+  }
+  return i;
+}
 
 /**
  * Reads the ids of some records from index `from` to before `to`. `view` has their bytes. Returns
@@ -93,11 +118,12 @@ function firstBytes(count: number): number {
 
 /** Reads partitions, and sequence numbers of up to 63 bits. */
 function readNumbers(
-  { bytes, starts, ends, ids }: RecordColumns,
+  columns: RecordColumns,
   view: DataView,
   from: number,
   to: number,
 ): number {
+  const { bytes, starts, ends, ids } = columns;
   const { partitions, sequenceLows, sequenceHighs } = ids;
   const endMax = bytes.length - readAheadBytes;
   let i = from | 0;
@@ -142,6 +168,7 @@ function readNumbers(
       high < 0 || pos !== idEnd &&
         (keyBytes < 0 || view.getUint16(pos) !== 0x2200 + keyBytes)
     ) break;
+    if (keyBytes <= 0) columns.hasAllKeys = false;
     partitions[i] = partition;
     sequenceLows[i] = low;
     sequenceHighs[i] = high;

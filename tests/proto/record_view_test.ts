@@ -252,3 +252,21 @@ Deno.test("fuzzRecordViews() finds no fault in 50,000 mutated inputs", () => {
   assert(accepted > 5_000, `only ${accepted} inputs were read`);
   assert(Object.keys(refused).length >= 9, "few kinds of refusal were met");
 });
+
+Deno.test("RecordView.hasAllKeys is false if any record has no idempotency key", () => {
+  const record = (key: string, ...more: number[]): Uint8Array =>
+    new WireWriter().uint32(0x0a).fork().uint32(0x0a).string("orders")
+      .uint32(0x18).uint64(7).uint32(0x22).string(key).ldelim()
+      .uint32(0x22).string("payload").raw(Uint8Array.from(more)).finish();
+  const hasAllKeys = (records: readonly Uint8Array[]): boolean => {
+    const batch = new WireWriter();
+    for (const bytes of records) batch.uint32(0x12).bytes(bytes);
+    return new RecordView().reset(batch.finish()).addBatch().hasAllKeys;
+  };
+  const keyed = Array<Uint8Array>(5).fill(record("a"));
+  assert(hasAllKeys(keyed));
+  const withSecondId = record("a", 0x0a, 2, 0x22, 0);
+  for (const keyless of [record(""), withSecondId, new Uint8Array(0)]) {
+    for (const at of keyed.keys()) assert(!hasAllKeys(keyed.with(at, keyless)));
+  }
+});

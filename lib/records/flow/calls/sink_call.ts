@@ -121,17 +121,13 @@ export class SinkCall implements StageCall {
 
   /** True if each record has an idempotency key that no other record has. Connectors make such keys. */
   #hasRightKeys(): boolean {
-    const batch = this.#batch;
-    const { positions } = this;
-    if (this.#settings.joinsPaths) return false;
-    for (let n = 0; n < positions.length; n++) {
-      const buffer = batch.buffer(positions[n]!);
-      const i = batch.indexes[positions[n]!]!;
-      if (!buffer.view.hasIdempotencyKey(i) || sharesKey(buffer.lineageOf(i))) {
-        return false;
-      }
-    }
-    return true;
+    return !this.#settings.joinsPaths &&
+      this.#batch.buffers.every(({ view, lineage }) =>
+        view.hasAllKeys &&
+        !(typeof lineage === "number"
+          ? sharesKey(lineage)
+          : lineage.some(sharesKey))
+      );
   }
 
   /** Joins the records, each with its idempotency key. */
