@@ -26,6 +26,12 @@ export class RecordIds {
     return "";
   }
 
+  /** True if a record has no source id. */
+  get hasNameless(): boolean {
+    const at = this.sourceIds.indexOf("");
+    return at >= 0 && at < this.count;
+  }
+
   /** Removes all ids, before another buffer is read. */
   reset(): void {
     this.count = 0;

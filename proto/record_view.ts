@@ -161,19 +161,6 @@ export class RecordView {
     return ids;
   }
 
-  /** Whether a record has no source id. */
-  get hasNameless(): boolean {
-    const { sourceIds, count } = this.ids;
-    let last: string | undefined;
-    for (let i = 0; i < count; i++) {
-      // Most records have the same string object as the previous one, which is fast to compare.
-      if (sourceIds[i] === last) continue;
-      last = sourceIds[i];
-      if (last === "") return true;
-    }
-    return false;
-  }
-
   /** The key of record `i`. This and the next fields are views of the buffer. */
   key(i: number): Uint8Array {
     return lastField(this.#open(i), 0x1a) ?? empty;

@@ -83,7 +83,7 @@ export class TransformCall implements StageCall {
     if (
       positions.length === batch.count &&
       areIdsOf(view.idsIfOneOutputEach(), batch, positions) &&
-      !view.outputs.hasNameless
+      !view.outputs.ids.hasNameless
     ) {
       batch.setOneOutputEach();
       const slots = batch.slots.slice(0, batch.count);
@@ -116,7 +116,9 @@ export class TransformCall implements StageCall {
       count += outcome;
       isSplit ||= outcome > 1;
     }
-    if (count !== outputs.count || outputs.hasNameless) throw malformedAnswer();
+    if (count !== outputs.count || outputs.ids.hasNameless) {
+      throw malformedAnswer();
+    }
     const slots = new Uint32Array(count);
     const lineage = (isSplit ? undefined : this.#singleLineage) ??
       new Float64Array(count);

@@ -172,7 +172,9 @@ function bytesOf({ view }: RecordBuffer, records: Records): number {
   const { starts, ends } = view;
   let bytes = 0;
   if (records === "all") {
-    for (let i = 0; i < view.count; i++) bytes += ends[i]! - starts[i]!;
+    for (let i = 0, { count } = view; i < count; i++) {
+      bytes += ends[i]! - starts[i]!;
+    }
   } else {
     for (let n = 0; n < records.length; n++) {
       bytes += ends[records[n]!]! - starts[records[n]!]!;
