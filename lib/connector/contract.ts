@@ -109,10 +109,31 @@ export interface Reader {
 /** The first event of a read clears the previous error from the status. */
 export type ReadEvent =
   | ReadRecords
+  | ReadGap
   /** The cursor moves without a record. */
   | { readonly kind: "progress"; readonly cursor: string }
   /** The server answers, and has nothing new. */
   | { readonly kind: "idle" };
+
+/** With `stop`, a read waits at a gap until an operator has accepted it. */
+export type OnGap = "stop" | "continue";
+
+/**
+ * The server no longer has something unread. The driver yields this before any cursor beyond the gap,
+ * and then goes on with the oldest data that exists. The host stores and logs the gap, and decides when
+ * to ask for the next event.
+ */
+export interface ReadGap {
+  readonly kind: "gap";
+  /** The same if this partition finds this gap again after a restart. A later loss needs another id. */
+  readonly id: string;
+  /** One sentence without a full stop that says what is missing. */
+  readonly what: string;
+  /** One sentence without a full stop that says how to get the data back. */
+  readonly wayOut?: string;
+  /** Replaces the `onGap` of the spec for this gap. The user's `on_gap` wins over both. */
+  readonly onGap?: OnGap;
+}
 
 export interface ReadRecords {
   readonly kind: "records";
@@ -135,6 +156,11 @@ export interface ReadStart {
   readonly cursor: string | undefined;
   /** Aborts when the reader must end. */
   readonly signal: AbortSignal;
+  /**
+   * Stores a gap at once, also under backpressure. A driver calls it before a repair after which it
+   * could not find the gap again. It still yields the gap.
+   */
+  readonly keepGap?: (gap: ReadGap) => Promise<void>;
 }
 
 /** A source that receives records on a port. It runs on every router. */

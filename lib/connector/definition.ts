@@ -4,7 +4,7 @@
  */
 import type { MessageInit } from "../../proto/codec.ts";
 import type { BatchPolicy } from "../../proto/messages/router.ts";
-import type { Driver, Role, StageName } from "./contract.ts";
+import type { Driver, OnGap, Role, StageName } from "./contract.ts";
 import type { Group } from "./option.ts";
 
 export interface Connector {
@@ -31,6 +31,8 @@ export interface Spec<Options = unknown> {
    * driver's `holds` and `remove` called. Secrets in `options` are not resolved.
    */
   creates?(options: Options, stage: StageName): string | undefined;
+  /** What a source that fetches does at a gap by default. It gives the source the option `on_gap`. */
+  readonly onGap?: OnGap;
   /** The batches of a sink whose stage sets none. Secrets in `options` are not resolved. */
   batch?(options: Options): MessageInit<BatchPolicy>;
   /**

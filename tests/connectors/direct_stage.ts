@@ -6,6 +6,7 @@ import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
 import type {
   Reader,
   ReadEvent,
+  ReadGap,
   SinkDriver,
   StageContext,
 } from "../../lib/connector/contract.ts";
@@ -87,6 +88,8 @@ function recordOf(given: string | Partial<Record>, at: number): Record {
 
 /** One call of `read`. The reader advances only while the test waits for it. */
 export class Reading implements AsyncDisposable {
+  /** The gaps that the read has passed. */
+  readonly gaps: ReadGap[] = [];
   readonly #abort = new AbortController();
   readonly #events: AsyncIterator<ReadEvent>;
   #rest: CursorRecord[] = [];
@@ -102,6 +105,7 @@ export class Reading implements AsyncDisposable {
     while (this.#rest.length === 0) {
       const { done, value } = await this.#events.next();
       if (done) throw new Error("the reader has ended");
+      if (value.kind === "gap") this.gaps.push(value);
       this.#rest = recordsOf(value).toReversed();
     }
     return this.#rest.pop()!;

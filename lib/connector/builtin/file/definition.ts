@@ -44,6 +44,7 @@ export type FileSourceOptions = ValueOf<typeof sourceOptions>;
 
 export const fileSource: Spec<FileSourceOptions> = {
   options: sourceOptions,
+  onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   // A rotated file has another name in the same folder. The file can be a link to another folder.
   uses: ({ path }) => ({ paths: [dirname(path), path] }),

@@ -41,6 +41,7 @@ export type GenerateOptions = ValueOf<typeof options>;
 
 export const generateSource: Spec<GenerateOptions> = {
   options,
+  onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses: () => ({}),
 };

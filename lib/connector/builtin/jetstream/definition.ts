@@ -64,6 +64,7 @@ export type BufferOptions = ValueOf<typeof options>;
 
 export const bufferReader: Spec<BufferOptions> = {
   options,
+  onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses: ({ servers, monitoring }) => ({
     hosts: [...servers, ...monitoring.map((each) => hostOf(each))],

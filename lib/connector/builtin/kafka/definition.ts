@@ -95,6 +95,7 @@ export type TopicOptions = Pick<SinkOptions, keyof typeof topic>;
 
 export const kafkaSource: Spec<SourceOptions> = {
   options: sourceOptions,
+  onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses,
 };

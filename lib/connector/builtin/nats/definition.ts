@@ -94,6 +94,7 @@ export type NatsSinkOptions = ValueOf<typeof sinkOptions>;
 
 export const natsSource: Spec<NatsSourceOptions> = {
   options: sourceOptions,
+  onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses: ({ servers }) => ({ hosts: servers }),
 };

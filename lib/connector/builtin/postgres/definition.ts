@@ -122,6 +122,7 @@ export const postgresSink: Spec<SinkOptions> = {
 
 export const postgresSource: Spec<SourceOptions> = {
   options: sourceOptions,
+  onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses,
   creates: (options, stage) => `replication slot "${slotOf(options, stage)}"`,

@@ -72,6 +72,7 @@ export type RedisSinkOptions = ValueOf<typeof sinkOptions>;
 
 export const redisSource: Spec<RedisSourceOptions> = {
   options: sourceOptions,
+  onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses,
   creates: ({ stream }, stage) =>

@@ -133,6 +133,7 @@ export type S3SourceOptions = ValueOf<typeof sourceOptions>;
 
 export const s3Source: Spec<S3SourceOptions> = {
   options: sourceOptions,
+  onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses,
 };
