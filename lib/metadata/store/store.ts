@@ -123,7 +123,7 @@ export interface RaftStore extends AsyncDisposable {
 
   /**
    * Starts to receive the snapshot of `manifest`, or resumes an earlier attempt of this process.
-   * Any other one that is being received is deleted.
+   * Any other snapshot that is being received is deleted.
    */
   receiveSnapshot(manifest: SnapshotManifest): Promise<SnapshotReceiver>;
 

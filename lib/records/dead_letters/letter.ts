@@ -65,8 +65,8 @@ export interface LetterStats {
 /** Sends dead letters to a sink service, for pipelines that name one. */
 export interface LetterSinkPort {
   /**
-   * Resolves when the service has them all, with those that it refuses for good. Rejects if that is
-   * unknown, and is then called again.
+   * Resolves when the service has answered, with the dead letters that it refuses for good. Rejects
+   * if the outcome is unknown, and is then called again.
    */
   put(
     serviceName: string,

@@ -1,6 +1,6 @@
 /**
- * Reads dead letters from the KV. They may change or be deleted during a read. Only one that still
- * exists and cannot be read is reported as damaged.
+ * Reads dead letters from the KV. They may change or be deleted during a read. A dead letter is
+ * reported as damaged only if it still exists and cannot be read.
  */
 import { messageOf } from "../../base/errors.ts";
 import { letterReadBytesAtOnce, letterReadsAtOnce } from "../limits.ts";

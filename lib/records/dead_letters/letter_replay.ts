@@ -138,7 +138,7 @@ export class LetterReplay {
     }
   }
 
-  /** Starts a replay, or shares the one that sends the same record from the source. */
+  /** Starts a replay, or joins a running replay of the same source record. */
   #start(
     replay: Replay,
   ): { readonly sending: Promise<ReplayOutcome>; readonly isShared: boolean } {

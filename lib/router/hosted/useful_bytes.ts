@@ -3,8 +3,8 @@
 import type { CompiledPipeline } from "../../records/pipeline/types.ts";
 
 /**
- * Each lane needs one batch in its call, and one that waits. Infinity if a stage collects records or is a
- * service, because the time for which it keeps records is not known.
+ * Each lane needs two batches: one in its call and one in its queue. Infinity if a stage collects records
+ * or is a service, because the time for which it keeps records is not known.
  */
 export function usefulBytes({ stages }: CompiledPipeline): number {
   let bytes = 0;
