@@ -209,6 +209,7 @@ export type {
   DeadLetterPolicy,
   Edge,
   FunctionConfig,
+  Gap,
   GetClusterStatusResponse,
   LookupConfig,
   MetadataMatch,
@@ -222,6 +223,7 @@ export type {
   RoutingRule,
   ServiceSelector,
   Stage,
+  StageGaps,
   StageStatus,
 } from "./proto/messages/router.ts";
 export type { Codec, MessageInit } from "./proto/codec.ts";

@@ -12,6 +12,7 @@ import type {
   PipelineConfig,
   PipelineStatus,
   RouterAdminMethods,
+  StageGaps,
 } from "../proto/messages/router.ts";
 import { schema } from "../proto/schema.ts";
 import { type Service, serviceOf } from "../proto/service.ts";
@@ -308,6 +309,23 @@ export class AdminClient extends Client {
     );
     refuseUnless(message);
     return message;
+  }
+
+  /**
+   * Accepts the loss in the gaps that `status.gaps` of a pipeline lists, for all stages or for one.
+   * A source that waits at these gaps reads on. Resolves with the accepted gaps, by stage id.
+   */
+  async acceptGaps(
+    pipelineId: string,
+    stageId = "",
+    options?: CallOptions,
+  ): Promise<{ readonly [stageId: string]: StageGaps }> {
+    const { accepted } = await this.call(
+      methods.acceptGaps,
+      { pipelineId: requiredString("pipelineId", pipelineId), stageId },
+      options,
+    );
+    return accepted;
   }
 
   /**

@@ -5,6 +5,7 @@ import type { Command } from "./command.ts";
 import * as backups from "./backups.ts";
 import * as cluster from "./cluster.ts";
 import { connectorsCommand } from "./connectors.ts";
+import { gapCommands } from "./gaps.ts";
 import * as letters from "./letters.ts";
 import * as offsets from "./offsets.ts";
 import { schemaCommand } from "./pipeline_schema.ts";
@@ -148,6 +149,7 @@ export const commands: readonly Command[] = [
     flags: [...letterFlags, all],
     run: letters.discard,
   },
+  ...gapCommands,
   {
     name: "services",
     help: "list registered services",

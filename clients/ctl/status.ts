@@ -18,6 +18,7 @@ import { existing } from "./pipelines.ts";
 import { type Form, writeForm } from "./write_form.ts";
 
 const stageType = schema.lookupType("conveyor.router.StageStatus");
+const gapsType = schema.lookupType("conveyor.router.StageGaps");
 /** Time that `--rate` measures. */
 const rateMs = 1_000;
 
@@ -32,9 +33,12 @@ const columns: readonly Column[] = [
   [
     "TROUBLE",
     (form) =>
-      fieldAt(form, "trouble") ||
-      conditionTrouble(form) ||
-      (fieldAt(form, "enabled") ? "" : "the pipeline is disabled"),
+      [
+        fieldAt(form, "trouble") ||
+        conditionTrouble(form) ||
+        (fieldAt(form, "enabled") ? "" : "the pipeline is disabled"),
+        fieldAt(form, "gaps.summary"),
+      ].filter(Boolean).join("; "),
   ],
 ];
 
@@ -98,7 +102,7 @@ export async function status(call: Call): Promise<void> {
           const statuses = statusesOf(each);
           if (statuses === undefined) continue;
           forms.push(
-            ...withBufferStages(each.config).stages.map((stage) => ({
+            ...stagesOf(each).map((stage) => ({
               router,
               pipeline_id: each.config.id,
               enabled: each.status.enabled,
@@ -109,6 +113,7 @@ export async function status(call: Call): Promise<void> {
                 ownEntry(statuses, stage.id) ?? idleStatus,
                 true,
               ) as object,
+              ...gapsOf(each, stage.id),
               ...before &&
                 {
                   records_per_second: rateOf(
@@ -140,6 +145,25 @@ export async function status(call: Call): Promise<void> {
       ], forms),
   });
   await noteUnasked(call);
+}
+
+/** A source that an update has removed is listed until its gaps are accepted. */
+function stagesOf(
+  { config, status }: PipelineDescription,
+): readonly { readonly id: string; readonly stageType: StageType }[] {
+  const { stages } = withBufferStages(config);
+  const removed = Object.keys(status.gaps).filter((id) =>
+    !stages.some((stage) => stage.id === id)
+  );
+  return [
+    ...stages,
+    ...removed.map((id) => ({ id, stageType: StageType.Source })),
+  ];
+}
+
+function gapsOf({ status }: PipelineDescription, stageId: string): object {
+  const gaps = ownEntry(status.gaps, stageId);
+  return gaps ? { gaps: writeForm(gapsType, gaps, true) } : {};
 }
 
 /** A newer router may have types that this version does not know. */

@@ -50,6 +50,12 @@ groups:
         annotations:
           summary: Router {{ $labels.instance }} cannot pull from {{ $value }} sources or partitions.
           action: Look for "Pull from source failed" in its log, and repair the source that it names.
+      - alert: ConveyorSourceGap
+        expr: max by (pipeline, stage) (conveyor_source_gaps) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Source {{ $labels.stage }} of pipeline {{ $labels.pipeline }} has missed data that its server no longer has.
+          action: Run "ctl gaps" to see what is missing; then run "ctl gaps accept {{ $labels.pipeline }}".
       - alert: ConveyorDeadLetters
         expr: increase(conveyor_stage_dead_letters_total[10m]) > 0
         labels: { severity: warning }

@@ -86,6 +86,21 @@ export const connectorStepMs = 12_000;
 export const connectorPingMs = 10_000;
 /** Time for a connector to close its connections. After it the Worker takes no further stage. */
 export const connectorCloseMs = 2_000;
+/** Gaps of a partition whose texts are stored. Older gaps are only counted. */
+export const gapTextsMax = 8;
+/** The length of such a text. A longer text is cut. */
+export const gapTextCharsMax = 500;
+/** Gaps of a partition that are known again by their id. An older gap would be reported once more. */
+export const gapIdsMax = 200;
+/** Gaps of a stage that its status lists. Older gaps are only counted. */
+export const gapsListedMax = 20;
+/** Pause between two looks of a waiting read for the acceptance of its gaps. */
+export const gapAcceptedLookMs = 250;
+/** Pause between two looks for gaps to log, and the time after which a stage's gaps are logged again. */
+export const gapLogLookMs = 2_000;
+export const gapLogAgainMs = 600_000;
+/** Checkpoints with gaps that a deletion empties at once. More take further rounds. */
+export const gapRemovalsAtOnce = 64;
 /** Pause between two requests for the partitions of a hosted source. */
 export const partitionsLookMs = 3_000;
 /** The same for a source with a port. The request only shows that its thread is not blocked. */

@@ -18,9 +18,12 @@ import { DistantProducers } from "./distant_producers.ts";
 import { FlowActivity } from "./flow_activity.ts";
 import { TroubleLog } from "./handlers/trouble_log.ts";
 import { ConnectorWorkers } from "./hosted/connector_workers.ts";
+import { logOpenGaps } from "./hosted/gap_log.ts";
 import { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
 import { HostedStages } from "./hosted/hosted_stages.ts";
+import { gapMetric } from "./hosted/open_gaps.ts";
 import { replicatedCursors } from "./hosted/replicated_cursors.ts";
+import { ReplicatedGaps } from "./hosted/replicated_gaps.ts";
 import { nodeMetrics } from "./node_metrics.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
@@ -75,6 +78,7 @@ export async function startRecords(
     spans: spans && started.add(spans),
   }, options.flow);
   started.add(new TroubleLog(flow, systemScheduler));
+  started.add(logOpenGaps(state, time));
   started.add(flow);
   const pulls: PullSupervisor = started.add(
     new PullSupervisor({
@@ -103,6 +107,7 @@ export async function startRecords(
       () => process.metrics(),
       () => pulls.metrics(),
       () => spans?.metrics() ?? [],
+      () => [gapMetric(state)],
       () => guard.metrics(),
       () => nodeMetrics(nodeId, metadata, letters),
     ]),
@@ -135,6 +140,7 @@ async function openTargets(
     grants,
     workers,
     cursors: replicatedCursors(replicated),
+    gaps: new ReplicatedGaps(replicated),
   };
   const { messageBytesMax } = dial;
   const hosted = started.add(

@@ -53,6 +53,15 @@ export interface RouterAdminMethods {
     response: DisablePipelineResponse;
     kind: "unary";
   };
+  /**
+   * Accepts the loss in the present gaps of a pipeline's sources. A source that
+   * waits there reads on.
+   */
+  acceptGaps: {
+    request: AcceptGapsRequest;
+    response: AcceptGapsResponse;
+    kind: "unary";
+  };
   /** The cluster as the answering router sees it. */
   getClusterStatus: {
     request: GetClusterStatusRequest;
@@ -521,6 +530,49 @@ export interface PipelineStatus {
   stageStatuses: { [key: string]: StageStatus };
   /** Status of its stages on all sidecars together. Only if requested. */
   sidecarStatuses: { [key: string]: StageStatus };
+  /**
+   * Gaps that no operator has accepted yet, by stage id. All routers have the
+   * same.
+   */
+  gaps: { [key: string]: StageGaps };
+}
+
+/** The gaps of one source stage. */
+export interface StageGaps {
+  /** Their number. */
+  count: bigint;
+  /** Whether a partition waits until they are accepted. */
+  waits: boolean;
+  /** The latest gap and what to do, for people. */
+  summary: string;
+  /** The latest gaps, oldest first. The list can be shorter than the count. */
+  latest: Gap[];
+}
+
+/** Data that a source had not read, and that its server no longer has. */
+export interface Gap {
+  /** Partition of the source, from 0. */
+  partition: number;
+  /** What is missing. */
+  what: string;
+  /** How to get the data back. Empty if the source knows no way. */
+  wayOut: string;
+  /** When the source found the gap, by the clock of its router. */
+  foundAt?: Timestamp | undefined;
+}
+
+/** The gaps to accept. */
+export interface AcceptGapsRequest {
+  /** Id of the pipeline. */
+  pipelineId: string;
+  /** Id of a source stage; empty: all stages. */
+  stageId: string;
+}
+
+/** Answers an acceptance. */
+export interface AcceptGapsResponse {
+  /** The gaps that this call has accepted, by stage id. */
+  accepted: { [key: string]: StageGaps };
 }
 
 /** Status of a stage, on the answering router or on the sidecars. */

@@ -53,6 +53,8 @@ tests:
         values: 0.3x60
       - series: conveyor_pulls_failing{instance="a"}
         values: 2x60
+      - series: conveyor_source_gaps{instance="a", pipeline="p", stage="in"}
+        values: 1x60
       - series: conveyor_records_rejected_total{instance="a"}
         values: 0+5x60
       - series: conveyor_records_never_taken_total{instance="a"}
@@ -86,6 +88,7 @@ tests:
         eval_time: 30m
         exp_samples:
           - { labels: '{alertname="ConveyorRecordsLate"}', value: 1 }
+          - { labels: '{alertname="ConveyorSourceGap", stage="in"}', value: 1 }
           - {
               labels: '{alertname="ConveyorServiceSlow", stage="slow"}',
               value: 1,

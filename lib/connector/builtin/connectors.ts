@@ -1,5 +1,6 @@
 /** The connectors that come with the package. */
 import { type Connector, namesOf } from "../definition.ts";
+import { withGapOption } from "../parts/gap_option.ts";
 import { clickhouse } from "./clickhouse/definition.ts";
 import { elasticsearch } from "./elasticsearch/definition.ts";
 import { file } from "./file/definition.ts";
@@ -30,10 +31,10 @@ export const connectors: readonly Connector[] = [
   redis,
   s3,
   stdout,
-];
+].map(withGapOption);
 
 /** The connectors that `buffer` can name. */
-export const buffers: readonly Connector[] = [jetstream];
+export const buffers: readonly Connector[] = [jetstream].map(withGapOption);
 
 export const builtins: readonly Connector[] = [...connectors, ...buffers];
 

@@ -152,6 +152,12 @@ export class DriverHost implements DriverCalls {
     if ("write" in open) return open;
     return this.#reads = new SourceReads(open, {
       store: cursorsOf(this.#router),
+      gaps: {
+        keep: (partition, gap) =>
+          this.#router.call("keepGap", { ...gap, partition }),
+        pass: (partition, signal) =>
+          this.#router.call("passGaps", partition, signal),
+      },
       log: stage.log,
       admit: (batch) => this.#router.call("admit", batch),
     });

@@ -26,7 +26,8 @@ export function edgeFaults(
   const optionsAt =
     (at: number): OptionsAs => <Options>(spec: Spec<Options>) => {
       const connector = stages[at] && connectorOf(stages[at]);
-      if (!connector || specOf(connector) !== spec) return undefined;
+      // The list of connectors has copies of the specs, with `on_gap`.
+      if (!connector || specOf(connector)?.load !== spec.load) return undefined;
       const faults = new Faults();
       const options = readOptions(connector, "", faults) as Options;
       return faults.none ? options : undefined;

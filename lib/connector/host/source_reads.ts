@@ -11,15 +11,17 @@ import type {
   SentBatch,
   SettledRanges,
 } from "../../records/pull/local_source.ts";
-import type { Listener, Reader, ReadEvent } from "../contract.ts";
+import type { Listener, Reader, ReadEvent, ReadStart } from "../contract.ts";
 import { CursorRead } from "../cursor/cursor_read.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
 import { largeRecordMessage } from "../cursor/large_record.ts";
 import { Deliveries, notTaken } from "./deliveries.ts";
+import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
 import type { OfRead, Sharing } from "./worker_calls.ts";
 
 export interface SourceParts {
   readonly store: CursorStore;
+  readonly gaps: SourceGaps;
   readonly log: Log;
   readonly admit: (batch: OfRead<SentBatch>) => Promise<unknown>;
 }
@@ -70,7 +72,7 @@ export class SourceReads {
     request: Request,
     signal: AbortSignal,
   ): Promise<void> {
-    const { store, log } = this.#parts;
+    const { store, gaps, log } = this.#parts;
     const report = (reason: unknown): void =>
       log.warn("Cannot save the cursor of a source", { reason });
     const read = await CursorRead.start({ ...request, source, store, report });
@@ -82,10 +84,11 @@ export class SourceReads {
         `${reason}. The source waits at this record: raise ${request.recordLimit.flag}`,
       );
     };
+    const gated = { read: (at: ReadStart) => gatedEvents(source, at, gaps) };
     let isFirst = true;
     let admitted: Promise<unknown> | undefined;
     try {
-      for await (const event of read.items(source, cursorsIn, signal)) {
+      for await (const event of read.items(gated, cursorsIn, signal)) {
         if (event.kind === "records" && event.batch.count > 0) {
           const first = read.ledger.add(event.batch.count, event.cursorAfter);
           await this.#send(request, event.batch, first, tooLarge)

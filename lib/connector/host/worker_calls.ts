@@ -8,7 +8,7 @@ import type {
   SentBatch,
   SettledRanges,
 } from "../../records/pull/local_source.ts";
-import type { Role, StageName } from "../contract.ts";
+import type { ReadGap, Role, StageName } from "../contract.ts";
 import type { SavedCursor } from "../cursor/cursor_store.ts";
 import type { Secrets } from "./secret_references.ts";
 
@@ -84,4 +84,7 @@ export interface RouterCalls {
   saveCursor(
     cursor: SavedCursor & { readonly partition: number },
   ): Promise<void>;
+  keepGap(gap: ReadGap & { readonly partition: number }): Promise<void>;
+  /** Resolves when no gap stops the partition. */
+  passGaps(partition: number, signal: AbortSignal): Promise<void>;
 }

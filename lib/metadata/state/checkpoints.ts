@@ -35,6 +35,8 @@ export interface CheckpointsView {
   get(serviceId: string): Readonly<Checkpoint> | undefined;
   /** The checkpoints of services that have or had this name, in order of the services' ids. */
   named(serviceName: string): Readonly<Checkpoint>[];
+  /** The checkpoints whose service id begins with this text, in order of that id. */
+  under(prefix: string): Readonly<Checkpoint>[];
 }
 
 /** The checkpoints, by service. */
@@ -54,6 +56,15 @@ export class Checkpoints implements Aggregate, CheckpointsView {
 
   named(serviceName: string): Readonly<Checkpoint>[] {
     return this.#byName.ids(serviceName).map((id) => this.#table.get(id)!);
+  }
+
+  under(prefix: string): Readonly<Checkpoint>[] {
+    const found = [];
+    for (const [id, checkpoint] of this.#table.entriesFrom(prefix)) {
+      if (!id.startsWith(prefix)) break;
+      found.push(checkpoint);
+    }
+    return found;
   }
 
   save(

@@ -67,6 +67,7 @@ export const methodRoles: Readonly<
     DeletePipeline: operators,
     EnablePipeline: operators,
     DisablePipeline: operators,
+    AcceptGaps: operators,
   },
   "conveyor.router.DeadLetters": {
     Stats: viewers,

@@ -5,6 +5,7 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import { readerSuffix } from "../../records/pipeline/buffer_stages.ts";
+import { type OpenGaps, openGaps } from "../hosted/open_gaps.ts";
 import { overviewGraphsMax, rowsMax } from "./limits.ts";
 import { shapeOf } from "./pipeline_shape.ts";
 import type { Query } from "./query.ts";
@@ -27,9 +28,11 @@ export async function overview(
   query: Query,
 ): Promise<Overview> {
   const { traffic } = survey;
+  const gaps = openGaps(state);
+  const withGaps = new Set(gaps.map(({ pipelineId }) => pipelineId));
   const rankOf = ({ pipelineId, enabled }: Readonly<Pipeline>) => {
     const known = traffic.pipelines.get(pipelineId);
-    if (known?.isTroubled) return "troubled";
+    if (known?.isTroubled || withGaps.has(pipelineId)) return "troubled";
     return !enabled ? "disabled" : known ? "used" : "idle";
   };
   const found = state.pipelines.list().filter(({ pipelineId }) =>
@@ -42,13 +45,13 @@ export async function overview(
   const shown = troubled.concat(used, idle, disabled).slice(0, rowsMax);
   const graphs = [];
   for (const pipeline of shown.slice(0, overviewGraphsMax)) {
-    graphs.push(await graphOf(pipeline, survey, query));
+    graphs.push(await graphOf(pipeline, survey, gaps, query));
   }
   return {
     kind: "overview",
     trend: traffic.cluster.trend,
     pipelines: {
-      rows: shown.map((pipeline) => rowOf(pipeline, survey)),
+      rows: shown.map((pipeline) => rowOf(pipeline, survey, gaps)),
       total: found.length,
     },
     graphs,
@@ -68,7 +71,7 @@ export async function pipelineView(
   const traffic = survey.traffic.pipelines.get(id) ?? idlePipeline;
   const stageId = query.text("stage");
   const series = stageId === "" ? traffic : traffic.stages.get(stageId);
-  const graph = await graphOf(pipeline, survey, query);
+  const graph = await graphOf(pipeline, survey, openGaps(state, id), query);
   const readers = graph.stages.filter((stage) =>
     graph.buffer && stage.id.endsWith(readerSuffix)
   ).map((stage) => hostedName(id, stage.id));
@@ -95,17 +98,25 @@ export function letterCount(groups: readonly LetterGroup[]): number {
 function rowOf(
   { pipelineId: id, enabled }: Readonly<Pipeline>,
   { traffic, letters }: Survey,
+  gaps: readonly OpenGaps[],
 ): PipelineRow {
   const { figures, isTroubled } = traffic.pipelines.get(id) ?? idlePipeline;
   const deadLetters = letterCount(
     letters.filter(({ pipeline }) => pipeline === id),
   );
-  return { id, enabled, isTroubled, deadLetters, ...figures };
+  return {
+    id,
+    enabled,
+    isTroubled: isTroubled || gaps.some(({ pipelineId }) => pipelineId === id),
+    deadLetters,
+    ...figures,
+  };
 }
 
 async function graphOf(
   pipeline: Readonly<Pipeline>,
   survey: Survey,
+  gaps: readonly OpenGaps[],
   query: Query,
 ): Promise<PipelineGraph> {
   const { pipelineId, version } = pipeline;
@@ -113,9 +124,12 @@ async function graphOf(
   const { stages } = survey.traffic.pipelines.get(pipelineId) ?? idlePipeline;
   const letters = survey.letters.filter((each) => each.pipeline === pipelineId);
   return {
-    ...rowOf(pipeline, survey),
+    ...rowOf(pipeline, survey, gaps),
     ...shape,
     version,
+    gaps: gaps.filter((each) => each.pipelineId === pipelineId).map((
+      { stageId, gaps },
+    ) => ({ stage: stageId, summary: gaps.summary })),
     stages: shape.stages.map((stage) => {
       const { figures, errors, troubles, conditionFailure } =
         stages.get(stage.id) ?? idleStage;

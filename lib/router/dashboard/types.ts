@@ -79,6 +79,11 @@ export interface PipelineGraph extends PipelineRow {
   readonly buffer: string;
   readonly stages: readonly StageRow[];
   readonly edges: readonly EdgeRow[];
+  /** The sources with gaps that no operator has accepted. */
+  readonly gaps: readonly {
+    readonly stage: string;
+    readonly summary: string;
+  }[];
   /** Undefined if the pipeline is too large to draw. */
   readonly layout: Layout | undefined;
 }

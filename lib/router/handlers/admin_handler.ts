@@ -19,6 +19,7 @@ import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
 import { requiredString } from "../../base/options.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
+import { gapsByStage, openGaps } from "../hosted/open_gaps.ts";
 import { checkedConfig, checkHosted } from "./pipeline_checks.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
 import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
@@ -184,6 +185,7 @@ export class AdminHandler implements AdminHandlers {
         context.signal,
         requestIdOf(context),
       );
+      await this.#hosted.gaps.remove(pipelineId, context.signal);
       return {
         success: true,
         warnings: config && await this.#hosted.remove(config),
@@ -256,6 +258,15 @@ export class AdminHandler implements AdminHandlers {
     };
   };
 
+  acceptGaps: AdminHandlers["acceptGaps"] = async (
+    { pipelineId, stageId },
+    { signal },
+  ) => {
+    requiredString("pipeline_id", pipelineId);
+    const open = await this.#hosted.gaps.accept(pipelineId, stageId, signal);
+    return { accepted: gapsByStage(open) };
+  };
+
   getClusterStatus: AdminHandlers["getClusterStatus"] = (
     _request,
     { signal },
@@ -284,6 +295,7 @@ export class AdminHandler implements AdminHandlers {
       createdAt: timestampOf(pipeline.createdAtMs),
       updatedAt: timestampOf(pipeline.updatedAtMs),
       stageStatuses: this.#activity.stageStatuses(pipelineId),
+      gaps: gapsByStage(openGaps(this.#replicated.state, pipelineId)),
       ...includeSidecars && {
         sidecarStatuses: await this.#activity.sidecarStatuses(pipelineId),
       },

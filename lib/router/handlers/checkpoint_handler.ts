@@ -26,6 +26,7 @@ import { requiredString } from "../../base/options.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
 import type { PartitionOffset } from "../../metadata/state/offset_tables.ts";
 import type { State } from "../../metadata/state/state.ts";
+import { gapKeysPrefix } from "../hosted/gap_checkpoints.ts";
 import { GlobalWatermark } from "./global_watermark.ts";
 import {
   commitOffsets,
@@ -225,6 +226,10 @@ export class CheckpointHandler implements CheckpointHandlers {
     context,
   ) => {
     requiredString("service_id", serviceId);
+    if (serviceId.startsWith(gapKeysPrefix)) {
+      const rule = `must not begin with "${gapKeysPrefix}", which routers use`;
+      throw invalidArgument("service_id", rule, serviceId);
+    }
     if (data.length > checkpointBytesMax) {
       const rule = `must have at most ${checkpointBytesMax} bytes`;
       throw invalidArgument("data", rule, data);

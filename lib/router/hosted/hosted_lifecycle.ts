@@ -48,9 +48,11 @@ const refusals: ReadonlySet<Code> = new Set([
 ]);
 
 export class HostedLifecycle {
+  readonly gaps: ConnectorHost["gaps"];
   readonly #host: ConnectorHost;
 
   constructor(host: ConnectorHost) {
+    this.gaps = host.gaps;
     this.#host = host;
   }
 

@@ -37,12 +37,14 @@ import type {
 } from "./connector_workers.ts";
 import type { Grants } from "./grants.ts";
 import { nameMissingLibrary } from "./missing_library.ts";
+import type { ReplicatedGaps } from "./replicated_gaps.ts";
 
 /** The router, as far as its connectors need it. */
 export interface ConnectorHost {
   readonly nodeId: number;
   readonly grants: Grants;
   readonly cursors: CursorStore;
+  readonly gaps: ReplicatedGaps;
   readonly workers: ConnectorWorkers;
 }
 
@@ -66,7 +68,7 @@ export class RemoteDriver implements Tenant {
   constructor(
     stage: ConnectorStage,
     secrets: Secrets,
-    { nodeId, grants, cursors, workers }: ConnectorHost,
+    { nodeId, grants, cursors, gaps, workers }: ConnectorHost,
     group: string,
     onCrash: (error: ConveyorError, crash: Crash) => void,
   ) {
@@ -99,6 +101,14 @@ export class RemoteDriver implements Tenant {
       loadCursor: (partition) => cursors.load(name, partition),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),
+      keepGap: ({ partition, id, what, wayOut = "", onGap }) =>
+        gaps.keep(stage, partition, {
+          id,
+          what: hide(what),
+          wayOut: hide(wayOut),
+          onGap: onGap ?? specOf(stage)!.onGap ?? "continue",
+        }),
+      passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
       admit: (batch) => this.#reads.get(batch.read)?.(batch),
     });
     this.#loaded = this.#link.call("load", { ...stage, nodeId, secrets })

@@ -55,6 +55,7 @@ export function overview(
         { key: each.id },
         h("div.bar", {}, h("h2", {}, pipelineLink(each)), summary(each)),
         graph(each),
+        gaps(each),
         troubles(each),
       )
     ),
@@ -76,7 +77,13 @@ export function pipelineView(
   const selected = stages.find(({ id }) => id === live.route.stage);
   return [
     heading(pipeline, summary(shown)),
-    h("section.card", {}, graph(shown, selected?.id), troubles(shown)),
+    h(
+      "section.card",
+      {},
+      graph(shown, selected?.id),
+      gaps(shown),
+      troubles(shown),
+    ),
     h(
       "div.bar",
       {},
@@ -144,6 +151,12 @@ function summary(shown: PipelineGraph): Child {
     ),
     h("span.dim.end", {}, facts.filter(Boolean).join(" · ")),
   ];
+}
+
+function gaps(shown: PipelineGraph): Child {
+  return shown.gaps.map(({ stage, summary }) =>
+    notice("bad", h("b", {}, `Stage ${stage} has missed data. `), summary)
+  );
 }
 
 function troubles({ stages }: PipelineGraph): Child {

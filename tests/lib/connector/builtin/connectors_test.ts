@@ -1,5 +1,8 @@
-import { assertMatch } from "@std/assert";
-import { connectorNamed } from "../../../../lib/connector/builtin/connectors.ts";
+import { assertEquals, assertMatch } from "@std/assert";
+import {
+  builtins,
+  connectorNamed,
+} from "../../../../lib/connector/builtin/connectors.ts";
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 
 const url = "http://127.0.0.1:1";
@@ -54,4 +57,20 @@ Deno.test("connectors refuse an empty mapping of fields", () => {
     /at least one name/,
   );
   assertRefused(["redis"], { fields: {} }, /at least one name/);
+});
+
+Deno.test("Each source without a port has on_gap, and so has the buffer in both roles", () => {
+  const faultsOf = (name: string, role: "source" | "sink", on_gap: string) => {
+    const faults = new Faults();
+    connectorNamed(name)![role]!.options.read({ on_gap }, name, faults);
+    return faults.list().filter(({ field }) => field.endsWith("on_gap")).length;
+  };
+  for (const { name, source } of builtins) {
+    if (!source) continue;
+    const listens = "listen" in source.options.type.fields;
+    assertEquals(faultsOf(name, "source", "stop"), Number(listens), name);
+    assertEquals(faultsOf(name, "source", "skip"), 1, name);
+  }
+  assertEquals(faultsOf("jetstream", "sink", "stop"), 0);
+  assertEquals(faultsOf("kafka", "sink", "stop"), 1);
 });

@@ -1,0 +1,73 @@
+/**
+ * The stored form of gaps. They are checkpoints, so routers of earlier versions replicate them too. Each
+ * partition with gaps has one, and each stage has one for what an operator has accepted. Later versions
+ * must read this form.
+ */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type { SaveCheckpointRequest } from "../../../proto/messages/checkpoint.ts";
+import type { Checkpoint } from "../../../proto/messages/state.ts";
+import type { StageName } from "../../connector/contract.ts";
+import { digest } from "../../connector/parts/digest.ts";
+import type { State } from "../../metadata/state/state.ts";
+import type { GapList } from "./gap_list.ts";
+
+export type GapState = Pick<State, "checkpoints" | "pipelines">;
+
+interface Owner extends StageName {
+  /** Tells the pipeline from a deleted one with the same id. */
+  readonly createdAtMs: number;
+}
+
+export interface FoundEntry extends Owner {
+  readonly partition: number;
+  readonly gaps: GapList;
+}
+
+export interface AcceptedEntry extends Owner {
+  /** The number of accepted gaps, by partition. */
+  readonly accepted: { readonly [partition: number]: number };
+}
+
+export type GapEntry = FoundEntry | AcceptedEntry;
+
+const checkpointId = "conveyor/gaps";
+/** Begins the service id of each such checkpoint. */
+export const gapKeysPrefix = `${checkpointId}/`;
+
+/** Ids can be as long as a whole key, so a key has their digests. */
+export function gapKeysOf(pipelineId: string): string {
+  return `${gapKeysPrefix}${digest([pipelineId])}/`;
+}
+
+export function gapKey(
+  { pipelineId, stageId }: StageName,
+  part: number | "accepted",
+): string {
+  return `${gapKeysOf(pipelineId)}${digest([stageId])}/${part}/`;
+}
+
+/** Without an entry, the checkpoint is emptied. No command deletes a checkpoint. */
+export function gapCheckpoint(
+  serviceId: string,
+  entry?: GapEntry,
+): MessageInit<SaveCheckpointRequest> {
+  const json = entry ? JSON.stringify(entry) : "";
+  return { serviceId, checkpointId, data: new TextEncoder().encode(json) };
+}
+
+/** Undefined if the checkpoint is empty, or belongs to a deleted pipeline. */
+export function gapEntryIn(
+  { pipelines }: GapState,
+  checkpoint: Readonly<Checkpoint> | undefined,
+): GapEntry | undefined {
+  if (checkpoint?.checkpointId !== checkpointId) return undefined;
+  if (checkpoint.data.length === 0) return undefined;
+  const entry: GapEntry = parsed.get(checkpoint) ??
+    JSON.parse(new TextDecoder().decode(checkpoint.data));
+  parsed.set(checkpoint, entry);
+  const { createdAtMs } = pipelines.get(entry.pipelineId) ?? {};
+  return createdAtMs === entry.createdAtMs ? entry : undefined;
+}
+
+/** A checkpoint in the state is replaced, and never changed. */
+const parsed: WeakMap<object, GapEntry> = new WeakMap();

@@ -1,0 +1,143 @@
+/** Stores, accepts and removes the gaps of hosted sources, in the replicated state. */
+import { systemClock } from "../../base/clock.ts";
+import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { pause } from "../../base/pause.ts";
+import type { StageName } from "../../connector/contract.ts";
+import { cursorTimeoutMs } from "../../connector/limits.ts";
+import { digest } from "../../connector/parts/digest.ts";
+import { chosenOnGap } from "../../connector/parts/gap_option.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { gapAcceptedLookMs, gapRemovalsAtOnce } from "../limits.ts";
+import {
+  type AcceptedEntry,
+  type FoundEntry,
+  gapCheckpoint,
+  type GapEntry,
+  gapEntryIn,
+  gapKey,
+  gapKeysOf,
+} from "./gap_checkpoints.ts";
+import { noGaps, openPart, type StoredGap, withGap } from "./gap_list.ts";
+import { type OpenGaps, openGaps } from "./open_gaps.ts";
+
+export class ReplicatedGaps {
+  readonly #replicated: ReplicatedState;
+
+  constructor(replicated: ReplicatedState) {
+    this.#replicated = replicated;
+  }
+
+  /** Resolves when the gap is stored. A new gap is logged. */
+  async keep(
+    { pipelineId, stageId }: StageName,
+    partition: number,
+    { id, ...gap }: Omit<StoredGap, "foundAtMs"> & { readonly id: string },
+  ): Promise<void> {
+    const signal = AbortSignal.timeout(cursorTimeoutMs);
+    const { pipelines } = await this.#replicated.upToDate(signal);
+    const { createdAtMs } = pipelines.get(pipelineId) ?? noPipeline(pipelineId);
+    const key = gapKey({ pipelineId, stageId }, partition);
+    const gaps = withGap(
+      this.#entry<FoundEntry>(key)?.gaps ?? noGaps,
+      digest([id]).slice(0, 16),
+      { ...gap, foundAtMs: Math.round(systemClock.nowMs()) },
+    );
+    if (gaps === undefined) return;
+    const stage = hostedName(pipelineId, stageId);
+    // The log comes first, because a write can be committed although it times out.
+    log.error(`Gap found: ${gap.what}`, { stage, partition });
+    const entry = { pipelineId, stageId, createdAtMs, partition, gaps };
+    await this.#save(`store a gap of source "${stage}"`, key, entry, signal);
+  }
+
+  /** Resolves when no gap stops the partition. The state must be as new as the start of the read. */
+  async pass(
+    stage: StageName & { readonly options: string },
+    partition: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const foundKey = gapKey(stage, partition);
+    const acceptedKey = gapKey(stage, "accepted");
+    const chosen = chosenOnGap(stage.options);
+    for (;;) {
+      const found = this.#entry<FoundEntry>(foundKey);
+      const { accepted = {} } = this.#entry<AcceptedEntry>(acceptedKey) ?? {};
+      const gaps = found?.gaps ?? noGaps;
+      const { waits } = openPart(gaps, accepted[partition] ?? 0, chosen);
+      // The deletion of a pipeline removes its gaps a moment before it ends its reads.
+      const exists = this.#replicated.state.pipelines.get(stage.pipelineId);
+      if (exists && !waits) return;
+      await pause(gapAcceptedLookMs, signal);
+      signal.throwIfAborted();
+    }
+  }
+
+  /** Accepts the gaps of one stage, or of all if `stageId` is empty. Returns them. */
+  async accept(
+    pipelineId: string,
+    stageId: string,
+    signal: AbortSignal,
+  ): Promise<readonly OpenGaps[]> {
+    const state = await this.#replicated.upToDate(signal);
+    if (!state.pipelines.get(pipelineId)) noPipeline(pipelineId);
+    const open = openGaps(state, pipelineId).filter((each) =>
+      stageId === "" || each.stageId === stageId
+    );
+    for (const each of open) {
+      const stage = hostedName(pipelineId, each.stageId);
+      const action = `accept the gaps of source "${stage}"`;
+      await this.#save(
+        action,
+        gapKey(each, "accepted"),
+        each.acceptance,
+        signal,
+      );
+      log.info("Gaps accepted", { stage, gaps: Number(each.gaps.count) });
+    }
+    return open;
+  }
+
+  /** Frees the bytes of a deleted pipeline's gaps. They stopped counting with the deletion itself. */
+  async remove(pipelineId: string, signal: AbortSignal): Promise<void> {
+    const { state } = this.#replicated;
+    const action = `remove the gaps of pipeline "${pipelineId}"`;
+    const keys = state.checkpoints.under(gapKeysOf(pipelineId))
+      .flatMap(({ serviceId, data }) => data.length > 0 ? [serviceId] : []);
+    try {
+      while (keys.length > 0 && !state.pipelines.get(pipelineId)) {
+        await Promise.all(
+          keys.splice(0, gapRemovalsAtOnce).map((key) =>
+            this.#save(action, key, undefined, signal)
+          ),
+        );
+      }
+    } catch (error) {
+      log.warn("Cannot free the gaps of a deleted pipeline", {
+        pipeline: pipelineId,
+        reason: messageOf(error),
+      });
+    }
+  }
+
+  /** The key says which kind of entry it has. */
+  #entry<Entry extends GapEntry>(key: string): Entry | undefined {
+    const { state } = this.#replicated;
+    return gapEntryIn(state, state.checkpoints.get(key)) as Entry | undefined;
+  }
+
+  async #save(
+    action: string,
+    key: string,
+    entry: GapEntry | undefined,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const saveCheckpoint = gapCheckpoint(key, entry);
+    await this.#replicated.change(action, { saveCheckpoint }, signal);
+  }
+}
+
+function noPipeline(id: string): never {
+  throw new ConveyorError(Code.NotFound, `There is no pipeline ${quote(id)}`);
+}
