@@ -111,6 +111,15 @@ export class Reading implements AsyncDisposable {
     return this.#rest.pop()!;
   }
 
+  /** Reads until it has passed a gap with these words. No record may come first. */
+  async until(what: RegExp): Promise<void> {
+    while (!this.gaps.some((gap) => what.test(gap.what))) {
+      const { done, value } = await this.#events.next();
+      if (done || value.kind === "records") throw new Error(`no gap ${what}`);
+      if (value.kind === "gap") this.gaps.push(value);
+    }
+  }
+
   /** Resolves when an idle source says so, which clears its error from the status. */
   async idle(): Promise<void> {
     assertEquals(await inTime(20_000, this.#events.next()), {

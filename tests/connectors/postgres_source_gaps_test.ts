@@ -75,7 +75,7 @@ testOrSkip(postgresMissing, "postgres source and its gaps", async (t) => {
   });
 
   await t.step("reads child tables, and follows migrations", async () => {
-    const { check, open, logs } = trialOn(server);
+    const { check, open } = trialOn(server);
     await sql.unsafe(`create table orders (id int primary key);
       create table parent (id int primary key);
       create table keyless () inherits (parent);
@@ -91,7 +91,11 @@ testOrSkip(postgresMissing, "postgres source and its gaps", async (t) => {
     await sql.unsafe(`alter table orders rename to retired;
       create table orders (id int primary key, n int); alter table orders replica identity full;
       create table late (primary key (id)) inherits (parent)`);
-    await logs(/missing from the publication.*orders, late/s);
+    await reading.until(/missing from the publication.*orders, late/);
+    await until(async () =>
+      (await sql`select from pg_publication_tables where tablename = 'late'`)
+        .length > 0
+    );
     await sql.unsafe(`insert into retired values (3);
       insert into orders values (4); insert into late values (5)`);
     assertEquals(
@@ -135,14 +139,14 @@ testOrSkip(postgresMissing, "postgres source and its gaps", async (t) => {
   });
 
   await t.step("names what a publication of the user lacks", async () => {
-    const { check, open, logs } = trialOn(server);
+    const { check, open } = trialOn(server);
     await sql`create publication mine for table only parent, orders`;
     assertMatch(await check({ publication: "mine" }), /grandchild, a child/);
     await using source = await open({ publication: "mine" });
     await using reading = await source.read();
     await reading.next();
     await sql.unsafe("drop table orders; create table orders (id int)");
-    await logs(/left the publication.*orders/s);
+    await reading.until(/left the publication.*orders/);
   });
 
   await t.step("a slot has one owner, also while it is not read", async () => {
@@ -167,13 +171,13 @@ testOrSkip(postgresMissing, "postgres source and its gaps", async (t) => {
   });
 
   await t.step("says so if the slot is ahead of the cursor", async () => {
-    const { stage, open } = trialOn(server);
+    const { open } = trialOn(server);
     await using source = await open({ tables: ["plain"], slot: "anew" });
     const progress = async (cursor?: string) => {
       await using reading = await source.read(cursor);
-      return (await reading.next()).cursor;
+      return { cursor: (await reading.next()).cursor, gaps: reading.gaps };
     };
-    const first = await progress();
+    const { cursor: first } = await progress();
     await sql`insert into plain values (3)`;
     const [{ cursor }] = await source.take(1, first) as [CursorRecord];
     await until(async () =>
@@ -182,14 +186,14 @@ testOrSkip(postgresMissing, "postgres source and its gaps", async (t) => {
     );
     await sql`insert into plain values (4)`;
     await sql`select pg_create_logical_replication_slot('anew', 'pgoutput')`;
-    assertEquals(stage.logged, []);
     const behindGap = await progress(cursor);
-    assertMatch(stage.logged.pop()!, /slot is ahead of the cursor/);
+    assertMatch(behindGap.gaps[0]!.what, /slot is ahead of the cursor/);
+    assertEquals((await progress(cursor)).gaps, behindGap.gaps);
     await sql`insert into plain values (5)`;
-    assertEquals(aftersOf(await source.take(1, behindGap)), [{ id: 5 }]);
-    assertEquals(stage.logged, []);
-    await source.take(1, cursor.replace(/\d+/, "1"));
-    assertMatch(stage.logged.pop()!, /Server was replaced/);
+    assertEquals(aftersOf(await source.take(1, behindGap.cursor)), [{ id: 5 }]);
+    assertEquals((await progress(behindGap.cursor)).gaps, []);
+    const replaced = await progress(cursor.replace(/\d+/, "1"));
+    assertMatch(replaced.gaps[0]!.what, /Server was replaced/);
   });
 
   await t.step("reads on behind a text that is not UTF-8", async () => {
@@ -330,5 +334,6 @@ testOrSkip(postgres18Missing, "postgres source on version 18", async (t) => {
     );
     assertStringIncludes(message, '"mine": it does not exist');
     assertMatch(stage.logged.join(), /PostgreSQL warns: .*"mine"/);
+    assertMatch(reading.gaps[0]!.what, /Publication was missing.*"mine"/);
   });
 });

@@ -215,11 +215,13 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
       const [{ cursor }] = await source.take(1) as [CursorRecord];
       const ofOtherServer = cursor.replace(/\d+/, "1");
       const beyondTheEnd = cursor.replace("@", "@999");
+      const gaps = [];
       for (const foreign of ["generate:7", ofOtherServer, beyondTheEnd]) {
-        assertEquals(idsOf(await source.take(1, foreign)), [5]);
+        await using reading = await source.read(foreign);
+        assertEquals(idsOf(await reading.take(1)), [5]);
+        gaps.push(...reading.gaps.map(({ what }) => what.split(":")[0]));
       }
-      assertEquals(stage.logged.splice(0).map((line) => line.split(":")[0]), [
-        "Tables were missing from the publication",
+      assertEquals(gaps, [
         "Server was replaced, upgraded or restored",
         "Server was replaced, upgraded or restored",
       ]);
@@ -227,7 +229,7 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
   );
 
   await t.step(
-    "says so if the slot has lost its WAL or was dropped",
+    "says so if the slot has lost its WAL, and then replaces it",
     async () => {
       await server.restart("max_slot_wal_keep_size=0");
       await using source = await open({ tables: ["bulk"] });
@@ -238,15 +240,15 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
         return (await sql`select from pg_replication_slots where wal_status = 'lost'`)
           .length > 0;
       });
-      const { message } = await rejection(
-        source.take(1, cursor),
-        Code.FailedPrecondition,
-      );
-      await sql.unsafe(message.split("run: ")[1]!);
-      assertEquals(stage.logged.length, 0);
       await using reading = await source.read(cursor);
+      await reading.until(/has lost its WAL/);
+      assertEquals(
+        (await sql`select from pg_replication_slots where wal_status = 'lost'`)
+          .length,
+        1,
+      );
       await reading.next();
-      assertStringIncludes(stage.logged.join(), "Replication slot was missing");
+      assertEquals(reading.gaps.map(({ onGap }) => onGap), ["stop"]);
       await sql`insert into bulk values (7)`;
       assertEquals(idsOf(await reading.take(1)), [7]);
     },

@@ -1,5 +1,11 @@
 /** Compares the stored cursor of a source with its slot, to find changes that nobody has read. */
-import { commitLsnOf, positionOf } from "./position.ts";
+import type { ReadGap } from "../../contract.ts";
+import {
+  commitLsnOf,
+  commitLsnText,
+  positionAt,
+  positionOf,
+} from "./position.ts";
 import type { PreparedSlot } from "./slot.ts";
 
 /** The answer to IDENTIFY_SYSTEM. */
@@ -18,26 +24,52 @@ export function originOf(
   return `postgres:${systemId}:${timeline}:${database}:${slot}`;
 }
 
-/** Returns the message for the log, if the slot does not continue at the cursor. */
+/** Returns a gap if the slot does not continue at the cursor. */
 export function cursorGap(
   cursor: string | undefined,
   server: ServerIdentity,
   slot: string,
   { isNew, confirmedLsn }: PreparedSlot,
-): string | undefined {
+): ReadGap | undefined {
   const [, origin, systemId, cursorSlot] =
     /^(postgres:(\d+):.*:(\w+))@[\d:]+$/s.exec(cursor ?? "") ?? [];
   const position = cursorSlot === slot && positionOf(origin!, cursor);
   if (!position) return undefined;
+  const range = `from LSN ${commitLsnText(position)} to ${
+    commitLsnText(positionAt(confirmedLsn))
+  }`;
+  // After a restart, a slot that was missing is ahead of the cursor. That is the same gap.
+  const gap = (what: string): ReadGap => ({ kind: "gap", id: range, what });
   if (isNew) {
-    return "Replication slot was missing: changes since the cursor are lost";
+    return gap(
+      `Replication slot was missing: changes ${range} are lost (slot "${slot}")`,
+    );
   }
   // LSNs continue from one timeline to the next, so they are comparable after a failover.
   const lsn = commitLsnOf(position);
   if (systemId !== server.systemId || lsn > server.endLsn) {
-    return "Server was replaced, upgraded or restored: changes since the cursor may be lost";
+    return gap(
+      `Server was replaced, upgraded or restored: changes ${range} may be lost (slot "${slot}")`,
+    );
   }
   return confirmedLsn > lsn
-    ? "Replication slot is ahead of the cursor: it was created again or had another reader, and changes in between are lost"
+    ? gap(
+      `Replication slot is ahead of the cursor: it was created again or had another reader, and changes ${range} are lost (slot "${slot}")`,
+    )
     : undefined;
+}
+
+/** The source must drop such a slot to read on, so by default it waits for an operator. */
+export function lostSlotGap(
+  slot: string,
+  { confirmedLsn }: PreparedSlot,
+): ReadGap {
+  const lsn = commitLsnText(positionAt(confirmedLsn));
+  return {
+    kind: "gap",
+    id: `lost at ${lsn}`,
+    what:
+      `Replication slot has lost its WAL: changes from LSN ${lsn} are lost, until the source passes this gap and creates slot "${slot}" again`,
+    onGap: "stop",
+  };
 }

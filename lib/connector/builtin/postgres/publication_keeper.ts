@@ -1,13 +1,14 @@
 /**
  * Keeps the publication of a running source in line with its tables. A publication holds a table by
  * its id, so it does not follow a migration that replaces the table, and it gets no new child table.
- * The server sends no change from before a table was added, so each addition is logged as a gap.
+ * The server sends no change from before a table was added, so each addition is a gap.
  */
 import { abortable } from "../../../base/abortable.ts";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
+import type { ReadGap } from "../../contract.ts";
 import {
   postgresSetupTimeoutMs,
   postgresStatementTimeoutMs,
@@ -32,6 +33,8 @@ import {
 export class PublicationKeeper {
   /** The columns of each primary key, by the id of its table. New tables appear here. */
   readonly primaryKeys: Map<number, readonly string[]> = new Map();
+  /** Stores a gap, and hands it to the present read. */
+  report: (gap: ReadGap) => Promise<void> = () => Promise.resolve();
   readonly #options: SourceOptions;
   readonly #slot: string;
   readonly #log: Log;
@@ -39,6 +42,8 @@ export class PublicationKeeper {
   #logged: ReadonlySet<string> = new Set();
   /** The tables of the last check. */
   #tables: readonly string[] = [];
+  /** Changes when the publication is complete, so that a table can have a further gap later. */
+  #round: string = crypto.randomUUID();
 
   constructor(options: SourceOptions, slot: string, log: Log) {
     this.#options = options;
@@ -56,20 +61,20 @@ export class PublicationKeeper {
     // The keys come first, because changes of an added table can arrive at once.
     await this.#loadKeys(sql);
     if (!plan.tables) return;
-    const failures = await this.#run(sql, plan);
-    if (failures.length === 0 && hasSlot && plan.added.length > 0) {
-      this.#log.error(
-        "Tables were missing from the publication: their changes until now are not read",
-        { publication, tables: plan.added.join(", ") },
+    // Nothing shows the gap after the tables are added, so it is stored first.
+    if (hasSlot && plan.added.length > 0) {
+      await this.#gap(
+        `Tables were missing from the publication: changes of ${
+          plan.added.join(", ")
+        } are not read until the source has added them to "${publication}"`,
       );
     }
+    const failures = await this.#run(sql, plan);
     const left = new Set(this.#tables).difference(new Set(plan.tables));
     if (!this.#options.tables && left.size > 0) {
-      this.#log.warn(
-        "Tables left the publication: if they still exist, their changes are not read",
-        { publication, tables: [...left].join(", ") },
-      );
+      await this.#reportLeft(sql, [...left], publication);
     }
+    if (failures.length === 0) this.#round = crypto.randomUUID();
     this.#tables = plan.tables;
     const faults = [...failures, ...plan.refusals, ...plan.hazards];
     const findings = new Set([...faults, ...plan.warnings]);
@@ -115,6 +120,34 @@ export class PublicationKeeper {
     } finally {
       if (sql) await disconnect(sql);
     }
+  }
+
+  /** A table that was only dropped has no further changes. One that a migration replaced has. */
+  async #reportLeft(
+    sql: Sql,
+    left: readonly string[],
+    publication: string,
+  ): Promise<void> {
+    const existing = await sql<{ name: string }[]>`
+      select name from json_array_elements_text(${
+      JSON.stringify(left)
+    }::text::json) name where to_regclass(name) is not null`;
+    if (existing.length > 0) {
+      await this.#gap(
+        `Tables left the publication: changes of ${
+          existing.map(({ name }) => name).join(", ")
+        } are not read until you add them to "${publication}" again`,
+      );
+    }
+    if (existing.length === left.length) return;
+    this.#log.warn(
+      "Tables left the publication: if they are created again, their changes are not read",
+      { publication, tables: left.join(", ") },
+    );
+  }
+
+  #gap(what: string): Promise<void> {
+    return this.report({ kind: "gap", id: `${this.#round} ${what}`, what });
   }
 
   /** Runs the statements of the plan. Returns their failure if the source can read without them. */

@@ -42,6 +42,8 @@ interface Slot {
 
 export interface PreparedSlot {
   readonly isNew: boolean;
+  /** True if the server has removed WAL that the slot needs. */
+  readonly isLost: boolean;
   /** The server no longer sends transactions that committed before this LSN. */
   readonly confirmedLsn: bigint;
   readonly encoding: string;
@@ -74,12 +76,6 @@ export async function inspect(
     );
   }
   await refuseOtherOwner(sql, name, stage.pipelineId);
-  if (slot?.isLost) {
-    throw misfit(
-      `Cannot use replication slot "${name}": the server has removed its WAL, so changes are lost. ` +
-        `To continue with new changes, run: select pg_drop_replication_slot('${name}')`,
-    );
-  }
   const plan = await planPublication(sql, options, name, slot !== undefined);
   if (plan.refusals.length > 0) throw misfit(plan.refusals[0]!);
   const getsFailover = offersFailover && (!slot || slot.hasFailover);
@@ -114,6 +110,7 @@ export function prepareSlot(
     if (!slot) stage.log.info("Replication slot created", { slot: name, lsn });
     return {
       isNew: !slot,
+      isLost: slot?.isLost === true,
       confirmedLsn: lsnOf(lsn),
       encoding,
     };
@@ -121,6 +118,18 @@ export function prepareSlot(
   return withDatabase(options, (sql) => abortable(prepare(sql), signal), {
     statement_timeout: `${postgresStatementTimeoutMs}`,
   });
+}
+
+/** Does nothing if the slot is gone or usable, because an operator may have replaced it. */
+export async function dropLostSlot(
+  options: SourceOptions,
+  stage: StageName,
+): Promise<void> {
+  const name = slotOf(options, stage);
+  await withDatabase(options, (sql) =>
+    sql`
+    select pg_drop_replication_slot(slot_name) from pg_replication_slots
+    where slot_name = ${name} and wal_status = 'lost'`);
 }
 
 const queryCanceled = "57014";

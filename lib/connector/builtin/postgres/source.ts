@@ -9,6 +9,7 @@ import { systemClock } from "../../../base/clock.ts";
 import type {
   Reader,
   ReadEvent,
+  ReadGap,
   ReadRecords,
   ReadStart,
   SourceDriver,
@@ -21,7 +22,12 @@ import {
 } from "../../limits.ts";
 import { answerOf } from "../../parts/session_writer.ts";
 import { ChangeRecords } from "./change_records.ts";
-import { cursorGap, originOf, type ServerIdentity } from "./cursor_gap.ts";
+import {
+  cursorGap,
+  lostSlotGap,
+  originOf,
+  type ServerIdentity,
+} from "./cursor_gap.ts";
 import {
   connect,
   disconnect,
@@ -42,7 +48,7 @@ import {
   positionOf,
 } from "./position.ts";
 import { PublicationKeeper } from "./publication_keeper.ts";
-import { prepareSlot, removeSlot } from "./slot.ts";
+import { dropLostSlot, prepareSlot, removeSlot } from "./slot.ts";
 import { checkSource } from "./source_check.ts";
 import { slotOf, type SourceOptions } from "./definition.ts";
 import { WalStream } from "./wal_stream.ts";
@@ -123,9 +129,15 @@ class SlotReader implements Reader {
   async *#changes(
     sql: Sql,
     socket: ReplicationSocket,
-    { cursor, signal }: ReadStart,
+    { cursor, signal, keepGap }: ReadStart,
   ): AsyncGenerator<ReadEvent> {
-    const { origin, start, slotStart, checksText } = await this.#prepare(
+    /** The gaps that were found beside the stream, and are not yielded yet. */
+    const gaps: ReadGap[] = [];
+    this.#keeper.report = async (gap) => {
+      await keepGap?.(gap);
+      if (gaps.at(-1)?.id !== gap.id) gaps.push(gap);
+    };
+    const { origin, start, slotStart, checksText } = yield* this.#prepare(
       sql,
       cursor,
       signal,
@@ -136,7 +148,12 @@ class SlotReader implements Reader {
     const publication = this.#options.publication ?? slot;
     const command = startCommand(slot, publication, start);
     signal.throwIfAborted();
-    const wal = new WalStream(socket, command, commitLsnOf(start), this.#warn);
+    const wal = new WalStream(socket, command, commitLsnOf(start), (notice) => {
+      this.#warn(notice);
+      if (notice.code !== publicationSkipped) return;
+      const gap = skippedGap(publication, start);
+      if (gaps.at(-1)?.id !== gap.id) gaps.push(gap);
+    });
     // Some versions of the server would move the slot back to an earlier cursor.
     wal.confirm(commitLsnOf(slotStart));
     this.#latest = { origin, wal };
@@ -146,7 +163,9 @@ class SlotReader implements Reader {
     try {
       for (let progressDueMs = 0, count = 0; !signal.aborted;) {
         await wal.ready(count);
-        if (!wal.read(changes.add)) continue;
+        const hasRead = wal.read(changes.add);
+        while (gaps.length > 0) yield gaps.shift()!;
+        if (!hasRead) continue;
         const records = changes.take();
         count = records?.batch.count ?? 0;
         if (records && checksText) this.#checkText(records);
@@ -162,12 +181,12 @@ class SlotReader implements Reader {
     }
   }
 
-  /** Makes the slot and the connection ready, and logs a gap between the cursor and the slot. */
-  async #prepare(
+  /** Makes the slot and the connection ready, and yields a gap between the cursor and the slot. */
+  async *#prepare(
     sql: Sql,
     cursor: string | undefined,
     signal: AbortSignal,
-  ): Promise<Prepared> {
+  ): AsyncGenerator<ReadGap, Prepared> {
     const options = this.#options;
     const stage = this.#stage;
     const slot = this.#slot;
@@ -175,12 +194,16 @@ class SlotReader implements Reader {
       answerOf(serverOf(options), postgresSilenceMs, abortable(work, signal));
 
     const server = await answer(identify(sql));
-    const prepared = await prepareSlot(options, stage, this.#keeper, signal);
-    const slotStart = positionAt(prepared.confirmedLsn);
-    const gap = cursorGap(cursor, server, slot, prepared);
-    if (gap) {
-      stage.log.error(gap, { slot, cursor, slotLsn: commitLsnText(slotStart) });
+    let prepared = await prepareSlot(options, stage, this.#keeper, signal);
+    const gap = prepared.isLost
+      ? lostSlotGap(slot, prepared)
+      : cursorGap(cursor, server, slot, prepared);
+    if (gap) yield gap;
+    if (prepared.isLost) {
+      await dropLostSlot(options, stage);
+      prepared = await prepareSlot(options, stage, this.#keeper, signal);
     }
+    const slotStart = positionAt(prepared.confirmedLsn);
     // With UTF8, the server would end every stream at the same text that is not UTF-8.
     const checksText = prepared.encoding === "SQL_ASCII";
     if (checksText) await answer(sql.unsafe("set client_encoding = SQL_ASCII"));
@@ -193,12 +216,11 @@ class SlotReader implements Reader {
     return { origin, start, slotStart, checksText };
   }
 
-  /** PostgreSQL 18 skips the changes of a missing publication, and says so only in a notice. */
-  readonly #warn = ({ message, detail }: postgres.PostgresError): void => {
+  #warn({ message, detail }: postgres.PostgresError): void {
     if (message === this.#lastNotice) return;
     this.#lastNotice = message;
     this.#stage.log.warn(`PostgreSQL warns: ${message}`, { detail });
-  };
+  }
 
   #checkText({ batch, cursorAfter }: ReadRecords): void {
     const nowMs = systemClock.monotonicMs();
@@ -209,6 +231,19 @@ class SlotReader implements Reader {
       { upToCursor: cursorAfter(batch.count - 1) },
     );
   }
+}
+
+/** PostgreSQL 18 skips the changes of a missing publication, and says so only in a notice. */
+const publicationSkipped = "55000";
+
+function skippedGap(publication: string, start: Position): ReadGap {
+  const lsn = commitLsnText(start);
+  return {
+    kind: "gap",
+    id: `skipped after ${lsn}`,
+    what:
+      `Publication was missing: PostgreSQL has skipped the changes from the time when "${publication}" did not exist`,
+  };
 }
 
 async function identify(sql: Sql): Promise<ServerIdentity> {

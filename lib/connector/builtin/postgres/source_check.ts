@@ -56,6 +56,8 @@ export async function checkSource(
     slot && plan.added.length > 0 &&
     `Changes of ${plan.added.join(", ")} are not kept yet. ` +
       `They are kept when the source has started and has added the tables to publication "${name}"`,
+    slot?.isLost &&
+    `Replication slot "${name}" has lost its WAL, so changes are lost. The source reports this gap`,
     ...plan.warnings,
     inspection.getsFailover && server.absentStandbys.length > 0 &&
     `The source gets no changes until a standby reads slot ${
