@@ -5,6 +5,7 @@ import type { Reader } from "../../../lib/connector/contract.ts";
 import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
 import { creditWindowRecords } from "../../../lib/records/limits.ts";
 import { optionsOf, Reading, stageOf } from "../../connectors/direct_stage.ts";
+import { assertGapsReported } from "./gaps.ts";
 import { assertRows, chunksOf, rowsTo } from "./rows.ts";
 import { assertSecretsHidden } from "./secrets.ts";
 import { needed, type Origin, type Plan } from "./subject.ts";
@@ -139,6 +140,11 @@ export const sourceSituations = {
     await trial.until(async () => await inFlight(trial) >= rows.length / 2);
     trial.receiver.limit = Infinity;
     await assertOnce(trial, rows);
+  },
+
+  /** The server loses unread rows twice: with `on_gap: continue`, and with `stop`. */
+  async gap(trial, open): Promise<void> {
+    await assertGapsReported(trial, await open({ rows: 10 }));
   },
 
   async "hidden secrets"(trial, open): Promise<void> {

@@ -57,6 +57,11 @@ export interface Origin extends Place {
   put(rows: readonly string[]): Promise<unknown>;
   /** Replaces `put` if that needs a running pipeline. */
   putWithoutRouter?(rows: readonly string[]): Promise<unknown>;
+  /**
+   * Adds rows that the server then loses unread. The pipeline is disabled, and has a stored cursor.
+   * Afterwards `put` must work again.
+   */
+  readonly lose?: (rows: readonly string[]) => Promise<unknown>;
   /** The rows in a payload. @default the payload is one row */
   readonly rowsIn?: (payload: Uint8Array) => readonly string[];
   /** True if the source listens on a port. */

@@ -16,7 +16,7 @@ import { cursorIn } from "../../../lib/connector/cursor/cursor_store.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
-import type { StageStatus } from "../../../proto/messages/router.ts";
+import type { StageGaps, StageStatus } from "../../../proto/messages/router.ts";
 import type { HostedRouter } from "../../fixtures/hosted_router.ts";
 import { until } from "../../fixtures/until.ts";
 import { Receiver } from "./receiver.ts";
@@ -123,6 +123,12 @@ export class Trial implements AsyncDisposable {
     return (await this.admin.getPipeline(this.id))?.status.stageStatuses ?? {};
   }
 
+  /** The gaps that are not accepted. A gap that no situation accepts is a failure. */
+  async gaps(): Promise<StageGaps | undefined> {
+    const pipeline = await this.admin.getPipeline(this.id);
+    return Object.values(pipeline?.status.gaps ?? {})[0];
+  }
+
   /** The cursor that the cluster has stored for the first partition. */
   async storedCursor(): Promise<string | undefined> {
     await using client = await CheckpointClient.connect(this.router.url);
@@ -158,6 +164,8 @@ export class Trial implements AsyncDisposable {
       await situation();
       const [letter] = await this.takeDeadLetters();
       assert(!letter, `Unexpected dead letter: ${letter?.errorMessage}`);
+      const gaps = await this.gaps();
+      assert(!gaps, `Unexpected gap: ${gaps?.summary}`);
     } catch (cause) {
       const stages = Deno.inspect(await this.stages().catch(String), {
         breakLength: Infinity,

@@ -42,6 +42,7 @@ function targetOf(
 accept({
   connector: "file",
   source: {
+    exempt: { "gap": "the subject cannot lose rows yet" },
     open(trial, _server, { partitions = 1 }) {
       const { folder, outage } = folderOf(trial);
       for (let at = 0; at < partitions; at++) {

@@ -6,6 +6,7 @@ accept({
   connector: "generate",
   source: {
     exempt: {
+      "gap": "the source has no server",
       "outage": "the source has no server",
       "busy partition": "the source has one partition",
       "hidden secrets": "the source has no server",

@@ -60,6 +60,7 @@ accept({
   connector: "http",
   source: {
     exempt: {
+      "gap": "a sender repeats what was not acknowledged",
       "resume at any cursor": "a port has no cursor",
       "outage": "the source is the server",
       "busy partition": "a port has no partitions",

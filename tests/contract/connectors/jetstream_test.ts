@@ -33,6 +33,7 @@ accept({
   missing: natsMissing,
   start: () => NatsServer.start(`${natsUsers}\nmax_payload: 200000`),
   source: {
+    exempt: { "gap": "the subject cannot lose rows yet" },
     open(trial, server, { partitions = 1 }) {
       const place = placeOf(server, trial.name, partitions);
       return {

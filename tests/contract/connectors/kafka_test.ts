@@ -30,6 +30,7 @@ accept({
   missing: kafkaMissing,
   start: () => KafkaServer.start(),
   source: {
+    exempt: { "gap": "the subject cannot lose rows yet" },
     async open({ name }, server, { partitions = 1 }) {
       await server.createTopic(name, partitions);
       return {

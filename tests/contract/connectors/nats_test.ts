@@ -30,7 +30,10 @@ accept({
   missing: natsMissing,
   start: () => NatsServer.start(natsUsers, "2m"),
   source: {
-    exempt: { "busy partition": "a stream is one partition" },
+    exempt: {
+      "gap": "the subject cannot lose rows yet",
+      "busy partition": "a stream is one partition",
+    },
     open: async ({ name }, server) => ({
       ...await placeOf(server, name, { stream: name }),
       put: (rows) =>

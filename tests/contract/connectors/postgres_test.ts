@@ -36,6 +36,11 @@ const subject: Subject<PostgresServer> = {
       for (const table of tables) {
         await sql.unsafe(`create table ${table} (${columns}, primary key (n))`);
       }
+      const insert = (rows: readonly string[]) =>
+        sql.unsafe(
+          `insert into ${name} select * from json_populate_recordset(null::${name}, $1::text::json)`,
+          [`[${rows}]`],
+        );
       return {
         ...placeOf(server, { tables, slot }),
         async put(rows) {
@@ -44,10 +49,14 @@ const subject: Subject<PostgresServer> = {
               where slot_name = ${slot} and confirmed_flush_lsn is not null`)
               .length > 0
           );
-          await sql.unsafe(
-            `insert into ${name} select * from json_populate_recordset(null::${name}, $1::text::json)`,
-            [`[${rows}]`],
+          await insert(rows);
+        },
+        async lose(rows) {
+          await trial.until(async () =>
+            (await sql`select pg_drop_replication_slot(slot_name) from pg_replication_slots
+              where slot_name = ${slot} and not active`).length > 0
           );
+          await insert(rows);
         },
         rowsIn: (payload) => [/"after":(.*)\}$/s.exec(textOf(payload))![1]!],
       };

@@ -23,7 +23,10 @@ accept({
   missing: redisMissing,
   start: () => RedisServer.start(`user ada on >${password} ~* +@all`),
   source: {
-    exempt: { "busy partition": "a stream is one partition" },
+    exempt: {
+      "gap": "the subject cannot lose rows yet",
+      "busy partition": "a stream is one partition",
+    },
     open: ({ name }, server) => ({
       ...placeOf(server, name),
       put: (rows) =>

@@ -26,7 +26,10 @@ accept({
   missing: minioMissing,
   start: () => MinioServer.start(),
   source: {
-    exempt: { "busy partition": "a bucket is one partition" },
+    exempt: {
+      "gap": "the subject cannot lose rows yet",
+      "busy partition": "a bucket is one partition",
+    },
     async open(trial, server) {
       let objects = 0;
       return {
