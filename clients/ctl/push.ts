@@ -38,7 +38,7 @@ export const pushCommand: Command = {
   run: push,
 };
 
-/** Stops reading at the first line that is unreadable or rejected. */
+/** Stops reading at the first line that is rejected, or that `readRecords` refuses. */
 async function push({ words, flags, session, say, fail }: Call): Promise<void> {
   const id = { partition: partitionOf(flags) };
   const connector = await connectorOf(session, words[0]!);
@@ -64,6 +64,7 @@ async function push({ words, flags, session, say, fail }: Call): Promise<void> {
   const stop = (error: unknown): void => failed.abort(asConveyorError(error));
   let settled = 0;
   let rejected = 0;
+  let unreadable: string | undefined;
   const send = async (chunk: readonly InputRecord[]): Promise<void> => {
     const outcomes = await source.push(
       chunk.map(({ record }) => ({ ...record, id })),
@@ -85,6 +86,7 @@ async function push({ words, flags, session, say, fail }: Call): Promise<void> {
     for (;;) {
       const { done, value } = await abortable(input.next(), failed.signal);
       if (done) break;
+      unreadable ??= value.find(({ error }) => error)?.error;
       inFlight.push(send(value).catch(stop));
       if (inFlight.length >= pushChunksInFlightMax) await inFlight.shift();
     }
@@ -93,6 +95,10 @@ async function push({ words, flags, session, say, fail }: Call): Promise<void> {
   }
   await Promise.all(inFlight);
   if (failed.signal.aborted) fail(failed.signal.reason);
+  else if (unreadable) {
+    const message = `${unreadable}. "letters list" shows all such lines`;
+    fail(new ConveyorError(Code.InvalidArgument, message));
+  }
   say(
     `${settled} ${settled === 1 ? "record" : "records"} settled${
       rejected > 0 ? `, ${rejected} rejected` : ""

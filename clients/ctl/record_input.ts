@@ -7,6 +7,7 @@ import {
   messageOf,
 } from "../../lib/base/errors.ts";
 import { standardInput } from "../../lib/base/platform.ts";
+import { unreadableType } from "../../lib/base/unreadable_type.ts";
 import type { Flag, Flags } from "../../lib/cli/flags.ts";
 import { BatchBuilder } from "../../lib/data/batch_builder.ts";
 import { BatchView } from "../../lib/data/batch_view.ts";
@@ -71,7 +72,11 @@ export interface InputRecord {
   readonly line: number;
   /** It has no id. */
   readonly record: Record;
+  /** Why the line is unreadable, if it is. */
+  readonly error?: string;
 }
+
+const none = new Uint8Array(0);
 
 interface InputRow {
   readonly end: { readonly line: number };
@@ -81,8 +86,8 @@ interface InputRow {
 
 /**
  * Checks the flags at once, and yields records as their bytes arrive. At a line that cannot be
- * read, it yields all records before that line, and then throws InvalidArgument. Flags override
- * the options of `source`.
+ * read, it yields all records before that line, and then throws InvalidArgument. For a source of
+ * files it yields an unreadable record instead, as that source does. Flags override its options.
  */
 export function readRecords(
   path: string,
@@ -116,6 +121,7 @@ export function readRecords(
       : rowsOf(chunks, isSet ? known : inputFormat(known), options),
     recordMaker(flags, path, source),
     path === "-" ? "standard input" : `"${path}"`,
+    source?.readsFiles ? path : undefined,
   );
 }
 
@@ -123,14 +129,28 @@ async function* recordsOf(
   batches: AsyncIterable<readonly InputRow[]>,
   make: (row: InputRow) => Record,
   name: string,
+  file: string | undefined,
 ): AsyncGenerator<readonly InputRecord[]> {
   const records: InputRecord[] = [];
   try {
     for await (const rows of batches) {
       for (const row of rows) {
-        if (row.fault !== undefined) throw new Error(withFlagNames(row.fault));
-        if (row.payload.length === 0) continue;
-        records.push({ line: row.end.line, record: make(row) });
+        const { end: { line }, payload } = row;
+        if (row.fault !== undefined) {
+          const fault = withFlagNames(row.fault);
+          if (file === undefined) throw new Error(fault);
+          const error = `Cannot read ${name}: ${fault}`;
+          const metadata = { file, line: `${line}`, error };
+          const record = {
+            recordType: unreadableType,
+            key: none,
+            payload,
+            metadata,
+          };
+          records.push({ line, record, error });
+        } else if (payload.length > 0) {
+          records.push({ line, record: make(row) });
+        }
         if (records.length === pushBatchRecords) yield records.splice(0);
       }
       if (records.length > 0) yield records.splice(0);
@@ -237,7 +257,6 @@ function recordMaker(
     throw invalidArgument("--key", "must be json.PATH or text", keyName);
   }
   const keyOf = keyName && fieldNamed(keyName);
-  const none = new Uint8Array(0);
   return ({ payload, end }) => {
     const record = { recordType, key: none, payload, metadata };
     if (source?.readsFiles) {

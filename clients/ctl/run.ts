@@ -73,7 +73,9 @@ async function run(call: Call): Promise<void> {
     note(`Stage "${id}" needs a service, so records pass it unchanged`);
   }
   const counts = { read: 0, arrived: 0, filtered: 0, failed: 0, undecided: 0 };
+  let hasUnreadable = false;
   for await (const chunk of input) {
+    hasUnreadable ||= chunk.some(({ error }) => error);
     counts.read += chunk.length;
     const records = chunk.map(({ line, record }) => ({
       ...record,
@@ -97,7 +99,8 @@ async function run(call: Call): Promise<void> {
   const { read, arrived, filtered, failed } = counts;
   const summary =
     `${read} read, ${arrived} at sinks, ${filtered} filtered, ${failed} failed`;
-  if (failed > 0) throw new ConveyorError(Code.Aborted, summary);
+  const code = hasUnreadable ? Code.InvalidArgument : Code.Aborted;
+  if (failed > 0) throw new ConveyorError(code, summary);
   note(summary);
 }
 

@@ -215,6 +215,8 @@ export const objectsListedMax = 10_000;
 /** Objects that the cursor of an `s3` source names. Above the maximum, the oldest count as read. */
 export const objectsRemembered = 2_000;
 export const objectsRememberedMax = 2_500;
+/** Bytes that a dead letter keeps of a record above `--buffer-total-bytes`. The rest is cut. */
+export const cutRecordBytes = 64 * 1024;
 /** Unreadable objects that an `s3` source skips and tries again. At the next one it waits. */
 export const objectsSkippedMax = 1_000;
 /** Age of the column types that a `clickhouse` sink uses. Then the next write asks for them again. */

@@ -28,9 +28,6 @@ export interface WriteOptions {
   readonly escape_formulas: boolean;
 }
 
-/** The type of a record that holds a line which could not be read. `metadata.error` says why. */
-export const unreadableType = "conveyor.unreadable";
-
 /** The rest of a file can never be read. */
 export class DamagedFile extends Error {}
 

@@ -1,11 +1,12 @@
 /** Writes records as JSON lines, CSV, TSV or text. A record that does not fit throws InvalidArgument. */
 import { Code, ConveyorError, quote } from "../base/errors.ts";
+import { unreadableType } from "../base/unreadable_type.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { payloadJson, scanPayload } from "../data/field.ts";
 import { JsonFlag, JsonParts } from "../data/json_scan.ts";
 import { CsvWriter } from "./csv_writer.ts";
-import { type Format, unreadableType, type WriteOptions } from "./format.ts";
+import type { Format, WriteOptions } from "./format.ts";
 
 export interface RowWriter {
   /** The start of each file: the byte order mark and the header. */

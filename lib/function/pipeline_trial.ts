@@ -22,6 +22,7 @@ import type {
   CompiledStage,
   SourceStage,
 } from "../records/pipeline/types.ts";
+import { unreadableReason } from "../records/pipeline/unreadable_routes.ts";
 import type { HostedFunction } from "./hosted_function.ts";
 
 const batchCodec = codecOf<RecordBatch>(
@@ -135,13 +136,15 @@ export class PipelineTrial implements AsyncDisposable {
   ): AsyncGenerator<TrialEvent> {
     const view = new RecordView().reset(batchCodec.encode({ records }))
       .addBatch();
-    const { targets, unrouted, failures, failure } = this.#router.route(
-      index,
-      view,
-    );
+    const routed = this.#router.route(index, view);
+    const { targets, unrouted, unreadable = [], failures, failure } = routed;
     const selected = (some: Selection): readonly Record[] =>
       some === "all" ? records : Array.from(some, (i) => records[i]!);
     if (failures > 0) yield { kind: "undecided", stage, reason: failure! };
+    for (const i of unreadable) {
+      const reason = unreadableReason(view, i);
+      yield { kind: "failed", stage, id: records[i]!.id!, reason };
+    }
     const reason = "no edge or rule of the stage matches the record";
     for (const { id } of selected(unrouted)) {
       yield this.#pipeline.unrouted === "filter"

@@ -75,6 +75,7 @@ export async function startRecords(
     },
     random: systemRandom,
     release: releaseBytes,
+    messageBytesMax: dial.messageBytesMax,
     spans: spans && started.add(spans),
   }, options.flow);
   started.add(new TroubleLog(flow, systemScheduler));

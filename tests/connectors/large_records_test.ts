@@ -20,28 +20,49 @@ edges: [in -> size, size -> out]
 `;
 }
 
+/** Reads a file with one large line, and returns the message of its dead letter. */
+async function readLargeLine(router: HostedRouter): Promise<string> {
+  await Deno.writeTextFile(`${router.folder}/in.txt`, `a\n${large}\nbb\n`);
+  await router.apply(
+    pipeline("connector: { file: { path: in.txt, format: text } }"),
+  );
+  await until(async () =>
+    router.logged.includes("2") &&
+    (await router.stage("large", "in"))?.recordsDeadLettered === 1n
+  );
+  assertEquals(router.logged, ["1", "2"]);
+  return (await router.ctl("letters", "list")).stdout;
+}
+
+Deno.test("a record above --max-message-bytes is a dead letter, which a higher limit lets through", async () => {
+  const args = ["--max-message-bytes", "2097152"];
+  await using router = await HostedRouter.start({ args });
+  assertMatch(
+    await readLargeLine(router),
+    /in.txt:2.*too large.* 3000\d+ bytes.*Raise --max-message-bytes/,
+  );
+  const replay = () => router.ctl("letters", "replay", "--all");
+  assertMatch((await replay()).stdout, /0 settled, 1 kept/);
+
+  args[1] = "16777216";
+  await router.restart("SIGTERM");
+  assertMatch((await replay()).stdout, /1 settled, 0 kept/);
+  await until(() => router.logged.length > 0);
+  assertEquals(router.logged, ["3000000"]);
+});
+
+Deno.test("a record above --buffer-total-bytes is a dead letter that says that it is cut", async () => {
+  const args = ["--buffer-total-bytes", "2097152"];
+  await using router = await HostedRouter.start({ args });
+  assertMatch(
+    await readLargeLine(router),
+    /in.txt:2.*too large.*first bytes.*raise --buffer-total-bytes/,
+  );
+  const { stdout } = await router.ctl("letters", "replay", "--all");
+  assertMatch(stdout, /0 settled, 1 kept/);
+});
+
 for (const flag of ["--max-message-bytes", "--buffer-total-bytes"]) {
-  Deno.test(`a source waits at a record above ${flag}, and delivers it after the limit is raised`, async () => {
-    const args = [flag, "2097152"];
-    await using router = await HostedRouter.start({ args });
-    await Deno.writeTextFile(`${router.folder}/in.txt`, `a\n${large}\nbb\n`);
-    await router.apply(
-      pipeline("connector: { file: { path: in.txt, format: text } }"),
-    );
-    const trouble = new RegExp(
-      `in.txt:2.*too large.* 3000\\d+ bytes.*raise ${flag}`,
-    );
-    await until(async () =>
-      trouble.test((await router.ctl("status", "large")).stdout)
-    );
-    assertEquals(router.logged, ["1"]);
-
-    args[1] = "16777216";
-    await router.restart("SIGTERM");
-    await until(() => router.logged.includes("2"));
-    assertEquals(router.logged, ["3000000", "2"]);
-  });
-
   Deno.test(`a webhook reports a record above ${flag} to its sender, and continues`, async () => {
     await using router = await HostedRouter.start({ args: [flag, "2097152"] });
     const address = `127.0.0.1:${freePort()}`;

@@ -2,10 +2,10 @@
  * The reads of one source in its Worker. They send one batch at a time, in the order in which the
  * partitions had records. So a busy partition can use all the room of the source, and no partition starves.
  */
-import { Code, ConveyorError } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
 import type { BatchBuilder } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
+import { largeRecordMessage } from "../../records/large_record.ts";
 import type {
   ReadRequest,
   SentBatch,
@@ -14,7 +14,7 @@ import type {
 import type { Listener, Reader, ReadEvent, ReadStart } from "../contract.ts";
 import { CursorRead } from "../cursor/cursor_read.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
-import { largeRecordMessage } from "../cursor/large_record.ts";
+import { cutRecord } from "./cut_record.ts";
 import { Deliveries, notTaken } from "./deliveries.ts";
 import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
 import type { OfRead, Sharing } from "./worker_calls.ts";
@@ -78,12 +78,6 @@ export class SourceReads {
     const read = await CursorRead.start({ ...request, source, store, report });
     if (signal.aborted) return;
     this.#reads.set(request.read, read);
-    const tooLarge = (_i: number, reason: string): never => {
-      throw new ConveyorError(
-        Code.OutOfRange,
-        `${reason}. The source waits at this record: raise ${request.recordLimit.flag}`,
-      );
-    };
     const gated = { read: (at: ReadStart) => gatedEvents(source, at, gaps) };
     let isFirst = true;
     let admitted: Promise<unknown> | undefined;
@@ -91,7 +85,7 @@ export class SourceReads {
       for await (const event of read.items(gated, cursorsIn, signal)) {
         if (event.kind === "records" && event.batch.count > 0) {
           const first = read.ledger.add(event.batch.count, event.cursorAfter);
-          await this.#send(request, event.batch, first, tooLarge)
+          await this.#send(request, event.batch, first)
             .finally(() => admitted = this.#admitted);
         } else if (isFirst) this.#showWorking(request);
         if (event.kind === "progress") read.skip(event.cursor);
@@ -128,27 +122,33 @@ export class SourceReads {
     }
   }
 
-  /** Resolves when the last part is on its way, so the driver reads on while the router admits it. */
+  /**
+   * Resolves when the last part is on its way, so the driver reads on while the router admits it.
+   * Without `refuse`, a record that is too large becomes a dead letter.
+   */
   async #send(
     request: Request,
     batch: BatchBuilder,
     first: bigint,
-    tooLarge: (i: number, reason: string) => void,
+    refuse?: (i: number, reason: string) => void,
   ): Promise<void> {
-    const { read, sourceId, partition, recordLimit } = request;
+    const { read, sourceId, partition, recordBytesMax } = request;
     for (let from = 0, to; from < batch.count; from = to) {
       to = partEnd(batch, from, request);
       const count = to - from;
       const id = { sourceId, partition, sequenceNumber: first + BigInt(from) };
-      const bytes = batch.serialize(id, from, to);
+      let bytes = batch.serialize(id, from, to);
       if (to === batch.count) batch.release();
-      if (count === 1 && bytes.length > recordLimit.bytes) {
+      if (refuse && count === 1 && bytes.length > recordBytesMax) {
         const record = new BatchView(bytes).record(0);
-        tooLarge(
+        refuse(
           from,
-          largeRecordMessage(record, bytes.length, recordLimit.bytes),
+          largeRecordMessage(record, bytes.length, recordBytesMax),
         );
         continue;
+      }
+      if (count === 1 && bytes.length > request.heldBytesMax) {
+        bytes = cutRecord(bytes, id, request.heldBytesMax);
       }
       const turn = this.#admitted;
       this.#admitted = turn.then(() => this.#admit({ read, bytes, count }));

@@ -25,7 +25,7 @@ import {
   pullBatchRecords,
   recordsInFlightMax,
 } from "../../records/limits.ts";
-import { largeRecordMessage } from "../cursor/large_record.ts";
+import { largeRecordMessage } from "../../records/large_record.ts";
 import { batchedRecords, type Yielded } from "./batched_records.ts";
 import type { ResolvedConnectorOptions } from "./serve.ts";
 import type { PullStart, SourceHandlers } from "./serve_source.ts";

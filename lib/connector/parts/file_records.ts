@@ -1,11 +1,11 @@
 /** Makes batches of the rows of one file or object, and logs the rows that are unreadable. */
+import { unreadableType } from "../../base/unreadable_type.ts";
 import {
   BatchBuilder,
   NumberedFields,
   sharedFields,
 } from "../../data/batch_builder.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
-import { unreadableType } from "../../formats/format.ts";
 import { outputBytes, outputRows } from "../../formats/limits.ts";
 import type { Position, RowEnd, RowOutput } from "../../formats/row.ts";
 import type { ReadRecords, StageContext } from "../contract.ts";
@@ -79,7 +79,7 @@ export class FileRecords implements RowOutput {
     key.range(this.#keyStart.view, 0, this.#keyStart.length).decimal(start);
     if (this.#checksumOf) key.byte(0x3a).decimal(checksum);
     if (fault === undefined) this.#fields.write(fields, line);
-    else fields.raw(this.#unreadable(fault));
+    else fields.raw(this.#unreadable(fault, line));
     const marks = this.#marks, at = batch.count * markNumbers;
     marks[at] = byte;
     marks[at + 1] = line;
@@ -111,19 +111,19 @@ export class FileRecords implements RowOutput {
   }
 
   /** Returns the fields of the record. */
-  #unreadable(fault: string): Uint8Array {
+  #unreadable(fault: string, line?: number): Uint8Array {
     const file = this.#file;
     const error = `Cannot read ${JSON.stringify(file)}: ${fault}`;
     // A wrong option makes every line unreadable, so only the 1st, 10th, 100th, … is logged.
     if (Number.isInteger(Math.log10(++this.#faults))) {
-      this.#stage.log.warn(`Unreadable input passed on as ${unreadableType}`, {
+      this.#stage.log.warn("Input is unreadable", {
         error,
         count: this.#faults,
       });
     }
     return sharedFields({
       recordType: unreadableType,
-      metadata: { file, error },
+      metadata: { file, ...line !== undefined && { line: `${line}` }, error },
     });
   }
 }

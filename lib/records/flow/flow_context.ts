@@ -51,6 +51,8 @@ export interface FlowPorts {
    * Frees the bytes of a message when no record in it is needed any longer. The flow owns all bytes that it is given.
    */
   readonly release: (bytes: Uint8Array) => void;
+  /** A larger record of a connector becomes a dead letter. @default no limit */
+  readonly messageBytesMax?: number;
   /** Undefined if there are no other routers and sidecars. */
   readonly producers?: ProducersPort;
   /** Undefined if tracing is off. */

@@ -26,6 +26,7 @@ import type {
   CompiledStage,
   DeadLetterSettings,
 } from "./types.ts";
+import { askingStages } from "./unreadable_routes.ts";
 
 /** A compiled pipeline, or the errors in it. */
 export type PipelineResult =
@@ -82,6 +83,8 @@ export function compilePipeline(
   const stages = settings.map((stage, i) => ({
     ...stage!,
     ...stage!.kind === "sink" && joins.has(i) && { joinsPaths: true },
+    ...stage!.kind === "source" && stage!.selector.hosted &&
+      { unreadableTo: askingStages(config, stage!.id) },
     routes: routes[i]!,
   })) as readonly CompiledStage[];
   return {

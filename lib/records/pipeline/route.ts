@@ -7,7 +7,13 @@ import { failureText } from "./expression.ts";
 import { always } from "./condition.ts";
 import { IndexList, noRecords, type Selection } from "./index_list.ts";
 import { RecordReader } from "./record_reader.ts";
-import type { CompiledEdge, CompiledPipeline, CompiledRule } from "./types.ts";
+import type {
+  CompiledEdge,
+  CompiledPipeline,
+  CompiledRule,
+  StageRoutes,
+} from "./types.ts";
+import { withoutUnreadable } from "./unreadable_routes.ts";
 
 /** The next stages for the records of a batch. */
 export interface Routed {
@@ -15,6 +21,8 @@ export interface Routed {
   readonly targets: readonly RouteTarget[];
   /** Records that match no edge and no rule. */
   readonly unrouted: Selection;
+  /** Unreadable records that no stage asks for. They are not in `unrouted`. */
+  readonly unreadable?: Uint32Array;
   /** Number of expressions that failed on a record. They counted as false. */
   readonly failures: number;
   /** The reason of one of these failures. */
@@ -42,7 +50,14 @@ export class Router {
 
   /** Routes `records` of `view` from the stage with index `stage`. */
   route(stage: number, view: RecordView, records: Selection = "all"): Routed {
-    const { routes } = this.#pipeline.stages[stage]!;
+    const settings = this.#pipeline.stages[stage]!;
+    const routed = this.#follow(settings.routes, view, records);
+    return settings.kind === "source" && settings.unreadableTo
+      ? withoutUnreadable(routed, settings.unreadableTo, view, records)
+      : routed;
+  }
+
+  #follow(routes: StageRoutes, view: RecordView, records: Selection): Routed {
     const count = records === "all" ? view.count : records.length;
     if (count === 0) return { targets: [], unrouted: noRecords, failures: 0 };
     if (routes.kind === "fixed") {

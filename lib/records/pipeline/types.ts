@@ -45,6 +45,8 @@ export interface StageSettings {
 /** A stage where records enter the pipeline. */
 export interface SourceStage extends StageSettings {
   readonly kind: "source";
+  /** For a connector, the indexes of the next stages that may get its unreadable records. */
+  readonly unreadableTo?: readonly number[];
 }
 
 /** A stage that changes, splits or filters records. */

@@ -176,9 +176,8 @@ export class LocalAttempt implements Attempt, SourceListener {
         ),
       ),
       batchBytes: Math.min(pullBatchBytes, bounds.bytesMax / 4),
-      recordLimit: messageBytesMax <= bounds.bytesMax
-        ? { bytes: messageBytesMax, flag: "--max-message-bytes" }
-        : { bytes: bounds.bytesMax, flag: "--buffer-total-bytes" },
+      heldBytesMax: bounds.bytesMax,
+      recordBytesMax: Math.min(messageBytesMax, bounds.bytesMax),
     };
   }
 }

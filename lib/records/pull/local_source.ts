@@ -16,7 +16,7 @@ export interface LocalSource {
   readonly trouble: ConveyorError | undefined;
   /** The bytes in flight that keep the pipeline busy. An update of the pipeline can change them. */
   readonly usefulBytes: number;
-  /** The largest record that the source may send. */
+  /** The largest record that a source with a port accepts. */
   readonly messageBytesMax: number;
   /**
    * Reads a partition until `signal` aborts. Over all partitions, the source sends its next records only
@@ -41,8 +41,10 @@ export interface ReadRequest {
   /** The limits of a batch. A larger record comes alone. */
   readonly batchRecords: number;
   readonly batchBytes: number;
-  /** The limit of a record, and the flag that raises it. */
-  readonly recordLimit: { readonly bytes: number; readonly flag: string };
+  /** A source with a port refuses a larger record. */
+  readonly recordBytesMax: number;
+  /** The largest record that the flow can hold, if only to make it a dead letter. */
+  readonly heldBytesMax: number;
 }
 
 export interface SentBatch {
@@ -60,7 +62,7 @@ export interface SettledRanges {
 }
 
 export interface LocalRead {
-  /** Resolves after the last batch. Rejects with OutOfRange at a record that is too large. */
+  /** Resolves after the last batch. Rejects with OutOfRange if a buffer has a record that is too large. */
   readonly ended: Promise<void>;
   settle(ranges: SettledRanges): void;
   /** Ends the acks, and waits until the cursor is stored or `signal` aborts. Never rejects. */

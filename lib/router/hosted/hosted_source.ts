@@ -5,7 +5,6 @@ import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { callTimeoutMs } from "../../net/limits.ts";
-import { readerSuffix } from "../../records/pipeline/buffer_stages.ts";
 import type { LocalSource } from "../../records/pull/local_source.ts";
 import {
   failedPullLogMs,
@@ -40,10 +39,7 @@ export class HostedSource implements LocalSource {
     const connector = this.#connector = new HostedConnector(stage, host);
     this.sourceId = hostedName(stage.pipelineId, stage.stageId);
     this.url = `connector:${stage.name}`;
-    // A buffer must deliver each acked record, though its new id makes it larger.
-    this.messageBytesMax = stage.stageId.endsWith(readerSuffix)
-      ? Infinity
-      : host.messageBytesMax;
+    this.messageBytesMax = host.messageBytesMax;
     this.read = connector.read;
     void this.#followPartitions(host);
   }

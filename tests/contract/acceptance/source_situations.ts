@@ -1,10 +1,15 @@
 /** The situations that every source must pass. A new entry runs for all sources. */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { connectorNamed } from "../../../lib/connector/builtin/connectors.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
 import { creditWindowRecords } from "../../../lib/records/limits.ts";
-import { optionsOf, Reading, stageOf } from "../../connectors/direct_stage.ts";
+import {
+  optionsOf,
+  Reading,
+  stageOf,
+  textOf,
+} from "../../connectors/direct_stage.ts";
 import { assertGapsReported } from "./gaps.ts";
 import { assertRows, chunksOf, rowsTo } from "./rows.ts";
 import { assertSecretsHidden } from "./secrets.ts";
@@ -145,6 +150,27 @@ export const sourceSituations = {
   /** The server loses unread rows twice: with `on_gap: continue`, and with `stop`. */
   async gap(trial, open): Promise<void> {
     await assertGapsReported(trial, await open({ rows: 10 }));
+  },
+
+  /** A cut row is a dead letter at the source, with its place and its bytes. The others arrive. */
+  async "unreadable input"(trial, open): Promise<void> {
+    const rows = rowsTo(5);
+    const cut = rows[2]!.slice(0, 12);
+    const origin = await open({ rows: rows.length });
+    await trial.apply(origin.options);
+    await origin.put(rows.with(2, cut));
+    await assertOnce(trial, rows.toSpliced(2, 1));
+    await trial.until(async () =>
+      (await trial.stages())["in"]!.recordsDeadLettered > 0n
+    );
+    const letters = await trial.takeDeadLetters();
+    assertEquals(
+      letters.map((
+        { stageId, record },
+      ) => [stageId, record!.metadata["line"], textOf(record!.payload)]),
+      [["in", "3", cut]],
+    );
+    assertMatch(letters[0]!.errorMessage, /\.jsonl": line 3 is not JSON/);
   },
 
   async "hidden secrets"(trial, open): Promise<void> {

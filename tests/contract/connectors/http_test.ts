@@ -61,6 +61,7 @@ accept({
   source: {
     exempt: {
       "gap": "a sender repeats what was not acknowledged",
+      "unreadable input": "the sender gets 400",
       "resume at any cursor": "a port has no cursor",
       "outage": "the source is the server",
       "busy partition": "a port has no partitions",

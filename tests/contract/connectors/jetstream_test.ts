@@ -33,7 +33,10 @@ accept({
   missing: natsMissing,
   start: () => NatsServer.start(`${natsUsers}\nmax_payload: 200000`),
   source: {
-    exempt: { "gap": "the subject cannot lose rows yet" },
+    exempt: {
+      "gap": "the subject cannot lose rows yet",
+      "unreadable input": "the source does not read the payloads",
+    },
     open(trial, server, { partitions = 1 }) {
       const place = placeOf(server, trial.name, partitions);
       return {

@@ -30,7 +30,10 @@ accept({
   missing: kafkaMissing,
   start: () => KafkaServer.start(),
   source: {
-    exempt: { "gap": "the subject cannot lose rows yet" },
+    exempt: {
+      "gap": "the subject cannot lose rows yet",
+      "unreadable input": "the source does not read the payloads",
+    },
     async open({ name }, server, { partitions = 1 }) {
       await server.createTopic(name, partitions);
       return {

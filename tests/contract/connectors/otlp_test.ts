@@ -48,6 +48,7 @@ accept({
   source: {
     exempt: {
       "gap": "a sender repeats what was not acknowledged",
+      "unreadable input": "the source does not read the payloads",
       "resume at any cursor": "a port has no cursor",
       "outage": "the source is the server",
       "busy partition": "a port has no partitions",

@@ -29,6 +29,7 @@ function placeOf(server: PostgresServer, options: object): Place {
 const subject: Subject<PostgresServer> = {
   connector: "postgres",
   source: {
+    exempt: { "unreadable input": "the server sends typed values" },
     async open(trial, server, { partitions: length = 1 }) {
       const { sql } = server;
       const { name, id: slot } = trial;

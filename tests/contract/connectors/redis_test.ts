@@ -25,6 +25,7 @@ accept({
   source: {
     exempt: {
       "gap": "the subject cannot lose rows yet",
+      "unreadable input": "the source does not read the payloads",
       "busy partition": "a stream is one partition",
     },
     open: ({ name }, server) => ({

@@ -3,9 +3,10 @@
  * branch for each place in the pipeline where it, or an output made of it, is in flight.
  */
 import { noRoute } from "../failure.ts";
+import { tooLargeFailure, unreadableFailure } from "./source_failures.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { RegisteredSource } from "../ports.ts";
-import { Router } from "../../pipeline/route.ts";
+import { type Routed, Router } from "../../pipeline/route.ts";
 import type {
   CompiledPipeline,
   ServiceSelection,
@@ -121,8 +122,12 @@ export class PipelineRun implements PipelineScope {
   begin(stage: number, buffer: RecordBuffer, records: Records): void {
     const count = buffer.countOf(records);
     this.#branches += count;
-    this.stages[stage]!.counters.processed += count;
-    this.forward(stage, buffer, records);
+    const { counters, deadLetters, settings } = this.stages[stage]!;
+    counters.processed += count;
+    const { messageBytesMax } = this.context.ports;
+    const failure = tooLargeFailure(settings, buffer.view, messageBytesMax);
+    if (failure) deadLetters.add(buffer, 0, failure);
+    else this.forward(stage, buffer, records);
   }
 
   /** Stops waiting for older versions, and sends on the records that waited. */
@@ -146,17 +151,17 @@ export class PipelineRun implements PipelineScope {
 
   forward(stage: number, buffer: RecordBuffer, records: Records): void {
     this.#tap(stage, buffer, records);
-    const { targets, unrouted, failures, failure } = this.#router.route(
-      stage,
-      buffer.view,
-      records,
-    );
+    const routed = this.#router.route(stage, buffer.view, records);
+    const { targets, unrouted, unreadable, failures, failure } = routed;
     if (failures > 0) this.stages[stage]!.conditionsFailed(failures, failure!);
     const loose = buffer.countOf(unrouted);
     if (targets.length !== 1 || loose > 0) {
-      if (targets.length > 0) this.#branch(buffer, records, targets, unrouted);
+      if (targets.length > 0) this.#branch(buffer, records, routed);
     }
-    const { counters } = this.stages[stage]!;
+    const { counters, deadLetters } = this.stages[stage]!;
+    unreadable?.forEach((i) =>
+      deadLetters.add(buffer, i, unreadableFailure(buffer.view, i))
+    );
     for (const target of targets) {
       const next = this.stages[target.stage]!;
       counters.countSent(next.settings.id, buffer.countOf(target.records));
@@ -286,8 +291,7 @@ export class PipelineRun implements PipelineScope {
   #branch(
     buffer: RecordBuffer,
     records: Records,
-    targets: readonly { readonly records: Records }[],
-    unrouted: Records,
+    { targets, unrouted, unreadable }: Routed,
   ): void {
     const { slots } = buffer;
     if (targets.every((target) => target.records === records)) {
@@ -299,6 +303,7 @@ export class PipelineRun implements PipelineScope {
       forEach(buffer, target.records, (i) => this.addBranches(slots[i]!, 1));
     }
     forEach(buffer, unrouted, (i) => this.addBranches(slots[i]!, 1));
+    unreadable?.forEach((i) => this.addBranches(slots[i]!, 1));
     forEach(buffer, records, (i) => this.addBranches(slots[i]!, -1));
   }
 

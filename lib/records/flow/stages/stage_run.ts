@@ -95,7 +95,7 @@ export class StageRun implements LaneStage, FlushedStage {
   /** Number of records that the stage has in queues, calls, dead letters and flushes. */
   get buffered(): number {
     if (this.settings.kind === "source") {
-      return this.run.heldAt(this.settings.index);
+      return this.run.heldAt(this.settings.index) + this.deadLetters.count;
     }
     // Records at another sidecar are counted there, unless the stage has trouble.
     if (this.settings.kind === "relay" && !this.trouble) return this.#waiting;

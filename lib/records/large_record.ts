@@ -1,6 +1,6 @@
 /** Describes a record that is too large, so that an operator can find it. Its number changes with each read. */
-import type { MessageInit } from "../../../proto/codec.ts";
-import type { Record } from "../../../proto/messages/common.ts";
+import type { MessageInit } from "../../proto/codec.ts";
+import type { Record } from "../../proto/messages/common.ts";
 
 export function largeRecordMessage(
   { id, metadata: { file, line } = {} }: MessageInit<Record>,
