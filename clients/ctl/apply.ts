@@ -4,6 +4,11 @@ import {
   Code,
   invalidArgument,
 } from "../../lib/base/errors.ts";
+import {
+  keyWarnings,
+  withKeysOf,
+} from "../../lib/connector/host/key_collisions.ts";
+import { hostedCount } from "../../lib/metadata/state/pipeline_outline.ts";
 import type { PipelineConfig } from "../../proto/messages/router.ts";
 import type { AdminClient, ChangePipelineOptions } from "../admin_client.ts";
 import type { Call } from "./command.ts";
@@ -73,7 +78,14 @@ async function applied(
   options: ChangePipelineOptions,
 ): Promise<"created" | "updated" | "unchanged"> {
   const present = await admin.getPipeline(config.id);
-  if (present && sameText(present.config, config)) return "unchanged";
+  const stored = present?.config;
+  if (stored && sameText(stored, withKeysOf(stored, config))) {
+    const all = hostedCount(stored) > 0 ? await admin.listPipelines(true) : [];
+    for (const warning of keyWarnings(stored, all)) {
+      options.onWarning?.(warning);
+    }
+    return "unchanged";
+  }
   return await admin.putPipeline(config, options) === 1n
     ? "created"
     : "updated";

@@ -36,6 +36,11 @@ export interface Spec<Options = unknown> {
   /** The batches of a sink whose stage sets none. Secrets in `options` are not resolved. */
   batch?(options: Options): MessageInit<BatchPolicy>;
   /**
+   * Names the place in which a sink's records must have different idempotency keys: `index "orders"`.
+   * Undefined if it does not use them. Secrets in `options` are not resolved.
+   */
+  keyScope?(options: Options, stage: StageName): string | undefined;
+  /**
    * Says what harm an old record can do at this sink, for `ctl letters replay`. The text follows the
    * name of the stage. Secrets in `options` are not resolved.
    */

@@ -10,7 +10,7 @@ import { offsetLookupTimeoutMs, pipelinesSliceMs } from "./limits.ts";
 import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
 import { runnableConfig } from "../connector/host/hosted_config.ts";
 import { hostedCountIn } from "../metadata/state/pipeline_outline.ts";
-import { warnOfDisabled } from "./hosted/hosted_lifecycle.ts";
+import { warnOfCollisions, warnOfDisabled } from "./hosted/hosted_lifecycle.ts";
 import { configOf } from "./handlers/admin_handler.ts";
 import type { Pipeline } from "../../proto/messages/state.ts";
 import { sameBytes } from "../base/same_bytes.ts";
@@ -232,6 +232,9 @@ export class PipelineSupervisor {
     if (compiled === undefined) return this.#stop(pipelineId);
     this.#running.set(pipelineId, pipeline);
     this.#pipelines.setPipeline(compiled);
+    if (hostedCountIn(pipeline.config) > 0) {
+      warnOfCollisions(configOf(pipeline), this.#replicated.state.pipelines);
+    }
   }
 
   /** The old version finishes its records. */

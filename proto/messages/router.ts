@@ -147,6 +147,12 @@ export interface Stage {
    */
   queueRecords: number;
   /**
+   * Whether a sink extends each idempotency key by the stages that the record
+   * has passed. Absent: as in the previous version of the stage; the router
+   * sets it for a new stage whose keys would collide.
+   */
+  ownKeys?: boolean | undefined;
+  /**
    * A connector that the router hosts. It is a sink if an edge leads to it,
    * else a source.
    */

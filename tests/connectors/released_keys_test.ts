@@ -2,8 +2,9 @@
  * Goal: a record gets the same key, name and partition from this version and from the second release.
  * Method: the release comes from the Git history, and both versions get the same records.
  */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { AwsClient } from "aws4fetch";
+import { SourceClient } from "../../clients/source_client.ts";
 import { freePort } from "../fixtures/free_ports.ts";
 import { releaseMissing, secondRelease } from "../fixtures/released_source.ts";
 import {
@@ -162,6 +163,57 @@ testOrSkip(
       return requests.splice(0);
     });
   },
+);
+
+testOrSkip(
+  missing,
+  "a pipeline of the second release keeps its colliding keys, with a warning, until it sets own_keys",
+  () =>
+    withVersions(async ({ released, present }) => {
+      const keys: string[] = [];
+      await using http = Deno.serve(
+        { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+        async (request) => {
+          await request.bytes();
+          keys.push(request.headers.get("idempotency-key")!);
+          return new Response();
+        },
+      );
+      const connector = { http: { url: `http://127.0.0.1:${http.addr.port}` } };
+      const pipeline = (more: object = {}) => ({
+        id: "twice",
+        enabled: true,
+        stages: [shop, { id: "a", connector }, { id: "b", connector, ...more }],
+        edges: ["shop -> a", "shop -> b"],
+      });
+      let sequenceNumber = 0n;
+      const keysOf = async ({ url }: WatchedRouter): Promise<string[]> => {
+        await using source = await SourceClient.connect(url, "shop");
+        const id = {
+          sequenceNumber: ++sequenceNumber,
+          idempotencyKey: Uint8Array.of(1),
+        };
+        await source.pushAll([{ id }]);
+        return [...new Set(keys.splice(0))].sort();
+      };
+      let first: string[];
+      {
+        await using router = await WatchedRouter.start(released);
+        await router.apply(pipeline());
+        first = await keysOf(router);
+      }
+      await using router = await WatchedRouter.start(present);
+      for (const more of [{}, { parallelism: 2 }]) {
+        assertMatch(await router.apply(pipeline(more)), /keys can collide/);
+        assertEquals(await keysOf(router), first);
+      }
+      for (const more of [{ own_keys: true }, {}]) {
+        assert(!(await router.apply(pipeline(more))).includes("collide"));
+        const mended = await keysOf(router);
+        assert(mended.length === 2 && mended.includes(first[0]!));
+      }
+      assertMatch(await router.apply(pipeline()), /unchanged/);
+    }),
 );
 
 testOrSkip(

@@ -20,3 +20,9 @@ export const recordFields: Option<ReadonlyMap<string, RecordField>> = checked(
     faults.addDescription(path, "must have at least one name, found none");
   },
 );
+
+export function hasIdempotencyKey(
+  fields: ReadonlyMap<string, RecordField> | undefined,
+): boolean {
+  return [...fields?.values() ?? []].includes(fieldNamed("idempotency_key")!);
+}

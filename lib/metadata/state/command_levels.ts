@@ -24,7 +24,7 @@
 import { codecOf, type MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
 import { schema } from "../../../proto/schema.ts";
-import { hostedCountIn } from "./pipeline_outline.ts";
+import { hasOwnKeys, hostedCountIn } from "./pipeline_outline.ts";
 import { sourceIdLabel } from "./pull_shares.ts";
 
 /** The kind of a command: the name of its field in `Command`. */
@@ -40,7 +40,7 @@ export type CommandPart =
   }[CommandKind];
 
 /** The highest level that this version supports. */
-export const commandLevel = 2;
+export const commandLevel = 3;
 
 /** The level that introduced each kind or field. Kinds and fields without a row have level 0. */
 const introduced: Levels = {
@@ -57,6 +57,8 @@ const labels: { readonly [label: string]: number } = { [sourceIdLabel]: 1 };
 
 /** The level from which routers run connectors, functions and buffers. */
 const hostedLevel = 2;
+/** The level from which routers act on `own_keys`. An earlier version would send other keys. */
+const ownKeysLevel = 3;
 
 type Levels = { readonly [part in CommandPart]?: number };
 
@@ -89,21 +91,28 @@ export function levelsOf(
   return { full, least };
 }
 
-/** The level to restore a backup at. With hosted stages, every member must support them. */
+/** The level to restore a backup at. Every member must support what its pipelines use. */
 export function restoreLevel(
   pipelines: readonly { readonly config: Uint8Array }[],
 ): number {
-  return pipelines.some(({ config }) => hostedCountIn(config) > 0)
-    ? hostedLevel
-    : levelOf("beginRestore.level");
+  return pipelines.reduce(
+    (level, { config }) => Math.max(level, levelOfConfig(config)),
+    levelOf("beginRestore.level"),
+  );
 }
 
 function levelOfPipeline(
   { createPipeline, updatePipeline, beginRestore }: MessageInit<Command>,
 ): number {
-  if (beginRestore?.level === hostedLevel) return hostedLevel;
+  const restored = beginRestore?.level ?? 0;
+  if (restored >= hostedLevel) return restored;
   const config = (createPipeline ?? updatePipeline)?.config;
-  return config && hostedCountIn(config) > 0 ? hostedLevel : 0;
+  return config ? levelOfConfig(config) : 0;
+}
+
+function levelOfConfig(config: Uint8Array): number {
+  if (hasOwnKeys(config)) return ownKeysLevel;
+  return hostedCountIn(config) > 0 ? hostedLevel : 0;
 }
 
 function levelOfLabels({ registerService }: MessageInit<Command>): number {

@@ -62,6 +62,19 @@ export function hostedCountIn(config: Uint8Array): number {
 
 const hostedCounts = new WeakMap<Uint8Array, number>();
 
+/** True if a stage of a stored configuration has `own_keys`. */
+export function hasOwnKeys(config: Uint8Array): boolean {
+  return decode(config)?.stages.some(({ ownKeys }) => ownKeys) ?? false;
+}
+
+/** The configurations that have a connector, a function or a buffer. */
+export function hostedConfigs(
+  pipelines: readonly Pick<Pipeline, "config">[],
+): readonly PipelineConfig[] {
+  return pipelines.filter(({ config }) => hostedCountIn(config) > 0)
+    .map(({ config }) => codec.decode(config));
+}
+
 export function isHosted(stage: Stage): boolean {
   return stage.connector !== undefined || stage.function !== undefined;
 }

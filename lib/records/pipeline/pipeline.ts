@@ -82,7 +82,8 @@ export function compilePipeline(
   );
   const stages = settings.map((stage, i) => ({
     ...stage!,
-    ...stage!.kind === "sink" && joins.has(i) && { joinsPaths: true },
+    ...stage!.kind === "sink" && (joins.has(i) || config.stages[i]!.ownKeys) &&
+      { extendsKeys: true },
     ...stage!.kind === "source" && stage!.selector.hosted &&
       { unreadableTo: askingStages(config, stage!.id) },
     routes: routes[i]!,

@@ -110,6 +110,12 @@ function checkFit(
       `must not be set on a ${kind} stage`,
     );
   }
+  if (stage.ownKeys !== undefined && kind !== "sink") {
+    faults.addDescription(
+      `${path}.own_keys`,
+      `must not be set on a ${kind} stage`,
+    );
+  }
   if (Object.keys(stage.config).length > 0 && kind !== "transform") {
     faults.add(
       `${path}.config`,

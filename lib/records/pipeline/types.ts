@@ -68,10 +68,10 @@ export interface SinkStage extends StageSettings {
   /** "push" if the router writes to a service, and "pull" if consumers request the records. */
   readonly delivery: "push" | "pull";
   /**
-   * True if several paths lead here from one hosted source. The router gives its records an
-   * idempotency key, so the copies on these paths have the same one.
+   * True if other outputs can have the same idempotency key at the target, so each key gets the
+   * lineage. That holds with `own_keys`, and if several paths lead here from one hosted source.
    */
-  readonly joinsPaths?: boolean;
+  readonly extendsKeys?: boolean;
 }
 
 /** A stage that forwards records to another process, which runs this stage and all later ones. */

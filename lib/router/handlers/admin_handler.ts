@@ -87,14 +87,18 @@ export class AdminHandler implements AdminHandlers {
     const pipelineId = checked.id || nameFrom(requestId);
     const named = { ...checked, id: pipelineId };
     const { pipelines } = this.#replicated.state;
-    const warnings = await checkHosted(named, pipelines, this.#hosted);
+    const { bytes, warnings } = await checkHosted(
+      named,
+      pipelines,
+      this.#hosted,
+    );
     try {
       await this.#replicated.change(
         `create pipeline "${pipelineId}"`,
         {
           createPipeline: {
             pipelineId,
-            config: configCodec.encode(named),
+            config: bytes,
             enabled: named.enabled,
           },
         },
@@ -122,14 +126,18 @@ export class AdminHandler implements AdminHandlers {
     }
     const named = { ...checked, id: pipelineId };
     const { pipelines } = await this.#replicated.upToDate(context.signal);
-    const warnings = await checkHosted(named, pipelines, this.#hosted);
+    const { bytes, warnings } = await checkHosted(
+      named,
+      pipelines,
+      this.#hosted,
+    );
     try {
       const { pipeline } = await this.#replicated.change(
         `update pipeline "${pipelineId}"`,
         {
           updatePipeline: {
             pipelineId,
-            config: configCodec.encode(named),
+            config: bytes,
             enabled: checked.enabled,
           },
         },

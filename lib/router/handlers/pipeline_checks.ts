@@ -9,8 +9,13 @@ import {
   invalidArgument,
 } from "../../base/errors.ts";
 import { checkPipeline } from "../../connector/host/hosted_config.ts";
+import {
+  keyWarnings,
+  withOwnKeys,
+} from "../../connector/host/key_collisions.ts";
 import { pipelineBytesMax } from "../../metadata/limits.ts";
 import {
+  hostedConfigs,
   hostedCount,
   hostedCountIn,
 } from "../../metadata/state/pipeline_outline.ts";
@@ -40,12 +45,12 @@ export function checkedConfig(
   return config;
 }
 
-/** Checks the connectors and functions of a pipeline, and returns all warnings about it. */
+/** Checks the connectors and functions of a pipeline. Returns the bytes to store, and all warnings. */
 export async function checkHosted(
   config: PipelineConfig,
   pipelines: PipelinesView,
   hosted: Pick<HostedLifecycle, "check">,
-): Promise<readonly string[]> {
+): Promise<{ readonly bytes: Uint8Array; readonly warnings: string[] }> {
   const own = hostedCount(config);
   const total = own &&
     pipelines.list().filter(({ pipelineId }) => pipelineId !== config.id)
@@ -55,13 +60,20 @@ export async function checkHosted(
       `must have at most ${hostedStagesMax} connectors and functions with all other pipelines`;
     throw invalidArgument("stages", rule, total);
   }
-  const before = pipelines.get(config.id)?.config;
-  const { faults, warnings } = await hosted.check(
-    config,
-    before && codec.decode(before),
-  );
+  const bytes = pipelines.get(config.id)?.config;
+  const before = bytes && codec.decode(bytes);
+  const { faults, warnings } = await hosted.check(config, before);
   refuse(config, faults);
-  return [...nameWarnings(config), ...warnings];
+  const stored = own > 0 ? hostedConfigs(pipelines.list()) : [];
+  const keyed = withOwnKeys(config, before, stored);
+  return {
+    bytes: codec.encode(keyed),
+    warnings: [
+      ...nameWarnings(config),
+      ...keyWarnings(keyed, stored),
+      ...warnings,
+    ],
+  };
 }
 
 function refuse(

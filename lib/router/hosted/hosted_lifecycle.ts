@@ -18,11 +18,14 @@ import {
   specOf,
 } from "../../connector/host/connector_options.ts";
 import { runnableConfig } from "../../connector/host/hosted_config.ts";
+import { keyWarnings } from "../../connector/host/key_collisions.ts";
 import type { DriverCalls } from "../../connector/host/worker_calls.ts";
 import {
+  hostedConfigs,
   hostedCount,
   hostedName,
 } from "../../metadata/state/pipeline_outline.ts";
+import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import { runnablePipeline } from "../../records/flow/pipelines/runnable_pipeline.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
 import type { StageName } from "../../connector/contract.ts";
@@ -168,6 +171,16 @@ export function warnOfDisabled(config: PipelineConfig): void {
       pipeline: config.id,
       created,
     });
+  }
+}
+
+/** A pipeline of an earlier release is not applied again, so its warnings go into the log. */
+export function warnOfCollisions(
+  config: PipelineConfig,
+  pipelines: PipelinesView,
+): void {
+  for (const reason of keyWarnings(config, hostedConfigs(pipelines.list()))) {
+    log.warn("Idempotency keys can collide", { pipeline: config.id, reason });
   }
 }
 

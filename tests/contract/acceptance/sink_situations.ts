@@ -1,5 +1,6 @@
 /** The situations that every sink must pass. A new entry runs for all sinks. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { readPipelines } from "../../../clients/ctl/pipeline_file.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { bytesOf, textOf } from "../../connectors/direct_stage.ts";
@@ -85,6 +86,35 @@ export const sinkSituations = {
     await assertStored(trial, target, [...rows, ...repeated, ...rows]);
     const keys = await target.keys?.();
     if (keys) assertEquals(new Set(keys).size, 2 * rows.length);
+  },
+
+  /** Two stages and a second pipeline bring each record to one target. None is taken for a repeat. */
+  async "shared target"(trial, target): Promise<void> {
+    const rows = rowsTo(5);
+    const connector = { [trial.connector]: target.options };
+    const pipeline = (id: string, sinks: readonly string[]) =>
+      readPipelines(
+        id,
+        JSON.stringify({
+          id,
+          enabled: true,
+          stages: [
+            { id: "in", source: trial.id },
+            ...sinks.map((id) => ({ id, connector, batch })),
+          ],
+          edges: sinks.map((id) => `in -> ${id}`),
+        }),
+      )[0]!.config;
+    const second = `${trial.id}b`;
+    await trial.admin.putPipeline(pipeline(trial.id, ["out", "other"]));
+    await trial.admin.putPipeline(pipeline(second, ["out"]));
+    trial.stack.defer(async () =>
+      void await trial.admin.deletePipeline(second, true)
+    );
+    await trial.push(recordsOf(target, rows));
+    await assertStored(trial, target, [...rows, ...rows, ...rows]);
+    const keys = await target.keys?.();
+    if (keys) assertEquals(new Set(keys).size, 3 * rows.length);
   },
 
   async order(trial, target): Promise<void> {

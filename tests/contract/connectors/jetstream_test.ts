@@ -54,7 +54,10 @@ accept({
     },
   },
   sink: {
-    exempt: { "unknown failure": "a stream does not look at the payloads" },
+    exempt: {
+      "shared target": "a stream is the buffer of one pipeline",
+      "unknown failure": "a stream does not look at the payloads",
+    },
 
     open: ({ name, receiver }, server) => ({
       ...placeOf(server, name, 4),

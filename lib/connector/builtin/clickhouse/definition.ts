@@ -58,6 +58,7 @@ export const clickHouseSink: Spec<ClickHouseOptions> = {
   uses: ({ url }) => ({ hosts: [hostOf(url)] }),
   // Each insert makes a part on the server's disk, so inserts must be few and large.
   batch: () => bulkBatch(1_000),
+  keyScope: ({ table }) => `the ClickHouse table "${table}"`,
 };
 
 export const clickhouse: Connector = {

@@ -49,6 +49,7 @@ export const elasticsearchSink: Spec<ElasticsearchOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses: ({ url }) => ({ hosts: [hostOf(url)] }),
+  keyScope: ({ id, index }) => id ? undefined : `the index "${index}"`,
 };
 
 export const elasticsearch: Connector = {

@@ -12,6 +12,7 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
+import { hasReference } from "../../host/secret_references.ts";
 import { formats } from "../../../formats/format.ts";
 import {
   columnsConflict,
@@ -113,6 +114,8 @@ export const httpSink: Spec<HttpSinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses: ({ url }) => ({ hosts: [hostOf(url)] }),
+  keyScope: ({ url }) =>
+    hasReference(url) ? "an HTTP server" : `the server ${hostOf(url)}`,
 };
 
 export const http: Connector = {

@@ -103,6 +103,8 @@ export const kafkaSink: Spec<SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses,
+  keyScope: ({ topic, idempotency_header: header }) =>
+    header && `the topic "${topic}"`,
 };
 
 export const kafka: Connector = {

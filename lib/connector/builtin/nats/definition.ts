@@ -103,6 +103,7 @@ export const natsSink: Spec<NatsSinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses: ({ servers }) => ({ hosts: servers }),
+  keyScope: ({ subject }) => `the subject "${subject}"`,
 };
 
 export const nats: Connector = {

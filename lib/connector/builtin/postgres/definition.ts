@@ -17,7 +17,7 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
-import { recordFields } from "../../parts/field_option.ts";
+import { hasIdempotencyKey, recordFields } from "../../parts/field_option.ts";
 import { tls } from "../../parts/tls_option.ts";
 
 /** These parameters of a URL name hosts and files, which `uses` would not report. */
@@ -117,6 +117,10 @@ export const postgresSink: Spec<SinkOptions> = {
   replayWarning: ({ on_conflict, version }) =>
     on_conflict === "update" && !version
       ? 'has on_conflict: update without "version", so a replayed record may overwrite a newer row'
+      : undefined,
+  keyScope: ({ table, columns }) =>
+    hasIdempotencyKey(columns)
+      ? `the table "${table.replace(/^public\./, "")}"`
       : undefined,
 };
 

@@ -18,7 +18,11 @@ import {
 } from "../../option.ts";
 import { redisRememberedKeys } from "../../limits.ts";
 import { loginFields } from "../../parts/login_option.ts";
-import { recordField, recordFields } from "../../parts/field_option.ts";
+import {
+  hasIdempotencyKey,
+  recordField,
+  recordFields,
+} from "../../parts/field_option.ts";
 import { tls } from "../../parts/tls_option.ts";
 
 export const redisPort = 6379;
@@ -84,6 +88,10 @@ export const redisSink: Spec<RedisSinkOptions> = {
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses,
   creates: ({ stream }, stage) => `Redis key "${keysName(stream, stage)}"`,
+  keyScope: ({ stream, fields }, stage) =>
+    hasIdempotencyKey(fields)
+      ? `the stream "${stream}"`
+      : `the Redis key "${keysName(stream, stage)}"`,
 };
 
 export const redis: Connector = {

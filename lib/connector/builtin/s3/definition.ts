@@ -111,6 +111,8 @@ export const s3Sink: Spec<S3SinkOptions> = {
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses,
   batch: () => bulkBatch(5_000),
+  keyScope: (_, { pipelineId, stageId }) =>
+    `the objects of "${pipelineId}/${stageId}"`,
 };
 
 const sourceOptions = group({

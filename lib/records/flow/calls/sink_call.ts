@@ -121,7 +121,7 @@ export class SinkCall implements StageCall {
 
   /** True if each record has an idempotency key that no other record has. Connectors make such keys. */
   #hasRightKeys(): boolean {
-    return !this.#settings.joinsPaths &&
+    return !this.#settings.extendsKeys &&
       this.#batch.buffers.every(({ view, lineage }) =>
         view.hasAllKeys &&
         !(typeof lineage === "number"
@@ -138,7 +138,7 @@ export class SinkCall implements StageCall {
       const buffer = batch.buffer(position);
       const i = batch.indexes[position]!;
       const parent = buffer.lineageOf(i);
-      const sharing = this.#settings.joinsPaths || sharesKey(parent);
+      const sharing = this.#settings.extendsKeys || sharesKey(parent);
       const lineage = childLineage(parent, this.#stageHash, 0, sharing);
       const key = newIdempotencyKey(buffer.view, i, lineage);
       if (key === undefined) keyed.add(buffer.view, i);

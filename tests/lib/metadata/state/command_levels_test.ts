@@ -54,7 +54,7 @@ Deno.test("levelsOf() is 0 for every command of the first release", () => {
   assertEquals(levelsOf(leave), { full: 0, least: 0 });
   assertEquals(levelsOf(join), { full: 0, least: 0 });
   assertEquals(decodeCommand(encodeCommand(join), 0), join);
-  assertEquals(commandLevel, 2);
+  assertEquals(commandLevel, 3);
 });
 
 Deno.test("levelsOf() is 1 for the registration of a source replica", () => {
@@ -64,13 +64,14 @@ Deno.test("levelsOf() is 1 for the registration of a source replica", () => {
   assertEquals(withLabels({ zone: "a" }), { full: 0, least: 0 });
 });
 
-Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buffer, also in a backup", () => {
+Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buffer, and 3 with own_keys, also in a backup", () => {
   const source = { id: "a", stageType: 1 };
   const levels = [
     { stages: [source] },
     { stages: [{ connector: { name: "log" } }] },
     { stages: [{ function: { code: "x" } }] },
     { stages: [source], buffer: { name: "jetstream" } },
+    { stages: [{ connector: { name: "log" }, ownKeys: true }] },
   ].map((init) => {
     const pipeline = { config: configCodec.encode(init) };
     return [
@@ -79,5 +80,5 @@ Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buff
       { beginRestore: { level: restoreLevel([pipeline]) } },
     ].map((command) => levelsOf(command).least).join();
   });
-  assertEquals(levels, ["0,0,0", "2,2,2", "2,2,2", "2,2,2"]);
+  assertEquals(levels, ["0,0,0", "2,2,2", "2,2,2", "2,2,2", "3,3,3"]);
 });

@@ -1,0 +1,174 @@
+/**
+ * Finds the sink stages that can send one idempotency key with different outputs to one target, which
+ * would drop all but the first. A new stage then gets `own_keys`. A stage that has written keeps its
+ * keys, because its target knows repeats by them.
+ */
+import {
+  type PipelineConfig,
+  type Stage,
+  StageType,
+} from "../../../proto/messages/router.ts";
+import { quote } from "../../base/errors.ts";
+import {
+  hostedCount,
+  hostedName,
+} from "../../metadata/state/pipeline_outline.ts";
+import { Faults } from "../../records/pipeline/faults.ts";
+import { reachable, reachableTwice } from "../../records/pipeline/graph.ts";
+import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
+import { readOptions, specOf } from "./connector_options.ts";
+
+/** A sink stage that passes on the keys of its sources unchanged. */
+interface KeyedSink {
+  readonly stage: Stage;
+  readonly name: string;
+  readonly scope: string;
+  /** The makers of its keys, once for each path. */
+  readonly origins: readonly string[];
+}
+
+/** The origin of a stage that selects its sources by group or labels, or that pulls from a stage. */
+const anyOrigin = "";
+
+/** The form of `config` to store. It replaces `before`, and `stored` has the cluster's pipelines. */
+export function withOwnKeys(
+  config: PipelineConfig,
+  before: PipelineConfig | undefined,
+  stored: readonly PipelineConfig[],
+): PipelineConfig {
+  const carried = withKeysOf(before, config);
+  const written = before ? keyedSinks(before) : [];
+  const collided = before ? collisions(before, stored) : [];
+  // A stage that has moved to another target is new there. But if it collided before, the target may only have a new name.
+  const keepsKeys = ({ name, scope }: KeyedSink): boolean =>
+    written.some((each) => each.name === name && each.scope === scope) ||
+    collided.some((each) => each.name === name);
+  const marked = collisions(carried, stored).filter((sink) => !keepsKeys(sink));
+  return {
+    ...carried,
+    stages: carried.stages.map((stage) =>
+      marked.some((each) => each.stage === stage)
+        ? { ...stage, ownKeys: true }
+        : stage
+    ),
+  };
+}
+
+/** `config`, in which each sink that does not set `own_keys` has the value of `before`. */
+export function withKeysOf(
+  before: PipelineConfig | undefined,
+  config: PipelineConfig,
+): PipelineConfig {
+  const stages = config.stages.map((stage) => {
+    const { ownKeys } = before?.stages.find(({ id }) => id === stage.id) ?? {};
+    return ownKeys === undefined || stage.stageType !== StageType.Sink
+      ? stage
+      : { ownKeys, ...stage };
+  });
+  return { ...config, stages };
+}
+
+/** One warning for each stage of `config` whose keys collide. */
+export function keyWarnings(
+  config: PipelineConfig,
+  stored: readonly PipelineConfig[],
+): readonly string[] {
+  return collisions(config, stored).map(({ stage, scope, rival }) =>
+    `Stage ${
+      quote(stage.id)
+    }: its idempotency keys can collide in ${scope} with those of ${
+      rival ? quote(rival) : "another path to it"
+    }, so one of two outputs of a record is dropped as a repeat. ` +
+    'Set "own_keys: true" on the stage, which changes its keys, or "own_keys: false" to keep this'
+  );
+}
+
+function collisions(
+  config: PipelineConfig,
+  stored: readonly PipelineConfig[],
+): readonly (KeyedSink & { readonly rival?: string })[] {
+  const own = keyedSinks(config);
+  if (own.length === 0) return [];
+  const all = [
+    ...own,
+    ...stored.filter(({ id }) => id !== config.id).flatMap(keyedSinks),
+  ];
+  return own.flatMap((sink) => {
+    const { stage, scope, origins } = sink;
+    if (stage.ownKeys === false) return [];
+    const rival = all.find((other) =>
+      other !== sink && other.scope === scope &&
+      other.origins.some((origin) => mayShare(origin, origins))
+    );
+    if (rival) return [{ ...sink, rival: rival.name }];
+    const isJoin = origins.some((origin, at) =>
+      mayShare(origin, origins.slice(at + 1))
+    );
+    return isJoin ? [sink] : [];
+  });
+}
+
+function mayShare(origin: string, others: readonly string[]): boolean {
+  return others.some((other) =>
+    other === origin || other === anyOrigin || origin === anyOrigin
+  );
+}
+
+function keyedSinks(config: PipelineConfig): readonly KeyedSink[] {
+  const { id: pipelineId, stages, edges, buffer } = config;
+  if (hostedCount(config) === 0) return [];
+  const indexes = new Map(stages.map(({ id }, at) => [id, at]));
+  const next = stages.map((): number[] => []);
+  for (const { fromStage, toStage } of edges) {
+    next[indexes.get(fromStage)!]!.push(indexes.get(toStage)!);
+  }
+  const sources = stages.flatMap((stage, at) =>
+    stage.stageType !== StageType.Source ? [] : [{
+      origin: originOf(pipelineId, stage),
+      isHosted: stage.connector !== undefined,
+      once: reachable(next, [at]),
+      twice: reachableTwice(next, at),
+    }]
+  );
+  return stages.flatMap((stage, at) => {
+    if (stage.stageType !== StageType.Sink || stage.ownKeys) return [];
+    const scope = scopeOf(pipelineId, stage);
+    // Between two services the key is their own matter.
+    const reaching = sources.filter(({ once, isHosted }) =>
+      once.has(at) && (isHosted || stage.connector)
+    );
+    // Paths that join behind a connector or a buffer have always extended their keys.
+    const isExtended = reaching.some(({ twice, isHosted }) =>
+      twice.has(at) && (isHosted || buffer)
+    );
+    if (scope === undefined || isExtended) return [];
+    const origins = reaching.flatMap(({ origin, twice }) =>
+      twice.has(at) ? [origin, origin] : [origin]
+    );
+    return [{ stage, name: hostedName(pipelineId, stage.id), scope, origins }];
+  });
+}
+
+function originOf(
+  pipelineId: string,
+  { id, connector, serviceSelector }: Stage,
+): string {
+  // The key of a webhook comes from its request alone. Other connectors put their stage into it.
+  if (connector?.name === "http") return "/http";
+  if (connector) return hostedName(pipelineId, id);
+  const name = serviceSelector?.serviceName ?? "";
+  return name.includes("/") ? anyOrigin : name;
+}
+
+function scopeOf(pipelineId: string, stage: Stage): string | undefined {
+  const connector = connectorOf(stage);
+  if (connector === undefined) {
+    const name = stage.serviceSelector?.serviceName;
+    return name ? `the service ${quote(name)}` : undefined;
+  }
+  const faults = new Faults();
+  const options = readOptions(connector, "", faults);
+  return faults.none
+    ? specOf(connector)?.keyScope?.(options, { pipelineId, stageId: stage.id })
+    : undefined;
+}
