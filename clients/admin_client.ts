@@ -48,7 +48,7 @@ export type PipelineInit = Omit<MessageInit<PipelineConfig>, "edges"> & {
   readonly edges?: readonly (MessageInit<Edge> | string)[] | undefined;
 };
 
-/** Options of the calls that create, update or delete a pipeline. */
+/** Options of the calls that create, update, enable or delete a pipeline. */
 export interface ChangePipelineOptions extends CallOptions {
   /** Called with each warning of a connector, such as a server that is down. @default ignored */
   readonly onWarning?: (warning: string) => void;
@@ -255,7 +255,7 @@ export class AdminClient extends Client {
   /** Enables a pipeline: it takes records. */
   async enablePipeline(
     pipelineId: string,
-    options?: CallOptions,
+    { onWarning, ...options }: ChangePipelineOptions = {},
   ): Promise<void> {
     const message = await this.call(
       methods.enablePipeline,
@@ -263,6 +263,7 @@ export class AdminClient extends Client {
       options,
     );
     refuseUnless(message);
+    for (const warning of message.warnings) onWarning?.(warning);
   }
 
   /**

@@ -40,11 +40,11 @@ export function changeOptions({ session, note }: Call): ChangePipelineOptions {
   };
 }
 
-export async function enable({ session, say, words }: Call): Promise<void> {
-  const id = words[0]!;
-  await using admin = await session.admin();
-  await found(id, admin.enablePipeline(id));
-  say(`pipeline "${id}" enabled`);
+export async function enable(call: Call): Promise<void> {
+  const id = call.words[0]!;
+  await using admin = await call.session.admin();
+  await found(id, admin.enablePipeline(id, changeOptions(call)));
+  call.say(`pipeline "${id}" enabled`);
 }
 
 export async function disable(call: Call): Promise<void> {

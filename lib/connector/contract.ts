@@ -38,6 +38,24 @@ export interface StageContext extends StageName {
 export interface Lifecycle<Options> {
   /** Checks the options against the server at `apply`, and changes nothing. Returns warnings. */
   check?(options: Options, stage: StageContext): Promise<readonly string[]>;
+  /**
+   * Prepares the server for changed options, just before they are stored. The stage may still run with
+   * the options `before`, whose secrets are not resolved. The stage must also work if this step fails.
+   */
+  update?(
+    options: Options,
+    stage: StageContext,
+    before: Options,
+  ): Promise<void>;
+  /**
+   * Waits up to `waitMs` until the server keeps new data for a source that was just applied. Returns a
+   * warning if it does not yet.
+   */
+  kept?(
+    options: Options,
+    stage: StageContext,
+    waitMs: number,
+  ): Promise<string | undefined>;
   /** Describes the records that `remove` would destroy. `delete` then needs `--force`. */
   holds?(options: Options, stage: StageContext): Promise<string | undefined>;
   /**

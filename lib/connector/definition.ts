@@ -28,7 +28,7 @@ export interface Spec<Options = unknown> {
   uses(options: Options): Uses;
   /**
    * Names what the connector creates on its server: `replication slot "orders"`. Only then are the
-   * driver's `holds` and `remove` called. Secrets in `options` are not resolved.
+   * driver's `update`, `kept`, `holds` and `remove` called. Secrets in `options` are not resolved.
    */
   creates?(options: Options, stage: StageName): string | undefined;
   /** What a source that fetches does at a gap by default. It gives the source the option `on_gap`. */

@@ -44,6 +44,8 @@ export const postgresTextWarningMs = 600_000;
 export const postgresTablesCheckMs = 5_000;
 /** The share of time that these checks may take. With slower checks, the pause is longer. */
 export const postgresTablesCheckShare = 0.2;
+/** Pause between two looks of `apply` for the slot of a new source. */
+export const postgresKeptLookMs = 50;
 /** Warnings about the tables of a source. More are only counted. */
 export const postgresWarningsMax = 20;
 /** Changes that are received and not yet read. With more, the source stops reading its socket. */

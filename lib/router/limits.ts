@@ -82,6 +82,10 @@ export const hostedStagesMax = 256;
 export const connectorBackoffMsMax = 30_000;
 /** Time for a connector to check its options or to remove what it created. After it the operator gets a warning. */
 export const connectorStepMs = 12_000;
+/** Time for which `apply` waits until the server of a source keeps new data. Then it warns. */
+export const keptWaitMs = 5_000;
+/** Time for each step of a source before and after the commit of `apply`. All must fit into one call. */
+export const applyStepMs = 7_000;
 /** Time for a Worker to answer a ping after a call has timed out. After it the Worker restarts. */
 export const connectorPingMs = 10_000;
 /** Time for a connector to close its connections. After it the Worker takes no further stage. */

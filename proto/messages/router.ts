@@ -654,6 +654,11 @@ export interface EnablePipelineResponse {
   success: boolean;
   /** Reason of a refusal, else empty. */
   error: string;
+  /**
+   * Warnings of connectors, such as a source whose server does not keep changes
+   * yet.
+   */
+  warnings: string[];
 }
 
 /** A pipeline to disable. */

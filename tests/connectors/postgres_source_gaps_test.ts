@@ -2,11 +2,13 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
 import postgres from "postgres";
+import { AdminClient } from "../../clients/admin_client.ts";
 import { Code } from "../../lib/base/errors.ts";
 import { postgresSource } from "../../lib/connector/builtin/postgres/definition.ts";
 import { driver } from "../../lib/connector/builtin/postgres/source.ts";
 import type { Reader } from "../../lib/connector/contract.ts";
 import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
+import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
@@ -55,23 +57,38 @@ testOrSkip(postgresMissing, "postgres source and its gaps", async (t) => {
   const { sql, url } = server;
   await sql`create table plain (id int primary key)`;
 
-  await t.step("apply says when changes are not kept yet", async () => {
-    const { check, open } = trialOn(server);
+  await t.step("changes after apply arrive, or apply says so", async () => {
+    await using router = await HostedRouter.start();
+    await using admin = await AdminClient.connect(router.url);
+    const apply = (tables: string, enabled = true) =>
+      router.apply(`id: kept
+enabled: ${enabled}
+stages:
+  - { id: in, connector: { postgres: { url: "${url}", tables: [${tables}] } } }
+  - { id: out, connector: log }
+edges: [in -> out]`);
+    const arrives = async (table: string, id: number) => {
+      await sql.unsafe(`insert into ${table} values (${id})`);
+      await until(() => router.logged.join().includes(`${id}`));
+    };
+    await sql`create table second (id int primary key)`;
+    assertMatch(await apply("plain", false), /not kept yet/);
     await sql.begin(async (open) => {
       await open`insert into plain values (0)`;
       const [session] = await open`select pg_backend_pid() as pid`;
       assertMatch(
-        await check({ tables: ["plain"] }),
+        (await router.ctl("enable", "kept")).stderr,
         new RegExp(`not kept yet.*open transactions.*${session!.pid}`),
       );
     });
-    await using _source = await open({ tables: ["plain"] });
-    assertEquals(await check({ tables: ["plain"] }), "");
-    await sql`create table second (id int primary key)`;
-    assertStringIncludes(
-      await check({ tables: ["plain", "second"] }),
-      "Changes of second are not kept yet",
-    );
+    await admin.deletePipeline("kept", true);
+    assertEquals(await apply("plain"), "");
+    await arrives("plain", 7001);
+    await admin.acceptGaps("kept");
+    assertEquals(await apply("plain, second"), "");
+    await arrives("second", 7002);
+    assertEquals((await admin.getPipeline("kept"))!.status.gaps, {});
+    await admin.deletePipeline("kept", true);
   });
 
   await t.step("reads child tables, and follows migrations", async () => {

@@ -268,13 +268,10 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
         );
         assertStringIncludes(message, `"${slot}" was not created for them`);
       }
-      const warnings = await driver.check!(
-        options({ tables: ["bulk"] }),
-        stage,
+      assertEquals(
+        await driver.check!(options({ tables: ["bulk"] }), stage),
+        [],
       );
-      assertEquals(warnings.map((each) => each.split(".")[0]), [
-        "Changes are not kept yet",
-      ]);
       const left = await sql`select pubname from pg_publication
       union select slot_name from pg_replication_slots`;
       assertEquals([...left], [{ pubname: "it's, mine" }]);

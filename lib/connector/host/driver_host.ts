@@ -35,6 +35,7 @@ type Router = Link<DriverCalls, RouterCalls>;
 
 interface Loaded {
   readonly driver: Driver<unknown, Writer | Reader | Listener>;
+  readonly setup: DriverSetup;
   readonly options: unknown;
   readonly stage: StageContext;
   readonly hide: (message: string) => string;
@@ -55,6 +56,7 @@ export class DriverHost implements DriverCalls {
     const { secrets, pipelineId, stageId, nodeId } = setup;
     this.#loaded = {
       driver: (await specOf(setup)!.load()).driver as Loaded["driver"],
+      setup,
       options: resolvedOptions(setup, secrets),
       stage: { pipelineId, stageId, nodeId, log: logOf(this.#router) },
       hide: secretHider(secrets),
@@ -68,6 +70,18 @@ export class DriverHost implements DriverCalls {
   async check(): Promise<readonly string[]> {
     const { driver, options, stage, hide } = this.#loaded;
     return (await driver.check?.(options, stage) ?? []).map(hide);
+  }
+
+  async update(before: string): Promise<void> {
+    const { driver, setup, options, stage } = this.#loaded;
+    const earlier = resolvedOptions({ ...setup, options: before });
+    await driver.update?.(options, stage, earlier);
+  }
+
+  async kept(waitMs: number): Promise<string | undefined> {
+    const { driver, options, stage, hide } = this.#loaded;
+    const warning = await driver.kept?.(options, stage, waitMs);
+    return warning && hide(warning);
   }
 
   async holds(): Promise<string | undefined> {

@@ -52,6 +52,9 @@ export interface DriverCalls {
   load(setup: DriverSetup): Promise<void>;
   ping(): true;
   check(): Promise<readonly string[]>;
+  /** `before` is JSON, with references to secrets. */
+  update(before: string): Promise<void>;
+  kept(waitMs: number): Promise<string | undefined>;
   holds(): Promise<string | undefined>;
   remove(): Promise<string | undefined>;
   /** Resolves with a serialized WriteBatchResponse, unless all records are written. */

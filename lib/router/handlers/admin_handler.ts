@@ -105,7 +105,8 @@ export class AdminHandler implements AdminHandlers {
         context.signal,
         requestId,
       );
-      return { success: true, pipelineId, warnings };
+      const late = await this.#hosted.kept(named);
+      return { success: true, pipelineId, warnings: [...warnings, ...late] };
     } catch (error) {
       return { success: false, pipelineId, error: domainRefusal(error) };
     }
@@ -131,6 +132,8 @@ export class AdminHandler implements AdminHandlers {
       pipelines,
       this.#hosted,
     );
+    const before = pipelines.get(pipelineId);
+    if (before) await this.#hosted.update(named, configOf(before));
     try {
       const { pipeline } = await this.#replicated.change(
         `update pipeline "${pipelineId}"`,
@@ -147,7 +150,7 @@ export class AdminHandler implements AdminHandlers {
       return {
         success: true,
         version: BigInt(pipeline?.version ?? 0),
-        warnings,
+        warnings: [...warnings, ...await this.#hosted.kept(named)],
       };
     } catch (error) {
       return { success: false, error: domainRefusal(error) };
@@ -240,7 +243,9 @@ export class AdminHandler implements AdminHandlers {
     { signal },
   ) => {
     await this.#setEnabled(pipelineId, true, signal);
-    return { success: true };
+    const stored = this.#replicated.state.pipelines.get(pipelineId);
+    const warnings = stored && await this.#hosted.kept(configOf(stored));
+    return { success: true, warnings };
   };
 
   disablePipeline: AdminHandlers["disablePipeline"] = async (

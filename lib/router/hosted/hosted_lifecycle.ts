@@ -29,7 +29,7 @@ import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import { runnablePipeline } from "../../records/flow/pipelines/runnable_pipeline.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
 import type { StageName } from "../../connector/contract.ts";
-import { connectorStepMs } from "../limits.ts";
+import { applyStepMs, connectorStepMs, keptWaitMs } from "../limits.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 
@@ -83,6 +83,35 @@ export class HostedLifecycle {
         ),
       ],
     };
+  }
+
+  /** Lets each source whose options change prepare its server. A failure is left to the running source. */
+  async update(config: PipelineConfig, before: PipelineConfig): Promise<void> {
+    const earlier = sourcesThatCreate(before);
+    await Promise.all(
+      sourcesThatCreate(config).map(async (stage) => {
+        const { options = stage.options } = earlier.find(({ stageId, name }) =>
+          stageId === stage.stageId && name === stage.name
+        ) ?? {};
+        if (options === stage.options) {
+          return;
+        }
+        await this.#step(stage, "update", options, applyStepMs).catch(() => {});
+      }),
+    );
+  }
+
+  /** Waits until the servers keep new data for the sources of a stored pipeline, or warns. */
+  async kept(config: PipelineConfig): Promise<readonly string[]> {
+    const waitMs = config.enabled ? keptWaitMs : 0;
+    const found = await Promise.all(
+      sourcesThatCreate(config).map(async (stage) => {
+        const warning = await this.#step(stage, "kept", waitMs, applyStepMs)
+          .catch((error) => `Changes may not be kept yet. ${messageOf(error)}`);
+        return warning ? [`Stage ${quote(stage.stageId)}: ${warning}`] : [];
+      }),
+    );
+    return found.flat();
   }
 
   /** Describes the records that a deletion would destroy. */
@@ -149,15 +178,15 @@ export class HostedLifecycle {
     }
   }
 
-  async #step<Name extends "check" | "holds" | "remove">(
+  async #step<Name extends "check" | "update" | "kept" | "holds" | "remove">(
     stage: ConnectorStage,
     name: Name,
+    request?: Parameters<DriverCalls[Name]>[0],
+    timeoutMs = connectorStepMs,
   ): Promise<Awaited<ReturnType<DriverCalls[Name]>>> {
     const connector = new HostedConnector(stage, this.#host);
     try {
-      return await connector.call(name, undefined, {
-        timeoutMs: connectorStepMs,
-      });
+      return await connector.call(name, request, { timeoutMs });
     } finally {
       await connector.close();
     }
@@ -214,6 +243,12 @@ function creatorsOf(
     const created = specOf(stage)?.creates?.(resolvedOptions(stage), stage);
     return created === undefined ? [] : [[stage, created] as const];
   });
+}
+
+function sourcesThatCreate(config: PipelineConfig): readonly ConnectorStage[] {
+  return creatorsOf(config).map(([stage]) => stage).filter(({ role }) =>
+    role === "source"
+  );
 }
 
 function createdBy(config: PipelineConfig): readonly string[] {

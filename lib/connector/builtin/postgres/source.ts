@@ -37,6 +37,7 @@ import {
   type Sql,
   withDatabase,
 } from "./database.ts";
+import { awaitKept, publishNewTables } from "./kept_changes.ts";
 import { ReplicationSocket } from "./replication_socket.ts";
 import {
   commitLsnOf,
@@ -74,6 +75,8 @@ export const driver: SourceDriver<SourceOptions> = {
     return warnings;
   },
   open: (options, stage) => new SlotReader(options, stage),
+  update: publishNewTables,
+  kept: awaitKept,
   remove: removeSlot,
 };
 

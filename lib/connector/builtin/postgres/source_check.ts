@@ -7,8 +7,6 @@ import { inspect, type Inspection } from "./slot.ts";
 
 interface Server {
   readonly mayCreate: boolean;
-  /** The sessions whose transactions have written and are still open. */
-  readonly writers: readonly number[];
   readonly hasStandby: boolean;
   readonly waitsForStandby: boolean;
   /** The slots of `synchronized_standby_slots` that no standby reads. */
@@ -28,10 +26,6 @@ export async function checkSource(
   if (plan.hazards.length > 0) throw misfit(plan.hazards[0]!);
   const server = (await sql<Server[]>`
     select has_database_privilege(current_database(), 'create') as "mayCreate",
-      to_json(array(
-        select pid from pg_stat_activity where backend_xid is not null
-        order by age(backend_xid) desc limit 3
-      )) as writers,
       exists(
         select from pg_stat_replication join pg_stat_activity using (pid) where datid is null
       ) as "hasStandby",
@@ -52,10 +46,6 @@ export async function checkSource(
     );
   }
   return [
-    !slot?.confirmed && notKeptYet(name, server),
-    slot && plan.added.length > 0 &&
-    `Changes of ${plan.added.join(", ")} are not kept yet. ` +
-      `They are kept when the source has started and has added the tables to publication "${name}"`,
     slot?.isLost &&
     `Replication slot "${name}" has lost its WAL, so changes are lost. The source reports this gap`,
     ...plan.warnings,
@@ -71,14 +61,6 @@ export async function checkSource(
       "List the standbys by name there",
     encodingWarning(encoding),
   ].filter((each) => typeof each === "string");
-}
-
-function notKeptYet(slot: string, { writers }: Server): string {
-  const wait = writers.length === 0
-    ? ""
-    : `, after the open transactions have ended (PID ${writers.join(", ")})`;
-  return `Changes are not kept yet. The source creates replication slot "${slot}" when it starts${wait}. ` +
-    'Then the router logs "Replication slot created"';
 }
 
 /** The encodings in which each valid text has a form in UTF-8. */
