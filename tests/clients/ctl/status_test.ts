@@ -42,7 +42,7 @@ Deno.test("status shows the number of a stage type that only a newer router know
   const config = pipelineConfig({ id: "orders" });
   const table = await tableOf({
     config: { ...config, stages: [{ ...config.stages![0], stageType: 99 }] },
-    status: { enabled: true, stageStatuses: {}, sidecarStatuses: {} },
+    status: { enabled: true, stageStatuses: {}, sidecarStatuses: {}, gaps: {} },
   });
   assertEquals(table[1]!.slice(0, 3), ["orders", "in", "99"]);
 });
@@ -61,6 +61,7 @@ Deno.test("status shows a condition that fails on records", async () => {
       enabled: true,
       stageStatuses: { in: failed },
       sidecarStatuses: {},
+      gaps: {},
     },
   });
   assertEquals(
@@ -84,10 +85,29 @@ Deno.test("status counts filtered records and dead letters separately from forwa
         },
       },
       sidecarStatuses: {},
+      gaps: {},
     },
   });
   const columns = ["DONE", "FILTERED", "DEAD LETTERS"].map((name) =>
     table[0]!.indexOf(name)
   );
   assertEquals(columns.map((at) => table[1]![at]), ["13", "5", "2"]);
+});
+
+Deno.test("status shows the gaps of a disabled pipeline, and of a source that was removed", async () => {
+  const gaps = { count: 1n, waits: false, summary: "Gap: A", latest: [] };
+  const table = await tableOf({
+    config: pipelineConfig({ id: "orders" }),
+    status: {
+      enabled: false,
+      stageStatuses: {},
+      sidecarStatuses: {},
+      gaps: { in: gaps, old: gaps },
+    },
+  });
+  assertEquals(table.slice(1).map((row) => `${row[1]}: ${row.at(-1)}`), [
+    "in: the pipeline is disabled; Gap: A",
+    "out: the pipeline is disabled",
+    "old: the pipeline is disabled; Gap: A",
+  ]);
 });

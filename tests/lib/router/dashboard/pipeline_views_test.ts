@@ -1,15 +1,19 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { systemClock } from "../../../../lib/base/clock.ts";
-import { pipelineView } from "../../../../lib/router/dashboard/pipeline_views.ts";
+import {
+  overview,
+  pipelineView,
+} from "../../../../lib/router/dashboard/pipeline_views.ts";
 import { Query } from "../../../../lib/router/dashboard/query.ts";
 import { Survey } from "../../../../lib/router/dashboard/survey.ts";
+import { ReplicatedGaps } from "../../../../lib/router/hosted/replicated_gaps.ts";
 import { codecOf } from "../../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../../proto/messages/router.ts";
 import { schema } from "../../../../proto/schema.ts";
 import { pipelineConfig } from "../../../fixtures/pipelines.ts";
 import { StateCluster } from "../../../fixtures/state_cluster.ts";
 
-Deno.test("pipelineView() links the offsets of a buffer's reader", async () => {
+Deno.test("pipelineView() links the offsets of a buffer's reader, and the overview shows its gap", async () => {
   await using cluster = await StateCluster.start(1);
   const { replicated } = cluster.node(1);
   const config = codecOf<PipelineConfig>(
@@ -28,4 +32,13 @@ Deno.test("pipelineView() links the offsets of a buffer's reader", async () => {
     new Query("pipeline=p"),
   );
   assertEquals(sources.at(-1), "p/in.from-buffer");
+
+  await new ReplicatedGaps(replicated).keep(
+    { pipelineId: "p", stageId: "in.from-buffer" },
+    0,
+    { id: "1", what: "The stream is new", wayOut: "", onGap: "stop" },
+  );
+  const { graphs: [graph] } = await overview(state, survey, new Query(""));
+  assertEquals(graph!.isTroubled, true);
+  assertMatch(graph!.gaps[0]!.summary, /stream is new. The source waits/);
 });
