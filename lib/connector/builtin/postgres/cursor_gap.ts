@@ -31,22 +31,30 @@ export function cursorGap(
   slot: string,
   { isNew, confirmedLsn }: PreparedSlot,
 ): ReadGap | undefined {
-  const [, origin, systemId, cursorSlot] =
-    /^(postgres:(\d+):.*:(\w+))@[\d:]+$/s.exec(cursor ?? "") ?? [];
-  const position = cursorSlot === slot && positionOf(origin!, cursor);
+  const [, origin, systemId, database, cursorSlot] =
+    /^(postgres:(\d+):\d+:(.*):(\w+))@[\d:]+$/s.exec(cursor ?? "") ?? [];
+  const position = origin && positionOf(origin, cursor);
   if (!position) return undefined;
   const range = `from LSN ${commitLsnText(position)} to ${
     commitLsnText(positionAt(confirmedLsn))
   }`;
   // After a restart, a slot that was missing is ahead of the cursor. That is the same gap.
   const gap = (what: string): ReadGap => ({ kind: "gap", id: range, what });
+  const lsn = commitLsnOf(position);
+  if (cursorSlot !== slot) {
+    const isSame = systemId === server.systemId && database === server.database;
+    return isSame && confirmedLsn > lsn
+      ? gap(
+        `Replication slot was changed from "${cursorSlot}" to "${slot}": changes ${range} are not read`,
+      )
+      : undefined;
+  }
   if (isNew) {
     return gap(
       `Replication slot was missing: changes ${range} are lost (slot "${slot}")`,
     );
   }
   // LSNs continue from one timeline to the next, so they are comparable after a failover.
-  const lsn = commitLsnOf(position);
   if (systemId !== server.systemId || lsn > server.endLsn) {
     return gap(
       `Server was replaced, upgraded or restored: changes ${range} may be lost (slot "${slot}")`,

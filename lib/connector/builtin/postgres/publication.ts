@@ -33,6 +33,8 @@ export interface Publication {
   readonly tables: readonly string[];
   /** True if it could send stored generated columns, and does not. */
   readonly omitsGenerated: boolean;
+  /** The kinds of changes that its `publish` leaves out. */
+  readonly omitted: readonly string[];
 }
 
 export interface PublicationPlan {
@@ -61,7 +63,11 @@ export async function publicationNamed(
       to_json(array(
         select prrelid::regclass::text from pg_publication_rel where prpubid = p.oid
       )) as tables,
-      to_jsonb(p) ->> 'pubgencols' is not distinct from 'n' as "omitsGenerated"
+      to_jsonb(p) ->> 'pubgencols' is not distinct from 'n' as "omitsGenerated",
+      to_json(array(
+        select kind from unnest(array['insert', 'update', 'delete', 'truncate']) kind
+        where to_jsonb(p) ->> ('pub' || kind) = 'false'
+      )) as omitted
     from pg_publication p where pubname = ${name}`;
   return publication;
 }
@@ -80,7 +86,7 @@ export async function planPublication(
   const sendsGenerated: boolean = server!.sends_generated;
   if (!options.tables) {
     if (publication) {
-      return await usersPlan(sql, name, publication.id, sendsGenerated);
+      return await usersPlan(sql, name, publication, sendsGenerated);
     }
     throw misfit(`Cannot read publication ${quote(name)}: it does not exist`);
   }
@@ -204,7 +210,7 @@ function statementsFor(
 async function usersPlan(
   sql: Sql,
   name: string,
-  publicationId: number,
+  { id: publicationId, omitted }: Publication,
   sendsGenerated: boolean,
 ): Promise<PublicationPlan> {
   const unchanged = {
@@ -226,6 +232,13 @@ async function usersPlan(
       `add it to publication ${quote(name)}`
     ).concat(tableWarnings(table, sendsGenerated && columns || []));
   });
+  if (omitted.length > 0) {
+    warnings.unshift(
+      `Publication ${quote(name)} does not send ${
+        omitted.join(", ")
+      }. If you need these changes, set its "publish"`,
+    );
+  }
   if (tables.size === 0) {
     warnings.push(`Publication ${quote(name)} has no tables: add them to it`);
   }

@@ -42,6 +42,8 @@ export class PublicationKeeper {
   #logged: ReadonlySet<string> = new Set();
   /** The tables of the last check. */
   #tables: readonly string[] = [];
+  /** The id of each table's entry in the publication at the last check, by the id of the table. */
+  #entries: ReadonlyMap<number, number> = new Map();
   /** Changes when the publication is complete, so that a table can have a further gap later. */
   #round: string = crypto.randomUUID();
 
@@ -74,6 +76,7 @@ export class PublicationKeeper {
     if (!this.#options.tables && left.size > 0) {
       await this.#reportLeft(sql, [...left], publication);
     }
+    await this.#reportReturned(sql, publication, plan.added);
     if (failures.length === 0) this.#round = crypto.randomUUID();
     this.#tables = plan.tables;
     const faults = [...failures, ...plan.refusals, ...plan.hazards];
@@ -144,6 +147,30 @@ export class PublicationKeeper {
       "Tables left the publication: if they are created again, their changes are not read",
       { publication, tables: left.join(", ") },
     );
+  }
+
+  /** A table that left and came back between two checks has a new entry. So has one with a new filter. */
+  async #reportReturned(
+    sql: Sql,
+    publication: string,
+    added: readonly string[],
+  ): Promise<void> {
+    const entries = await sql<{ id: number; entry: number; name: string }[]>`
+      select prrelid::bigint::float8 as id, r.oid::bigint::float8 as entry, prrelid::regclass::text as name
+      from pg_publication_rel r join pg_publication p on p.oid = prpubid
+      where pubname = ${publication}
+        and to_jsonb(r) ->> 'prqual' is null and to_jsonb(r) ->> 'prattrs' is null`;
+    const returned = entries.filter(({ id, entry, name }) =>
+      (this.#entries.get(id) ?? entry) !== entry && !added.includes(name)
+    );
+    if (returned.length > 0) {
+      await this.#gap(
+        `Tables left the publication and came back: changes of ${
+          returned.map(({ name }) => name).join(", ")
+        } from the time outside of "${publication}" are lost`,
+      );
+    }
+    this.#entries = new Map(entries.map(({ id, entry }) => [id, entry]));
   }
 
   #gap(what: string): Promise<void> {

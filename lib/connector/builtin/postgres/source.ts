@@ -153,7 +153,7 @@ class SlotReader implements Reader {
     signal.throwIfAborted();
     const wal = new WalStream(socket, command, commitLsnOf(start), (notice) => {
       this.#warn(notice);
-      if (notice.code !== publicationSkipped) return;
+      if (notice.routine !== publicationSkipped) return;
       const gap = skippedGap(publication, start);
       if (gaps.at(-1)?.id !== gap.id) gaps.push(gap);
     });
@@ -236,8 +236,8 @@ class SlotReader implements Reader {
   }
 }
 
-/** PostgreSQL 18 skips the changes of a missing publication, and says so only in a notice. */
-const publicationSkipped = "55000";
+/** PostgreSQL 18 skips the changes of a missing publication, and says so only in a notice of this routine. */
+const publicationSkipped = "LoadPublications";
 
 function skippedGap(publication: string, start: Position): ReadGap {
   const lsn = commitLsnText(start);

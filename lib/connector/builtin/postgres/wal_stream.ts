@@ -241,5 +241,6 @@ function errorOf(body: Uint8Array): postgres.PostgresError {
     code: field("C"),
     message: field("M"),
     detail: field("D"),
+    routine: field("R"),
   });
 }
