@@ -9,6 +9,7 @@
 import { quote } from "../base/errors.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { type RowForm, writeUsualRow } from "./csv_row.ts";
+import { delimiterOf, headerDelimiter } from "./csv_title.ts";
 import type { ReadOptions } from "./format.ts";
 import { csvNameCharsMax, csvRowLinesMax, lineBytesMax } from "./limits.ts";
 import type { Line, LineParser, Refuse } from "./line.ts";
@@ -102,9 +103,8 @@ export class CsvParser implements LineParser {
     const text = line.toString();
     if (text.trim() === "") return true;
     this.#mayHaveTitle = false;
-    const delimiter = delimiterOf(text);
-    // Prose has a space after a semicolon.
-    if (delimiter !== "," && !text.includes(`${delimiter} `)) {
+    const delimiter = headerDelimiter(text);
+    if (delimiter !== undefined) {
       this.#form = undefined;
       this.#headerFault = `is in a table with the delimiter ${
         quote(delimiter)
@@ -279,14 +279,6 @@ export class CsvParser implements LineParser {
     this.#fields = [];
     this.#quoted = undefined;
   }
-}
-
-/** The most frequent delimiter outside quotes. Names often contain commas, so a comma loses a tie. */
-function delimiterOf(header: string): string {
-  const bare = header.replace(/"[^"]*("|$)/g, "");
-  const count = (delimiter: string): number => bare.split(delimiter).length;
-  return ["\t", ";", "|", ","].filter((each) => bare.includes(each))
-    .sort((a, b) => count(b) - count(a))[0] ?? ",";
 }
 
 function headerHint(names: readonly string[]): string {

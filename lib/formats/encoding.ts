@@ -34,6 +34,7 @@ const signatures: readonly (readonly [string, RegExp])[] = Object.entries({
   "xz": "\xfd7zXZ\0",
   "LZ4": '\x04"M\x18',
   "7-Zip": "7z\xbc\xaf",
+  "UTF-32": "(\xff\xfe\0\0|\0\0\xfe\xff)",
   "tar": ".{256}\0ustar",
 }).map(([name, start]) => [name, new RegExp(`^${start}`, "s")]);
 

@@ -7,6 +7,8 @@
 export const lineBytesMax = 8 * 1024 * 1024;
 /** Lines of a CSV row. If a quote is still open then, the first line is unreadable. */
 export const csvRowLinesMax = 1_000;
+/** Lines at the start of a CSV file that tell a title from the name of one column. Later ones do not count. */
+export const csvTitleLines = 20;
 /** Characters of a name in a CSV header, which each record repeats. A longer one is unreadable. */
 export const csvNameCharsMax = 1_024;
 /** Bytes of a file or an object that are split into records at a time. */

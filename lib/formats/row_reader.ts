@@ -1,4 +1,5 @@
 /** Reads the rows of one file, object or request, from its start or from a position in it. */
+import { delimiterBelow } from "./csv_title.ts";
 import { binaryFault } from "./encoding.ts";
 import {
   DamagedFile,
@@ -41,6 +42,13 @@ export class RowReader {
     } else if (format === "tsv or csv") {
       this.#rows = lines("tsv");
       this.#probe = (start) => hasCsv(start, options) && lines("csv");
+    } else if (format === "csv" && !options.delimiter && !options.columns) {
+      this.#rows = lines("csv");
+      this.#probe = (start) => {
+        const delimiter = delimiterBelow(start, options);
+        return delimiter !== undefined &&
+          new LineRows("csv", { ...options, delimiter }, out, from);
+      };
     } else this.#rows = lines(format);
   }
 

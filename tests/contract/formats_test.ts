@@ -161,7 +161,8 @@ for (const format of readFormats) {
   Deno.test(`format ${format} refuses a binary file, also in gzip`, async () => {
     const random = seededRandom(1);
     const noise = Uint8Array.from({ length: 2_000 }, () => random() * 256);
-    for (const input of [noise, Buffer.from("PK\x03\x04a\nb\n")]) {
+    const utf32 = Uint8Array.of(0xff, 0xfe, 0, 0, 0x31, 0, 0, 0);
+    for (const input of [noise, utf32, Buffer.from("PK\x03\x04a\nb\n")]) {
       for (const file of [input, gzipSync(input)]) {
         await assertRejects(
           () => stepsOf(format, file).next(),

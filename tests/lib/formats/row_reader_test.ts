@@ -123,9 +123,43 @@ Deno.test("RowReader does not read the table below a title as one column", () =>
       true,
     ]);
   }
-  assertMatch(read("csv", "Report\na;b\n")[0]!, /delimiter ";".*skip_lines/);
-  assertEquals(read("csv", "tags\na;b\n"), ['{"tags":"a;b"}']);
-  assertEquals(read("csv", "My Notes\na; b\n"), ['{"My Notes":"a; b"}']);
+  for (
+    const text of [
+      "Report\na;b\nx;2\n",
+      "Report\n\na;b\n",
+      "My Report\na;b\nc;d\nTotal\n",
+    ]
+  ) {
+    const [first] = rowsOf("csv", Buffer.from(text));
+    assertMatch(first!.fault!, /delimiter ";".*skip_lines/);
+  }
+  const rows = rowsOf("csv", Buffer.from("My Report\nof May\n\na;b\n1;2\n"));
+  assertMatch(rows.at(-1)!.fault!, /field 2 without a name.*skip_lines/);
+});
+
+Deno.test("RowReader reads one column whose values have other delimiters", () => {
+  for (
+    const [name, ...values] of [
+      ["tags", "a;b", "1;2"],
+      ["Tags", "red;green", "blue;black"],
+      ["Product Tags", "red|green", "blue", "a|b|c"],
+      ["My Notes", "a; b"],
+      ["My Tags", "red", "a;b", "c;d"],
+      ["Sent To", "a@b.org;c@d.org", "e@f.org;g@h.org"],
+      ["Place 1", "52.5;13.4", "48.1;11.6"],
+    ]
+  ) {
+    const bytes = Buffer.from(`${name}\n${values.join("\n")}\n`);
+    const rows = rowsOf("csv", bytes);
+    assertEquals(
+      rows.map(shown),
+      values.map((value) => JSON.stringify({ [name!]: value })),
+    );
+    assertEquals(
+      rowsOf("csv", bytes, {}, { from: rows[0]!.end }),
+      rows.slice(1),
+    );
+  }
 });
 
 Deno.test("RowReader repeats no row after a TSV header with an open quote", () => {
