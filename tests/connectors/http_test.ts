@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
 import { deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { assert, assertEquals, assertMatch } from "@std/assert";
@@ -234,6 +235,51 @@ Deno.test("http source reads a query, a byte order mark and deflate", async () =
     "query.path": "b",
   });
   assertEquals(source.records[5]!.payload!.length, 7);
+});
+
+Deno.test("http source reads values that follow each other, and all members of gzip", async () => {
+  await using source = await webhook({ format: "json" });
+  const { url } = source;
+  await post(url, '{"n":1}{"n":2}\r\n{\n"n":3}');
+  const members = Buffer.concat([gzipSync("[4,"), gzipSync("5]")]);
+  await post(url, members, { "content-encoding": "x-gzip" });
+  assertMatch(await post(url, '{"n":6}{"n":'), /^400 .*line 1/);
+  assertMatch(
+    await post(url, members.subarray(0, -9), { "content-encoding": "gzip" }),
+    /^400/,
+  );
+  assertEquals(source.payloads(), ['{"n":1}', '{"n":2}', '{"n":3}', "4", "5"]);
+});
+
+Deno.test("http source marks a cut body of the type JSON as unreadable", async () => {
+  await using source = await webhook({});
+  const bodies = ['{"n":1}', '{"n":', "", "1\n2"];
+  for (const body of bodies) {
+    await post(source.url, body, { "content-type": "application/json" });
+  }
+  assertEquals(source.payloads(), bodies);
+  assertEquals(source.records.map(({ recordType }) => recordType), [
+    "",
+    "conveyor.unreadable",
+    "",
+    "",
+  ]);
+  assertMatch(source.records[1]!.metadata!["error"]!, /body: line 1/);
+});
+
+Deno.test("http sink does not repeat a request whose answer 200 is cut", async () => {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  await using sink = await sinkOf({
+    url: `http://127.0.0.1:${listener.addr.port}`,
+  });
+  const results = sink.write(["1"]);
+  using socket = await listener.accept();
+  await socket.read(new Uint8Array(1_000));
+  await socket.write(
+    bytesOf("HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\ncut"),
+  );
+  await socket.closeWrite();
+  assertEquals(await results, ["ok"]);
 });
 
 Deno.test("http source makes JSON of a form with the format form", async () => {

@@ -19,6 +19,8 @@ export interface HttpRequest {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
+  /** If true, a 2xx answer counts even if its body is cut. */
+  readonly needsOnlyStatus?: boolean;
   readonly signal?: AbortSignal;
   /** On the monotonic clock. @default 30 s from now */
   readonly deadlineMs?: number;
@@ -99,7 +101,11 @@ export class HttpClient implements Disposable {
         signal: over.signal,
         client,
       });
-      return { origin, ok, status, headers, body: await firstBytes(body) };
+      const bytes = await firstBytes(body).catch((error) => {
+        if (ok && request.needsOnlyStatus) return new Uint8Array(0);
+        throw error;
+      });
+      return { origin, ok, status, headers, body: bytes };
     } catch (error) {
       // A half-open HTTP/2 connection would stay in the pool.
       if (client === this.#pool) this.close();

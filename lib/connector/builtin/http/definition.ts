@@ -65,7 +65,7 @@ const sourceOptions = group({
   ...readFields,
   format: optional(
     choice("raw", "json", "form", ...formats),
-    "With `raw`, the body is one record. With `json`, each element of an array is one.",
+    "With `raw`, the body is one record. With `json`, each value or element of an array is one.",
     { unset: "by `Content-Type`" },
   ),
 });

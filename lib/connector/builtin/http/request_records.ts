@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
+import { unreadableType } from "../../../base/unreadable_type.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import { fieldJson } from "../../../data/field.ts";
 import { JsonFlag, scanJson } from "../../../data/json_scan.ts";
@@ -10,6 +11,7 @@ import {
   type Format,
   isEncoding,
   mediaTypes,
+  type ReadFormat,
 } from "../../../formats/format.ts";
 import { RowList } from "../../../formats/row_list.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
@@ -55,13 +57,38 @@ export function recordsOfRequest(
   const id = headers.get(options.id_header);
   // A sender that reuses an id for another body must not lose that body.
   const key = id && digest([id, path, body]);
-  return payloadsOf(body, headers.get("content-type") ?? "", options)
-    .map((payload, at) => ({
-      id: key ? { idempotencyKey: Buffer.from(`${key}:${at}`) } : undefined,
-      recordType,
-      payload,
-      metadata,
-    }));
+  const contentType = headers.get("content-type") ?? "";
+  const payloads = payloadsOf(body, contentType, options);
+  const error = jsonFault(payloads[0], contentType, options);
+  return payloads.map((payload, at) => ({
+    id: key ? { idempotencyKey: Buffer.from(`${key}:${at}`) } : undefined,
+    recordType: error ? unreadableType : recordType,
+    payload,
+    metadata: error ? { ...metadata, error } : metadata,
+  }));
+}
+
+/**
+ * Says why a body that is passed on whole is not the JSON that its type announces. The answer is no
+ * 400, because many senders of webhooks would drop the body.
+ */
+function jsonFault(
+  payload: Uint8Array | undefined,
+  contentType: string,
+  options: HttpSourceOptions,
+): string | undefined {
+  if (
+    options.format || options.records_at || !payload?.length ||
+    !/^application\/json\b(?!-)/i.test(contentType) ||
+    scanJson(viewOf(payload), 0, payload.length) !== 0
+  ) return undefined;
+  try {
+    rowsOf(payload, "json", contentType, options);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof RefusedRequest)) throw error;
+    return error.status === 400 ? error.message : undefined;
+  }
 }
 
 /** `coding` is the value of `Content-Encoding`, in lower case. */
@@ -71,7 +98,8 @@ export async function decompressed(
   bytesMax: number,
 ): Promise<Uint8Array> {
   if (coding === "identity") return body;
-  if (coding !== "gzip" && coding !== "deflate") {
+  const isGzip = coding === "gzip" || coding === "x-gzip";
+  if (!isGzip && coding !== "deflate") {
     throw new RefusedRequest(
       415,
       `Content-Encoding must be gzip or deflate, found ${quote(coding)}`,
@@ -82,7 +110,7 @@ export async function decompressed(
   const hasHeader = (body[0]! & 0x0f) === 8 &&
     (body[0]! << 8 | body[1]!) % 31 === 0;
   const inflate = hasHeader ? zlib.inflateSync : zlib.inflateRawSync;
-  const expand = coding === "gzip" ? zlib.gunzipSync : inflate;
+  const expand = isGzip ? zlib.gunzipSync : inflate;
   try {
     return expand(body, { maxOutputLength: bytesMax });
   } catch (error) {
@@ -123,7 +151,16 @@ function payloadsOf(
       'The body must be a form in UTF-8, such as "a=1&b=2"',
     );
   }
-  if (format === "json") return elementsOf(withoutMark(body));
+  return format === "json" && elementsOf(withoutMark(body)) ||
+    rowsOf(body, format, contentType, options);
+}
+
+function rowsOf(
+  body: Uint8Array,
+  format: ReadFormat,
+  contentType: string,
+  options: HttpSourceOptions,
+): readonly Uint8Array[] {
   const encoding = options.encoding ??
     /charset="?([\w-]+)/i.exec(contentType)?.[1];
   if (encoding !== undefined && !isEncoding(encoding)) {
@@ -154,9 +191,11 @@ function withoutMark(body: Uint8Array): Uint8Array {
     : body;
 }
 
-function elementsOf(payload: Uint8Array): readonly Uint8Array[] {
+/** Undefined if the body is not one value. It can still be a stream of values. */
+function elementsOf(payload: Uint8Array): readonly Uint8Array[] | undefined {
   const source = { bytes: payload, view: viewOf(payload) };
   const flags = scanJson(source.view, 0, payload.length);
+  if (flags === 0 && payload.length > 0) return undefined;
   if (flags !== 0 && !(flags & JsonFlag.Array)) return [payload];
   try {
     const json = fieldJson(source, 0, payload.length) as unknown[];

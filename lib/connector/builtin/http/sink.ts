@@ -33,7 +33,13 @@ function writer(
     call: WriteCall,
   ): Promise<void> => {
     const headers = { "content-type": type, "idempotency-key": digest(keys) };
-    const answer = await client.send(url, { method, headers, body, ...call });
+    const answer = await client.send(url, {
+      method,
+      headers,
+      body,
+      needsOnlyStatus: true,
+      ...call,
+    });
     if (options.dead_letter_statuses.includes(answer.status)) {
       throw answerError(answer, Code.InvalidArgument);
     }
