@@ -73,6 +73,40 @@ testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
     },
   );
 
+  await step("sink takes the id out of a document that has `_id`", async () => {
+    await using sink = await openSink(driver, options("d", { id: "json._id" }));
+    await sink.write([
+      '{"_id":"k","n":1}',
+      '{"n":\n2.5, "_id" : "k","_idé":{"a":"_id"}}',
+    ]);
+    assertEquals(await server.documents("d"), [
+      '{"n":2.5,"_idé":{"a":"_id"}}',
+    ]);
+  });
+
+  await step(
+    "sink names the cause of each of thousands of refusals",
+    async () => {
+      await server.ask("PUT", "e", {
+        settings: { "index.mapping.total_fields.limit": 2 },
+        mappings: {
+          properties: { n: { type: "long" }, term: { type: "keyword" } },
+        },
+      });
+      await using sink = await openSink(driver, options("e"));
+      const results = await sink.write([
+        '{"third":1}',
+        JSON.stringify({ term: "x".repeat(40_000) }),
+        ...Array.from({ length: 2_000 }, (_, n) => `{"n":"x${n}"}`),
+        '{"n":1}',
+      ]);
+      assertMatch(results[0]!, /Limit of total fields/);
+      assertMatch(results[1]!, /immense term/);
+      assertMatch(results.at(-2)!, /x1999/);
+      assertEquals(await server.documents("e"), ['{"n":1}']);
+    },
+  );
+
   await step("sink blames no document for the state of the index", async () => {
     await using piped = await openSink(
       driver,

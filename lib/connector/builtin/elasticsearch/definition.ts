@@ -49,6 +49,10 @@ export const elasticsearchSink: Spec<ElasticsearchOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses: ({ url }) => ({ hosts: [hostOf(url)] }),
+  replayWarning: ({ id, on_conflict }) =>
+    id && on_conflict !== "nothing"
+      ? 'replaces documents by "id", so a replayed record may overwrite a newer document'
+      : undefined,
   keyScope: ({ id, index }) => id ? undefined : `the index "${index}"`,
 };
 

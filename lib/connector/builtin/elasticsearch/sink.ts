@@ -1,8 +1,10 @@
 /** Writes each batch with one `_bulk` request. Each document has an id, so a repeat adds nothing. */
 import { Buffer } from "node:buffer";
+import { textIn } from "../../../../proto/text_cache.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldText, type RecordField } from "../../../data/field.ts";
+import { JsonParts } from "../../../data/json_scan.ts";
 import { mediaTypes } from "../../../formats/format.ts";
 import { objectLine, scanObject } from "../../../formats/row_writer.ts";
 import type { SinkDriver } from "../../contract.ts";
@@ -71,12 +73,33 @@ function documentEncoder(
 ): Encode {
   const indexOf = namesFor(index);
   const start = `{"${action}":{"_index":`;
+  const document = id?.jsonPath?.join(".") === "_id"
+    ? lineWithoutId()
+    : objectLine;
   return (batch, i, out) => {
     // A payload that is no document has no id either, and its own fault says more.
     if (id) scanObject(batch, i);
     out.text(start).text(JSON.stringify(indexOf(batch, i)));
     out.text(',"_id":').text(JSON.stringify(idOf(batch, i, id))).text("}}\n");
-    objectLine(batch, i, out);
+    document(batch, i, out);
+  };
+}
+
+/** The server refuses a document with the field `_id`. The other fields keep their bytes. */
+function lineWithoutId(): Encode {
+  const members = new JsonParts();
+  return (batch, i, out) => {
+    scanObject(batch, i, members);
+    const kept: string[] = [];
+    for (let at = 0; at < members.count; at++) {
+      const member = textIn(
+        batch.bytes,
+        members.nameStarts[at]! - 1,
+        members.valueEnds[at]!,
+      );
+      if (!member.startsWith('"_id"')) kept.push(member);
+    }
+    out.text(`{${kept.join().replace(/[\r\n]/g, "")}}\n`);
   };
 }
 
