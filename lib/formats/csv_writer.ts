@@ -1,6 +1,7 @@
 /** Writes JSON objects as rows of CSV or TSV. A value that needs no change is copied as bytes. */
 import { cachedText } from "../../proto/text_cache.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
+import type { Log } from "../base/log.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import type { ByteWriter } from "../data/byte_writer.ts";
 import {
@@ -33,8 +34,17 @@ export class CsvWriter {
   readonly #byName: ReadonlyMap<string, Column>;
   readonly #columns: readonly Column[];
   readonly #needs: Uint8Array = new Uint8Array(256);
+  readonly #log: Pick<Log, "warn"> | undefined;
+  /** The columns that no record has had. Undefined after the first batch. */
+  #unseen: Set<string> | undefined;
 
-  constructor(format: "csv" | "tsv", given: WriteOptions) {
+  constructor(
+    format: "csv" | "tsv",
+    given: WriteOptions,
+    log?: Pick<Log, "warn">,
+  ) {
+    this.#log = log;
+    this.#unseen = new Set(given.columns);
     const options = this.#options = {
       ...given,
       delimiter: given.delimiter ?? (format === "csv" ? "," : "\t"),
@@ -91,6 +101,23 @@ export class CsvWriter {
     }
     // Readers skip an empty line.
     out.text(out.length === rowStart ? '""\n' : "\n");
+    if (this.#unseen) this.#noteColumns(this.#unseen, batch, i);
+  }
+
+  /** Warns once of the columns that the whole first batch lacks, as they may be misspelt. */
+  #noteColumns(unseen: Set<string>, batch: BatchView, i: number): void {
+    for (const name of unseen) {
+      const { member, nested } = this.#byName.get(name)!;
+      if (member >= 0 || nested?.(batch, i) !== undefined) unseen.delete(name);
+    }
+    if (i < batch.count - 1) return;
+    this.#unseen = undefined;
+    for (const column of unseen) {
+      this.#log?.warn(
+        'No record has this column, so its cells are empty. Check "columns"',
+        { column, records: batch.count },
+      );
+    }
   }
 
   /** Returns false if no column has a member. */

@@ -1,5 +1,6 @@
 /** Writes records as JSON lines, CSV, TSV or text. A record that does not fit throws InvalidArgument. */
 import { Code, ConveyorError, quote } from "../base/errors.ts";
+import type { Log } from "../base/log.ts";
 import { unreadableType } from "../base/unreadable_type.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
@@ -15,7 +16,11 @@ export interface RowWriter {
   readonly row: (batch: BatchView, i: number, out: ByteWriter) => void;
 }
 
-export function rowWriter(format: Format, options: WriteOptions): RowWriter {
+export function rowWriter(
+  format: Format,
+  options: WriteOptions,
+  log?: Pick<Log, "warn">,
+): RowWriter {
   const head = new ByteWriter();
   if (options.encoding === "utf-8-bom") head.text("\ufeff");
   switch (format) {
@@ -25,7 +30,7 @@ export function rowWriter(format: Format, options: WriteOptions): RowWriter {
       return { head: head.written, row: jsonLine };
     case "csv":
     case "tsv": {
-      const csv = new CsvWriter(format, options);
+      const csv = new CsvWriter(format, options, log);
       const members = new JsonParts();
       return {
         head: head.text(csv.header).written,

@@ -30,3 +30,23 @@ Deno.test("CsvWriter quotes and escapes each kind of value", () => {
     assertEquals(Buffer.from(out.written).toString(), `${cell}\n`);
   }
 });
+
+Deno.test("CsvWriter warns once of a column that no record of the first batch has", () => {
+  const warned: unknown[] = [];
+  const { row } = rowWriter(
+    "csv",
+    {
+      encoding: "utf-8",
+      columns: ["a", "b.c", "b.d", "nmae"],
+      escape_formulas: true,
+    },
+    { warn: (_message, fields) => warned.push(fields!["column"]) },
+  );
+  const batch = batchOf(
+    ['{"a":null}', '{"b":{"c":1},"name":2}'].map((json) => ({
+      payload: Buffer.from(json),
+    })),
+  );
+  for (const i of [0, 1, 0, 1]) row(batch, i, new ByteWriter());
+  assertEquals(warned, ["b.d", "nmae"]);
+});

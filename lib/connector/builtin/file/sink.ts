@@ -38,7 +38,7 @@ export const driver: SinkDriver<FileSinkOptions> = {
   async open(options, stage) {
     const { path } = options;
     const format = await writing(options, () => appendedFormat(options));
-    const { head, row } = rowWriter(format, options);
+    const { head, row } = rowWriter(format, options, stage.log);
     const header = headerOf(options, format);
     const write: WriteRows = path === undefined
       ? await writing(options, () => newFiles(options, head, stage))

@@ -1,5 +1,6 @@
 /** Sends each record, or each batch, as one request. */
 import { Code } from "../../../base/errors.ts";
+import type { Log } from "../../../base/log.ts";
 import { mediaTypes } from "../../../formats/format.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
 import type { SinkDriver, WriteCall, Writer } from "../../contract.ts";
@@ -12,15 +13,16 @@ import { type Encoded, writeEncoded } from "../../parts/write_encoded.ts";
 import type { HttpSinkOptions } from "./definition.ts";
 
 export const driver: SinkDriver<HttpSinkOptions> = {
-  open(options) {
+  open(options, { log }) {
     const client = new HttpClient(options);
-    return { write: writer(client, options), close: () => client.close() };
+    return { write: writer(client, options, log), close: () => client.close() };
   },
 };
 
 function writer(
   client: HttpClient,
   options: HttpSinkOptions,
+  log: Log,
 ): Writer["write"] {
   const { format, method, concurrency } = options;
   const url = new URL(options.url);
@@ -57,6 +59,7 @@ function writer(
   const { head, row } = rowWriter(
     format === "json" ? "jsonl" : format,
     options,
+    log,
   );
   return repeatingBeforeHalving((batch, call) =>
     writeEncoded(batch, row, (rows) => {

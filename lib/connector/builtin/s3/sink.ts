@@ -58,7 +58,7 @@ export const driver: SinkDriver<S3SinkOptions> = {
   },
   open(options, stage) {
     const bucket = new Bucket(options);
-    const { head, row } = rowWriter(options.format, options);
+    const { head, row } = rowWriter(options.format, options, stage.log);
     const prefixOf = namesFor(options.prefix);
     return {
       write: repeatingBeforeHalving((batch, call) => {

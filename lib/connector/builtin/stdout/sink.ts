@@ -11,8 +11,8 @@ const queue = new WriteQueue();
 const isTerminal = Deno.stdout.isTerminal();
 
 export const driver: SinkDriver<StdoutOptions> = {
-  open(options) {
-    const { head, row } = rowWriter(options.format, options);
+  open(options, { log }) {
+    const { head, row } = rowWriter(options.format, options, log);
     let isFirst = true;
     const write = async (rows: Uint8Array): Promise<void> => {
       const bytes = isFirst ? withHead(head, rows) : rows;
