@@ -309,3 +309,5 @@ export const spanExportAttemptsMax = 5;
 export const spanCloseMs = 2_000;
 /** Places in flight, and dead letters, that a process reports for one record. The rest is left out. */
 export const recordPlacesMax = 100;
+/** Bytes of a record's key in the status of a stopped stage. A longer key is cut. */
+export const shownKeyBytesMax = 200;

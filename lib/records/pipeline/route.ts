@@ -145,3 +145,17 @@ export class Router {
     return this.#lists;
   }
 }
+
+/** The indexes of all stages that the routes can lead to. */
+export function targetsOf(routes: StageRoutes): readonly number[] {
+  switch (routes.kind) {
+    case "fixed":
+      return routes.targets;
+    case "edges":
+      return routes.edges.map(({ target }) => target);
+    case "rules":
+      return [...new Set(routes.rules.flatMap(({ targets }) => targets))];
+    default:
+      return routes satisfies never;
+  }
+}

@@ -39,6 +39,8 @@ export interface StageSettings {
   readonly batch: BatchSettings;
   readonly retry: RetrySettings;
   readonly onUnavailable: "block" | "dead_letter" | "drop";
+  /** True if a failed record stops the stage until it passes. It is never overtaken, and never a dead letter. */
+  readonly stopsAtFailure?: boolean;
   readonly routes: StageRoutes;
 }
 

@@ -12,14 +12,14 @@ export function unreadableFailure(view: RecordView, i: number): Failure {
 
 /**
  * A connector sends a large record alone. A buffer must deliver each acked record, though its new id
- * makes it larger.
+ * makes it larger. A mirror needs each record too.
  */
 export function tooLargeFailure(
-  { id, selector }: CompiledStage,
+  { id, selector, stopsAtFailure }: CompiledStage,
   view: RecordView,
   bytesMax = Infinity,
 ): Failure | undefined {
-  if (view.count !== 1 || !selector.hosted) return undefined;
+  if (view.count !== 1 || !selector.hosted || stopsAtFailure) return undefined;
   const bytes = view.ends[0]! - view.starts[0]!;
   if (bytes <= bytesMax || id.endsWith(readerSuffix)) return undefined;
   const record = {

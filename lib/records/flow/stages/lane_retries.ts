@@ -16,7 +16,7 @@ import type { ServedKind } from "../ports.ts";
 import { backoffMs } from "../../../base/retry.ts";
 import { asConveyorError, Code, ConveyorError } from "../../../base/errors.ts";
 import { InvariantViolation } from "../../../base/invariant.ts";
-import { turnedAwayMax } from "../../limits.ts";
+import { shownKeyBytesMax, turnedAwayMax } from "../../limits.ts";
 import type { StageScope } from "./stage_scope.ts";
 import type { EndedCall, StageService } from "./stage_service.ts";
 
@@ -112,7 +112,9 @@ export class LaneRetries<Kind extends ServedKind> {
     }
     if (positions.length > 1) return this.#halve(failure, call);
     this.#batch.failures.set(positions[0]!, failure);
-    return this.#failedAlone(hint, call);
+    return this.#stage.settings.stopsAtFailure
+      ? this.#stopAt(positions[0]!, call)
+      : this.#failedAlone(hint, call);
   }
 
   /** Handles an answer that cannot be read, or that reports a failure of the whole call. */
@@ -142,6 +144,7 @@ export class LaneRetries<Kind extends ServedKind> {
     const { positions } = this.#calls.next;
     const sorted = sortAnswer(batch, positions, sent);
     const { hasPassed, failedForGood, failed, notTried } = sorted;
+    if (this.#stage.settings.stopsAtFailure) return this.#keepAll(sorted, call);
     if (!hasPassed && failedForGood.length === 0) {
       return this.#nonePassed(sorted, call);
     }
@@ -207,6 +210,45 @@ export class LaneRetries<Kind extends ServedKind> {
     if (notTried.length > 0) calls.put(Uint32Array.from(notTried));
     calls.put(Uint32Array.from(failed));
     return this.#failedAlone("either", call);
+  }
+
+  /** Sends all records again that have not passed, in their order. */
+  #keepAll(
+    { hasPassed, failedForGood, failed, notTried }: SortedAnswer,
+    call: EndedCall<Kind>,
+  ): NextStep {
+    const { positions } = this.#calls.take();
+    const left = Uint32Array.from([...failedForGood, ...failed, ...notTried])
+      .sort();
+    const first = left.find((position) =>
+      this.#batch.statuses[position] !== RecordStatus.NotTried
+    );
+    this.#batch.setAll(left, RecordStatus.Open);
+    this.#calls.put(left);
+    if (hasPassed) this.#service.succeeded(call, positions.length);
+    if (first !== undefined) return this.#stopAt(first, call);
+    if (!hasPassed) this.#service.markUnavailable(call.instance, nothingTried);
+    return nextCall;
+  }
+
+  /** Shows the failed record in the status. The next call comes after a pause, as in an outage. */
+  #stopAt(position: number, { instance }: EndedCall<Kind>): NextStep {
+    const batch = this.#batch;
+    const { view } = batch.buffer(position);
+    const i = batch.indexes[position]!;
+    const { code, message } = batch.failures.get(position)!;
+    const key = new TextDecoder().decode(
+      view.key(i).subarray(0, shownKeyBytesMax),
+    );
+    this.#countFailures([position]);
+    this.#service.markUnavailable(instance, {
+      code,
+      message: `The stage stops at the record ${view.recordTypes[i]} ${key}`
+        .trimEnd() +
+        `, because a mirror needs every record: ${message}`,
+    });
+    this.#stage.run.callFailed();
+    return nextCall;
   }
 
   /** Splits a failed call, as it is unknown which record failed or whether the service did. */

@@ -14,7 +14,8 @@ import {
   othersAskedMax,
   stageQueueBytesMax,
 } from "../../limits.ts";
-import type { CompiledStage, StageRoutes } from "../../pipeline/types.ts";
+import { targetsOf } from "../../pipeline/route.ts";
+import type { CompiledStage } from "../../pipeline/types.ts";
 import type { StageCounters } from "../counters.ts";
 import { DeadLetterQueue } from "./dead_letter_queue.ts";
 import { Lane, type LaneStage } from "./lane.ts";
@@ -184,6 +185,8 @@ export class StageRun implements LaneStage, FlushedStage {
 
   /** Settles the records in these slots, except those in a running call. */
   skip(slots: ReadonlySet<number>): void {
+    // The records of a running call would overtake the skipped ones.
+    if (this.settings.stopsAtFailure) return;
     for (const lane of this.#lanes) lane.skip(slots);
   }
 
@@ -336,18 +339,5 @@ export class StageRun implements LaneStage, FlushedStage {
     const service = new StageService(this, kind);
     const plan = withSpans(this, planCall);
     return { service, makeLane: () => new Lane(this, service, plan) };
-  }
-}
-
-function targetsOf(routes: StageRoutes): readonly number[] {
-  switch (routes.kind) {
-    case "fixed":
-      return routes.targets;
-    case "edges":
-      return routes.edges.map(({ target }) => target);
-    case "rules":
-      return [...new Set(routes.rules.flatMap(({ targets }) => targets))];
-    default:
-      return routes satisfies never;
   }
 }
