@@ -34,10 +34,34 @@ export interface StageContext extends StageName {
   readonly log: Log;
 }
 
+/** Both names are as the server has them, without quotes. */
+export interface TableName {
+  readonly schema: string;
+  readonly name: string;
+}
+
+export interface SourceTables {
+  /** Differs for each running database. */
+  readonly database: string;
+  readonly tables: readonly TableName[];
+  /** The source also reads each new table that matches one of `patterns` and none of `excluded`. */
+  readonly patterns: readonly string[];
+  readonly excluded: readonly string[];
+}
+
 /** The steps of a driver that an operator's command starts. Each closes what it opens. */
 export interface Lifecycle<Options> {
-  /** Checks the options against the server at `apply`, and changes nothing. Returns warnings. */
-  check?(options: Options, stage: StageContext): Promise<readonly string[]>;
+  /**
+   * Checks the options against the server at `apply`, and changes nothing. Returns warnings. A mirror
+   * gets the tables of its source, if that server answers.
+   */
+  check?(
+    options: Options,
+    stage: StageContext,
+    source?: SourceTables,
+  ): Promise<readonly string[]>;
+  /** Lists the tables that a source would send to a mirror, at `apply`. */
+  tables?(options: Options, stage: StageContext): Promise<SourceTables>;
   /**
    * Prepares the server for changed options, just before they are stored. The stage may still run with
    * the options `before`, whose secrets are not resolved. The stage must also work if this step fails.

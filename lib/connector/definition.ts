@@ -24,6 +24,10 @@ export interface Spec<Options = unknown> {
   readonly options: Group<Options>;
   /** Imports the driver and its libraries. Only Workers do this. */
   load(): Promise<{ readonly driver: Driver<Options, unknown> }>;
+  /** Set for a sink that can be a mirror. With `mirror: true` it replaces `load`. */
+  readonly loadMirror?: Spec<Options>["load"];
+  /** True if the records of this source have what a mirror needs. Secrets in `options` are not resolved. */
+  feedsMirror?(options: Options): boolean;
   /** The operator must have allowed all of these. Secrets in `options` are resolved. */
   uses(options: Options): Uses;
   /**

@@ -14,6 +14,15 @@ export const writeTimeoutShare = 0.8;
 /** Records and bytes of a batch for `file`, `s3` and `clickhouse`. More go into the next batch. */
 export const bulkBatchRecords = 10_000;
 export const bulkBatchBytes = 16 * 1024 * 1024;
+/** Records and bytes of a batch for a mirror. More go into the next batch. */
+export const mirrorBatchRecords = 10_000;
+export const mirrorBatchBytes = 4 * 1024 * 1024;
+/** Copied rows of a table from which a mirror uses COPY. Fewer are inserted. */
+export const postgresCopyRowsMin = 200;
+/** A mirror sends the data of COPY in pieces of this size, so the server works while it encodes. */
+export const postgresCopyPieceBytes = 64 * 1024;
+/** Batches that a mirror inserts after a COPY has met an existing row. Then it tries COPY again. */
+export const postgresCopyPauseBatches = 32;
 /** Time for PostgreSQL to accept a connection. Then it counts as unavailable. */
 export const postgresConnectTimeoutMs = 5_000;
 /** Time for PostgreSQL to describe tables, or to create or drop a slot. Then the step fails. */

@@ -9,6 +9,7 @@ import type { Flow } from "../records/flow/flow.ts";
 import { offsetLookupTimeoutMs, pipelinesSliceMs } from "./limits.ts";
 import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
 import { runnableConfig } from "../connector/host/hosted_config.ts";
+import { withMirrorStops } from "../connector/host/mirror_paths.ts";
 import { hostedCountIn } from "../metadata/state/pipeline_outline.ts";
 import { warnOfCollisions, warnOfDisabled } from "./hosted/hosted_lifecycle.ts";
 import { configOf } from "./handlers/admin_handler.ts";
@@ -231,7 +232,7 @@ export class PipelineSupervisor {
     );
     if (compiled === undefined) return this.#stop(pipelineId);
     this.#running.set(pipelineId, pipeline);
-    this.#pipelines.setPipeline(compiled);
+    this.#pipelines.setPipeline(withMirrorStops(compiled));
     if (hostedCountIn(pipeline.config) > 0) {
       warnOfCollisions(configOf(pipeline), this.#replicated.state.pipelines);
     }

@@ -3,13 +3,14 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
 import { BatchBuilder, type FirstId } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
+import { changeEntry } from "../../data/table_change.ts";
 import { largeRecordMessage } from "../../records/large_record.ts";
 import { readerSuffix } from "../../records/pipeline/buffer_stages.ts";
 import { cutRecordBytes } from "../limits.ts";
 
 /**
  * `bytes` and the result are batches of one record. Throws OutOfRange for a buffer, which has the
- * only copy of an acked record.
+ * only copy of an acked record, and for a change that a mirror needs.
  */
 export function cutRecord(
   bytes: Uint8Array,
@@ -18,7 +19,8 @@ export function cutRecord(
 ): Uint8Array {
   const record = new BatchView(bytes).record(0);
   const reason = largeRecordMessage(record, bytes.length, bytesMax);
-  if (id.sourceId.endsWith(readerSuffix)) {
+  const isForMirror = changeEntry.position in record.metadata;
+  if (isForMirror || id.sourceId.endsWith(readerSuffix)) {
     throw new ConveyorError(
       Code.OutOfRange,
       `${reason}. The source waits at this record: raise --buffer-total-bytes`,

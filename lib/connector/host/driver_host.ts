@@ -11,11 +11,13 @@ import type {
   Driver,
   Listener,
   Reader,
+  SourceTables,
   StageContext,
   Writer,
 } from "../contract.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
 import { writeTimeoutShare } from "../limits.ts";
+import { isMirror } from "../parts/mirror_options.ts";
 import { resolvedOptions, specOf } from "./connector_options.ts";
 import { Link, type LinkPort } from "./link.ts";
 import { secretHider } from "./secret_references.ts";
@@ -54,10 +56,13 @@ export class DriverHost implements DriverCalls {
 
   async load(setup: DriverSetup): Promise<void> {
     const { secrets, pipelineId, stageId, nodeId } = setup;
+    const options = resolvedOptions(setup, secrets);
+    const spec = specOf(setup)!;
+    const loading = isMirror(options) ? spec.loadMirror!() : spec.load();
     this.#loaded = {
-      driver: (await specOf(setup)!.load()).driver as Loaded["driver"],
+      driver: (await loading).driver as Loaded["driver"],
+      options,
       setup,
-      options: resolvedOptions(setup, secrets),
       stage: { pipelineId, stageId, nodeId, log: logOf(this.#router) },
       hide: secretHider(secrets),
     };
@@ -67,9 +72,14 @@ export class DriverHost implements DriverCalls {
     return true;
   }
 
-  async check(): Promise<readonly string[]> {
+  async check(source?: SourceTables): Promise<readonly string[]> {
     const { driver, options, stage, hide } = this.#loaded;
-    return (await driver.check?.(options, stage) ?? []).map(hide);
+    return (await driver.check?.(options, stage, source) ?? []).map(hide);
+  }
+
+  async tables(): Promise<SourceTables | undefined> {
+    const { driver, options, stage } = this.#loaded;
+    return await driver.tables?.(options, stage);
   }
 
   async update(before: string): Promise<void> {

@@ -12,9 +12,11 @@ import { Faults } from "../../records/pipeline/faults.ts";
 import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
 import { longForm } from "../../records/pipeline/long_form.ts";
 import { compilePipeline } from "../../records/pipeline/pipeline.ts";
+import { isMirror, mirrorBatch } from "../parts/mirror_options.ts";
 import { bufferFaults } from "./buffer_checks.ts";
 import { readOptions, resolvedOptions, specOf } from "./connector_options.ts";
 import { edgeFaults } from "./edge_checks.ts";
+import { mirrorFaults } from "./mirror_paths.ts";
 
 const batchCodec = codecOf<BatchPolicy>(
   schema.lookupType("conveyor.router.BatchPolicy"),
@@ -28,7 +30,9 @@ export function checkPipeline(written: PipelineConfig): {
   const { config, faults, writtenAt } = longForm(written);
   const compiled = compilePipeline(config);
   const others = [
-    ...compiled.kind === "invalid" ? compiled.faults : [],
+    ...compiled.kind === "invalid"
+      ? compiled.faults
+      : mirrorFaults(config, compiled.pipeline),
     ...bufferFaults(config, compiled.kind === "valid"),
   ].map(writtenAt);
   // A misspelt stage in a chain is a fault of two edges.
@@ -63,7 +67,11 @@ export function runnableConfig(stored: PipelineConfig): PipelineConfig {
 function withBatch(stage: Stage): Stage {
   const connector = connectorOf(stage);
   if (connector === undefined || stage.batch?.linger) return stage;
-  const defaults = specOf(connector)?.batch?.(resolvedOptions(connector));
+  const spec = specOf(connector);
+  const options = (spec?.batch || spec?.loadMirror) &&
+    resolvedOptions(connector);
+  const defaults = spec?.batch?.(options) ??
+    (isMirror(options) ? mirrorBatch : undefined);
   if (defaults === undefined) return stage;
   // Encoding and decoding fills in the missing fields.
   const batch = batchCodec.decode(batchCodec.encode(defaults));

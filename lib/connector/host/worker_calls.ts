@@ -8,7 +8,7 @@ import type {
   SentBatch,
   SettledRanges,
 } from "../../records/pull/local_source.ts";
-import type { ReadGap, Role, StageName } from "../contract.ts";
+import type { ReadGap, Role, SourceTables, StageName } from "../contract.ts";
 import type { SavedCursor } from "../cursor/cursor_store.ts";
 import type { Secrets } from "./secret_references.ts";
 
@@ -51,7 +51,8 @@ export interface DriverCalls {
   /** Loads the driver. It is the first call. */
   load(setup: DriverSetup): Promise<void>;
   ping(): true;
-  check(): Promise<readonly string[]>;
+  check(source?: SourceTables): Promise<readonly string[]>;
+  tables(): Promise<SourceTables | undefined>;
   /** `before` is JSON, with references to secrets. */
   update(before: string): Promise<void>;
   kept(waitMs: number): Promise<string | undefined>;

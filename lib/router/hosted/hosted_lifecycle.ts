@@ -19,6 +19,7 @@ import {
 } from "../../connector/host/connector_options.ts";
 import { runnableConfig } from "../../connector/host/hosted_config.ts";
 import { keyWarnings } from "../../connector/host/key_collisions.ts";
+import { mirrorSource } from "../../connector/host/mirror_paths.ts";
 import type { DriverCalls } from "../../connector/host/worker_calls.ts";
 import {
   hostedConfigs,
@@ -28,7 +29,7 @@ import {
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import { runnablePipeline } from "../../records/flow/pipelines/runnable_pipeline.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
-import type { StageName } from "../../connector/contract.ts";
+import type { SourceTables, StageName } from "../../connector/contract.ts";
 import { applyStepMs, connectorStepMs, keptWaitMs } from "../limits.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
@@ -161,7 +162,11 @@ export class HostedLifecycle {
     try {
       const warnings = stage.kind === "function"
         ? await checkFunction(stage)
-        : await this.#step(stage, "check");
+        : await this.#step(
+          stage,
+          "check",
+          await this.#tablesFor(config, stage),
+        );
       return { faults: [], warnings: warnings.map(about) };
     } catch (thrown) {
       const { code, message } = asConveyorError(thrown);
@@ -178,7 +183,18 @@ export class HostedLifecycle {
     }
   }
 
-  async #step<Name extends "check" | "update" | "kept" | "holds" | "remove">(
+  /** The tables of a mirror's source. The check of that source reports why it does not answer. */
+  async #tablesFor(
+    config: PipelineConfig,
+    { stageId }: ConnectorStage,
+  ): Promise<SourceTables | undefined> {
+    const sourceId = mirrorSource(config, stageId);
+    const source = stagesOf(config).find((each) => each.stageId === sourceId);
+    if (source?.kind !== "connector") return undefined;
+    return await this.#step(source, "tables").catch(() => undefined);
+  }
+
+  async #step<Name extends keyof DriverCalls>(
     stage: ConnectorStage,
     name: Name,
     request?: Parameters<DriverCalls[Name]>[0],

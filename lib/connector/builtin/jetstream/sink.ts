@@ -107,8 +107,8 @@ class BufferWriter implements Writer {
       );
       const failure = outcomes.find((each) => each.status === "rejected");
       this.#isPrepared = failure === undefined;
-      if (!failure) return writing.refusals;
-      if (!settled.includes(1)) throw this.#explainFull(failure.reason);
+      if (!failure && writing.refusals.length === 0) return [];
+      if (!settled.includes(1)) throw this.#explainFull(failure!.reason);
       // If the whole batch were sent again, its repeats could keep a nearly full stream full.
       const rest = [...settled.keys()].filter((i) => !settled[i]);
       return writing.refusals.concat(rest.map((i) => failureAt(i)));
@@ -140,6 +140,8 @@ class BufferWriter implements Writer {
         settled[i] = 1;
         if (refusal) refusals.push(failureAt(i, refusal));
       }
+      // Before a mirror, a refused record is sent again. No later record may overtake it.
+      if (refusal) return;
     }
   }
 

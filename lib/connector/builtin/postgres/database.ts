@@ -13,6 +13,7 @@ export type Sql = postgres.Sql;
 type Settings = { readonly [name: string]: string };
 
 const textType = 25;
+const textsType = 1009;
 const same = (value: string): string => value;
 
 /** With a declared type, the library needs no round trip to ask for it. */
@@ -21,6 +22,14 @@ export function textParameter(
   value: string | Uint8Array | null,
 ): postgres.Parameter {
   return sql.typed(value, textType);
+}
+
+/** `array` is the UTF-8 of an array of texts: `{"a",NULL}`. */
+export function textsParameter(
+  sql: Pick<Sql, "typed">,
+  array: Uint8Array,
+): postgres.Parameter {
+  return sql.typed(array, textsType);
 }
 
 /** A client with one connection, which it opens at the first query. */
@@ -43,7 +52,10 @@ export function connect(
     prepare: false,
     fetch_types: false,
     // A text parameter can be UTF-8 already.
-    types: { text: { to: textType, from: [], serialize: same, parse: same } },
+    types: {
+      text: { to: textType, from: [], serialize: same, parse: same },
+      texts: { to: textsType, from: [], serialize: same, parse: same },
+    },
     onnotice: () => {},
     connection: { application_name: "conveyor", ...settings },
   });
@@ -85,6 +97,10 @@ const ofRow = /^(21|22|23|44|54|P0)/;
 const maybeOfValue = /^(0A000|4260[12]|XX000)/;
 /** Codes of the library and the runtime for a failed login or TLS handshake. */
 const ofHandshake = /CERT|SIGNATURE|^(SSL|SASL|AUTH)_/;
+
+export function isTemporary({ code }: postgres.PostgresError): boolean {
+  return temporary.test(code);
+}
 
 /** Converts an error for which no record is to blame. */
 export function serverFault(
@@ -140,13 +156,12 @@ export function writeFault(
     return serverFault(options, error);
   }
   const isRaised = error.routine === "exec_stmt_raise";
-  const isTemporary = temporary.test(error.code);
   const mustWait = isRaised
     ? ofLock.test(error.code)
-    : isTemporary || error.code === missingGrant;
+    : isTemporary(error) || error.code === missingGrant;
   if (mustWait) return serverFault(options, error);
   return new ConveyorError(
-    isRaised && !isTemporary ? Code.Unknown : Code.Aborted,
+    isRaised && !isTemporary(error) ? Code.Unknown : Code.Aborted,
     `Cannot write to ${serverOf(options)}: ${wordsOf(error)}`,
     { cause: error },
   );
@@ -167,7 +182,7 @@ export function identifier(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
 
-function wordsOf(error: unknown): string {
+export function wordsOf(error: unknown): string {
   if (!(error instanceof postgres.PostgresError)) return messageOf(error);
   const { message, detail, code } = error;
   return `${message} (SQLSTATE ${code})${detail ? `. ${detail}` : ""}`;

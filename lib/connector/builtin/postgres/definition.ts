@@ -18,6 +18,7 @@ import {
   type ValueOf,
 } from "../../option.ts";
 import { hasIdempotencyKey, recordFields } from "../../parts/field_option.ts";
+import { mirrorConflict, mirrorFields } from "../../parts/mirror_options.ts";
 import { tls } from "../../parts/tls_option.ts";
 
 /** These parameters of a URL name hosts and files, which `uses` would not report. */
@@ -48,7 +49,12 @@ const server = {
 const sinkOptions = group(
   {
     ...server,
-    table: required(text(), "An existing table."),
+    table: optional(
+      text(),
+      "An existing table. For a mirror, a template for the name of each copy.",
+      { unset: "required; for a mirror `{{schema}}.{{table}}`", readAs: "" },
+    ),
+    ...mirrorFields,
     columns: optional(recordFields, "The value of each column.", {
       unset: "the payload's fields, by name",
     }),
@@ -72,12 +78,29 @@ const sinkOptions = group(
       { default: "warn" },
     ),
   },
-  ({ key, on_conflict, version }) =>
-    key && on_conflict === "error"
+  (options) => {
+    const { mirror, table, columns, key, on_conflict, version } = options;
+    const conflict = mirrorConflict(options, ["table", table], {
+      columns,
+      key,
+      version,
+      on_conflict: on_conflict !== "error",
+      unknown_fields: options.unknown_fields !== "warn",
+    });
+    if (conflict) return conflict;
+    if (mirror) {
+      return /^$|^[^.]+\..|\$\{/s.test(table)
+        ? undefined
+        : 'has a "table" without a schema: a mirror needs a template such as "copy.{{table}}"';
+    }
+    return table === ""
+      ? 'must have "table", or mirror: true'
+      : key && on_conflict === "error"
       ? 'has "key", which needs on_conflict: nothing or update'
       : version && on_conflict !== "update"
       ? 'has "version", which needs on_conflict: update'
-      : undefined,
+      : undefined;
+  },
 );
 
 const sourceOptions = group(
@@ -113,6 +136,7 @@ export type ServerOptions = Pick<SinkOptions, keyof typeof server>;
 export const postgresSink: Spec<SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
+  loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
   uses,
   replayWarning: ({ on_conflict, version }) =>
     on_conflict === "update" && !version

@@ -1,0 +1,246 @@
+/**
+ * The state of a mirror in its target: the position of its last change, and the tables that it owns.
+ * Each transaction of the mirror also updates the position, and fails if another router has written
+ * since the state was read. So a late write can neither repeat nor overtake a change.
+ */
+import { finished } from "node:stream/promises";
+import postgres from "postgres";
+import { postgresLockTimeoutMs } from "../../../limits.ts";
+import { mirrorStop, startOver } from "../../../parts/mirror_writer.ts";
+import { type Sql, textParameter, textsParameter } from "../database.ts";
+import type { Copy, Statement } from "./table_statements.ts";
+
+/** A row of `conveyor.mirror_tables`. */
+export interface Claim {
+  readonly id: number;
+  /** Both names are quoted for SQL. */
+  readonly target: string;
+  readonly source: string;
+  readonly mirror: string;
+  /** The origin and the position of the start of the last copy. */
+  readonly origin: string | null;
+  readonly since: string | null;
+  /** The columns of `conveyor.old_keys_ID`, as JSON. Null if that table does not exist. */
+  readonly old_key: string | null;
+}
+
+export interface Progress {
+  readonly origin: string;
+  readonly position: string;
+}
+
+export interface Work {
+  /** Without it, the position stays. */
+  readonly position?: string;
+  readonly statements:
+    readonly (Statement | postgres.PendingQuery<postgres.Row[]>)[];
+  readonly copies?: readonly Copy[];
+  /** 0 for a step whose time grows with a table. */
+  readonly timeoutMs: number;
+}
+
+/** Another router has written. Nothing was committed, and the state must be read again. */
+export class Overtaken extends Error {}
+
+/** The stored form. Later versions must read it. */
+const tablesSql = `
+  create table conveyor.mirrors (
+    mirror text, origin text, position text not null default '',
+    writes bigint not null default 0, lost_changes boolean not null default false,
+    primary key (mirror, origin)
+  );
+  create table conveyor.mirror_tables (
+    target text primary key, source text not null, mirror text not null,
+    id integer generated always as identity, origin text, since text, old_key text
+  );
+  create function conveyor.set_sequences(out sequence regclass, out value bigint)
+  returns setof record language plpgsql as $$
+  declare used record;
+  begin
+    for used in
+      select distinct target, attname, seqrelid, seqincrement > 0 as rises
+      from conveyor.mirror_tables
+      join pg_attribute on attrelid = to_regclass(target) and not attisdropped
+        and atttypid::regtype in ('int2', 'int4', 'int8', 'numeric')
+      join lateral (
+        select objid from pg_depend
+        where classid = 'pg_class'::regclass and refobjid = attrelid and refobjsubid = attnum
+        union select refobjid from pg_attrdef d
+        join pg_depend on classid = 'pg_attrdef'::regclass and objid = d.oid
+        where adrelid = attrelid and adnum = attnum
+      ) related(id) on true
+      join pg_sequence on seqrelid = related.id
+      order by 1, 2
+    loop
+      sequence := used.seqrelid;
+      execute format(
+        'select setval($1, %s(%s(%I)::bigint, (select last_value from %s))) from %s having count(*) > 0',
+        case when used.rises then 'greatest' else 'least' end,
+        case when used.rises then 'max' else 'min' end, used.attname, sequence, used.target
+      ) into value using sequence;
+      return next;
+    end loop;
+  end $$`;
+
+/** The settings are local, so they also hold behind a pooler. */
+const openingSql = `
+  select set_config('statement_timeout', $1, true), set_config('lock_timeout', $2, true),
+    set_config('idle_in_transaction_session_timeout', $1, true),
+    set_config('lc_monetary', 'C', true), set_config('array_nulls', 'on', true),
+    set_config('xmloption', 'content', true), set_config('row_security', 'off', true),
+    set_config('jit', 'off', true),
+    case current_setting('synchronous_commit')
+      when 'off' then set_config('synchronous_commit', 'on', true) end`;
+const roleSql = "set_config('session_replication_role', 'replica', true)";
+const advanceSql = `
+  with advanced as (
+    update conveyor.mirrors set position = $1, writes = writes + 1
+    where mirror = $2 and origin = $3 and writes = $4::bigint returning 1
+  ) select 1 / count(*) as "fails if another router has written" from advanced`;
+
+export class Ledger {
+  readonly mirror: string;
+  readonly origin: string;
+  position = "";
+  /** True if writes fire no triggers, so foreign keys are not checked. */
+  isReplica = false;
+  readonly #sql: Sql;
+  #writes = 0;
+
+  private constructor(sql: Sql, mirror: string, origin: string) {
+    this.#sql = sql;
+    this.mirror = mirror;
+    this.origin = origin;
+  }
+
+  /** `committed` is the last position that this router has written. */
+  static async open(
+    sql: Sql,
+    mirror: string,
+    origin: string,
+    committed: Progress | undefined,
+  ): Promise<Ledger> {
+    if (!await hasLedger(sql)) {
+      const [schema] =
+        await sql`select from pg_namespace where nspname = 'conveyor'`;
+      await sql.unsafe(
+        `${schema ? "" : "create schema conveyor;"}${tablesSql}`,
+      ).simple();
+    }
+    const least = committed?.origin === origin ? committed.position : "";
+    const [row] = await sql`
+      insert into conveyor.mirrors as m (mirror, origin, lost_changes)
+      values (${mirror}, ${origin}, ${least} <> '')
+      on conflict (mirror, origin) do update
+      set lost_changes = m.lost_changes or m.position < ${least} collate "C"
+      returning position, writes, lost_changes`;
+    if (row!.lost_changes) {
+      throw mirrorStop(
+        `The target has lost changes that it had confirmed, as after a restore or a failover. ${startOver}`,
+      );
+    }
+    const ledger = new Ledger(sql, mirror, origin);
+    ledger.position = row!.position;
+    ledger.#writes = Number(row!.writes);
+    ledger.isReplica = await mayBeReplica(sql);
+    return ledger;
+  }
+
+  /** Runs the work in one transaction. Without COPY, that takes one round trip. */
+  async commit(work: Work): Promise<void> {
+    const { statements, copies = [], timeoutMs } = work;
+    const position = work.position && work.position > this.position
+      ? work.position
+      : this.position;
+    const sql = this.#sql;
+    const query = (text: string, ...values: readonly unknown[]) =>
+      sql.unsafe(text, values.map((each) => textParameter(sql, `${each}`)));
+    const advance = query(
+      advanceSql,
+      position,
+      this.mirror,
+      this.origin,
+      this.#writes,
+    );
+    const queries = [
+      ...copies.length > 0 ? [sql`begin`] : [],
+      query(
+        this.isReplica ? `${openingSql}, ${roleSql}` : openingSql,
+        timeoutMs,
+        // A migration that waits for its lock makes all readers of the table wait.
+        timeoutMs === 0 ? postgresLockTimeoutMs : 0,
+      ),
+      advance,
+      ...statements.map((each) =>
+        each instanceof Promise ? each : sql.unsafe(
+          each.text,
+          each.arrays?.map((array) => textsParameter(sql, array)),
+        )
+      ),
+    ];
+    try {
+      if (copies.length === 0) await sql.batch(queries);
+      else await commitWithCopies(sql, queries, copies);
+    } catch (error) {
+      const { code, index } = error as { code?: string; index?: number };
+      if (code === "22012" && queries[index!] === advance) {
+        throw new Overtaken();
+      }
+      throw error;
+    }
+    this.position = position;
+    this.#writes++;
+  }
+}
+
+export async function hasLedger(sql: Sql): Promise<boolean> {
+  const [row] =
+    await sql`select to_regclass('conveyor.mirrors') is not null as found`;
+  return row!.found;
+}
+
+export async function claimOf(
+  sql: Sql,
+  target: string,
+): Promise<Claim | undefined> {
+  const [claim] = await sql<Claim[]>`
+    select * from conveyor.mirror_tables where target = ${target}`;
+  return claim;
+}
+
+export function oldKeysOf({ id }: Claim): string {
+  return `conveyor.old_keys_${id}`;
+}
+
+/** Providers grant the setting in their own ways, so only a trial tells. */
+export function mayBeReplica(sql: Sql): Promise<boolean> {
+  return sql.unsafe(`select ${roleSql}`).then(() => true, (error) => {
+    if (error instanceof postgres.PostgresError && error.code === "42501") {
+      return false;
+    }
+    throw error;
+  });
+}
+
+async function commitWithCopies(
+  client: Sql,
+  queries: Parameters<Sql["batch"]>[0],
+  copies: readonly Copy[],
+): Promise<void> {
+  // A client that is not reserved could reconnect, and then commit nothing without an error.
+  using sql = await client.reserve();
+  try {
+    await sql.batch(queries);
+    for (const { text, pieces } of copies) {
+      const stream = await sql.unsafe(text).writable();
+      const ended = finished(stream);
+      for (const piece of pieces) stream.write(piece.slice());
+      stream.end();
+      await ended;
+    }
+  } catch (error) {
+    await sql`rollback`.catch(() => {});
+    throw error;
+  }
+  await sql`commit`;
+}

@@ -1,0 +1,332 @@
+/**
+ * Applies batches to the target, in order. The changes between two notices are one transaction, in which
+ * each key is written once. If the server refuses that, as when two rows swap a unique value, the
+ * changes are applied in halves. A change that is refused alone stops the mirror.
+ */
+import postgres from "postgres";
+import type { BatchView } from "../../../../data/batch_view.ts";
+import {
+  ChangeReader,
+  type SourceColumn,
+  type SourceTable,
+} from "../../../../data/table_change.ts";
+import { postgresCopyPauseBatches } from "../../../limits.ts";
+import { MalformedChange } from "../../../parts/mirror_rows.ts";
+import {
+  type MirrorSession,
+  readChange,
+  refusedChange,
+  tableLabel,
+} from "../../../parts/mirror_writer.ts";
+import {
+  connect,
+  disconnect,
+  identifier,
+  isTemporary,
+  serverFault,
+  type Sql,
+  wordsOf,
+} from "../database.ts";
+import type { ServerOptions } from "../definition.ts";
+import { Ledger, oldKeysOf, Overtaken, type Progress } from "./ledger.ts";
+import { requireKeyIndex, typeSql } from "./migrations.ts";
+import {
+  followNotice,
+  type OwnedTable,
+  ownedTable,
+  type Target,
+  tracksKey,
+} from "./notices.ts";
+import { type Mirror, requireRole } from "./table_checks.ts";
+import { TableStatements } from "./table_statements.ts";
+import { alone, sqlNameOf } from "./target_table.ts";
+
+/** What outlives the sessions of a stage. */
+export interface Memory {
+  committed?: Progress;
+}
+
+interface KnownTable extends OwnedTable {
+  /** The columns of the target that a function fills. */
+  readonly added: SourceColumn[];
+}
+
+/** The state of one `write`. */
+interface Writing {
+  readonly batch: BatchView;
+  readonly changes: ChangeReader;
+  readonly timeoutMs: number;
+  /** The first record that is not applied, and the number of records for the next transaction. */
+  from: number;
+  size: number;
+  hasFailed: boolean;
+}
+
+const uniqueViolation = "23505";
+
+export class PostgresMirror implements MirrorSession {
+  longStep: string | undefined;
+  readonly #options: ServerOptions;
+  readonly #mirror: Mirror;
+  readonly #memory: Memory;
+  readonly #sql: Sql;
+  #ledger: Ledger | undefined;
+  /** By the quoted name of the source. */
+  readonly #tables = new Map<string, KnownTable>();
+  /** The batches that do without COPY, because the last one met an existing row. */
+  #copyPause = 0;
+
+  constructor(options: ServerOptions, mirror: Mirror, memory: Memory) {
+    this.#options = options;
+    this.#mirror = mirror;
+    this.#memory = memory;
+    this.#sql = connect(options);
+  }
+
+  async write(batch: BatchView, timeoutMs: number): Promise<void> {
+    const changes = new ChangeReader(batch);
+    const size = batch.count;
+    const writing = {
+      batch,
+      changes,
+      timeoutMs,
+      from: 0,
+      size,
+      hasFailed: false,
+    };
+    this.#copyPause--;
+    while (writing.from < batch.count) {
+      try {
+        await this.#step(writing);
+      } catch (error) {
+        if (!(error instanceof Overtaken)) {
+          throw serverFault(this.#options, error);
+        }
+        this.#ledger = undefined;
+      }
+    }
+  }
+
+  close(): Promise<void> {
+    return disconnect(this.#sql);
+  }
+
+  get #target(): Target {
+    return { sql: this.#sql, mirror: this.#mirror, ledger: this.#ledger! };
+  }
+
+  async #step(writing: Writing): Promise<void> {
+    const { batch, changes, from } = writing;
+    readChange(changes, batch, from);
+    const { table, notice, position } = changes;
+    const { origin } = table;
+    if (this.#ledger?.origin !== origin) {
+      this.#tables.clear();
+      this.#ledger = await Ledger.open(
+        this.#sql,
+        this.#mirror.name,
+        origin,
+        this.#memory.committed,
+      );
+    }
+    if (notice) {
+      this.#tables.delete(sqlNameOf(table));
+      const doing = {
+        table: "migrating",
+        copy: "noting the old rows of",
+        copied: "removing the old rows of",
+      }[notice.kind];
+      await this.#takeTime(
+        `${doing} table ${tableLabel(table)}`,
+        followNotice(this.#target, table, notice, position),
+      );
+      writing.from++;
+    } else await this.#applyChanges(writing);
+    this.#memory.committed = { origin, position: this.#ledger.position };
+  }
+
+  /** Applies some changes, or prepares `writing` for another attempt. */
+  async #applyChanges(writing: Writing): Promise<void> {
+    const { batch, changes, from, hasFailed, timeoutMs } = writing;
+    const ledger = this.#ledger!;
+    const end = Math.min(batch.count, from + writing.size);
+    const tables = new Map<SourceTable, TableStatements>();
+    const names = new Set<string>();
+    let first = -1, last = -1, lastPositionAt = 0, i = from;
+    for (; i < end; i++) {
+      if (!changes.read(i) || changes.notice) break;
+      const source = changes.table;
+      let table = tables.get(source);
+      if (!table && source.origin !== ledger.origin) break;
+      if (
+        last < 0
+          ? changes.isBefore(ledger.position)
+          : isBefore(batch.view, changes.positionAt, lastPositionAt)
+      ) continue;
+      if (!table) {
+        // The statements of a table know one list of columns.
+        if (names.has(sqlNameOf(source))) break;
+        names.add(sqlNameOf(source));
+        table = await this.#statementsOf(writing, i, source);
+        tables.set(source, table);
+      }
+      const op = operationOf(table, i);
+      const field = table.reader.unknownField;
+      if (op instanceof Error || op === "truncate" || field !== undefined) {
+        if (last >= 0) break;
+        writing.from = i;
+        if (op === "truncate") return await this.#truncate(writing);
+        if (op instanceof Error) {
+          const reason =
+            `${op.message}. Mend the function or service that made it`;
+          throw refusedChange(batch, i, source, reason);
+        }
+        return await this.#addField(writing, field!);
+      }
+      table.add(op, changes.isCopied);
+      if (first < 0) first = i;
+      last = i;
+      lastPositionAt = changes.positionAt;
+    }
+    if (last < 0) return void (writing.from = i);
+    changes.read(last);
+    const mayCopy = !hasFailed && this.#copyPause <= 0;
+    const parts = Array.from(tables.values(), (each) => each.finish(mayCopy));
+    const copies = parts.flatMap(({ copy }) => copy ?? []);
+    const statements = parts.flatMap(({ statements }) => statements);
+    try {
+      const { position } = changes;
+      await ledger.commit({ position, statements, copies, timeoutMs });
+      writing.from = i;
+      writing.size = Math.min(batch.count, 2 * writing.size);
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      if (hasFailed && first === last) {
+        throw refusedChange(batch, last, changes.table, reasonOf(error));
+      }
+      writing.from = first;
+      writing.hasFailed = true;
+      if (hasFailed) writing.size = last - first + 1 >> 1;
+      // The target may have been migrated.
+      else if (error.code !== uniqueViolation) this.#tables.clear();
+      else if (copies.length > 0) this.#copyPause = postgresCopyPauseBatches;
+    }
+  }
+
+  async #known(source: SourceTable): Promise<KnownTable> {
+    let known = this.#tables.get(sqlNameOf(source));
+    if (known) return known;
+    known = { ...await ownedTable(this.#target, source), added: [] };
+    await requireRole(this.#sql, known.table, this.#ledger!.isReplica);
+    this.#tables.set(sqlNameOf(source), known);
+    return known;
+  }
+
+  async #statementsOf(
+    { batch, hasFailed }: Writing,
+    i: number,
+    source: SourceTable,
+  ): Promise<TableStatements> {
+    const { table, claim, added } = await this.#known(source);
+    const names = new Set(table.columns.map(({ name }) => name));
+    const [name, type] = source.columns.find(([name]) => !names.has(name)) ??
+      [];
+    if (name !== undefined) {
+      throw refusedChange(
+        batch,
+        i,
+        source,
+        `the target has lost a column. Run there: alter table ${table.sqlName} add ${
+          identifier(name)
+        } ${typeSql(type!)}. Then copy the table again with "conveyor recopy"`,
+      );
+    }
+    return new TableStatements(batch, {
+      columns: [...source.columns, ...added],
+      key: source.key,
+      target: table,
+      keyIndex: requireKeyIndex(source, table),
+      oldKeys: tracksKey(claim, source) ? oldKeysOf(claim) : undefined,
+    }, hasFailed);
+  }
+
+  /** The source does not know the type of a field that a function adds, so the target needs its column. */
+  async #addField(
+    { batch, changes, from }: Writing,
+    field: string,
+  ): Promise<void> {
+    const { table, added } = await this.#known(changes.table);
+    const column = table.columns.find(({ name }) => name === field);
+    if (column) return void added.push([field, column.plainType]);
+    throw refusedChange(
+      batch,
+      from,
+      changes.table,
+      `the field ${
+        JSON.stringify(field)
+      } has no column. Run at the target, with the type that it needs: ` +
+        `alter table ${table.sqlName} add ${identifier(field)} text`,
+    );
+  }
+
+  async #truncate(writing: Writing): Promise<void> {
+    const { batch, changes: { table: source, position }, from } = writing;
+    const { table, claim } = await this.#known(source);
+    const verb = table.isReferenced ? "delete from" : "truncate";
+    const statements = [{ text: `${verb} ${alone(table)}` }];
+    if (claim.old_key) {
+      statements.push({ text: `truncate ${oldKeysOf(claim)}` });
+    }
+    await this.#takeTime(
+      `truncating table ${tableLabel(source)}`,
+      this.#ledger!.commit({ position, statements, timeoutMs: 0 }),
+    ).catch((error) => {
+      if (!isRefusal(error)) throw error;
+      throw refusedChange(batch, from, source, reasonOf(error));
+    });
+    writing.from++;
+  }
+
+  #takeTime(step: string, work: Promise<void>): Promise<void> {
+    this.longStep = step;
+    return work.finally(() => this.longStep = undefined);
+  }
+}
+
+function operationOf({ reader }: TableStatements, i: number) {
+  try {
+    return reader.read(i);
+  } catch (error) {
+    if (error instanceof MalformedChange) return error;
+    throw error;
+  }
+}
+
+/** Compares two positions of the batch. A buffer can repeat records in the middle of a batch. */
+function isBefore(view: DataView, a: number, b: number): boolean {
+  for (let at = 0; at < 24; at += 4) {
+    const difference = view.getInt32(a + at) - view.getInt32(b + at);
+    if (difference !== 0) return difference < 0;
+  }
+  return false;
+}
+
+function isRefusal(error: unknown): error is postgres.PostgresError {
+  return error instanceof postgres.PostgresError &&
+    error.severity !== "FATAL" &&
+    !isTemporary(error);
+}
+
+function reasonOf(error: postgres.PostgresError): string {
+  const { code, schema_name, table_name, column_name } = error;
+  const mend = code === "23502" && table_name && column_name
+    ? `Run at the target: alter table ${
+      sqlNameOf({ schema: schema_name!, name: table_name })
+    } alter ${identifier(column_name)} drop not null`
+    : "The mirror goes on when the target is mended";
+  // The detail of a failed check has the whole row, which a viewer of the status must not see.
+  const words = code === uniqueViolation
+    ? wordsOf(error)
+    : `${error.message} (SQLSTATE ${code})`;
+  return `${words.replace(/\.$/, "")}. ${mend}`;
+}

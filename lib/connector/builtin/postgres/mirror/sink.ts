@@ -1,0 +1,101 @@
+/** The driver of `postgres` with `mirror: true`. */
+import type {
+  SinkDriver,
+  SourceTables,
+  StageName,
+  TableName,
+} from "../../../contract.ts";
+import {
+  mirrorStop,
+  mirrorWriter,
+  tableLabel,
+} from "../../../parts/mirror_writer.ts";
+import { serverOf, type Sql, withDatabase } from "../database.ts";
+import type { SinkOptions } from "../definition.ts";
+import { claimOf, hasLedger, mayBeReplica } from "./ledger.ts";
+import { type Memory, PostgresMirror } from "./session.ts";
+import {
+  databaseIdOf,
+  loopStop,
+  type Mirror,
+  requireOwnable,
+  requireRole,
+} from "./table_checks.ts";
+import { readTarget, sqlNameOf, targetOf } from "./target_table.ts";
+
+export const driver: SinkDriver<SinkOptions> = {
+  check: async (options, stage, source) => {
+    const mirror = mirrorOf(options, stage);
+    await withDatabase(options, (sql) => check(sql, mirror, source));
+    return [];
+  },
+  open: (options, stage) => {
+    const mirror = mirrorOf(options, stage), memory: Memory = {};
+    return mirrorWriter(
+      serverOf(options),
+      () => new PostgresMirror(options, mirror, memory),
+    );
+  },
+};
+
+function mirrorOf(
+  { table, replace_rows }: SinkOptions,
+  { pipelineId, stageId }: StageName,
+): Mirror {
+  const name = `${pipelineId}/${stageId}`;
+  return { name, template: table, replacesRows: replace_rows };
+}
+
+async function check(
+  sql: Sql,
+  mirror: Mirror,
+  source: SourceTables | undefined,
+): Promise<void> {
+  const isUsed = await hasLedger(sql);
+  if (!isUsed) await requireLedgerRights(sql);
+  if (!source) return;
+  const isSameDatabase = source.database === await databaseIdOf(sql);
+  const isReplica = await mayBeReplica(sql);
+  const taken = new Map<string, TableName>();
+  for (const table of source.tables) {
+    const target = targetOf(mirror.template, table);
+    const sqlName = sqlNameOf(target);
+    if (isSameDatabase && wouldRead(source, target)) {
+      throw loopStop(table, target);
+    }
+    const other = taken.get(sqlName);
+    if (other) {
+      throw mirrorStop(
+        `The tables ${tableLabel(other)} and ${
+          tableLabel(table)
+        } both have the target ${sqlName}. Use {{schema}} and {{table}} in the option "table"`,
+      );
+    }
+    taken.set(sqlName, table);
+    const found = await readTarget(sql, sqlName);
+    const claim = isUsed ? await claimOf(sql, sqlName) : undefined;
+    await requireOwnable(sql, mirror, table, found, claim);
+    if (found) await requireRole(sql, found, isReplica);
+  }
+}
+
+function wouldRead(
+  { tables }: SourceTables,
+  { schema, name }: TableName,
+): boolean {
+  return tables.some((each) => each.schema === schema && each.name === name);
+}
+
+async function requireLedgerRights(sql: Sql): Promise<void> {
+  const [row] = await sql`
+    select coalesce(
+        has_schema_privilege(to_regnamespace('conveyor'), 'create'),
+        has_database_privilege(current_database(), 'create')
+      ) as "mayCreate",
+      format('create schema conveyor authorization %I', current_user) as mend`;
+  if (row!.mayCreate) return;
+  throw mirrorStop(
+    'A mirror keeps its position in the schema "conveyor", and the user may not create it. ' +
+      `Grant CREATE on the database, or run there: ${row!.mend}`,
+  );
+}
