@@ -53,12 +53,14 @@ export interface SourceTables {
 export interface Lifecycle<Options> {
   /**
    * Checks the options against the server at `apply`, and changes nothing. Returns warnings. A mirror
-   * gets the tables of its source, if that server answers.
+   * gets the tables of its source, if that server answers. `sinks` has the options of the stages of
+   * this connector that get all records of this stage, with secrets that are not resolved.
    */
   check?(
     options: Options,
     stage: StageContext,
     source?: SourceTables,
+    sinks?: readonly unknown[],
   ): Promise<readonly string[]>;
   /** Lists the tables that a source would send to a mirror, at `apply`. */
   tables?(options: Options, stage: StageContext): Promise<SourceTables>;

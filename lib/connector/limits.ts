@@ -100,16 +100,22 @@ export const kafkaDecodedBytesMax = 4 * 1024 * 1024;
 /** Records and bytes of one event of a read. More go into the next event. */
 export const kafkaEventRecords = 2_000;
 export const kafkaEventBytes = 1024 * 1024;
+/** Headers of a message among which a source looks for a repeated name. It then logs a warning. */
+export const kafkaComparedHeadersMax = 16;
 /** Age of the list of partitions that a sink uses. Then the next write asks for a new list. */
 export const kafkaTopicAgeMs = 3_000;
 /** Memory that a producer keeps for its next batch. More is freed. */
 export const kafkaSpareBytesMax = 4 * 1024 * 1024;
+/** Times in a row that a broker closes the connection at a request. Then the batch is halved. */
+export const kafkaCutsMax = 3;
 /** Pause before the sink sends messages again that a broker has not confirmed. */
 export const kafkaRetryMs = 200;
 
 /** Time to connect to a NATS server, and for its answer to a request. Then records wait. */
 export const natsConnectMs = 3_000;
 export const natsRequestMs = 10_000;
+/** Time for the answer to a request that tests a right. Without a refusal, the login has the right. */
+export const natsProbeMs = 1_000;
 /** Messages, bytes and time of one pull from a stream. The next pull waits until all are taken. */
 export const natsPullMessages = 1_000;
 export const natsPullBytes = 1024 * 1024;
@@ -127,6 +133,8 @@ export const redisReadBytes = 1024 * 1024;
 export const redisBlockMs = 1_000;
 /** Fields of an entry that a sink adds to Redis. A record with more becomes a dead letter. */
 export const redisEntryFieldsMax = 1_000;
+/** A batch above this size and above half of Redis's memory is halved if Redis is out of memory. */
+export const redisLargeBatchBytes = 256 * 1024;
 /** Idempotency keys that a sink keeps in Redis. The oldest are removed first. */
 export const redisRememberedKeys = 200_000;
 /** Estimated memory of one such key. If all need more than half of Redis's memory, `apply` warns. */

@@ -1,4 +1,5 @@
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
 import { subjectOf } from "../../lib/connector/builtin/jetstream/messages.ts";
 import { driver as writerDriver } from "../../lib/connector/builtin/jetstream/sink.ts";
@@ -18,7 +19,13 @@ import {
   Reading,
   stageOf,
 } from "./direct_stage.ts";
-import { numbers, openReader, payloadsOf, readAfter } from "./open_reader.ts";
+import {
+  assertRead,
+  numbers,
+  openReader,
+  payloadsOf,
+  readAfter,
+} from "./open_reader.ts";
 import { natsMissing, NatsServer } from "./servers/nats.ts";
 
 function test(
@@ -179,14 +186,114 @@ test(
     await restore();
     await writer.write(["restored"]);
     await settle(options, old!);
-    await using reading = new Reading(reader, old!.cursor);
-    assertEquals(payloadsOf(await reading.take(1)), ["restored"]);
+    await assertRead(reader, old, /lost its latest/, ["restored"]);
 
     await writerDriver.remove!(options, stageOf());
     await rejection(writer.write(["new"]), Code.Unavailable);
     await writer.write(["new"]);
     await settle(options, old!);
-    assertEquals(payloadsOf(await readAfter(reader, old, 1)), ["new"]);
+    await assertRead(reader, old, /was deleted/, ["new"]);
+  },
+);
+
+test(
+  "buffer reports a lost stream before its first record is settled, but no move or changed setting",
+  async (server, options) => {
+    await using writer = await openSink(writerDriver, options);
+    await using reader = await openReader(readerDriver, options);
+    await using reading = new Reading(reader);
+    const start = await reading.next();
+    await writer.write(["a"]);
+    await server.restart();
+    await server.use(({ manager }) =>
+      manager.streams.update("orders", { description: "edited" })
+    );
+    await server.restart();
+    const [drained] = await assertRead(reader, start, "no gap", ["a"]);
+
+    const moved = { ...options, stream: "moved" };
+    await using otherWriter = await openSink(writerDriver, moved);
+    await otherWriter.write(["b"]);
+    await using otherReader = await openReader(readerDriver, moved);
+    await assertRead(otherReader, drained, "no gap", ["b"]);
+
+    await writerDriver.remove!(options, stageOf());
+    await using afterLoss = new Reading(reader, start.cursor);
+    await assertRejects(() => afterLoss.next());
+    assertMatch(afterLoss.gaps[0]!.what, /Acked records .* are lost/);
+  },
+);
+
+test(
+  "buffer logs that the server has dropped the end of a damaged file",
+  async (server, options) => {
+    const stage = stageOf();
+    await using writer = await openSink(writerDriver, options, stage);
+    for (const text of ["first", "second", "third"]) await writer.write([text]);
+    await server.kill();
+    const path = `${server.folder}/data/jetstream/$G/streams/orders/msgs/1.blk`;
+    const bytes = await Deno.readFile(path);
+    bytes[Buffer.from(bytes).indexOf("second")] = 0;
+    await Deno.writeFile(path, bytes);
+    await server.restart();
+    for (const text of ["fourth", "fifth"]) await writer.write([text]);
+    assertEquals(stage.logged.length, 1);
+    assertMatch(stage.logged[0]!, /may be lost.*from: 2,\s+to: 3/s);
+    await using reader = await openReader(readerDriver, options);
+    assertEquals(payloadsOf(await readAfter(reader, undefined, 3)), [
+      "first",
+      "fourth",
+      "fifth",
+    ]);
+  },
+);
+
+test(
+  "buffer keeps within the max_msg_size of its stream",
+  async (server, options) => {
+    await using reader = await openReader(readerDriver, options);
+    await server.use(({ manager }) =>
+      manager.streams.update("orders", { max_msg_size: 1_000 })
+    );
+    await using writer = await openSink(writerDriver, options);
+    const texts = [600, 1_001, 601].map((length) => "x".repeat(length));
+    assertMatch(
+      (await writer.write(texts))[1]!,
+      /"max_msg_size" of the stream/,
+    );
+    await assertRead(reader, undefined, "no gap", texts.toSpliced(1, 1));
+  },
+);
+
+testOrSkip(
+  natsMissing,
+  "buffer check refuses a stream that does not fit, and a missing right",
+  async () => {
+    await using server = await NatsServer.start(
+      `no_auth_user: guest
+    authorization { users: [{ user: guest }, { user: ada, password: x, permissions: { publish: { deny: "$JS.API.STREAM.PURGE.*" } } }] }`,
+      "always",
+      "max_file_store: 10MB",
+    );
+    const check = (more: object) =>
+      writerDriver.check!(
+        optionsOf(bufferWriter, {
+          servers: [server.address],
+          monitoring: [server.monitoring],
+          stream: "orders",
+          ...more,
+        }),
+        stageOf(),
+      );
+    const refusal = async (more: object) =>
+      (await rejection(check(more), Code.FailedPrecondition)).message;
+    const small = { max_bytes: 5_000_000 };
+    assertMatch(await refusal({}), /lower "max_bytes"/);
+    assertMatch(
+      await refusal({ ...small, username: "ada", password: "x" }),
+      /PURGE.orders/,
+    );
+    assertEquals([await check(small), await server.streams()], [[], []]);
   },
 );
 
@@ -253,5 +360,6 @@ test(
 test("buffer shows that it works while it is idle", async (_, options) => {
   await using reader = await openReader(readerDriver, options);
   await using reading = new Reading(reader);
+  await reading.next();
   await reading.idle();
 });

@@ -1,10 +1,5 @@
 import type { StreamConfig } from "@nats-io/jetstream";
-import {
-  assertEquals,
-  assertMatch,
-  assertNotEquals,
-  assertRejects,
-} from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
 import { driver as sinkDriver } from "../../lib/connector/builtin/nats/sink.ts";
 import { driver as sourceDriver } from "../../lib/connector/builtin/nats/source.ts";
@@ -12,12 +7,17 @@ import {
   natsSink,
   natsSource,
 } from "../../lib/connector/builtin/nats/definition.ts";
-import { natsPullMessages } from "../../lib/connector/limits.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { TcpProxy } from "../fixtures/tcp_proxy.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
-import { openSink, optionsOf, Reading, stageOf } from "./direct_stage.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  Reading,
+  stageOf,
+} from "./direct_stage.ts";
 import { numbers, openReader, payloadsOf, readAfter } from "./open_reader.ts";
 import { leaderOf, natsMissing, NatsServer } from "./servers/nats.ts";
 import { tlsFolder } from "./servers/server_program.ts";
@@ -53,25 +53,13 @@ function test(name: string, body: (server: NatsServer) => Promise<void>): void {
   });
 }
 
-test("nats stores a repeated batch once, and reads it in order from any cursor", async (server) => {
+test("nats carries an empty message, and messages near max_payload", async (server) => {
   await addStream(server);
   await using sink = await openSink(sinkDriver, sinkOptions(server));
-  const texts = [
-    ...numbers(2_500),
-    "",
-    ...numbers(5).map((n) => n.repeat(900_000)),
-  ];
-  await sink.write(texts.slice(0, 700));
-  assertEquals(new Set(await sink.write(texts)), new Set(["ok"]));
-  assertEquals((await server.state("orders")).messages, texts.length);
+  const texts = ["", ...numbers(5).map((n) => n.repeat(900_000))];
+  await sink.write(texts);
   await using reader = await openReader(sourceDriver, sourceOptions(server));
-  const records = await readAfter(reader, undefined, texts.length);
-  assertEquals(payloadsOf(records), texts);
-  await server.use(({ manager }) =>
-    manager.streams.update("orders", { description: "edited" })
-  );
-  await server.restart();
-  assertEquals(await readAfter(reader, records[41], 2), records.slice(42, 44));
+  assertEquals(payloadsOf(await readAfter(reader, undefined, 6)), texts);
 });
 
 test("nats sink refuses only the bad records, and sends no commands in headers", async (server) => {
@@ -120,43 +108,6 @@ test("nats sink refuses a subject outside its stream, but waits for a missing st
   assertEquals(await sink.write(["a"]), ["ok"]);
 });
 
-test("nats source misses nothing in a stream that is recreated or restored", async (server) => {
-  await addStream(server);
-  await publish(server, ["old"]);
-  await using reader = await openReader(sourceDriver, sourceOptions(server));
-  await using reading = new Reading(reader);
-  const old = await reading.next();
-  await server.use(({ manager }) => manager.streams.delete("orders"));
-  await addStream(server);
-  await publish(server, ["a", "b"]);
-  await assertRejects(() => reading.next());
-  const fresh = await readAfter(reader, old, 2);
-  assertEquals(payloadsOf(fresh), ["a", "b"]);
-  assertNotEquals(fresh[0]!.id, old.id);
-
-  const restore = await server.backUp();
-  await publish(server, ["forgotten"]);
-  const [forgotten] = await readAfter(reader, fresh[1], 1);
-  await restore();
-  await publish(server, ["c", "d"]);
-  assertEquals(payloadsOf(await readAfter(reader, forgotten, 2)), ["c", "d"]);
-});
-
-test("nats source starts at the beginning with the same keys if its subject changes", async (server) => {
-  await addStream(server);
-  await publish(server, ["new"]);
-  await publish(server, ["paid"], "orders.paid");
-  await using narrow = await openReader(
-    sourceDriver,
-    sourceOptions(server, { subject: "*.paid" }),
-  );
-  const [paid] = await readAfter(narrow, undefined, 1);
-  await using wide = await openReader(sourceDriver, sourceOptions(server));
-  const records = await readAfter(wide, paid, 2);
-  assertEquals(payloadsOf(records), ["new", "paid"]);
-  assertEquals(records[1]!.id, paid!.id);
-});
-
 test("nats reports a dead or silent server as unavailable, and recovers", async (server) => {
   await addStream(server);
   await using proxy = new TcpProxy(server.port);
@@ -174,7 +125,7 @@ test("nats reports a dead or silent server as unavailable, and recovers", async 
   await server.restart();
   assertEquals(await sink.write(["a"]), ["ok"]);
   await using reading = new Reading(reader);
-  const first = await reading.next();
+  const [first] = await reading.take(1);
   proxy.freeze();
   // These records are larger than the buffers of the socket.
   const large = numbers(20).map(() => "b".repeat(1_000_000));
@@ -259,6 +210,7 @@ test("nats source shows that it works while it is idle", async (server) => {
   await addStream(server);
   await using reader = await openReader(sourceDriver, sourceOptions(server));
   await using reading = new Reading(reader);
+  await reading.next();
   await reading.idle();
 });
 
@@ -272,51 +224,147 @@ test("nats source gives its records the type of the option", async (server) => {
   assertEquals((await readAfter(reader, undefined, 1))[0]!.recordType, "order");
 });
 
-test("nats source reports messages that are deleted while it reads, and while it is stopped", async (server) => {
-  await addStream(server);
-  await publish(server, numbers(1_500));
-  await server.use(({ manager }) => manager.streams.deleteMessage("orders", 5));
+test("nats sink leaves a limit of one subject to the stage's inquiry, and waits for a full stream", async (server) => {
+  await addStream(server, {
+    discard: "new",
+    max_msgs: 3,
+    max_msgs_per_subject: 1,
+    discard_new_per_subject: true,
+  });
   const stage = stageOf();
-  await using reader = await openReader(
-    sourceDriver,
-    sourceOptions(server),
+  await using sink = await openSink(
+    sinkDriver,
+    sinkOptions(server, { subject_suffix: "text" }),
     stage,
   );
-  await using reading = new Reading(reader);
-  const last = (await reading.take(natsPullMessages)).at(-1);
-  assertEquals(stage.logged, []);
-  await server.use(({ manager }) =>
-    manager.streams.purge("orders", { keep: 1 })
-  );
-  assertEquals(payloadsOf(await reading.take(1)), ["1499"]);
-  await readAfter(reader, last, 1);
-  assertEquals(stage.logged.length, 2);
-  for (const line of stage.logged) {
-    assertMatch(line, /^Messages lost.*messages: 498/s);
-  }
+  assertEquals(await sink.write(["a", "a", "b"]), ["ok", "not tried", "ok"]);
+  assertMatch(stage.logged.join(), /out of order/);
+  await rejection(sink.write(["b"]), Code.Aborted);
+  await sink.write([{ payload: bytesOf("c"), metadata: { note: " padded" } }]);
+  assertMatch(stage.logged.at(-1)!, /drops the spaces.*note/);
+  await rejection(sink.write(["d"]), Code.Unavailable);
 });
 
-test("nats source does not report deleted messages that lie before its cursor", async (server) => {
+testOrSkip(
+  natsMissing,
+  "nats source keeps within the limits of the server and the stream",
+  async () => {
+    await using server = await NatsServer.start(
+      "",
+      "2m",
+      "limits { max_request_batch: 7 }",
+    );
+    await addStream(server, {
+      max_consumers: 1,
+      consumer_limits: { inactive_threshold: 60e9 },
+    });
+    await publish(server, numbers(30));
+    await using reader = await openReader(sourceDriver, sourceOptions(server));
+    await using reading = new Reading(reader);
+    assertEquals(payloadsOf(await reading.take(30)), numbers(30));
+    assertMatch(
+      `${await sourceDriver.check!(sourceOptions(server), stageOf())}`,
+      /"max_consumers" of 1/,
+    );
+  },
+);
+
+test("nats check names a subject that the stream lacks, a loop, and a stream without acks", async (server) => {
   await addStream(server);
-  await publish(server, numbers(1_500));
-  const stage = stageOf();
-  await using reader = await openReader(
-    sourceDriver,
-    sourceOptions(server),
-    stage,
+  const check = (subject: string, ...sinks: object[]) =>
+    sourceDriver.check!(
+      sourceOptions(server, { subject }),
+      stageOf(),
+      undefined,
+      sinks,
+    );
+  assertMatch(
+    `${await check("order.paid")}`,
+    /no subject "order.paid".*"orders.>"/,
   );
-  const last = (await readAfter(reader, undefined, 1_499)).at(-1)!;
-  // Without the message of its cursor, the source scans the stream from its start.
+  assertEquals(await check("*.paid", sinkOptions(server)), []);
+  assertEquals(await check(">", sinkOptions(server, { subject: "bills" })), []);
+  assertMatch(
+    (await rejection(check(">", sinkOptions(server)), Code.FailedPrecondition))
+      .message,
+    /without end/,
+  );
   await server.use(({ manager }) =>
-    manager.streams.deleteMessage("orders", 1_499)
+    manager.streams.update("orders", { no_ack: true })
   );
-  await using reading = new Reading(reader, last.cursor);
-  await reading.idle();
-  await server.use(({ manager }) =>
-    manager.streams.purge("orders", { keep: 1 })
+  assertMatch(
+    (await rejection(
+      sinkDriver.check!(sinkOptions(server), stageOf()),
+      Code.FailedPrecondition,
+    )).message,
+    /no_ack/,
   );
-  assertEquals(payloadsOf(await reading.take(1)), ["1499"]);
-  assertEquals(stage.logged, []);
+});
+
+testOrSkip(
+  natsMissing,
+  "nats names a missing right at apply and while it runs",
+  async () => {
+    await using server = await NatsServer.start(
+      `no_auth_user: guest
+    authorization { users: [
+      { user: guest }
+      { user: ada, password: x, permissions: { publish: { deny: ["orders.new", "$JS.API.CONSUMER.MSG.NEXT.>"] } } }
+      { user: bob, password: x, permissions: { publish: ["$JS.API.>", "orders.new.a"] } }
+    ] }`,
+      "2m",
+    );
+    await addStream(server);
+    const [ada, bob] = ["ada", "bob"].map((username) => ({
+      username,
+      password: "x",
+    }));
+    const refusal = async (work: Promise<unknown>) =>
+      (await rejection(work, Code.FailedPrecondition)).message;
+    assertMatch(
+      await refusal(sinkDriver.check!(sinkOptions(server, ada), stageOf())),
+      /may not publish to "orders.new"/,
+    );
+    const pull = /may not publish to "\$JS.API.CONSUMER.MSG.NEXT.orders.\*"/;
+    assertMatch(
+      await refusal(sourceDriver.check!(sourceOptions(server, ada), stageOf())),
+      pull,
+    );
+    await using reader = await openReader(
+      sourceDriver,
+      sourceOptions(server, ada),
+    );
+    assertMatch(await refusal(readAfter(reader, undefined, 1)), pull);
+
+    assertEquals(
+      await sourceDriver.check!(sourceOptions(server, bob), stageOf()),
+      [],
+    );
+    const options = sinkOptions(server, { ...bob, subject_suffix: "text" });
+    assertMatch(
+      `${await sinkDriver.check!(options, stageOf())}`,
+      /Cannot check the right/,
+    );
+    await using sink = await openSink(sinkDriver, options);
+    assertEquals(await sink.write(["a", "b"]), ["ok", "not tried"]);
+    await rejection(sink.write(["b"]), Code.Aborted);
+  },
+);
+
+test("nats sink takes no answer of another subscriber for an ack", async (server) => {
+  await using sink = await openSink(sinkDriver, sinkOptions(server));
+  for (const answer of ["{}", "+ACK"]) {
+    await server.use(async ({ core }) => {
+      core.subscribe("orders.>", {
+        callback: (_, message) => void message.respond(answer),
+      });
+      await core.flush();
+      assertMatch(
+        (await rejection(sink.write(["a"]), Code.Unavailable)).message,
+        /another program answers/,
+      );
+    });
+  }
 });
 
 Deno.test("nats closes its socket if the server never greets", async () => {

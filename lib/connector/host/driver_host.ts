@@ -23,6 +23,7 @@ import { Link, type LinkPort } from "./link.ts";
 import { secretHider } from "./secret_references.ts";
 import { SourceReads } from "./source_reads.ts";
 import type {
+  CheckRequest,
   DriverCalls,
   DriverSetup,
   LogLine,
@@ -72,9 +73,14 @@ export class DriverHost implements DriverCalls {
     return true;
   }
 
-  async check(source?: SourceTables): Promise<readonly string[]> {
+  async check({ source, sinks }: CheckRequest): Promise<readonly string[]> {
     const { driver, options, stage, hide } = this.#loaded;
-    return (await driver.check?.(options, stage, source) ?? []).map(hide);
+    const after = sinks.map((each) =>
+      resolvedOptions({ ...each, role: "sink" })
+    );
+    return (await driver.check?.(options, stage, source, after) ?? []).map(
+      hide,
+    );
   }
 
   async tables(): Promise<SourceTables | undefined> {

@@ -3,6 +3,7 @@
  * one for each of its stages. Records cross as serialized batches.
  */
 import type { Log } from "../../base/log.ts";
+import type { ConnectorConfig } from "../../../proto/messages/router.ts";
 import type {
   ReadRequest,
   SentBatch,
@@ -46,12 +47,18 @@ export interface WriteRequest {
   readonly timeoutMs: number;
 }
 
+export interface CheckRequest {
+  readonly source: SourceTables | undefined;
+  /** The stages of the same connector that get all records of this one. */
+  readonly sinks: readonly ConnectorConfig[];
+}
+
 /** The methods of a stage in a Worker. */
 export interface DriverCalls {
   /** Loads the driver. It is the first call. */
   load(setup: DriverSetup): Promise<void>;
   ping(): true;
-  check(source?: SourceTables): Promise<readonly string[]>;
+  check(request: CheckRequest): Promise<readonly string[]>;
   tables(): Promise<SourceTables | undefined>;
   /** `before` is JSON, with references to secrets. */
   update(before: string): Promise<void>;

@@ -8,8 +8,8 @@ export interface Dialer<Connection> {
   dial(): Promise<Connection>;
   isOpen(connection: Connection): boolean;
   close(connection: Connection): Promise<void>;
-  /** True if the error is a timeout that leaves the connection open. It is then replaced. */
-  isSilence?(error: unknown): boolean;
+  /** True if the error leaves the connection open but useless, as a timeout does. It is then replaced. */
+  isUseless?(error: unknown): boolean;
   /** Translates an error of the library. */
   explain(error: unknown): ConveyorError;
 }
@@ -32,7 +32,7 @@ export class Redialer<Connection> implements AsyncDisposable {
     } catch (error) {
       if (
         connection && connection === this.#connection &&
-        this.#dialer.isSilence?.(error)
+        this.#dialer.isUseless?.(error)
       ) {
         this.#connection = undefined;
         await this.#dialer.close(connection);

@@ -2,7 +2,10 @@
  * The steps of connectors and functions when an operator applies, disables or deletes their
  * pipeline. They run on the router that got the command.
  */
-import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import type {
+  ConnectorConfig,
+  PipelineConfig,
+} from "../../../proto/messages/router.ts";
 import {
   asConveyorError,
   Code,
@@ -165,7 +168,10 @@ export class HostedLifecycle {
         : await this.#step(
           stage,
           "check",
-          await this.#tablesFor(config, stage),
+          {
+            source: await this.#tablesFor(config, stage),
+            sinks: sinksAfter(config, stage),
+          },
         );
       return { faults: [], warnings: warnings.map(about) };
     } catch (thrown) {
@@ -238,6 +244,18 @@ async function checkFunction(
   );
   await hosted.check().finally(() => hosted.close());
   return [];
+}
+
+/** The stages of the same connector behind an edge without a condition. */
+function sinksAfter(
+  { stages, edges }: PipelineConfig,
+  { stageId, name }: ConnectorStage,
+): readonly ConnectorConfig[] {
+  return edges.flatMap(({ fromStage, toStage, condition }) => {
+    if (fromStage !== stageId || condition) return [];
+    const { connector } = stages.find(({ id }) => id === toStage) ?? {};
+    return connector?.name === name ? [connector] : [];
+  });
 }
 
 function stagesOf(config: PipelineConfig): readonly HostedStage[] {

@@ -26,16 +26,17 @@ export class NatsServer extends ServerProgram {
   readonly address: string;
   readonly monitoring: string;
 
-  /** `settings` are further lines of the configuration. */
+  /** `settings` are further lines of the configuration, and `jetstream` of its block for JetStream. */
   static async start(
     settings = "",
     syncInterval = "always",
+    jetstream = "",
   ): Promise<NatsServer> {
     const server = new NatsServer(
       freePort(),
       freePort(),
       settings,
-      syncInterval,
+      `sync_interval: "${syncInterval}"\n${jetstream}`,
     );
     await server.restart();
     return server;
@@ -62,14 +63,15 @@ export class NatsServer extends ServerProgram {
     port: number,
     httpPort: number,
     settings: string,
-    syncInterval: string,
+    jetstream: string,
   ) {
     super(
       [program!, "--config"],
       `server_name: n${port}
       listen: "127.0.0.1:${port}"
       http: "127.0.0.1:${httpPort}"
-      jetstream { store_dir: data, sync_interval: "${syncInterval}" }
+      jetstream { store_dir: data, ${jetstream}
+      }
       ${settings}\n`,
     );
     this.port = port;

@@ -1,7 +1,12 @@
 /** The durable buffer against a NATS server. Each side is tested with the other side in its pipeline. */
 import { bufferWriter } from "../../../lib/connector/builtin/jetstream/definition.ts";
 import { driver } from "../../../lib/connector/builtin/jetstream/sink.ts";
-import { bytesOf, openSink, optionsOf } from "../../connectors/direct_stage.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  stageOf,
+} from "../../connectors/direct_stage.ts";
 import {
   natsLogin,
   natsMissing,
@@ -34,21 +39,29 @@ accept({
   start: () => NatsServer.start(`${natsUsers}\nmax_payload: 200000`),
   source: {
     exempt: {
-      "gap": "the subject cannot lose rows yet",
       "unreadable input": "the source does not read the payloads",
     },
     open(trial, server, { partitions = 1 }) {
       const place = placeOf(server, trial.name, partitions);
+      const putWithoutRouter = async (
+        rows: readonly string[],
+        pipelineId?: string,
+      ) => {
+        await using sink = await openSink(
+          driver,
+          optionsOf(bufferWriter, place.options),
+          stageOf(pipelineId),
+        );
+        await sink.write(rows);
+      };
       return {
         ...place,
         put: (rows) =>
           trial.push(rows.map((row) => ({ payload: bytesOf(row) }))),
-        async putWithoutRouter(rows) {
-          await using sink = await openSink(
-            driver,
-            optionsOf(bufferWriter, place.options),
-          );
-          await sink.write(rows);
+        putWithoutRouter,
+        async lose(rows) {
+          await putWithoutRouter(rows, trial.id);
+          await server.use(({ manager }) => manager.streams.delete(trial.name));
         },
       };
     },

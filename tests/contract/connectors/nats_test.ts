@@ -31,12 +31,16 @@ accept({
   start: () => NatsServer.start(natsUsers, "2m"),
   source: {
     exempt: {
-      "gap": "the subject cannot lose rows yet",
       "unreadable input": "the source does not read the payloads",
       "busy partition": "a stream is one partition",
     },
     open: async ({ name }, server) => ({
       ...await placeOf(server, name, { stream: name }),
+      lose: (rows) =>
+        server.use(async ({ client, manager }) => {
+          for (const row of rows) await client.publish(name, row);
+          await manager.streams.purge(name);
+        }),
       put: (rows) =>
         server.use(async ({ client }) => {
           for (const chunk of chunksOf(rows, 500)) {

@@ -8,7 +8,7 @@ import type { BatchView } from "../../../data/batch_view.ts";
 import type {
   Failure,
   SinkDriver,
-  StageName,
+  StageContext,
   WriteCall,
   Writer,
 } from "../../contract.ts";
@@ -16,13 +16,20 @@ import { bufferMessageBytes } from "../../limits.ts";
 import {
   type Nats,
   natsConnection,
+  requireAck,
   unlessMissing,
 } from "../nats/connection.ts";
+import { checkPublishRights, requireReadRights } from "../nats/rights.ts";
 import type { Redialer } from "../../parts/redialer.ts";
 import { failureAt } from "../../parts/write_encoded.ts";
-import { pack, sharesOf, subjectOf } from "./messages.ts";
+import { pack, sharesOf, subjectOf, subjectPrefix } from "./messages.ts";
 import type { BufferOptions } from "./definition.ts";
-import { checkStream, ownStream, prepareStream } from "./stream.ts";
+import {
+  checkStream,
+  ownStream,
+  prepareStream,
+  requireRoom,
+} from "./stream.ts";
 import { syncWarning } from "./sync_interval.ts";
 
 export const driver: SinkDriver<BufferOptions> = {
@@ -31,8 +38,22 @@ export const driver: SinkDriver<BufferOptions> = {
     const info = await connection.use((nats) =>
       checkStream(nats, options, stage)
     );
+    const rights = await connection.use(async (nats) => {
+      const { stream } = options;
+      if (!info) await requireRoom(nats, options);
+      await requireReadRights(
+        nats,
+        stream,
+        subjectOf(stream, stage.stageId, 0),
+      );
+      return await checkPublishRights(nats, [
+        `${subjectPrefix(stream)}.>`,
+        `$JS.API.STREAM.PURGE.${stream}`,
+      ]);
+    });
     const bytesMax = info?.config.max_bytes ?? 0;
     return [
+      ...rights,
       await syncWarning(options),
       bytesMax > options.max_bytes
         ? `Stream "${options.stream}" keeps its "max_bytes" of ${bytesMax}: a buffer does not shrink`
@@ -69,13 +90,17 @@ interface Writing {
 
 class BufferWriter implements Writer {
   readonly #options: BufferOptions;
-  readonly #stage: StageName;
+  readonly #stage: StageContext;
   readonly #connection: Redialer<Nats>;
   readonly #publishing = new KeyedMutex();
   /** False again after a failure, because the stream may be gone. */
   #isPrepared = false;
+  /** The highest number that the stream has confirmed. */
+  #lastSequence = 0;
+  /** The setting `max_msg_size` of the stream. */
+  #messageBytesMax = Infinity;
 
-  constructor(options: BufferOptions, stage: StageName) {
+  constructor(options: BufferOptions, stage: StageContext) {
     this.#options = options;
     this.#stage = stage;
     this.#connection = natsConnection(options);
@@ -91,7 +116,11 @@ class BufferWriter implements Writer {
         );
       }
       if (!this.#isPrepared) {
-        await prepareStream(nats, this.#options, this.#stage);
+        this.#messageBytesMax = await prepareStream(
+          nats,
+          this.#options,
+          this.#stage,
+        );
       }
       const settled = new Uint8Array(batch.count);
       const writing: Writing = { batch, signal, settled, refusals: [] };
@@ -125,23 +154,49 @@ class BufferWriter implements Writer {
     share: readonly number[],
     { batch, signal, settled, refusals }: Writing,
   ): Promise<void> {
-    const bytesMax = Math.min(payloadBytesMax, bufferMessageBytes);
+    const bytesMax = Math.min(
+      payloadBytesMax,
+      this.#messageBytesMax,
+      bufferMessageBytes,
+    );
     for (const { indexes, bytes } of pack(batch, share, bytesMax)) {
       signal.throwIfAborted();
       const refusal =
         tooLarge(bytes, '"max_payload" of the NATS server', payloadBytesMax) ??
           tooLarge(
             bytes,
+            '"max_msg_size" of the stream',
+            this.#messageBytesMax,
+          ) ??
+          tooLarge(
+            bytes,
             'half of "max_bytes"',
             Math.floor(this.#options.max_bytes / 2),
           );
-      if (!refusal) await client.publish(subject, bytes);
+      if (!refusal) {
+        const before = this.#lastSequence;
+        const { seq } = requireAck(await client.publish(subject, bytes));
+        this.#noteSequence(seq, before);
+      }
       for (const i of indexes) {
         settled[i] = 1;
         if (refusal) refusals.push(failureAt(i, refusal));
       }
       // Before a mirror, a refused record is sent again. No later record may overtake it.
       if (refusal) return;
+    }
+  }
+
+  /** The reader cannot notice lost messages that lay beyond its cursor. `before` is from before the publish. */
+  #noteSequence(sequence: number, before: number): void {
+    if (sequence > before) {
+      this.#lastSequence = Math.max(this.#lastSequence, sequence);
+    } else if (this.#lastSequence >= before) {
+      this.#lastSequence = sequence;
+      this.#stage.log.error(
+        "Acked records may be lost: NATS no longer has the latest messages of the buffer",
+        { stream: this.#options.stream, from: sequence, to: before },
+      );
     }
   }
 

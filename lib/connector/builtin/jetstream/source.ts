@@ -22,13 +22,17 @@ import {
   unlessMissing,
 } from "../nats/connection.ts";
 import { orderedMessages } from "../nats/ordered_consumer.ts";
-import {
-  covers,
-  hasMessage,
-  nanosOf,
-  type Position,
-} from "../nats/position.ts";
+import { covers, nanosOf, timeOfMessage } from "../nats/position.ts";
 import type { Redialer } from "../../parts/redialer.ts";
+import {
+  type Cursor,
+  cursorsOf,
+  gapOf,
+  parseCursor,
+  placeOf,
+  prefixOf,
+  startCursor,
+} from "./cursor.ts";
 import { subjectOf, Unpacked } from "./messages.ts";
 import { RecentKeys } from "./recent_keys.ts";
 import type { BufferOptions } from "./definition.ts";
@@ -44,13 +48,6 @@ export const driver: SourceDriver<BufferOptions> = {
     return new BufferReader(options, stage);
   },
 };
-
-interface Cursor extends Position {
-  /** When the stream was created. */
-  readonly createdNs: bigint;
-  /** The number of later records in the same message. */
-  readonly left: number;
-}
 
 /** Decides which records of a message are new. */
 interface Novelty {
@@ -88,24 +85,37 @@ class BufferReader implements Reader {
     const info = await this.#connection.use((nats) =>
       ownStream(nats, this.#options, this.#stage)
     );
+    let last = parseCursor(cursor);
+    const foundNs = info &&
+      await this.#connection.use((nats) =>
+        timeOfMessage(nats, stream, last?.sequence ?? 0)
+      );
+    const gap = gapOf(this.#options, last, info, foundNs);
+    if (gap) yield gap;
     // The pipeline was deleted, or the next write creates the stream again.
     if (info === undefined) return;
     const createdNs = nanosOf(info.created);
-    let last = parseCursor(cursor);
+    const place = placeOf(this.#options);
     if (last?.createdNs !== createdNs) last = undefined;
+    // Without a cursor, a restart would not notice that the stream was lost.
+    const start = last ?? startCursor(createdNs);
+    const current = cursorsOf(prefixOf(createdNs, start), [start.left], place)(
+      0,
+    );
+    if (current !== cursor) yield { kind: "progress", cursor: current };
     // A router can be killed after it has stored the cursor, and before it has deleted the messages.
     if (last) this.#untrimmed.set(partition, last);
     const recent = new RecentKeys(bufferRepeatKeys / partitions);
     const subject = subjectOf(stream, this.#stage.stageId, partition);
     const selection = { stream, subject, firstSequence: 1 };
     for await (
-      const messages of orderedMessages(this.#connection, selection, signal)
+      const { messages } of orderedMessages(this.#connection, selection, signal)
     ) {
       if (messages.length === 0) yield { kind: "idle" };
       for (const each of messages) {
         const { message, sequence, timeNs } = each;
         if (last && !covers(last, each)) last = undefined;
-        const prefix = `buffer ${createdNs} ${sequence} ${timeNs} `;
+        const prefix = prefixOf(createdNs, each);
         const atMs = Number(timeNs / 1_000_000n);
         const records = Unpacked.of(message.data);
         if (!records) {
@@ -127,10 +137,10 @@ class BufferReader implements Reader {
         else {yield {
             kind: "records",
             batch,
-            cursorAfter: cursorsOf(prefix, lefts),
+            cursorAfter: cursorsOf(prefix, lefts, place),
           };}
         if (unread > 0 && lefts.at(-1) !== 0) {
-          yield { kind: "progress", cursor: `${prefix}0` };
+          yield { kind: "progress", cursor: cursorsOf(prefix, [0], place)(0) };
         }
       }
     }
@@ -202,7 +212,10 @@ class BufferReader implements Reader {
     const { stream } = this.#options;
     const firstKept = cursor.sequence + (cursor.left === 0 ? 1 : 0);
     // The server treats a bound of 1 as no bound, and would delete every message.
-    if (firstKept <= 1 || !await hasMessage(nats, stream, cursor)) return;
+    if (firstKept <= 1) return;
+    if (await timeOfMessage(nats, stream, cursor.sequence) !== cursor.timeNs) {
+      return;
+    }
     const filter = subjectOf(stream, this.#stage.stageId, partition);
     await nats.manager.streams.purge(stream, { filter, seq: firstKept });
   }
@@ -213,23 +226,5 @@ function idMetadata(id: RecordId): Record<string, string> {
     "conveyor.source_id": id.sourceId,
     "conveyor.partition": `${id.partition}`,
     "conveyor.sequence": `${id.sequenceNumber}`,
-  };
-}
-
-/** A closure inside `read` could keep the message in memory. */
-function cursorsOf(
-  prefix: string,
-  lefts: readonly number[],
-): (i: number) => string {
-  return (i) => prefix + lefts[i];
-}
-
-function parseCursor(text = ""): Cursor | undefined {
-  const parts = /^buffer (\d+) (\d+) (\d+) (\d+)$/.exec(text);
-  return parts === null ? undefined : {
-    createdNs: BigInt(parts[1]!),
-    sequence: Number(parts[2]),
-    timeNs: BigInt(parts[3]!),
-    left: Number(parts[4]),
   };
 }

@@ -4,6 +4,7 @@
  */
 import {
   DiscardPolicy,
+  JetStreamApiError,
   RetentionPolicy,
   StorageType,
   type StreamConfig,
@@ -12,7 +13,9 @@ import {
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { StageName } from "../../contract.ts";
 import {
+  hasCode,
   type Nats,
+  noStorage,
   requireJetStream,
   unlessMissing,
 } from "../nats/connection.ts";
@@ -20,6 +23,8 @@ import { subjectPrefix } from "./messages.ts";
 import type { BufferOptions } from "./definition.ts";
 
 const ownerKey = "conveyor.pipeline";
+/** The error codes of JetStream for too many streams, and for a stream above the account's size. */
+const accountLimits = [10027, 10122];
 
 /** With other values, the server could drop records that are not settled. */
 const lossless = {
@@ -57,12 +62,37 @@ export async function checkStream(
   );
 }
 
-/** Creates the stream, or updates its size and replicas. Any number of routers can do this at once. */
+/**
+ * Throws FailedPrecondition if the server has no room for a new stream, or the login may not create
+ * it. A single server checks its limits before the subjects, and a repeated subject is never valid.
+ */
+export async function requireRoom(
+  { manager }: Nats,
+  { stream, max_bytes: bytesMax }: BufferOptions,
+): Promise<void> {
+  const subject = `${subjectPrefix(stream)}.>`;
+  const invalid = { ...lossless, name: stream, subjects: [subject, subject] };
+  try {
+    await manager.streams.add({ ...invalid, max_bytes: bytesMax });
+  } catch (error) {
+    if (!(error instanceof JetStreamApiError)) throw error;
+    if (!hasCode(error, ...noStorage, ...accountLimits)) return;
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      `Cannot create stream "${stream}" with a "max_bytes" of ${bytesMax} (${error.message}): lower "max_bytes", or raise "max_file_store" of NATS or the limit of the account`,
+    );
+  }
+}
+
+/**
+ * Creates the stream, or updates its size and replicas. Any number of routers can do this at once.
+ * Returns the most bytes that the stream takes in one message.
+ */
 export async function prepareStream(
   nats: Nats,
   options: BufferOptions,
   stage: StageName,
-): Promise<void> {
+): Promise<number> {
   const { stream, servers, replicas, max_bytes: bytesMax } = options;
   const { streams } = nats.manager;
   const info = await checkStream(nats, options, stage);
@@ -75,7 +105,7 @@ export async function prepareStream(
       max_bytes: bytesMax,
       num_replicas: replicas ?? (servers.length >= 3 ? 3 : 1),
     });
-    return;
+    return Infinity;
   }
   const { config } = info;
   // The size never shrinks, because the server would delete the oldest messages to fit.
@@ -86,6 +116,7 @@ export async function prepareStream(
       { num_replicas: replicas },
   };
   if (Object.keys(changes).length > 0) await streams.update(stream, changes);
+  return config.max_msg_size > 0 ? config.max_msg_size : Infinity;
 }
 
 function serverFault(

@@ -5,6 +5,7 @@ import {
   type JetStreamClient,
   type JetStreamManager,
   jetstreamManager,
+  type PubAck,
 } from "@nats-io/jetstream";
 import {
   credsAuthenticator,
@@ -30,13 +31,19 @@ export interface Nats {
   readonly payloadBytesMax: number;
 }
 
+/** The error codes of JetStream for a full account, a full server, and a stream that would not fit. */
+export const noStorage = [10002, 10023, 10047];
+
+const foreignAnswer =
+  "another program answers in place of JetStream: stop its replies on these subjects";
+
 export function natsConnection(options: ConnectionOptions): Redialer<Nats> {
   return new Redialer({
     dial: () => dialAny(options),
     isOpen: ({ core }) => !core.isClosed(),
     // The library first sends what is queued, which a silent server never takes.
     close: ({ core }) => inTime(natsConnectMs, core.close()),
-    isSilence: (error) => error instanceof errors.TimeoutError,
+    isUseless: (error) => error instanceof errors.TimeoutError,
     explain: (error) => explain(error, options),
   });
 }
@@ -101,13 +108,51 @@ function explain(
   error: unknown,
   { servers }: ConnectionOptions,
 ): ConveyorError {
-  const reason = error instanceof Error && error.name === "JetStreamNotEnabled"
-    ? "no stream answers: JetStream is off or has no leader, or no stream has the subject"
-    : messageOf(error);
+  const denied = deniedSubject(error);
+  if (denied) return missingRight(denied);
   return new ConveyorError(
     needsOperator(error) ? Code.FailedPrecondition : Code.Unavailable,
-    `Cannot use NATS at ${servers.join(", ")}: ${reason}`,
+    `Cannot use NATS at ${servers.join(", ")}: ${reasonOf(error)}`,
     { cause: error },
+  );
+}
+
+function reasonOf(error: unknown): string {
+  if (error instanceof Error && error.name === "JetStreamNotEnabled") {
+    return "no stream answers: JetStream is off or has no leader, or no stream has the subject";
+  }
+  if (error instanceof errors.TimeoutError) {
+    return "the server did not answer in time";
+  }
+  if (error instanceof SyntaxError) return foreignAnswer;
+  const words = messageOf(error);
+  if (error instanceof errors.AuthorizationError) {
+    return `the server refuses the login (${words}): check "username" and "password", "token" or "credentials"`;
+  }
+  if (/Subscription to "_INBOX/.test(words)) {
+    return 'the login may not receive answers: add "_INBOX.>" to its subscribe permissions';
+  }
+  if (words.includes("'tls'")) {
+    return 'the option "tls" is set, but the server does not offer TLS';
+  }
+  return hasCode(error, ...noStorage)
+    ? `the server has no room (${words}): raise its "max_file_store", or the limit of the account`
+    : words;
+}
+
+/** The subject to which the login may not publish, if that caused the error. */
+export function deniedSubject(error: unknown): string | undefined {
+  if (error instanceof errors.PermissionViolationError) {
+    return error.operation === "publish" ? error.subject : undefined;
+  }
+  return error instanceof Error ? deniedSubject(error.cause) : undefined;
+}
+
+export function missingRight(subject: string): ConveyorError {
+  const filter = subject.replace(/conveyor-[\da-f-]{36}/, "*");
+  return new ConveyorError(
+    Code.FailedPrecondition,
+    `The NATS login may not publish to "${filter}": add that subject to its publish permissions`,
   );
 }
 
@@ -135,6 +180,12 @@ export async function unlessMissing<T>(
     if (hasCode(error, JetStreamApiCodes.StreamNotFound)) return undefined;
     throw error;
   }
+}
+
+/** Any subscriber of a subject can answer before the stream does, and the library takes any JSON. */
+export function requireAck(ack: PubAck): PubAck {
+  if (ack.stream && ack.seq > 0) return ack;
+  throw new Error(foreignAnswer);
 }
 
 /** Throws FailedPrecondition if the server runs without JetStream. */

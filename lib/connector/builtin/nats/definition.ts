@@ -92,6 +92,11 @@ const sinkOptions = group({
 export type NatsSourceOptions = ValueOf<typeof sourceOptions>;
 export type NatsSinkOptions = ValueOf<typeof sinkOptions>;
 
+/** Matches all subjects that a sink writes. */
+export function filterOf({ subject, subject_suffix }: NatsSinkOptions): string {
+  return subject_suffix ? `${subject}.>` : subject;
+}
+
 export const natsSource: Spec<NatsSourceOptions> = {
   options: sourceOptions,
   onGap: "continue",

@@ -15,14 +15,15 @@ export function covers(cursor: Position, message: Position): boolean {
   return message.sequence <= cursor.sequence && message.timeNs <= cursor.timeNs;
 }
 
-/** True if the stream still has this very message. */
-export async function hasMessage(
+/** When the stream stored the message with this number. Undefined if it has none. */
+export async function timeOfMessage(
   { manager }: Nats,
   stream: string,
-  { sequence, timeNs }: Position,
-): Promise<boolean> {
+  sequence: number,
+): Promise<bigint | undefined> {
+  if (sequence === 0) return undefined;
   const message = await manager.streams.getMessage(stream, { seq: sequence });
-  return message !== null && nanosOf(message.timestamp) === timeNs;
+  return message ? nanosOf(message.timestamp) : undefined;
 }
 
 /** Reads a time of the server as nanoseconds since 1970. */

@@ -1,20 +1,36 @@
 /** Publishes each record to JetStream. Its message id lets the stream drop repeats. */
+import { JetStreamApiError } from "@nats-io/jetstream";
 import { headers, type MsgHdrs } from "@nats-io/transport-node";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
+import type { Log } from "../../../base/log.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldText } from "../../../data/field.ts";
 import type { Failure, SinkDriver } from "../../contract.ts";
+import { unknownFault } from "../../parts/unknown_fault.ts";
 import { encodingFault, failureAt } from "../../parts/write_encoded.ts";
 import {
+  deniedSubject,
   hasCode,
+  missingRight,
   type Nats,
   natsConnection,
+  noStorage,
+  requireAck,
   requireJetStream,
 } from "./connection.ts";
-import { isSubject, type NatsSinkOptions, subjectRule } from "./definition.ts";
+import {
+  filterOf,
+  isSubject,
+  type NatsSinkOptions,
+  subjectRule,
+} from "./definition.ts";
+import { checkPublishRights } from "./rights.ts";
 
 /** The error codes of JetStream for a message, and for headers, that are too large. */
 const tooLarge = [10054, 10097];
+/** A stream that is full or busy. A small message could pass, and that would prove nothing. */
+const isBusy =
+  /maximum (bytes|messages) exceeded|too many|temporarily|offline|in process/;
 
 interface Message {
   /** The index of its record in the batch. */
@@ -28,25 +44,40 @@ interface Message {
 export const driver: SinkDriver<NatsSinkOptions> = {
   check: async (options) => {
     await using connection = natsConnection(options);
-    await connection.use((nats) => requireStream(nats, options));
-    return [];
+    return await connection.use(async (nats) => {
+      const streams = await requireStream(nats, options);
+      // Of several streams, the records may need only some.
+      if (streams.length === 1) await requireWritable(nats, streams[0]!);
+      return await checkPublishRights(nats, [filterOf(options)]);
+    });
   },
-  open: (options) => {
+  open: (options, { log }) => {
     const connection = natsConnection(options);
+    let hasWarned = false;
+    const onTrimmed = (header: string): void => {
+      if (hasWarned) return;
+      hasWarned = true;
+      log.warn(
+        "Metadata changed: NATS drops the spaces around the value of a header",
+        { header },
+      );
+    };
     return {
       write: async (batch) => {
         const messages: Message[] = [];
         const refusals: Failure[] = [];
         for (let i = 0; i < batch.count; i++) {
           try {
-            messages.push(messageFor(batch, i, options));
+            messages.push(messageFor(batch, i, options, onTrimmed));
           } catch (error) {
             refusals.push(failureAt(i, encodingFault(error)));
           }
         }
         if (messages.length === 0) return refusals;
         return refusals.concat(
-          await connection.use((nats) => publishAll(nats, messages, options)),
+          await connection.use((nats) =>
+            publishAll(nats, messages, options, log)
+          ),
         );
       },
       close: () => connection.close(),
@@ -54,34 +85,56 @@ export const driver: SinkDriver<NatsSinkOptions> = {
   },
 };
 
+/** Returns the names of the sink's streams, at least one. */
 async function requireStream(
   nats: Nats,
-  { subject, subject_suffix: suffix }: NatsSinkOptions,
-): Promise<void> {
+  options: NatsSinkOptions,
+): Promise<readonly string[]> {
   requireJetStream(nats);
-  const filter = suffix ? `${subject}.>` : subject;
-  if (await hasStream(nats, filter)) return;
+  const filter = filterOf(options);
+  const streams = await streamsOf(nats, filter);
+  if (streams.length > 0) return streams;
   throw new ConveyorError(
     Code.FailedPrecondition,
-    `Cannot publish to "${filter}": no stream has this subject`,
+    `Cannot publish to "${filter}": no stream has this subject; add it to a stream, or change "subject"`,
   );
 }
 
-async function hasStream({ manager }: Nats, subject: string): Promise<boolean> {
-  return (await manager.streams.names(subject).next()).length > 0;
+function streamsOf({ manager }: Nats, subject: string): Promise<string[]> {
+  return manager.streams.names(subject).next();
+}
+
+async function requireWritable(nats: Nats, stream: string): Promise<void> {
+  const info = await nats.manager.streams.info(stream).catch((error) => {
+    // The sink does not need this right.
+    if (!deniedSubject(error)) throw error;
+  });
+  const reason = info?.config.sealed
+    ? 'it is sealed; choose another "subject"'
+    : info?.config.no_ack && 'it confirms no message; turn its "no_ack" off';
+  if (!reason) return;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot publish to stream "${stream}": ${reason}`,
+  );
 }
 
 async function publishAll(
   nats: Nats,
   messages: readonly Message[],
   options: NatsSinkOptions,
+  log: Log,
 ): Promise<Failure[]> {
   const failures: Failure[] = [];
   const outages: unknown[] = [];
+  let lastStored = -1;
   await Promise.all(
     messages.map(async ({ i, subject, payload, msgID, headers }) => {
       try {
-        await nats.client.publish(subject, payload, { msgID, headers });
+        requireAck(
+          await nats.client.publish(subject, payload, { msgID, headers }),
+        );
+        if (i > lastStored) lastStored = i;
       } catch (error) {
         const refused = isRecordFault(error)
           ? refusal(messageOf(error))
@@ -91,6 +144,11 @@ async function publishAll(
       }
     }),
   );
+  if (failures.some(({ from, error }) => !error && from < lastStored)) {
+    log.warn("Records out of order: NATS stored some before one that failed", {
+      reason: messageOf(outages[0]),
+    });
+  }
   if (outages.length < messages.length) return failures;
   // A subject that no stream has looks like an outage, but no retry would help.
   const { subject: first } = messages[0]!;
@@ -100,7 +158,23 @@ async function publishAll(
       failureAt(i, subject === first ? error : undefined)
     );
   }
-  throw outages[0];
+  throw faultOf(outages[0], options);
+}
+
+/** A right or a limit can apply to one subject only. Other records then show who is at fault. */
+function faultOf(error: unknown, options: NatsSinkOptions): unknown {
+  const denied = options.subject_suffix && deniedSubject(error);
+  if (denied) {
+    return new ConveyorError(unknownFault, missingRight(denied).message);
+  }
+  if (!(error instanceof JetStreamApiError) || hasCode(error, ...noStorage)) {
+    return error;
+  }
+  const words = messageOf(error);
+  return new ConveyorError(
+    isBusy.test(words) ? Code.Unavailable : unknownFault,
+    `The NATS stream does not take the message: ${words}`,
+  );
 }
 
 /** Throws if the sink has no stream at all, before or after the subject is looked up. Then records wait. */
@@ -110,7 +184,7 @@ async function isOutsideStreams(
   options: NatsSinkOptions,
 ): Promise<boolean> {
   await requireStream(nats, options);
-  if (await hasStream(nats, subject)) return false;
+  if ((await streamsOf(nats, subject)).length > 0) return false;
   await requireStream(nats, options);
   return true;
 }
@@ -119,12 +193,15 @@ function messageFor(
   batch: BatchView,
   i: number,
   options: NatsSinkOptions,
+  onTrimmed: (header: string) => void,
 ): Message {
   const subject = subjectOf(batch, i, options);
   const sent = headers();
   for (const [name, value] of Object.entries(batch.metadata(i))) {
     // Such headers are commands to the server. "Nats-Rollup" would empty the stream.
-    if (!/^nats-/i.test(name)) sent.append(name, value);
+    if (/^nats-/i.test(name)) continue;
+    sent.append(name, value);
+    if (value !== value.trim()) onTrimmed(name);
   }
   // A stream compares the ids of all its subjects, and two sinks can get the same record.
   const msgID = `${subject}:${batch.idempotencyKey(i).toBase64()}`;

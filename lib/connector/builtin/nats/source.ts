@@ -1,154 +1,74 @@
 /** Reads a JetStream stream. The router keeps the position, so the server needs no acks. */
-import { RetentionPolicy, type StreamInfo } from "@nats-io/jetstream";
-import type { Msg } from "@nats-io/transport-node";
-import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
-import { BatchBuilder } from "../../../data/batch_builder.ts";
-import type {
-  ReadEvent,
-  ReadRecords,
-  ReadStart,
-  SourceDriver,
-  StageContext,
-} from "../../contract.ts";
-import type { Redialer } from "../../parts/redialer.ts";
-import { sourceKey } from "../../parts/source_key.ts";
+import type { StreamInfo } from "@nats-io/jetstream";
+import { Code, ConveyorError } from "../../../base/errors.ts";
+import type { SourceDriver } from "../../contract.ts";
+import { natsConnection } from "./connection.ts";
 import {
-  type Nats,
-  natsConnection,
-  requireJetStream,
-  unlessMissing,
-} from "./connection.ts";
-import { orderedMessages, type StreamMessage } from "./ordered_consumer.ts";
-import { covers, hasMessage, nanosOf, type Position } from "./position.ts";
-import type { NatsSourceOptions } from "./definition.ts";
-
-const nanosPerSecond = 1_000_000_000n;
+  filterOf,
+  type NatsSinkOptions,
+  type NatsSourceOptions,
+} from "./definition.ts";
+import { requireReadRights } from "./rights.ts";
+import { readable, streamInfo, StreamRead } from "./stream_read.ts";
+import { includes, overlaps } from "./subjects.ts";
 
 export const driver: SourceDriver<NatsSourceOptions> = {
-  check: async (options) => {
+  check: async (options, _stage, _tables, sinks = []) => {
+    const { stream, subject } = options;
     await using connection = natsConnection(options);
-    await connection.use((nats) => readableStream(nats, options.stream));
-    return [];
+    return await connection.use(async (nats) => {
+      const info = readable(stream, await streamInfo(nats, stream));
+      await requireReadRights(nats, stream, subject);
+      for (const sink of sinks) {
+        requireNoLoop(info, options, sink as NatsSinkOptions);
+      }
+      return [subjectWarning(info, subject), consumerWarning(info)]
+        .filter((warning) => warning !== undefined);
+    });
   },
   open: (options, stage) => {
     const connection = natsConnection(options);
     return {
-      read: (start) => read(connection, options, start, stage),
+      read: (start) => new StreamRead(connection, options).events(start, stage),
       close: () => connection.close(),
     };
   },
 };
 
-async function readableStream(nats: Nats, stream: string): Promise<StreamInfo> {
-  requireJetStream(nats);
-  const info = await unlessMissing(nats.manager.streams.info(stream));
-  if (info?.config.retention === RetentionPolicy.Limits) return info;
-  const reason = info
-    ? `its retention must be "limits", found "${info.config.retention}", which deletes messages before they are settled`
-    : "it does not exist";
+function requireNoLoop(
+  { config: { subjects = [], subject_transform } }: StreamInfo,
+  { servers, stream, subject, username, token, credentials }: NatsSourceOptions,
+  sink: NatsSinkOptions,
+): void {
+  const written = filterOf(sink);
+  // Another login can have another account, with subjects of its own.
+  const isSamePlace = sink.servers.some((each) => servers.includes(each)) &&
+    sink.username === username && !token && !credentials;
+  const isRead = includes(subject, written) && !subject_transform &&
+    subjects.some((each) => overlaps(each, written));
+  if (!isSamePlace || !isRead) return;
   throw new ConveyorError(
     Code.FailedPrecondition,
-    `Cannot read stream "${stream}": ${reason}`,
+    `The sink writes "${written}" into its own source, stream "${stream}", so each record would come back without end: give the source a "subject" without it`,
   );
 }
 
-async function* read(
-  connection: Redialer<Nats>,
-  { stream, subject, record_type: recordType }: NatsSourceOptions,
-  { cursor, signal }: ReadStart,
-  stage: StageContext,
-): AsyncGenerator<ReadEvent> {
-  const { created, state } = await connection.use((nats) =>
-    readableStream(nats, stream)
-  );
-  const identity = `nats ${stream} ${nanosOf(created)} ${subject}`;
-  // Unlike the cursor, the key stays the same if the option "subject" changes.
-  const keyStart = sourceKey(stage, `${stream}:`);
-  const last = positionIn(identity, cursor);
-  // With a filter, the deleted messages may have had other subjects.
-  const readsAll = subject === ">";
-  const reportLost = (messages: number): void => {
-    if (messages <= 0) return;
-    stage.log.error("Messages lost: NATS deleted them before they were read", {
-      stream,
-      messages,
-    });
-  };
-  if (last && readsAll) reportLost(state.first_seq - last.sequence - 1);
-  // If the last message is gone, the server may have used the numbers below it again.
-  const continues = last &&
-    await connection.use((nats) => hasMessage(nats, stream, last));
-  const selection = {
-    stream,
-    subject,
-    firstSequence: continues ? last.sequence + 1 : 1,
-  };
-  // The first unread number. A scan from the start also brings messages below it.
-  let next = Math.max((last?.sequence ?? 0) + 1, state.first_seq);
-  for await (const messages of orderedMessages(connection, selection, signal)) {
-    const unread = messages.filter(({ sequence }) => sequence >= next);
-    const end = (unread.at(-1)?.sequence ?? next - 1) + 1;
-    if (readsAll && end - next > unread.length) {
-      // Gaps inside the stream are normal, for example with a limit for each subject.
-      const { state } = await connection.use((nats) =>
-        readableStream(nats, stream)
-      );
-      const kept = Math.min(state.first_seq, end);
-      const arrived = unread.filter(({ sequence }) => sequence < kept);
-      reportLost(kept - next - arrived.length);
-    }
-    next = end;
-    const fresh = messages.filter((each) => !last || !covers(last, each));
-    yield fresh.length === 0
-      ? { kind: "idle" }
-      : recordsOf(fresh, identity, keyStart, recordType);
-  }
+/** This is no refusal, because the stream can hold messages of subjects that it had earlier. */
+function subjectWarning(
+  { config }: StreamInfo,
+  filter: string,
+): string | undefined {
+  const { name, subjects = [], mirror, sources, subject_transform } = config;
+  if (mirror || sources?.length || subject_transform) return;
+  if (subjects.some((each) => overlaps(each, filter))) return;
+  return `Stream "${name}" has no subject "${filter}", so no new message will arrive: set "subject" to a part of "${
+    subjects.join('", "')
+  }"`;
 }
 
-function recordsOf(
-  messages: readonly StreamMessage[],
-  identity: string,
-  keyStart: Uint8Array,
-  recordType: string | undefined,
-): ReadRecords {
-  const batch = new BatchBuilder();
-  const sequences: number[] = [];
-  const timesNs: bigint[] = [];
-  for (const { message, sequence, timeNs } of messages) {
-    sequences.push(sequence);
-    timesNs.push(timeNs);
-    batch.idempotencyKey.raw(keyStart).decimal(sequence).text(`:${timeNs}`);
-    batch.eventTime(timeNs / nanosPerSecond, Number(timeNs % nanosPerSecond));
-    batch.add({
-      recordType: recordType ?? message.subject,
-      payload: message.data,
-      metadata: metadataOf(message),
-    });
-  }
-  return {
-    kind: "records",
-    batch,
-    cursorAfter: (i) => `${identity} ${sequences[i]} ${timesNs[i]}`,
-  };
-}
-
-function positionIn(identity: string, cursor = ""): Position | undefined {
-  const [, owner, sequence, timeNs] = /^(.*) (\d+) (\d+)$/.exec(cursor) ?? [];
-  return owner === identity
-    ? { sequence: Number(sequence), timeNs: BigInt(timeNs!) }
+function consumerWarning({ config, state }: StreamInfo): string | undefined {
+  const { name, max_consumers: limit } = config;
+  return limit > 0 && state.consumer_count >= limit
+    ? `Stream "${name}" has reached its "max_consumers" of ${limit}, and the source needs one: raise the limit`
     : undefined;
-}
-
-function metadataOf(message: Msg): Record<string, string> | undefined {
-  try {
-    return message.headers && Object.fromEntries(
-      Array.from(
-        message.headers,
-        ([name, values]) => [name, values.join(", ")],
-      ),
-    );
-  } catch (error) {
-    // The server stores headers that the library cannot read. They must not stop the source.
-    return { "nats.header_error": messageOf(error) };
-  }
 }

@@ -1,0 +1,83 @@
+/** The cursor of a buffer's partition, and the losses that it shows. */
+import type { StreamInfo } from "@nats-io/jetstream";
+import type { ReadEvent } from "../../contract.ts";
+import { digest } from "../../parts/digest.ts";
+import { nanosOf, type Position } from "../nats/position.ts";
+import type { BufferOptions } from "./definition.ts";
+
+export interface Cursor extends Position {
+  /** When the stream was created. */
+  readonly createdNs: bigint;
+  /** The number of later records in the same message. */
+  readonly left: number;
+  /** From `placeOf`. Only a drained buffer can move, so only the end of a message has it. */
+  readonly place?: string | undefined;
+}
+
+/** Names the stream on each of its servers. An update that keeps none of these moves the buffer. */
+export function placeOf({ servers, stream }: BufferOptions): string {
+  return servers.map((server) => digest([server, stream]).slice(0, 8)).join();
+}
+
+/** The cursor before the first message. */
+export function startCursor(createdNs: bigint): Cursor {
+  return { createdNs, sequence: 0, timeNs: 0n, left: 0 };
+}
+
+/** The start of the cursors of a message. */
+export function prefixOf(createdNs: bigint, message: Position): string {
+  return `buffer ${createdNs} ${message.sequence} ${message.timeNs} `;
+}
+
+/** A closure inside `read` could keep the message in memory. */
+export function cursorsOf(
+  prefix: string,
+  lefts: readonly number[],
+  place: string,
+): (i: number) => string {
+  return (i) => lefts[i] === 0 ? `${prefix}0 ${place}` : prefix + lefts[i];
+}
+
+export function parseCursor(text = ""): Cursor | undefined {
+  const parts = /^buffer (\d+) (\d+) (\d+) (\d+)(?: (\S+))?$/.exec(text);
+  return parts === null ? undefined : {
+    createdNs: BigInt(parts[1]!),
+    sequence: Number(parts[2]),
+    timeNs: BigInt(parts[3]!),
+    left: Number(parts[4]),
+    place: parts[5],
+  };
+}
+
+/**
+ * What the stream has lost since the cursor was stored. `info` is undefined if there is no stream.
+ * `timeNs` is the time of the message that now has the number of the cursor.
+ */
+export function gapOf(
+  options: BufferOptions,
+  cursor: Cursor | undefined,
+  info: StreamInfo | undefined,
+  timeNs: bigint | undefined,
+): ReadEvent | undefined {
+  if (!cursor) return;
+  const gap = (id: string, event: string): ReadEvent => ({
+    kind: "gap",
+    id: `buffer ${cursor.createdNs} ${id}`,
+    what:
+      `The stream "${options.stream}" of the buffer ${event}. Acked records that waited there are lost`,
+  });
+  if (!info || nanosOf(info.created) !== cursor.createdNs) {
+    const places = placeOf(options).split(",");
+    return cursor.place?.split(",").every((each) => !places.includes(each))
+      ? undefined
+      : gap("deleted", "was deleted, or NATS has lost its disk");
+  }
+  // Without a leader, a replica that lags can answer.
+  const isShorter = info.state.last_seq < cursor.sequence &&
+    (!info.cluster || info.cluster.leader);
+  if (!isShorter && (timeNs ?? cursor.timeNs) === cursor.timeNs) return;
+  return gap(
+    `set back ${cursor.sequence} ${cursor.timeNs}`,
+    "has lost its latest messages, as after a crash or a restore",
+  );
+}
