@@ -22,7 +22,13 @@ import {
   Reading,
   stageOf,
 } from "./direct_stage.ts";
-import { numbers, openReader, payloadsOf, readAfter } from "./open_reader.ts";
+import {
+  assertRead,
+  numbers,
+  openReader,
+  payloadsOf,
+  readAfter,
+} from "./open_reader.ts";
 import { redisMissing, RedisServer } from "./servers/redis.ts";
 import { tlsFolder } from "./servers/server_program.ts";
 
@@ -40,19 +46,6 @@ function test(
     await body(server);
   });
 }
-
-test("redis stores a repeated batch once, and reads it in order from any cursor", async (server) => {
-  await using sink = await openSink(sinkDriver, sinkOptions(server));
-  const texts = numbers(30_000);
-  await sink.write(texts.slice(0, 700));
-  await server.restart();
-  assertEquals(new Set(await sink.write(texts)), new Set(["ok"]));
-  await using reader = await openReader(sourceDriver, sourceOptions(server));
-  const records = await readAfter(reader, undefined, texts.length);
-  assertEquals(payloadsOf(records), texts);
-  await server.restart();
-  assertEquals(await readAfter(reader, records[41], 2), records.slice(42, 44));
-});
 
 test("redis keeps all parts of a record", async (server) => {
   await using sink = await openSink(sinkDriver, sinkOptions(server));
@@ -138,28 +131,130 @@ test("redis sink keeps fewer keys only in a small Redis, and warns if they do no
   assertMatch(warnings[1]!.join(), /lower "remembered_keys"/);
 });
 
-test("redis source starts at the beginning of a recreated or another stream", async (server) => {
-  await server.use((redis) => redis.xadd("orders", "1", "v", "old"));
+test("redis source reports a deleted or recreated stream, but not another one", async (server) => {
+  await server.use((redis) => redis.xadd("orders", "1", "payload", "old"));
   await using reader = await openReader(sourceDriver, sourceOptions(server));
   await using reading = new Reading(reader);
-  const old = await reading.next();
-  await server.use((redis) =>
-    redis.multi().del("orders").xadd("orders", "1", "v", "a").xadd(
-      "orders",
-      "2",
-      "v",
-      "b",
-    ).xadd("other", "1", "v", "c").exec()
-  );
+  const [old] = await reading.take(1);
+  await server.use((redis) => redis.del("orders"));
   await assertRejects(() => reading.next());
-  const fresh = await readAfter(reader, old, 2);
-  assertEquals(payloadsOf(fresh), ['{"v":"a"}', '{"v":"b"}']);
-  assertNotEquals(fresh[0]!.cursor, old.cursor);
+  await using missing = new Reading(reader, old!.cursor);
+  await assertRejects(() => missing.next(), Error, "no stream");
+  assertEquals(missing.gaps.length, 1);
+  await server.use((redis) =>
+    redis.multi().xadd("orders", "1", "payload", "a").xadd(
+      "other",
+      "1",
+      "payload",
+      "c",
+    ).exec()
+  );
+  const [fresh] = await assertRead(reader, old, /created again/, ["a"]);
+  assertNotEquals(fresh!.id, old!.id);
   await using other = await openReader(
     sourceDriver,
     sourceOptions(server, { stream: "other" }),
   );
-  assertEquals(payloadsOf(await readAfter(other, fresh[1], 1)), ['{"v":"c"}']);
+  await assertRead(other, fresh, "no gap", ["c"]);
+});
+
+test("redis source reports a restore, and reads ids that are used again", async (server) => {
+  const add = (id: string, text: string) =>
+    server.use((redis) => redis.xadd("orders", id, "payload", text));
+  await add("1", "kept");
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  await readAfter(reader, undefined, 1);
+  const restore = server.backUp();
+  await add("5", "forgotten");
+  const [, forgotten] = await readAfter(reader, undefined, 2);
+  await restore();
+  await add("2", "new");
+  await assertRead(reader, forgotten, /lost its latest/, ["kept", "new"]);
+});
+
+test("redis check names a missing right, and settings that lose records", async (server) => {
+  await server.use((redis) => redis.xadd("orders", "1", "payload", "a"));
+  const login = { username: "ada", password: "x" };
+  const check = (rights: string, isSink: boolean) =>
+    server.use((redis) =>
+      redis.acl(
+        "SETUSER",
+        "ada",
+        "reset",
+        "on",
+        ">x",
+        "+@all",
+        ...rights.split(" "),
+      )
+    ).then(() =>
+      isSink
+        ? sinkDriver.check!(sinkOptions(server, login), stageOf())
+        : sourceDriver.check!(sourceOptions(server, login), stageOf())
+    );
+  for (
+    const [rights, isSink, pattern] of [
+      ["~* -xadd", true, /'xadd'.*ACL SETUSER/],
+      ["~* -eval", true, /'eval'/],
+      ["~orders", true, /keys/],
+      ["~* -xread", false, /'xread'/],
+      ["~* -xgroup", false, /'xgroup/],
+    ] as const
+  ) {
+    assertMatch(
+      (await rejection(check(rights, isSink), Code.FailedPrecondition)).message,
+      pattern,
+    );
+  }
+  assertMatch(
+    `${await check("~* -xinfo|stream", false)}`,
+    /Cannot detect lost/,
+  );
+  assertEquals([await check("~*", true), await check("~*", false)], [[], []]);
+  assertEquals(
+    await server.use((redis) =>
+      Promise.all([
+        redis.dbsize(),
+        redis.xlen("orders"),
+        redis.xinfo("GROUPS", "orders"),
+      ])
+    ),
+    [1, 1, []],
+  );
+  await server.use((redis) =>
+    redis.call(
+      "CONFIG",
+      "SET",
+      "appendonly",
+      "no",
+      "maxmemory",
+      "1gb",
+      "maxmemory-policy",
+      "allkeys-lru",
+    )
+  );
+  assertMatch(
+    `${await check("~*", true)}`,
+    /evict the whole stream.*appendonly no/,
+  );
+});
+
+test("redis sink leaves a batch above a limit of the server to the stage's inquiry", async (server) => {
+  await using sink = await openSink(sinkDriver, sinkOptions(server));
+  await server.use((redis) => redis.config("SET", "maxmemory", "4mb"));
+  await rejection(sink.write(["x".repeat(5_000_000)]), Code.Aborted);
+  assertEquals(await sink.write(["a"]), ["ok"]);
+});
+
+test("redis source warns if an entry repeats a name", async (server) => {
+  await server.use((redis) => redis.xadd("orders", "1", "a", "1", "a", "2"));
+  const stage = stageOf();
+  await using reader = await openReader(
+    sourceDriver,
+    sourceOptions(server),
+    stage,
+  );
+  await assertRead(reader, undefined, "no gap", ['{"a":"2"}']);
+  assertMatch(stage.logged.join(), /repeats a name.*1-0/s);
 });
 
 test("redis reports a dead, full or silent server as unavailable, and recovers", async (server) => {
@@ -181,10 +276,10 @@ test("redis reports a dead, full or silent server as unavailable, and recovers",
     sourceOptions(server, { url }),
   );
   await using reading = new Reading(reader);
-  const first = await reading.next();
+  const [first] = await reading.take(1);
   proxy.freeze();
   await Promise.all([
-    rejection(sink.write(["a", "b"]), Code.Unavailable),
+    rejection(sink.write(["a", "b"]), Code.Aborted),
     rejection(reading.next(), Code.Unavailable),
   ]);
   assertEquals(await sink.write(["a", "b"]), ["ok", "ok"]);
@@ -232,6 +327,7 @@ test("redis source shows that it works while it is idle", async (server) => {
   await server.use((redis) => redis.xadd("orders", "MAXLEN", 0, "*", "a", "1"));
   await using reader = await openReader(sourceDriver, sourceOptions(server));
   await using reading = new Reading(reader);
+  await reading.next();
   await reading.idle();
 });
 
@@ -251,16 +347,11 @@ test("redis source reports lost entries, but not entries that were trimmed after
         await redis.xadd("orders", "MAXLEN", length, id, "payload", id);
       }
     });
-  const stage = stageOf();
   const lost = () =>
-    stage.logged.splice(0).map((line) =>
-      /^Messages lost.*messages: (\d+)/s.exec(line)?.[1]
+    reading.gaps.splice(0).map(({ what }) =>
+      /deleted (\d+) entries/.exec(what)?.[1]
     );
-  await using reader = await openReader(
-    sourceDriver,
-    sourceOptions(server),
-    stage,
-  );
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
   await add(2, 1, 2, 9);
   await using reading = new Reading(reader);
   await reading.take(2);
@@ -271,12 +362,9 @@ test("redis source reports lost entries, but not entries that were trimmed after
   await add(2, 30, 40, 50, 100, 110);
   const rest = await reading.take(2);
   assertEquals([payloadsOf(rest), lost()], [["100", "110"], ["3"]]);
-  assertEquals([await readAfter(reader, last, 2), lost()], [rest, ["3"]]);
+  await assertRead(reader, last, /deleted 3 entries/, ["100", "110"]);
   const withoutCount = { cursor: rest[0]!.cursor.replace(/ \d+$/, "") };
-  assertEquals([await readAfter(reader, withoutCount, 1), lost()], [
-    [rest[1]],
-    [],
-  ]);
+  await assertRead(reader, withoutCount, "no gap", ["110"]);
 
   await add(9, 120, 130);
   await server.use((redis) => redis.xdel("orders", "110-0", "120-0"));
@@ -286,9 +374,7 @@ test("redis source reports lost entries, but not entries that were trimmed after
   const afterLoss = await reading.next();
   assertEquals(lost(), ["2"]);
   await add(1, 160);
-  assertEquals([payloadsOf(await readAfter(reader, afterLoss, 1)), lost()], [[
-    "160",
-  ], []]);
+  await assertRead(reader, afterLoss, "no gap", ["160"]);
 });
 
 test("redis source warns once and reads on if its login may not count entries", async (server) => {

@@ -1,4 +1,5 @@
 /** A Redis server for one test. `.ci/servers/redis` installs it. */
+import { cpSync } from "node:fs";
 import type { Redis } from "ioredis";
 import { redisConnection } from "../../../lib/connector/builtin/redis/connection.ts";
 import type { RedisOptions } from "../../../lib/connector/builtin/redis/definition.ts";
@@ -48,6 +49,18 @@ export class RedisServer extends ServerProgram {
   async use<T>(work: (redis: Redis) => Promise<T>): Promise<T> {
     await using connection = redisConnection({ url: this.url } as RedisOptions);
     return await connection.use(work);
+  }
+
+  /** Copies the data. The returned function sets the server back to that copy. */
+  backUp(): () => Promise<void> {
+    const data = `${this.folder}/appendonlydir`;
+    cpSync(data, `${data}.copy`, { recursive: true });
+    return async () => {
+      await this.kill();
+      await Deno.remove(data, { recursive: true });
+      await Deno.rename(`${data}.copy`, data);
+      await this.restart();
+    };
   }
 
   /** The names and values of each entry of a stream. */

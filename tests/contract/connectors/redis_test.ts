@@ -24,12 +24,19 @@ accept({
   start: () => RedisServer.start(`user ada on >${password} ~* +@all`),
   source: {
     exempt: {
-      "gap": "the subject cannot lose rows yet",
       "unreadable input": "the source does not read the payloads",
       "busy partition": "a stream is one partition",
     },
     open: ({ name }, server) => ({
       ...placeOf(server, name),
+      lose: (rows) =>
+        server.use((redis) =>
+          redis.multi(
+            rows.map((
+              row,
+            ) => ["xadd", name, "MAXLEN", "0", "*", "payload", row]),
+          ).exec()
+        ),
       put: (rows) =>
         server.use((redis) =>
           redis.multi(rows.map((row) => ["xadd", name, "*", "payload", row]))

@@ -8,13 +8,26 @@ import { Redialer } from "../../parts/redialer.ts";
 import { type RedisOptions, redisPort } from "./definition.ts";
 
 const needsOperator =
-  /^(NOAUTH|WRONGPASS|NOPERM|WRONGTYPE|MOVED|ERR (?!max number))|certificate|^URI malformed/i;
+  /^(NOAUTH|WRONGPASS|NOPERM|WRONGTYPE|MOVED|CROSSSLOT|ERR (?!max number))|certificate|^URI malformed/i;
+
+/** The way out for errors of Redis, by their first word. */
+const advice: Readonly<Record<string, string>> = {
+  NOAUTH: 'set "password"',
+  WRONGPASS: 'check "username" and "password"',
+  NOPERM: "allow it with ACL SETUSER",
+  MOVED: "Redis Cluster is not supported",
+  CROSSSLOT: "Redis Cluster is not supported",
+  READONLY: 'set "url" to the primary',
+  OOM: 'raise "maxmemory", or set "max_length"',
+};
 
 export function redisConnection(options: RedisOptions): Redialer<Redis> {
   return new Redialer({
     dial: () => dial(options),
     isOpen: ({ status }) => status === "ready",
-    close,
+    close: closeRedis,
+    // After a failover, the same name can lead to the new primary.
+    isUseless: (error) => messageOf(error).startsWith("READONLY"),
     explain: (error) =>
       new ConveyorError(
         needsOperator.test(messageOf(error))
@@ -22,9 +35,33 @@ export function redisConnection(options: RedisOptions): Redialer<Redis> {
           : Code.Unavailable,
         `Cannot use stream ${quote(options.stream)} of Redis at ${
           hostOf(options.url, redisPort)
-        }: ${messageOf(error)}`,
+        }: ${reasonOf(messageOf(error))}`,
       ),
   });
+}
+
+function reasonOf(words: string): string {
+  if (/^(Connection is closed|Stream isn't writeable)/.test(words)) {
+    return "the connection was closed, or the server did not answer in time";
+  }
+  const wayOut = advice[words.split(" ", 1)[0]!];
+  return wayOut ? `${words.replace(/\.$/, "")}; ${wayOut}` : words;
+}
+
+/** True if Redis has answered with this error. */
+export function isReply(error: unknown): boolean {
+  return error instanceof Error && error.name === "ReplyError";
+}
+
+/** Returns the fields of INFO. All are undefined if the login lacks that right. */
+export async function serverInfo(
+  redis: Redis,
+): Promise<(name: string) => string | undefined> {
+  const info = await redis.info().catch((error) => {
+    if (!isReply(error)) throw error;
+    return "";
+  });
+  return (name) => new RegExp(`^${name}:(\\S+)`, "m").exec(info)?.[1];
 }
 
 async function dial(
@@ -57,12 +94,12 @@ async function dial(
     if (parts.pathname.length > 1) await redis.select(parts.pathname.slice(1));
     return redis;
   } catch (error) {
-    await close(redis);
+    await closeRedis(redis);
     throw cause ?? error;
   }
 }
 
-async function close(redis: Redis): Promise<void> {
+export async function closeRedis(redis: Redis): Promise<void> {
   if (redis.status === "end") return;
   const ended = new Promise((resolve) => redis.once("end", resolve));
   redis.disconnect();

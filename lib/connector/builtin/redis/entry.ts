@@ -40,11 +40,13 @@ export function recordOf(
   id: string,
   entry: readonly Buffer[],
   defaultType: string,
+  onRepeatedName: (id: string) => void,
 ): MessageInit<Record> {
   const fields = new Map<string, Buffer>();
   for (let at = 0; at < entry.length; at += 2) {
     fields.set(textOf(entry[at]!), entry[at + 1]!);
   }
+  if (2 * fields.size < entry.length) onRepeatedName(id);
   const take = (name: string): Buffer | undefined => {
     const value = fields.get(name);
     fields.delete(name);

@@ -4,21 +4,31 @@
  * that: ids must rise, but records come from several partitions and routers.
  */
 import type { Redis } from "ioredis";
-import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import { fieldText } from "../../../data/field.ts";
 import type { SinkDriver } from "../../contract.ts";
 import {
   redisEntryFieldsMax,
   redisKeyBytes,
+  redisLargeBatchBytes,
   redisRememberedKeys,
 } from "../../limits.ts";
 import { bufferOf } from "../../parts/node_buffer.ts";
+import type { Redialer } from "../../parts/redialer.ts";
+import { unknownFault } from "../../parts/unknown_fault.ts";
 import {
   type Encode,
   failureAt,
   writeEncoded,
 } from "../../parts/write_encoded.ts";
-import { hasStream, redisConnection } from "./connection.ts";
+import { checkSink } from "./checks.ts";
+import {
+  closeRedis,
+  hasStream,
+  isReply,
+  redisConnection,
+  serverInfo,
+} from "./connection.ts";
 import { writeEntry } from "./entry.ts";
 import { listOfLists, PackedList } from "./packed_list.ts";
 import { keysName, type RedisSinkOptions } from "./definition.ts";
@@ -69,17 +79,21 @@ return refused
 `;
 
 export const driver: SinkDriver<RedisSinkOptions> = {
-  check: async (options) => {
+  check: async (options, stage) => {
     await using connection = redisConnection(options);
     await connection.use((redis) => hasStream(redis, options.stream));
+    const warnings = await connection.use((redis) =>
+      checkSink(redis, options, keysName(options.stream, stage))
+    );
     const bytesMax = await connection.use(memoryMax);
     const keys = keysToRemember(options, bytesMax, 0);
     const bytes = keys * redisKeyBytes;
     return bytes > bytesMax / 2
       ? [
+        ...warnings,
         `The sink keeps ${keys} idempotency keys in about ${bytes} bytes, and the maxmemory of Redis is ${bytesMax}: lower "remembered_keys"`,
       ]
-      : [];
+      : warnings;
   },
   open: (options, stage) => {
     const { stream, max_length: length = 0 } = options;
@@ -93,8 +107,11 @@ export const driver: SinkDriver<RedisSinkOptions> = {
           const records = bufferOf(listOfLists(indexes.length, bytes));
           bytesMax ??= length > 0 ? await connection.use(memoryMax) : Infinity;
           const remembered = keysToRemember(options, bytesMax, indexes.length);
+          const args = [...head, remembered, length, records];
           const refused = await connection.use((redis) =>
-            redis.call("EVAL", [...head, remembered, length, records])
+            redis.call("EVAL", args).catch(async (error) => {
+              throw await faultOf(connection, error, records.length);
+            })
           ) as [at: number, reason: string][];
           return refused.map(([at, reason]) =>
             failureAt(indexes[at]!, refusal(reason))
@@ -113,11 +130,34 @@ export const driver: SinkDriver<RedisSinkOptions> = {
 
 /** Infinity if Redis has no `maxmemory`, or if the login lacks the right to INFO. */
 async function memoryMax(redis: Redis): Promise<number> {
-  const info = await redis.info("memory").catch((error) => {
-    if (redis.status !== "ready") throw error;
-    return "";
-  });
-  return Number(/^maxmemory:(\d+)/m.exec(info)?.[1]) || Infinity;
+  return Number((await serverInfo(redis))("maxmemory")) || Infinity;
+}
+
+/**
+ * Redis closes the connection at a command above `proto-max-bulk-len` or `client-query-buffer-limit`,
+ * and a command counts as used memory. So smaller batches and other records must show the cause.
+ */
+async function faultOf(
+  connection: Redialer<Redis>,
+  error: unknown,
+  bytes: number,
+): Promise<unknown> {
+  const words = messageOf(error);
+  if (!isReply(error)) {
+    // This throws if the server is down.
+    await connection.use(serverInfo);
+  } else if (words.startsWith("OOM") && bytes > redisLargeBatchBytes) {
+    if (bytes <= await connection.use(memoryMax) / 2) return error;
+    // Redis keeps the memory of the command for this connection.
+    await connection.use(closeRedis);
+  } else if (!words.startsWith("ERR")) return error;
+  const reason = isReply(error)
+    ? words
+    : 'it closed the connection or did not answer; its limits are "proto-max-bulk-len" and "client-query-buffer-limit"';
+  return new ConveyorError(
+    unknownFault,
+    `Redis did not take a batch of ${bytes} bytes: ${reason}`,
+  );
 }
 
 /**

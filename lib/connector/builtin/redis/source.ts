@@ -20,21 +20,40 @@ import {
   redisReadBytes,
   redisReadEntries,
 } from "../../limits.ts";
+import { digest } from "../../parts/digest.ts";
+import type { Redialer } from "../../parts/redialer.ts";
 import { sourceKey } from "../../parts/source_key.ts";
+import { checkSource } from "./checks.ts";
 import { hasStream, redisConnection } from "./connection.ts";
 import { recordOf } from "./entry.ts";
 import { groupPrefix, type RedisSourceOptions } from "./definition.ts";
-import { countsOf, passedBefore } from "./stream_counts.ts";
+import {
+  beginning,
+  cannotCount,
+  countsOf,
+  passedBefore,
+  setBackTo,
+} from "./stream_counts.ts";
 
 type Entry = readonly [id: Buffer, fields: readonly Buffer[]];
+
+interface Cursor {
+  readonly mark: string;
+  /** The id of the last entry that was read. */
+  readonly after: string;
+  /** The number of entries that were read or deleted up to there. */
+  readonly passed?: number | undefined;
+}
 
 export const driver: SourceDriver<RedisSourceOptions> = {
   check: async (options) => {
     await using connection = redisConnection(options);
-    const exists = await connection.use((redis) =>
-      hasStream(redis, options.stream)
-    );
-    return exists ? [] : [missing(options.stream)];
+    return await connection.use(async (redis) => [
+      ...await checkSource(redis, options.stream),
+      ...await hasStream(redis, options.stream)
+        ? []
+        : [missing(options.stream)],
+    ]);
   },
   open: (options, stage) => ({ read: (start) => read(options, stage, start) }),
   remove: async (options, stage) => {
@@ -52,7 +71,7 @@ export const driver: SourceDriver<RedisSourceOptions> = {
 async function* read(
   options: RedisSourceOptions,
   stage: StageContext,
-  { cursor = "", signal }: ReadStart,
+  { cursor, signal }: ReadStart,
 ): AsyncGenerator<ReadEvent> {
   const { stream } = options;
   await using connection = redisConnection(options);
@@ -60,80 +79,131 @@ async function* read(
   const stop = (): void => void connection.close();
   signal.addEventListener("abort", stop);
   try {
+    const saved = parseCursor(cursor);
     const marks = await connection.use((redis) =>
       markStream(redis, stream, stage)
     );
-    const [, lastMark, lastId, lastPassed] =
-      /^redis (\S+) (\d+-\d+)(?: (\d+))?$/.exec(cursor) ?? [];
-    const mark = marks.find((each) => each === lastMark) ?? marks[0]!;
-    let after = mark === lastMark ? lastId! : "0-0";
-    let passed = mark === lastMark && lastPassed
-      ? Number(lastPassed)
-      : undefined;
-    // Unlike the cursor, the key stays the same if earlier entries are deleted.
-    const keyStart = sourceKey(stage, `0/redis ${mark} `);
-    let count = 1;
-    let mayCount = true;
-    while (!signal.aborted) {
-      const [answer, counts, marksNow] = await connection.use((redis) =>
-        Promise.all([
-          redis.xreadBuffer(
-            "COUNT",
-            count,
-            "BLOCK",
-            redisBlockMs,
-            "STREAMS",
-            stream,
-            after,
-          ),
-          mayCount ? countsOf(redis, stream) : undefined,
-          marksOf(redis, stream, stage),
-        ])
-      );
-      // The stream was recreated. The next read starts at its beginning.
-      if (!marksNow.includes(mark)) return;
-      if (mayCount && !counts) {
-        mayCount = false;
-        stage.log.warn(
-          "Cannot detect lost entries: allow XINFO STREAM for the Redis login",
-          { stream },
-        );
-      }
-      const entries: readonly Entry[] = answer?.[0]?.[1] ?? [];
-      if (entries.length > 0) count = nextCount(entries);
-      const ids = entries.map(([id]) => id.toString());
-      const expected = passed;
-      if (counts) passed = passedBefore(counts, after, ids) ?? passed;
-      const lost = expected === undefined ? 0 : passed! - expected;
-      if (lost > 0) {
-        stage.log.error(
-          "Messages lost: Redis deleted them before they were read",
-          { stream, messages: lost },
-        );
-        yield { kind: "progress", cursor: cursorOf(mark, after, passed) };
-      }
-      if (entries.length === 0) {
-        yield { kind: "idle" };
-        continue;
-      }
-      const batch = new BatchBuilder();
-      for (let i = 0; i < entries.length; i++) {
-        batch.idempotencyKey.raw(keyStart).text(ids[i]!);
-        batch.add(recordOf(ids[i]!, entries[i]![1], options.record_type));
-      }
+    const continues = saved !== undefined && marks.includes(saved.mark);
+    if (saved && !continues && isMarkOf(saved.mark, stream)) {
       yield {
-        kind: "records",
-        batch,
-        cursorAfter: cursorsOf(mark, ids, passed),
+        kind: "gap",
+        id: `redis ${saved.mark} deleted`,
+        what: `Redis stream ${
+          quote(stream)
+        } was deleted or created again. Its entries after ${saved.after} are lost, if it had any`,
       };
-      after = ids.at(-1)!;
-      if (passed !== undefined) passed += ids.length;
     }
+    if (marks.length === 0) {
+      throw new ConveyorError(Code.FailedPrecondition, missing(stream));
+    }
+    const start = continues ? saved : { mark: marks[0]!, after: beginning };
+    yield* follow(connection, options, stage, start, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
     signal.removeEventListener("abort", stop);
   }
+}
+
+/** Yields the entries after `start`, until the mark is gone. */
+async function* follow(
+  connection: Redialer<Redis>,
+  { stream, record_type: recordType }: RedisSourceOptions,
+  stage: StageContext,
+  { mark, after, passed }: Cursor,
+  signal: AbortSignal,
+): AsyncGenerator<ReadEvent> {
+  // Unlike the cursor, the key stays the same if earlier entries are deleted.
+  const keyStart = sourceKey(stage, `0/redis ${mark} `);
+  const gap = (what: string): ReadEvent => ({
+    kind: "gap",
+    id: cursorOf(mark, after, passed),
+    what,
+  });
+  let hasWarned = false;
+  const onRepeatedName = (id: string): void => {
+    if (hasWarned) return;
+    hasWarned = true;
+    stage.log.warn(
+      "Field values dropped: an entry repeats a name, and only the last value arrives",
+      { stream, id },
+    );
+  };
+  let count = 1;
+  let mayCount = true;
+  for (let isFirst = true; !signal.aborted; isFirst = false) {
+    const [answer, counts, marksNow] = await connection.use((redis) =>
+      Promise.all([
+        redis.xreadBuffer(
+          "COUNT",
+          count,
+          "BLOCK",
+          redisBlockMs,
+          "STREAMS",
+          stream,
+          after,
+        ),
+        mayCount ? countsOf(redis, stream) : undefined,
+        marksOf(redis, stream, stage),
+      ])
+    );
+    // The stream was recreated. The next read reports that.
+    if (!marksNow.includes(mark)) return;
+    if (mayCount && counts?.added === undefined) {
+      mayCount = false;
+      stage.log.warn(cannotCount, { stream });
+    }
+    const entries: readonly Entry[] = answer?.[0]?.[1] ?? [];
+    if (entries.length > 0) count = nextCount(entries);
+    const ids = entries.map(([id]) => id.toString());
+    // A server that has lost entries was restarted, so only the first answer can show that.
+    const back = isFirst && counts && setBackTo(counts, after, passed);
+    if (back) {
+      yield gap(
+        `Redis stream ${
+          quote(stream)
+        } has lost its latest entries, as after a crash or a restore. The source had read up to ${after}`,
+      );
+      [after, passed] = [back, undefined];
+      yield { kind: "progress", cursor: cursorOf(mark, after) };
+      continue;
+    }
+    const counted = (counts && passedBefore(counts, after, ids)) ?? passed;
+    const lost = passed === undefined ? 0 : counted! - passed;
+    if (lost > 0) {
+      yield gap(
+        `Redis deleted ${lost} entries of stream ${
+          quote(stream)
+        } before they were read. They are lost`,
+      );
+    }
+    // Without a first cursor, a restart would not notice what was deleted in the meantime.
+    const isNew = passed === undefined && after === beginning && isFirst;
+    passed = counted;
+    if (lost > 0 || isNew) {
+      yield { kind: "progress", cursor: cursorOf(mark, after, passed) };
+    }
+    if (entries.length === 0) {
+      yield { kind: "idle" };
+      continue;
+    }
+    const batch = new BatchBuilder();
+    for (let i = 0; i < entries.length; i++) {
+      batch.idempotencyKey.raw(keyStart).text(ids[i]!);
+      batch.add(recordOf(ids[i]!, entries[i]![1], recordType, onRepeatedName));
+    }
+    yield { kind: "records", batch, cursorAfter: cursorsOf(mark, ids, passed) };
+    after = ids.at(-1)!;
+    if (passed !== undefined) passed += ids.length;
+  }
+}
+
+function parseCursor(text = ""): Cursor | undefined {
+  const [, mark, after, passed] =
+    /^redis (\S+) (\d+-\d+)(?: (\d+))?$/.exec(text) ?? [];
+  return mark === undefined
+    ? undefined
+    : { mark, after: after!, passed: passed ? Number(passed) : undefined };
 }
 
 function cursorOf(mark: string, id: string, passed?: number): string {
@@ -162,18 +232,26 @@ function nextCount(entries: readonly Entry[]): number {
   );
 }
 
-/** Returns the marks of the stream, at least one. */
+/** A mark ends with this tag of its stream, except for those of earlier releases. */
+function tagOf(stream: string): string {
+  return `.${digest([stream]).slice(0, 8)}`;
+}
+
+/** False if the option "stream" has changed since the mark was made. */
+function isMarkOf(mark: string, stream: string): boolean {
+  return !mark.includes(".") || mark.endsWith(tagOf(stream));
+}
+
+/** Returns the marks of the stream. There is none only if the stream does not exist. */
 async function markStream(
   redis: Redis,
   stream: string,
   stage: StageName,
 ): Promise<readonly string[]> {
-  if (!await hasStream(redis, stream)) {
-    throw new ConveyorError(Code.FailedPrecondition, missing(stream));
-  }
+  if (!await hasStream(redis, stream)) return [];
   const marks = await marksOf(redis, stream, stage);
   if (marks.length > 0) return marks;
-  const mark = crypto.randomUUID();
+  const mark = crypto.randomUUID() + tagOf(stream);
   await redis.xgroup("CREATE", stream, groupPrefix(stage) + mark, "$");
   return [mark];
 }

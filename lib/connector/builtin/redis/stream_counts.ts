@@ -5,6 +5,15 @@
 import type { Redis } from "ioredis";
 import { messageOf } from "../../../base/errors.ts";
 
+/** The id before all entries. */
+export const beginning = "0-0";
+
+export const cannotCount =
+  "Cannot detect lost entries: the source needs Redis 7 or later, and a login that may run XINFO STREAM";
+
+/** Ids from a clock are larger than this. */
+const ownIdMax = 10n ** 12n << 64n;
+
 export interface StreamCounts {
   /** All entries that the stream ever had. Undefined before Redis 7. */
   readonly added: number | undefined;
@@ -50,6 +59,21 @@ export function passedBefore(
   if (first <= orderOf(after)) return;
   const trimmedAfterRead = ids.filter((id) => orderOf(id) < first).length;
   return added - length - trimmedAfterRead;
+}
+
+/**
+ * If the stream has lost entries up to the id `after`, returns the id after which to read. Redis
+ * does not use an id from its clock again, but a writer with its own ids can.
+ */
+export function setBackTo(
+  { added = Infinity, lastId }: StreamCounts,
+  after: string,
+  passed = 0,
+): string | undefined {
+  const isShorter = orderOf(lastId) < orderOf(after);
+  if (!isShorter && added >= passed) return;
+  if (orderOf(after) < ownIdMax) return beginning;
+  return isShorter ? lastId : after;
 }
 
 function orderOf(id: string): bigint {
