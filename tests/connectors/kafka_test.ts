@@ -1,5 +1,12 @@
 /** The drivers of `kafka` against a real broker. Kafka's own tools are the other side where formats matter. */
-import { Producer, stringSerializers } from "@platformatic/kafka";
+import {
+  AclOperations,
+  AclPermissionTypes,
+  Producer,
+  ResourcePatternTypes,
+  ResourceTypes,
+  stringSerializers,
+} from "@platformatic/kafka";
 import {
   assert,
   assertEquals,
@@ -32,6 +39,7 @@ import {
   stageOf,
   textOf,
 } from "./direct_stage.ts";
+import { assertRead } from "./open_reader.ts";
 import { kafkaMissing, KafkaServer } from "./servers/kafka.ts";
 
 const valuesOf = (records: CursorRecord[]) =>
@@ -63,7 +71,9 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
     partition?: number,
   ) => {
     await using reading = new Reading(reader, cursor, partition);
-    return await reading.take(count);
+    const records = await reading.take(count);
+    assertEquals(reading.gaps, []);
+    return records;
   };
 
   await t.step("keeps keys, headers, times and tombstones", async () => {
@@ -238,8 +248,7 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
       await server.admin.deleteRecords({
         topics: [{ name: "short", partitions: [{ partition: 0, offset: 3n }] }],
       });
-      assertEquals(valuesOf(await take(readerOf("short"), 1, cursor)), ["3"]);
-      assertStringIncludes(stage.logged.pop()!, "Messages lost");
+      await assertRead(readerOf("short"), { cursor }, /offsets 1 to 2/, ["3"]);
 
       await using beyondTheEnd = new Reading(
         readerOf("short"),
@@ -248,23 +257,31 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
       await beyondTheEnd.next();
       await server.produce("short", ["4"]);
       assertEquals(valuesOf(await beyondTheEnd.take(1)), ["4"]);
-      assertStringIncludes(stage.logged.pop()!, "Partition truncated");
+      assertStringIncludes(beyondTheEnd.gaps[0]!.what, "truncated");
     },
   );
 
   await t.step(
-    "starts at the beginning of a topic that was created again",
+    "reports a topic that was deleted or created again, but not another topic",
     async () => {
       await server.createTopic("again");
       await server.produce("again", ["old"]);
       await using reading = new Reading(readerOf("again"));
       const [old] = await reading.take(1);
+      await assertRead(readerOf("short"), old, "no gap", ["3"]);
       await server.admin.deleteTopics({ topics: ["again"] });
       await assertRejects(() => reading.take(1), ConveyorError);
+      await using missing = new Reading(readerOf("again"), old!.cursor);
+      await assertRejects(() => missing.next(), Error, "does not exist");
+      assertEquals(missing.gaps.length, 1);
       await server.createTopic("again");
       await server.produce("again", ["new", "newer"]);
-      const records = await take(readerOf("again"), 2, old!.cursor);
-      assertEquals(valuesOf(records), ["new", "newer"]);
+      const records = await assertRead(
+        readerOf("again"),
+        old,
+        /created again/,
+        ["new", "newer"],
+      );
       assertNotEquals(records[0]!.cursor, old!.cursor);
     },
   );
@@ -390,6 +407,62 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
     assertEquals(server.proxy.accepted - before, 3);
     await reader.close!();
     await until(() => server.proxy.open === 0);
+  });
+
+  await t.step(
+    "warns of expired event times and repeated headers",
+    async () => {
+      await server.createTopic("warned", 1, { "retention.ms": "3600000" });
+      const options = optionsOf(kafkaSink, { brokers, topic: "warned" });
+      await using sink = await openSink(sinkDriver, options, stage);
+      await sink.write([{ metadata: { a: "1", b: "2" } }]);
+      await take(readerOf("warned"), 1);
+      assertEquals(stage.logged, []);
+      await sink.write([{
+        eventTime: { seconds: 1_000n, nanos: 0 },
+        metadata: { tag: "1", "kafka.base64.tag": "Mg==" },
+      }]);
+      assertStringIncludes(stage.logged.pop()!, "retention.ms");
+      await take(readerOf("warned"), 2);
+      assertStringIncludes(stage.logged.pop()!, 'header: "tag"');
+    },
+  );
+
+  await t.step(
+    "leaves a request that the broker cuts to the stage's inquiry",
+    async () => {
+      await using sink = await sinkOf("warned");
+      const huge = { payload: new Uint8Array(9_000_000) };
+      const { message } = await rejection(sink.write([huge]), Code.Aborted);
+      assertStringIncludes(message, "socket.request.max.bytes");
+      assertEquals(await sink.write(["small"]), ["ok"]);
+    },
+  );
+
+  await t.step("checks the rights of the login", async () => {
+    const topic = "guarded";
+    await server.createTopic(topic);
+    await server.admin.createAcls({
+      creations: [{
+        resourceType: ResourceTypes.TOPIC,
+        resourceName: topic,
+        resourcePatternType: ResourcePatternTypes.LITERAL,
+        principal: "User:*",
+        host: "*",
+        operation: AclOperations.DESCRIBE,
+        permissionType: AclPermissionTypes.ALLOW,
+      }],
+    });
+    const refusal = (check: Promise<unknown>) => check.then(String, String);
+    const given = { brokers, topic };
+    await until(async () =>
+      (await refusal(sinkDriver.check!(optionsOf(kafkaSink, given), stage)))
+        .includes('lacks the right "Write"')
+    );
+    assertStringIncludes(
+      await refusal(sourceDriver.check!(optionsOf(kafkaSource, given), stage)),
+      'lacks the right "Read"',
+    );
   });
 
   await t.step("checks the topic, TLS and credentials", async () => {

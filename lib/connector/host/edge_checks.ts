@@ -11,6 +11,7 @@ import { clickHouseSink } from "../builtin/clickhouse/definition.ts";
 import { elasticsearchSink } from "../builtin/elasticsearch/definition.ts";
 import { fileSink, sinkFormat } from "../builtin/file/definition.ts";
 import { httpSink } from "../builtin/http/definition.ts";
+import { kafkaSink, kafkaSource } from "../builtin/kafka/definition.ts";
 import { otlpSource } from "../builtin/otlp/definition.ts";
 import { redisSink, redisSource } from "../builtin/redis/definition.ts";
 import { bucketUrl, s3Sink, s3Source } from "../builtin/s3/definition.ts";
@@ -75,6 +76,11 @@ function wayOutOfLoop(source: OptionsAs, sink: OptionsAs): string | undefined {
   ) {
     return `give the source a "prefix" that "${written.prefix}" does not begin with`;
   }
+  const consumer = source(kafkaSource), producer = sink(kafkaSink);
+  if (
+    consumer && producer && consumer.topic === producer.topic &&
+    consumer.brokers.some((each) => producer.brokers.includes(each))
+  ) return `choose another "topic" than "${producer.topic}"`;
   const from = source(redisSource), to = sink(redisSink);
   return from && to && from.url === to.url && from.stream === to.stream
     ? `choose another "stream" than "${to.stream}"`

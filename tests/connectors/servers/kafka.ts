@@ -170,6 +170,9 @@ export class KafkaServer implements AsyncDisposable {
       sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512
       listener.name.sasl_ssl.plain.sasl.jaas.config=${security}.plain.PlainLoginModule required user_ada="lovelace";
       listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=${security}.scram.ScramLoginModule required;
+      authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+      allow.everyone.if.no.acl.found=true
+      socket.request.max.bytes=8000000
       log.dirs=data
       log.cleaner.backoff.ms=200
       log.cleaner.dedupe.buffer.size=4000000

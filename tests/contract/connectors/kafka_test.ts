@@ -31,13 +31,18 @@ accept({
   start: () => KafkaServer.start(),
   source: {
     exempt: {
-      "gap": "the subject cannot lose rows yet",
       "unreadable input": "the source does not read the payloads",
     },
     async open({ name }, server, { partitions = 1 }) {
       await server.createTopic(name, partitions);
       return {
         ...placeOf(server, name),
+        async lose(rows) {
+          await server.produce(name, rows, 0);
+          await server.admin.deleteRecords({
+            topics: [{ name, partitions: [{ partition: 0, offset: -1n }] }],
+          });
+        },
         put: (rows) => server.produce(name, rows, partitions >> 1),
       };
     },

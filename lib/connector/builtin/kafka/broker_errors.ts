@@ -20,12 +20,21 @@ export function brokerFault(
   // A broker that needs a login closes the connection without a reason.
   const hint = !sasl && words === "Connection closed"
     ? '. If this lasts, the broker may need "sasl"'
+    : words.includes("TOPIC_AUTHORIZATION_FAILED")
+    ? ". Give the login the right with kafka-acls.sh"
     : "";
   return new ConveyorError(
     isPermanent ? Code.FailedPrecondition : Code.Unavailable,
     `Cannot use Kafka topic ${quote(topic)}: ${words}${hint}`,
     { cause: error },
   );
+}
+
+/** How a request without an answer ended. Undefined for other errors. */
+export function silenceOf(error: unknown): "closed" | "late" | undefined {
+  const codes = causesOf(error).map(({ code }) => code);
+  if (codes.includes("PLT_KFK_TIMEOUT")) return "late";
+  return codes.includes("PLT_KFK_NETWORK") ? "closed" : undefined;
 }
 
 /** The messages of an error and its causes, with the broker's own words. */

@@ -11,7 +11,11 @@ import {
 } from "../../../data/batch_builder.ts";
 import { type ByteWriter, viewOf } from "../../../data/byte_writer.ts";
 import type { ReadEvent, StageName } from "../../contract.ts";
-import { kafkaEventBytes, kafkaEventRecords } from "../../limits.ts";
+import {
+  kafkaComparedHeadersMax,
+  kafkaEventBytes,
+  kafkaEventRecords,
+} from "../../limits.ts";
 import { bufferOf } from "../../parts/node_buffer.ts";
 import { sourceKey } from "../../parts/source_key.ts";
 import type { SourceOptions } from "./definition.ts";
@@ -39,6 +43,10 @@ const noBytes: Uint8Array = new Uint8Array(0);
 const noView = viewOf(noBytes);
 
 export class FetchedRecords {
+  /** The name of a header that a message had twice, so that a value was dropped. */
+  repeatedHeader: string | undefined;
+  /** The start and the size of each header name of the message so far. */
+  readonly #names: number[] = [];
   readonly #origin: string;
   readonly #keepsTombstones: boolean;
   readonly #fields: NumberedFields;
@@ -231,8 +239,8 @@ export class FetchedRecords {
       .decimal(offset + 1);
     this.#fields.write(fields, offset);
     if (valueSize < 0) fields.raw(tombstone);
-    for (let left = this.#size(end); left > 0; left--) {
-      this.#addHeader(fields, end);
+    for (let n = 0, count = this.#size(end); n < count; n++) {
+      this.#addHeader(fields, end, n);
     }
     if (ms >= 0 && ms <= timeMsMax) this.#addTime(batch, ms);
     batch.end();
@@ -253,10 +261,20 @@ export class FetchedRecords {
   }
 
   /** Writes a metadata entry. Of entries with the same name, protobuf keeps the last. */
-  #addHeader(fields: ByteWriter, end: number): void {
+  #addHeader(fields: ByteWriter, end: number, n: number): void {
     const bytes = this.#bytes, view = this.#view;
     const nameStart = this.#skip(this.#size(end)), nameEnd = this.#at;
     const valueStart = this.#skip(this.#size(end)), valueEnd = this.#at;
+    if (n < kafkaComparedHeadersMax) {
+      const names = this.#names, size = nameEnd - nameStart;
+      for (let at = 0; at < 2 * n; at += 2) {
+        if (names[at + 1] === size) {
+          this.#compareNames(names[at]!, nameStart, size);
+        }
+      }
+      names[2 * n] = nameStart;
+      names[2 * n + 1] = size;
+    }
     if (isOwnName(bytes, nameStart, nameEnd)) return;
     const isBinary = !isText(bytes, valueStart, valueEnd);
     const entry = fields.open(0x2a);
@@ -271,6 +289,15 @@ export class FetchedRecords {
     if (isBinary) fields.text(bytes.subarray(valueStart, valueEnd).toBase64());
     else fields.range(view, valueStart, valueEnd);
     fields.close(value).close(entry);
+  }
+
+  #compareNames(one: number, other: number, size: number): void {
+    const bytes = this.#bytes;
+    for (let at = size - 1; at >= 0; at--) {
+      if (bytes[one + at] !== bytes[other + at]) return;
+    }
+    this.repeatedHeader ??= Buffer.from(bytes.subarray(one, one + size))
+      .toString();
   }
 
   /** Reads a zigzag varint. */

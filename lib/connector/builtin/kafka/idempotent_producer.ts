@@ -17,13 +17,20 @@ import { pause } from "../../../base/pause.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import {
+  kafkaCutsMax,
   kafkaRetryMs,
   kafkaSpareBytesMax,
   kafkaTopicAgeMs,
 } from "../../limits.ts";
 import type { Session, SessionCall } from "../../parts/session_writer.ts";
+import { unknownFault } from "../../parts/unknown_fault.ts";
 import { encodingFault } from "../../parts/write_encoded.ts";
-import { brokerFault, withErrorCodes, wordsOf } from "./broker_errors.ts";
+import {
+  brokerFault,
+  silenceOf,
+  withErrorCodes,
+  wordsOf,
+} from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
 import { OutgoingMessages } from "./outgoing_messages.ts";
 import { type Identity, produce } from "./produce_request.ts";
@@ -44,6 +51,10 @@ interface Backlog {
   failure?: unknown;
   /** True if the broker may have stored that chunk anyway. */
   isInDoubt?: boolean;
+  /** Times in a row that the broker closed the connection at the chunk. */
+  cuts?: number;
+  /** Ends the write, once the answers for the other partitions are noted. */
+  fatal?: ConveyorError;
 }
 
 /** Errors that a message causes. The broker has stored nothing of its chunk. */
@@ -53,6 +64,8 @@ const refusals = [
   "INVALID_RECORD",
   "INVALID_TIMESTAMP",
 ];
+/** Errors about the producer. The next producer does not have them. */
+const producerFaults = /PRODUCER|SEQUENCE/;
 
 export class IdempotentProducer implements Session {
   readonly #options: SinkOptions;
@@ -98,10 +111,17 @@ export class IdempotentProducer implements Session {
         ),
       );
       backlogs = backlogs.filter(({ chunks }) => chunks.length > 0);
+      const fatal = backlogs.find(({ fatal }) => fatal)?.fatal;
+      if (fatal) throw fatal;
       const failed = backlogs.find(({ failure }) => failure);
       if (!failed) continue;
       if (this.#client.isClosed || systemClock.monotonicMs() > lastTryMs) {
-        throw brokerFault(this.#options, failed.failure);
+        const fault = brokerFault(this.#options, failed.failure);
+        const isSlow = failed.isInDoubt &&
+          silenceOf(failed.failure) === "late";
+        throw isSlow
+          ? new ConveyorError(Code.DeadlineExceeded, fault.message)
+          : fault;
       }
       topic = await this.#beforeRetry(topic, backlogs);
     }
@@ -180,6 +200,13 @@ export class IdempotentProducer implements Session {
       for (const backlog of backlogs) {
         backlog.failure = error;
         backlog.isInDoubt ||= isSent;
+        const isCut = isSent && silenceOf(error) === "closed";
+        backlog.cuts = isCut ? (backlog.cuts ?? 0) + 1 : 0;
+        if (backlog.cuts < kafkaCutsMax) continue;
+        backlog.fatal = new ConveyorError(
+          unknownFault,
+          `The Kafka broker at ${address} closes the connection at a request of ${out.length} bytes: its limit is "socket.request.max.bytes"`,
+        );
       }
       return;
     }
@@ -197,6 +224,7 @@ export class IdempotentProducer implements Session {
   ): void {
     const chunk = backlog.chunks.shift()!;
     backlog.failure = undefined;
+    backlog.cuts = 0;
     if (errorCode === 0) {
       const next = (this.#sequences.get(backlog.partition) ?? 0) + chunk.length;
       this.#sequences.set(backlog.partition, next % 2 ** 31);
@@ -207,12 +235,19 @@ export class IdempotentProducer implements Session {
       errorCode,
       recordErrors[0]?.batchIndexErrorMessage ?? errorMessage,
     );
-    if (error.canRetry) {
+    // A broker that checks the content of messages can answer with CORRUPT_MESSAGE each time.
+    if (error.canRetry && error.apiId !== "CORRUPT_MESSAGE") {
       backlog.failure = error;
       backlog.isInDoubt ||= error.apiId !== "UNKNOWN_TOPIC_OR_PARTITION";
       backlog.chunks.unshift(chunk);
     } else if (!refusals.includes(error.apiId) || backlog.isInDoubt) {
-      throw brokerFault(this.#options, error);
+      const fault = brokerFault(this.#options, error);
+      const isKnown = fault.code !== Code.Unavailable ||
+        producerFaults.test(error.apiId);
+      backlog.fatal = isKnown
+        ? fault
+        : new ConveyorError(unknownFault, fault.message);
+      backlog.chunks.unshift(chunk);
     } else if (chunk.length > 1) {
       const half = chunk.length >> 1;
       backlog.chunks.unshift(chunk.slice(0, half), chunk.slice(half));

@@ -9,8 +9,8 @@ import type { BrokerFetcher, Subscription } from "./broker_fetcher.ts";
 import type { ByteBudget } from "./byte_budget.ts";
 import type { SourceOptions } from "./definition.ts";
 import { FetchedRecords } from "./fetched_records.ts";
-import { cursorOf, type Position, positionOf } from "./position.ts";
-import type { Leader } from "./topic_client.ts";
+import { cursorOf, type Position, positionOf, topicIdOf } from "./position.ts";
+import { existing, type Leader, type Topic } from "./topic_client.ts";
 import type { TopicLookups } from "./topic_lookups.ts";
 
 /** The reads of a source share these parts. */
@@ -48,13 +48,13 @@ export class PartitionRead {
   }
 
   async *events(): AsyncGenerator<ReadEvent> {
-    const { options, stage, lookups, fetcherOf, running } = this.#parts;
+    const { options, stage, fetcherOf, running } = this.#parts;
     const { partition, cursor, signal } = this.#start;
     if (signal.aborted) return;
     signal.addEventListener("abort", this.close);
     running.add(this);
     try {
-      const { id, leaders } = await abortable(lookups.describe(), signal);
+      const { id, leaders } = yield* this.#topic();
       const leader = leaders[partition];
       if (!leader) throw new Error(`partition ${partition} has no leader`);
       const origin = `kafka:${id}:${partition}`;
@@ -69,10 +69,13 @@ export class PartitionRead {
           { partition, leaderEpoch: leader.epoch, position },
           () => this.#wake(),
         );
-        const missing = yield* this.#follow(records, position);
+        const missing: Missing | undefined = yield* this.#follow(
+          records,
+          position,
+        );
         if (!missing) return;
         this.#subscription.close();
-        position = await this.#recover(leader, missing);
+        position = yield* this.#recover(leader, origin, missing);
         yield { kind: "progress", cursor: cursorOf(origin, position) };
       }
     } catch (error) {
@@ -93,6 +96,25 @@ export class PartitionRead {
     this.#wake();
     this.#decode();
   };
+
+  /** Describes the topic. If the topic of the cursor still exists, only the option has changed. */
+  async *#topic(): AsyncGenerator<ReadEvent, Topic> {
+    const { options, lookups } = this.#parts;
+    const { cursor, signal } = this.#start;
+    const found = await abortable(lookups.find(), signal);
+    const id = topicIdOf(cursor);
+    if (
+      id && id !== found?.id && !await abortable(lookups.hasTopicId(id), signal)
+    ) {
+      yield {
+        kind: "gap",
+        id: `kafka:${id} deleted`,
+        what:
+          `The Kafka topic that the source read before was deleted or created again. Its unread messages are lost, if it had any`,
+      };
+    }
+    return existing(options, found);
+  }
 
   /** Yields the events of the subscription, until the read is closed or its position is missing. */
   async *#follow(
@@ -150,7 +172,14 @@ export class PartitionRead {
 
   #next(records: FetchedRecords): ReadEvent {
     if (this.#isClosed) throw new Error("the read is closed");
+    const known = records.repeatedHeader;
     const event = records.next();
+    if (records.repeatedHeader !== known) {
+      this.#parts.stage.log.warn(
+        "Header values dropped: a message repeats a name, and only the last value arrives",
+        { header: records.repeatedHeader },
+      );
+    }
     const bytes = event.kind === "records" ? event.batch.byteLength() : 0;
     this.#hold(bytes + records.openBytes);
     if (!records.hasNext) this.#subscription!.finish();
@@ -170,26 +199,26 @@ export class PartitionRead {
     return abortable(lookups.firstPosition(partition, leader, sinceMs), signal);
   }
 
-  /** Finds where to continue. */
-  async #recover(
+  /** Reports the gap, and returns where to continue. */
+  async *#recover(
     leader: Leader,
+    origin: string,
     { offset: cursor, divergesAt }: Missing,
-  ): Promise<Position> {
-    const { options: { topic }, stage: { log } } = this.#parts;
-    const { partition } = this.#start;
+  ): AsyncGenerator<ReadEvent, Position> {
+    const { topic } = this.#parts.options;
     const first = await this.#firstPosition(leader);
     const offset = Math.max(divergesAt, first.offset);
-    const fields = { topic, partition, cursor, continuesAt: offset };
-    if (offset > cursor) {
-      log.error(
-        "Messages lost: Kafka deleted them before they were read",
-        fields,
-      );
-    } else if (offset < cursor) {
-      log.warn(
-        "Partition truncated: reading again from an earlier offset",
-        fields,
-      );
+    const place = `partition ${this.#start.partition} of topic "${topic}"`;
+    if (offset !== cursor) {
+      yield {
+        kind: "gap",
+        id: `${origin} at ${cursor}`,
+        what: offset > cursor
+          ? `Kafka deleted the offsets ${cursor} to ${
+            offset - 1
+          } in ${place} before they were read. Their messages are lost`
+          : `Kafka has truncated ${place}, and lost its latest messages. The source goes back from offset ${cursor} to ${offset}`,
+      };
     }
     return { epoch: -1, offset };
   }

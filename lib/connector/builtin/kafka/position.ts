@@ -29,6 +29,11 @@ export function positionOf(origin: string, cursor = ""): Position | undefined {
     : undefined;
 }
 
+/** The id of the topic in a cursor. Undefined if the cursor is from another connector. */
+export function topicIdOf(cursor = ""): string | undefined {
+  return /^kafka:([\da-f-]+):/.exec(cursor)?.[1];
+}
+
 /** The position after the batch at `at`. Compaction removes messages, but keeps this position. */
 export function positionAfter(view: DataView, at: number): Position {
   return {

@@ -13,10 +13,14 @@ import { BrokerFetcher } from "./broker_fetcher.ts";
 import { ByteBudget } from "./byte_budget.ts";
 import type { SourceOptions } from "./definition.ts";
 import { PartitionRead, type ReadParts } from "./partition_read.ts";
-import { checkTopic } from "./topic_client.ts";
+import { checkTopic } from "./topic_checks.ts";
+import { existing } from "./topic_client.ts";
 import { TopicLookups } from "./topic_lookups.ts";
 
-export const driver: SourceDriver<SourceOptions> = { check: checkTopic, open };
+export const driver: SourceDriver<SourceOptions> = {
+  check: (options) => checkTopic(options, "Read"),
+  open,
+};
 
 function open(options: SourceOptions, stage: StageContext): Reader {
   const parts: ReadParts = {
@@ -28,7 +32,8 @@ function open(options: SourceOptions, stage: StageContext): Reader {
     running: new Set(),
   };
   return {
-    partitions: async () => (await parts.lookups.describe()).leaders.length,
+    partitions: async () =>
+      existing(options, await parts.lookups.find()).leaders.length,
     read: (start) => new PartitionRead(parts, start).events(),
     close: () => {
       for (const read of parts.running) read.close();

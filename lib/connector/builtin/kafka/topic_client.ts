@@ -25,6 +25,8 @@ export interface Topic {
   readonly id: string;
   /** One for each partition. Undefined while the partition has no leader. */
   readonly leaders: readonly (Leader | undefined)[];
+  /** A bit for each operation that the login may do, if the request has asked for them. */
+  readonly rights: number;
 }
 
 export interface Leader {
@@ -52,17 +54,19 @@ export class TopicClient {
 
   /** Asks for the present state of the topic. Never creates it. */
   async describe(): Promise<Topic> {
+    return existing(this.#options, await this.find());
+  }
+
+  /** As `describe`, but undefined if the topic does not exist. */
+  async find(withRights = false): Promise<Topic | undefined> {
     const name = this.#options.topic;
     const { brokers, topics: [topic] } = await this.askAny((connection) =>
-      withErrorCodes(metadataV12.api.async(connection, [name], false, false))
+      withErrorCodes(
+        metadataV12.api.async(connection, [name], false, withRights),
+      )
     );
     const { errorCode, topicId, partitions } = topic!;
-    if (errorCode === protocolErrors.UNKNOWN_TOPIC_OR_PARTITION!.code) {
-      throw new ConveyorError(
-        Code.FailedPrecondition,
-        `Cannot use Kafka topic ${quote(name)}: it does not exist`,
-      );
-    }
+    if (errorCode === protocolErrors.UNKNOWN_TOPIC_OR_PARTITION!.code) return;
     if (errorCode !== 0) {
       throw brokerFault(this.#options, new ProtocolError(errorCode));
     }
@@ -83,7 +87,18 @@ export class TopicClient {
         const address = addresses.get(leaderId);
         return address === undefined ? undefined : { address, epoch };
       });
-    return { id: topicId, leaders };
+    return { id: topicId, leaders, rights: topic!.topicAuthorizedOperations };
+  }
+
+  /** True if a topic of any name has this id. */
+  async hasTopicId(topicId: string): Promise<boolean> {
+    const { topics: [topic] } = await this.askAny((connection) =>
+      withErrorCodes(
+        metadataV12.api.async(connection, [{ topicId }], false, false),
+      )
+    );
+    return topic?.errorCode === 0 ||
+      topic?.errorCode === protocolErrors.TOPIC_AUTHORIZATION_FAILED!.code;
   }
 
   /** Sends a request to one broker after the other, until one answers. */
@@ -153,32 +168,13 @@ export class TopicClient {
   }
 }
 
-/** Throws if the topic cannot be used with these options. Warns of leaders that cannot be reached. */
-export async function checkTopic(
-  options: TopicOptions,
-): Promise<readonly string[]> {
-  const client = new TopicClient(options);
-  try {
-    const { leaders } = await client.describe();
-    const addresses = new Set(
-      leaders.flatMap((leader) => leader?.address ?? []),
-    );
-    const warnings = Array.from(
-      addresses,
-      (address) =>
-        client.connectionTo(address).then(() => [], (error) => {
-          if (error instanceof ConveyorError) throw error;
-          return [
-            `Cannot reach ${address}, which Kafka advertises for the topic: ${
-              wordsOf(error)
-            }`,
-          ];
-        }),
-    );
-    return (await Promise.all(warnings)).flat();
-  } finally {
-    client.close();
-  }
+/** Throws FailedPrecondition if the topic does not exist. */
+export function existing({ topic }: TopicOptions, found?: Topic): Topic {
+  if (found) return found;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot use Kafka topic ${quote(topic)}: it does not exist`,
+  );
 }
 
 /** The library's `close` alone waits for a silent broker, and for a socket that is already closed. */

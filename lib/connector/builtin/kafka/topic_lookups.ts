@@ -31,13 +31,25 @@ export class TopicLookups {
     string,
     (question: [partition: number, epoch: number]) => Promise<Offsets>
   >();
-  readonly describe: () => Promise<Topic> = this.#shared<void, Topic>(() =>
-    this.#client.describe()
-  );
+  /** By the id of an earlier topic. */
+  readonly #earlier = new Map<string, () => Promise<boolean>>();
+  /** Undefined if the topic does not exist. */
+  readonly find: () => Promise<Topic | undefined> = this.#shared<
+    void,
+    Topic | undefined
+  >(() => this.#client.find());
 
   constructor(options: TopicOptions) {
     this.#topic = options.topic;
     this.#client = new TopicClient(options);
+  }
+
+  /** True if a topic of any name has this id. */
+  hasTopicId(id: string): Promise<boolean> {
+    const ask = this.#earlier.get(id) ??
+      this.#shared<void, boolean>(() => this.#client.hasTopicId(id));
+    this.#earlier.set(id, ask);
+    return ask();
   }
 
   /** The position of the oldest message, or of the first one at or after a time. */

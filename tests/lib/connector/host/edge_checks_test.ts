@@ -15,6 +15,10 @@ Deno.test("a pipeline is refused if a sink writes into its own source", () => {
   const archive = s3('prefix: "archive/{{date}}/"');
   assertThrows(() => read(s3(""), archive), Error, "its own source");
   assertThrows(() => read(redis("a"), redis("a")), Error, "its own source");
+  const kafka = (topic: string) =>
+    `kafka: { brokers: ["127.0.0.1:9092"], topic: ${topic} }`;
+  assertThrows(() => read(kafka("a"), kafka("a")), Error, "its own source");
+  read(kafka("a"), kafka("b"));
   read(s3("prefix: in/"), archive);
   read(s3("suffix: .csv"), archive);
   read(redis("a"), redis("b"));
