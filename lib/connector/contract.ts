@@ -32,6 +32,8 @@ export interface StageContext extends StageName {
   readonly nodeId: number;
   /** Writes to the router's log. The router adds the stage and hides secrets. */
   readonly log: Log;
+  /** The folders of `--connector-dirs`. Undefined if all are granted. */
+  readonly dirs?: readonly string[] | undefined;
 }
 
 /** Both names are as the server has them, without quotes. */
@@ -147,6 +149,8 @@ export interface Reader {
    * partition has moved between routers, `read` can still get an earlier cursor.
    */
   stored?(partition: number, cursor: string): void | Promise<void>;
+  /** Says what a running read cannot read now and will try again. The status shows it. */
+  skipped?(): string | undefined;
   close?(): void | Promise<void>;
 }
 

@@ -187,11 +187,22 @@ export const filesPerTurn = 200;
 export const directWriteBytesMax = 64 * 1024;
 /** Longest pause between two attempts to lock a file. The attempts end with the write's timeout. */
 export const fileLockPollMsMax = 8;
-/** Files that a `file` source keeps open. With more, the source waits and says why. */
+/** Files that a `file` source keeps open. If more match, it closes those that are read. */
 export const openFilesMax = 4_000;
+/** Files that such a source opens at a time, and read files that it keeps open. Others wait or are closed. */
+export const filesPerStep = 500;
+/** Unreadable files that the log and `apply` name. More are only counted. */
+export const fileFaultsLoggedMax = 20;
+/** Comparisons of lost files with new files in one scan. Then the rest count as lost and as new. */
+export const fileComparisonsMax = 50_000;
+/** Time between two reads above which a file that was cut may have had unread lines. That is a gap. */
+export const fileAwayMs = 1_500;
+/** Links that are followed in one path. With more, the system refuses the path too. */
+export const linksInPathMax = 64;
 /** Time between checks for new files and lines. It grows with the files, as the work does. */
 export const filePollMs = 250;
-export const pollMsPerFile = 0.5;
+export const pollMsPerFile = 0.45;
+export const pollMsPerName = 0.05;
 /** Time between checks for new files under backpressure. A file that is there for less can be missed. */
 export const fileHoldPollMs = 1_000;
 /** The newest gzip files that are compared with a file that is gone. Older ones are not read. */
@@ -231,11 +242,17 @@ export const answerSendMs = 10;
 export const objectRangeBytes = 4 * 1024 * 1024;
 /** Unread objects that are kept from a listing. The next listing finds the newer ones. */
 export const objectsListedMax = 10_000;
-/** Objects that the cursor of an `s3` source names. Above the maximum, the oldest count as read. */
+/** Objects that the cursor of an `s3` source names. Above the maximum, the oldest go into spans. */
 export const objectsRemembered = 2_000;
 export const objectsRememberedMax = 2_500;
 /** Bytes that a dead letter keeps of a record above `--buffer-total-bytes`. The rest is cut. */
 export const cutRecordBytes = 64 * 1024;
+/** Spans of time in which a cursor has older files or objects. With more, two small ones are joined. */
+export const readSpansMax = 256;
+/** Files or objects of a new span. A later time starts the next span. */
+export const readSpanEntries = 16;
+/** Server errors in a row for one object, while listings work. Then the object is skipped. */
+export const objectFailuresMax = 3;
 /** Unreadable objects that an `s3` source skips and tries again. At the next one it waits. */
 export const objectsSkippedMax = 1_000;
 /** Age of the column types that a `clickhouse` sink uses. Then the next write asks for them again. */

@@ -163,7 +163,7 @@ testOrSkip(pythonMissing, "s3", async ({ step }) => {
       await using source = await reading("big");
       assert(shown(await source.take(2)).every((text) => text === line));
       await put("big", bytesOf("y".repeat(8_388_000) + "\n".repeat(1_000)));
-      assertMatch(shown(await source.take(1))[0]!, /overwritten/);
+      await source.until(/"big" was deleted or overwritten/);
     },
   );
 
@@ -212,17 +212,12 @@ testOrSkip(pythonMissing, "s3", async ({ step }) => {
       ) as Reader;
       await using first = new Reading(reader);
       assertEquals(shown(await first.take(2)), ["a", "c"]);
-      const { cursor } = await first.next();
-      await reader.stored!(0, cursor);
-      const { message } = await rejection(
-        first.next(),
-        Code.FailedPrecondition,
-      );
-      assertMatch(message, /"mixed.b".*AccessDenied/);
+      await first.next();
       assertMatch(stage.logged.join(), /skipped.*mixed.b/s);
+      await first.idle();
+      assertMatch(reader.skipped!()!, /"mixed.b".*AccessDenied/);
       isDenied = false;
-      await using second = new Reading(reader, cursor);
-      assertEquals(shown(await second.take(1)), ["b"]);
+      assertEquals(shown(await first.take(1)), ["b"]);
     },
   );
 

@@ -56,7 +56,7 @@ export class DriverHost implements DriverCalls {
   }
 
   async load(setup: DriverSetup): Promise<void> {
-    const { secrets, pipelineId, stageId, nodeId } = setup;
+    const { secrets, pipelineId, stageId, nodeId, dirs } = setup;
     const options = resolvedOptions(setup, secrets);
     const spec = specOf(setup)!;
     const loading = isMirror(options) ? spec.loadMirror!() : spec.load();
@@ -64,7 +64,7 @@ export class DriverHost implements DriverCalls {
       driver: (await loading).driver as Loaded["driver"],
       options,
       setup,
-      stage: { pipelineId, stageId, nodeId, log: logOf(this.#router) },
+      stage: { pipelineId, stageId, nodeId, dirs, log: logOf(this.#router) },
       hide: secretHider(secrets),
     };
   }
@@ -144,6 +144,11 @@ export class DriverHost implements DriverCalls {
 
   async sharing(): Promise<Sharing> {
     return await (await this.#opened() as SourceReads).sharing();
+  }
+
+  skipped(): string | undefined {
+    const text = this.#reads?.skipped();
+    return text && this.#loaded.hide(text);
   }
 
   async read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void> {

@@ -47,6 +47,10 @@ export class SourceReads {
     return "listen" in source ? "local" : await source.partitions?.() ?? 1;
   }
 
+  skipped(): string | undefined {
+    return "listen" in this.#source ? undefined : this.#source.skipped?.();
+  }
+
   async read(request: Request, signal: AbortSignal): Promise<void> {
     const source = this.#source;
     if ("listen" in source) await this.#listen(source, request, signal);

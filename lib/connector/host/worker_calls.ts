@@ -33,6 +33,8 @@ export interface DriverSetup extends StageName {
   /** JSON, with references to secrets. */
   readonly options: string;
   readonly secrets: Secrets;
+  /** As in StageContext. */
+  readonly dirs?: readonly string[] | undefined;
 }
 
 /** The number of partitions that routers share, or "local" for a source that runs on each. */
@@ -70,6 +72,7 @@ export interface DriverCalls {
     request: WriteRequest,
     signal: AbortSignal,
   ): Promise<Uint8Array | undefined>;
+  skipped(): string | undefined;
   sharing(): Promise<Sharing>;
   /** Calls `admit` for each batch, until the source ends or `signal` aborts. */
   read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void>;

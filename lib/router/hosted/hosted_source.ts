@@ -69,10 +69,8 @@ export class HostedSource implements LocalSource {
     const { signal } = this.#closing;
     while (!signal.aborted) {
       try {
-        const found = await this.#connector.call("sharing", undefined, {
-          signal,
-          timeoutMs: callTimeoutMs,
-        });
+        const call = { signal, timeoutMs: callTimeoutMs };
+        const found = await this.#connector.call("sharing", undefined, call);
         if (found !== "local" && found > hostedPartitionsMax) {
           throw new ConveyorError(
             Code.FailedPrecondition,
@@ -81,8 +79,11 @@ export class HostedSource implements LocalSource {
         }
         const isChanged = found !== this.partitions;
         this.partitions = found;
-        this.trouble = undefined;
         if (isChanged) pullsChanged();
+        const skipped = await this.#connector.call("skipped", undefined, call);
+        this.trouble = skipped
+          ? new ConveyorError(Code.FailedPrecondition, skipped)
+          : undefined;
       } catch (error) {
         if (!signal.aborted) this.#failed(asConveyorError(error));
       }

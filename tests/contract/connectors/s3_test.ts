@@ -1,4 +1,6 @@
 /** `s3` against MinIO. An outage cuts the network. */
+import { createServer, request } from "node:http";
+import type { AddressInfo } from "node:net";
 import { bytesOf } from "../../connectors/direct_stage.ts";
 import { minioMissing, MinioServer } from "../../connectors/servers/minio.ts";
 import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
@@ -11,14 +13,37 @@ async function placeOf(
   { name, stack }: Trial,
   server: MinioServer,
   options = {},
+  port = server.port,
 ): Promise<Place> {
   await server.ask("PUT", name);
-  const proxy = stack.use(new TcpProxy(server.port));
+  const proxy = stack.use(new TcpProxy(port));
   return {
     options: { endpoint: proxy.url, bucket: name, ...server.keys, ...options },
     outage: proxy,
     login: { password: server.keys.secret_access_key },
   };
+}
+
+/** A source sees a loss only between a listing and a read. This front loses the keys with "lost" there. */
+async function losingFront(
+  { stack }: Trial,
+  { port }: MinioServer,
+): Promise<number> {
+  const front = createServer(({ url: path, headers }, answer) => {
+    if (path!.includes("/lost")) {
+      return answer.writeHead(404).end("<Code>NoSuchKey</Code>");
+    }
+    request(
+      { host: "127.0.0.1", port, path, headers, agent: false },
+      (from) => from.pipe(answer.writeHead(from.statusCode!, from.headers)),
+    ).on("error", () => answer.destroy()).end();
+  });
+  await new Promise<void>((done) => front.listen(0, "127.0.0.1", done));
+  stack.defer(() => {
+    front.closeAllConnections();
+    return new Promise((done) => front.close(() => done()));
+  });
+  return (front.address() as AddressInfo).port;
 }
 
 accept({
@@ -27,13 +52,19 @@ accept({
   start: () => MinioServer.start(),
   source: {
     exempt: {
-      "gap": "the subject cannot lose rows yet",
       "busy partition": "a bucket is one partition",
     },
     async open(trial, server) {
       let objects = 0;
       return {
-        ...await placeOf(trial, server, { poll: "100ms" }),
+        ...await placeOf(
+          trial,
+          server,
+          { poll: "100ms" },
+          await losingFront(trial, server),
+        ),
+        lose: (rows) =>
+          server.ask("PUT", `${trial.name}/lost${++objects}`, fileOf(rows)),
         put: (rows) =>
           server.ask(
             "PUT",

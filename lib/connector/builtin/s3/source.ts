@@ -1,5 +1,4 @@
 /** Reads the objects of a bucket, the oldest first, and polls for new and overwritten ones. */
-import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import {
@@ -12,17 +11,21 @@ import { readWholeFile } from "../../../formats/whole_file.ts";
 import type {
   Reader,
   ReadEvent,
-  ReadRecords,
   ReadStart,
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
-import { objectRangeBytes, objectsListedMax } from "../../limits.ts";
+import {
+  objectFailuresMax,
+  objectRangeBytes,
+  objectsListedMax,
+} from "../../limits.ts";
 import { FileRecords } from "../../parts/file_records.ts";
 import { answerError } from "../../parts/http_answer.ts";
+import { reportDoubts } from "../../parts/listing_doubts.ts";
 import { Bucket, errorName, type ListedObject, s3Error } from "./bucket.ts";
 import { bucketUrl, fitsUrl, type S3SourceOptions } from "./definition.ts";
-import { ObjectCursor, versionOf } from "./object_cursor.ts";
+import { ObjectCursor, timeOf, versionOf } from "./object_cursor.ts";
 
 interface Reading {
   readonly bucket: Bucket;
@@ -45,66 +48,85 @@ export const driver: SourceDriver<S3SourceOptions> = {
 /** The server refuses the start of one object, for instance if it has another owner or key. */
 class RefusedObject extends ConveyorError {}
 
+/** The object was deleted or overwritten after the listing. */
+class LostObject extends Error {}
+
 class ObjectReader implements Reader {
   readonly #options: S3SourceOptions;
   readonly #stage: StageContext;
-  /** The cursor that the cluster has. */
-  #stored: string | undefined;
   /** The errors of the last listing's refused objects. Each is logged once. */
   #refusals: ReadonlySet<string> = new Set();
-  #nextListingMs = 0;
+  /** The cursor of the last read. It knows more than its text. */
+  #cursor: ObjectCursor | undefined;
+  /** The server errors of each object that is still unread. */
+  readonly #failures = new Map<string, number>();
 
   constructor(options: S3SourceOptions, stage: StageContext) {
     this.#options = options;
     this.#stage = stage;
   }
 
-  stored(_partition: number, cursor: string): void {
-    this.#stored = cursor;
+  skipped(): string | undefined {
+    const [first] = this.#refusals;
+    return first &&
+      `Objects skipped: ${this.#refusals.size}. Allow the source to read them, or remove them. ${first}`;
   }
 
-  async *read(
+  async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
+    try {
+      yield* this.#read(start);
+    } finally {
+      // The status must show why the read has ended.
+      this.#refusals = new Set();
+    }
+  }
+
+  async *#read(
     { cursor: stored, signal }: ReadStart,
   ): AsyncGenerator<ReadEvent> {
     const options = this.#options;
     using bucket = new Bucket(options);
     const scope = [bucketUrl(options), options.prefix, options.suffix];
-    const cursor = new ObjectCursor(scope, stored);
+    const cursor = this.#cursor = new ObjectCursor(scope, stored, this.#cursor);
     const reading = { bucket, options, cursor, signal, stage: this.#stage };
-    let lastSent = this.#stored = stored;
-    const leftMs = this.#nextListingMs - systemClock.monotonicMs();
-    if (leftMs > 0) await pause(leftMs, signal);
     while (!signal.aborted) {
+      const before = cursor.position;
       const objects = await unreadObjects(reading);
-      const areAll = objects.length < objectsListedMax;
-      if (areAll) cursor.keepSkipped(objects);
-      if (objects.length === 0) yield { kind: "idle" };
+      const { doubts, lost, wasExact } = cursor.endListing();
+      yield* reportDoubts(doubts, "objects", this.#stage);
+      for (const version of lost) yield lostGap(options, version);
+      if (cursor.position !== before) {
+        yield { kind: "progress", cursor: cursor.position };
+      }
+      if (!wasExact) continue;
       const refusals = new Set<string>();
       for (const object of objects) {
         try {
           yield* recordsOf(reading, object);
         } catch (error) {
-          if (!(error instanceof RefusedObject && cursor.skip(object))) {
+          if (!(error instanceof RefusedObject)) throw error;
+          if (!this.#isAtFault(object, error) || !cursor.skip(object)) {
             throw error;
           }
           refusals.add(this.#logged(error));
           continue;
         }
+        this.#failures.delete(object.key);
         cursor.markRead(object);
-        yield { kind: "progress", cursor: lastSent = cursor.text };
+        yield { kind: "progress", cursor: cursor.text };
       }
       this.#refusals = refusals;
-      // Only an error reaches the status. It would repeat the records in flight, so it waits for them.
-      if (refusals.size > 0 && lastSent === this.#stored) {
-        this.#nextListingMs = systemClock.monotonicMs() + options.poll;
-        const [first] = refusals;
-        throw new ConveyorError(
-          Code.FailedPrecondition,
-          `Objects skipped: ${refusals.size}. Allow the source to read them, or remove them. ${first}`,
-        );
-      }
-      if (areAll) await pause(options.poll, signal);
+      if (objects.length === refusals.size) yield { kind: "idle" };
+      if (objects.length < objectsListedMax) await pause(options.poll, signal);
     }
+  }
+
+  /** A busy server fails for any object. But each retry begins with a listing that has worked. */
+  #isAtFault({ key }: ListedObject, { code }: RefusedObject): boolean {
+    if (code !== Code.Unavailable) return true;
+    const count = (this.#failures.get(key) ?? 0) + 1;
+    this.#failures.set(key, count);
+    return count >= objectFailuresMax;
   }
 
   #logged({ message }: RefusedObject): string {
@@ -123,7 +145,7 @@ async function unreadObjects(
   let oldest: ListedObject[] = [];
   for await (const page of bucket.list(prefix, signal)) {
     const unread = page.filter((object) =>
-      object.size > 0 && object.key.endsWith(suffix) && cursor.isUnread(object)
+      object.size > 0 && object.key.endsWith(suffix) && cursor.see(object)
     );
     oldest = [...oldest, ...unread].sort((a, b) => a.modifiedMs - b.modifiedMs)
       .slice(0, objectsListedMax);
@@ -131,10 +153,25 @@ async function unreadObjects(
   return oldest;
 }
 
+/** A cursor has no keys, so after a restart the object has only its time. */
+function lostGap(
+  { bucket, prefix }: S3SourceOptions,
+  version: string,
+  key?: string,
+): ReadEvent {
+  const object = key === undefined
+    ? `An object of ${
+      new Date(timeOf(version)).toJSON()
+    } in "${bucket}/${prefix}"`
+    : `The object ${JSON.stringify(key)}`;
+  const what = `${object} was deleted or overwritten before its end was read`;
+  return { kind: "gap", id: version, what };
+}
+
 async function* recordsOf(
   reading: Reading,
   object: ListedObject,
-): AsyncGenerator<ReadRecords> {
+): AsyncGenerator<ReadEvent> {
   const { options, cursor, stage } = reading;
   const { format = inputFormat(formatOfName(object.key)) } = options;
   const version = versionOf(object);
@@ -157,17 +194,14 @@ async function* recordsOf(
     yield* records.take(cursorAt);
   } catch (error) {
     yield* records.take(cursorAt);
+    if (error instanceof LostObject) {
+      return yield lostGap(options, version, object.key);
+    }
     if (!(error instanceof DamagedFile)) throw error;
     cursor.markRead(object);
     yield records.damaged(error.message, name, cursor.text);
   }
 }
-
-const lostObjects = new Map([
-  ["NoSuchKey", "the object was deleted before its end was read"],
-  ["PreconditionFailed", "the object was overwritten before its end was read"],
-  ["InvalidObjectState", "the object is archived"],
-]);
 
 /** Each range is a request of its own, so backpressure keeps no download open. */
 async function rangeOf(
@@ -185,13 +219,16 @@ async function rangeOf(
     headers: { range, "if-match": etag },
     signal,
   });
-  const loss = lostObjects.get(errorName(answer));
-  if (loss !== undefined) throw new DamagedFile(loss);
+  const name = errorName(answer);
+  if (name === "NoSuchKey" || name === "PreconditionFailed") {
+    throw new LostObject();
+  }
+  if (name === "InvalidObjectState") {
+    throw new DamagedFile("the object is archived");
+  }
   if (!answer.ok) {
     const { code, message } = s3Error(answer);
-    const Fault = byte === 0 && code !== Code.Unavailable
-      ? RefusedObject
-      : ConveyorError;
+    const Fault = byte === 0 ? RefusedObject : ConveyorError;
     throw new Fault(code, `Cannot read ${JSON.stringify(key)}: ${message}`);
   }
   if (answer.body.length === length) return answer.body;

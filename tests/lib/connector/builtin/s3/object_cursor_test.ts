@@ -1,53 +1,62 @@
 import { assert, assertEquals } from "@std/assert";
-import { ObjectCursor } from "../../../../../lib/connector/builtin/s3/object_cursor.ts";
+import type { ListedObject } from "../../../../../lib/connector/builtin/s3/bucket.ts";
 import {
-  objectsRemembered,
-  objectsRememberedMax,
-} from "../../../../../lib/connector/limits.ts";
+  ObjectCursor,
+  versionOf,
+} from "../../../../../lib/connector/builtin/s3/object_cursor.ts";
+import { objectsRememberedMax } from "../../../../../lib/connector/limits.ts";
 
-Deno.test("ObjectCursor stays small, and finds late objects and those of the same time", () => {
-  const object = (key: unknown, modifiedMs: number) => ({
-    key: `${key}`,
-    etag: "e",
-    size: 1,
-    modifiedMs,
-  });
-  const objects = Array.from(
-    { length: objectsRememberedMax + 100 },
-    (_, at) => object(at, 1_000),
-  );
-  objects.push(object("new", 3_000));
+const object = (key: unknown, modifiedMs: number) => ({
+  key: `${key}`,
+  etag: "e",
+  size: 1,
+  modifiedMs,
+});
+const objects = Array.from(
+  { length: objectsRememberedMax + 100 },
+  (_, at) => object(at, 1_000 + at),
+);
+
+/** Lists twice, as the source does after a restart. */
+function restart(text: string, listed: readonly ListedObject[], scope = "a") {
+  const cursor = new ObjectCursor([scope], text);
+  for (const each of listed) cursor.see(each);
+  const { lost, doubts: { unproven } } = cursor.endListing();
+  return { unread: listed.filter((each) => cursor.see(each)), lost, unproven };
+}
+
+Deno.test("ObjectCursor stays small, and finds objects with old times", () => {
   const cursor = new ObjectCursor(["a"]);
-  for (const each of objects) {
-    assert(cursor.isUnread(each));
-    cursor.markRead(each);
-  }
-  assertEquals(cursor.text.split(",").length, objectsRemembered);
-  const restored = new ObjectCursor(["a"], cursor.text);
-  assertEquals(objects.filter((each) => restored.isUnread(each)), []);
-  assert(restored.isUnread(object("late", 2_000)));
-  assert(new ObjectCursor(["b"], cursor.text).isUnread(objects[0]!));
+  for (const each of objects) cursor.markRead(each);
+  assert(cursor.text.split(",").length <= objectsRememberedMax);
+  const late = [object("a", 5), object("b", 1_005), object("c", 3_000)];
+  assertEquals(restart(cursor.text, [...objects, ...late]), {
+    unread: late,
+    lost: [],
+    unproven: 0,
+  });
+  assertEquals(restart(cursor.text, objects, "b").unread, objects);
 });
 
-Deno.test("ObjectCursor keeps a skipped object unread behind any number of newer ones", () => {
-  const object = (ms: number) => ({
-    key: `${ms}`,
-    etag: "e",
-    size: 1,
-    modifiedMs: ms,
-  });
+Deno.test("ObjectCursor keeps skipped and begun objects unread, and notices their loss", () => {
   const cursor = new ObjectCursor(["a"]);
-  assert(cursor.skip(object(1)) && cursor.skip(object(2)));
-  for (let ms = 3; ms < objectsRememberedMax + 100; ms++) {
-    cursor.markRead(object(ms));
-  }
-  const unread = ({ text }: ObjectCursor) =>
-    [1, 2, 3].filter((ms) =>
-      new ObjectCursor(["a"], text).isUnread(object(ms))
-    );
-  assertEquals(unread(cursor), [1, 2]);
-  cursor.markRead(object(1));
-  assertEquals(unread(cursor), [2]);
-  cursor.keepSkipped([]);
-  assertEquals(unread(cursor), []);
+  const skipped = object("skipped", 1_001), begun = object("begun", 1_002);
+  assert(cursor.skip(skipped));
+  for (const each of objects) cursor.markRead(each);
+  const text = cursor.textsIn(versionOf(begun))({ byte: 2, line: 1 });
+  assertEquals(restart(text, [skipped, begun, ...objects]).unread, [
+    skipped,
+    begun,
+  ]);
+  assertEquals(restart(text, objects).lost, [skipped, begun].map(versionOf));
+});
+
+Deno.test("ObjectCursor continues from a cursor without spans, and says what it cannot prove", () => {
+  const [scope] = new ObjectCursor(["a"]).text.split(" ");
+  const text = `${scope} 1002 ${versionOf(objects[3]!)}`;
+  assertEquals(restart(text, objects.slice(0, 5)), {
+    unread: [objects[4]!],
+    lost: [],
+    unproven: 3,
+  });
 });

@@ -1,0 +1,26 @@
+/** Reports what a source of files or objects cannot prove after a restart. */
+import type { ReadEvent, StageContext } from "../contract.ts";
+import type { Doubts } from "./read_spans.ts";
+
+export function* reportDoubts(
+  { repeated, unproven, fromMs, toMs, id }: Doubts,
+  things: "files" | "objects",
+  { log }: StageContext,
+): Generator<ReadEvent> {
+  if (repeated > 0) {
+    log.warn(
+      `New ${things} have old times: reading all ${things} of those times again`,
+      { count: repeated },
+    );
+  }
+  if (unproven === 0) return;
+  const [from, to] = [fromMs, toMs].map((ms) => new Date(ms).toJSON());
+  yield {
+    kind: "gap",
+    id: `unproven ${id}`,
+    what:
+      `The cursor cannot prove that ${unproven} ${things} with times from ${from} to ${to} were read, ` +
+      `because other ${things} of those times are gone, or an earlier version wrote the cursor`,
+    wayOut: "If one of them is new, write it again",
+  };
+}

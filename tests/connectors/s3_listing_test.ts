@@ -1,0 +1,111 @@
+/** How the `s3` source deals with the times and faults of objects, against MinIO and a mock. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../lib/base/errors.ts";
+import { Bucket } from "../../lib/connector/builtin/s3/bucket.ts";
+import { s3Source } from "../../lib/connector/builtin/s3/definition.ts";
+import { driver } from "../../lib/connector/builtin/s3/source.ts";
+import type { Reader } from "../../lib/connector/contract.ts";
+import {
+  objectFailuresMax,
+  objectsRememberedMax,
+} from "../../lib/connector/limits.ts";
+import { rejection } from "../fixtures/rejection.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import {
+  bytesOf,
+  optionsOf,
+  Reading,
+  stageOf,
+  textOf,
+} from "./direct_stage.ts";
+import { minioMissing, MinioServer } from "./servers/minio.ts";
+
+async function texts(source: Reading, count: number): Promise<string[]> {
+  return (await source.take(count)).map(({ payload }) => textOf(payload));
+}
+
+testOrSkip(
+  minioMissing,
+  "s3 source reads objects that appear with old times",
+  async () => {
+    await using server = await MinioServer.start();
+    await server.ask("PUT", "shop");
+    const options = optionsOf(s3Source, {
+      endpoint: server.url,
+      bucket: "shop",
+      ...server.keys,
+      poll: "10ms",
+    });
+    const open = async (cursor?: string) =>
+      new Reading(await driver.open(options, stageOf()) as Reader, cursor);
+    using bucket = new Bucket(options);
+    // MinIO's replication sets the time of an object in this way.
+    const put = (key: string, second: number) =>
+      bucket.send(key, {
+        method: "PUT",
+        body: bytesOf(`${key}\n`),
+        headers: {
+          "x-minio-source-mtime": new Date(1e12 + 1_000 * second).toJSON(),
+        },
+      });
+    const keys = Array.from(
+      { length: objectsRememberedMax + 10 },
+      (_, n) => `${10_000 + n}`,
+    );
+    const left = keys.entries();
+    await Promise.all(Array.from({ length: 8 }, async () => {
+      for (const [at, key] of left) await put(key, Math.floor(at / 10));
+    }));
+    await using first = await open();
+    assertEquals(await texts(first, keys.length), keys);
+    await server.ask("DELETE", `shop/${keys[0]}`);
+    await put("late", 0);
+    assertEquals(await texts(first, 1), ["late"]);
+    const { cursor } = await first.next();
+
+    await put("later", 1);
+    await put("new", 1_000);
+    await using second = await open(cursor);
+    assertEquals(await texts(second, 2), ["later", "new"]);
+    assertEquals([first.gaps, second.gaps], [[], []]);
+
+    for (const key of keys.slice(1, 3)) {
+      await server.ask(
+        "DELETE",
+        `shop/${key}`,
+      );
+    }
+    await using third = await open(cursor);
+    await third.until(/cannot prove/);
+  },
+);
+
+Deno.test("s3 source skips an object at which the server keeps failing", async () => {
+  const entries = ["a", "b"].map((key) =>
+    `<Contents><Key>${key}</Key><Size>2</Size><LastModified>2024-01-01T00:00:00Z</LastModified>`
+  );
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    ({ url }) =>
+      url.endsWith("/a")
+        ? new Response("<Code>InternalError</Code>", { status: 500 })
+        : new Response(
+          url.endsWith("/b") ? "b\n" : `${entries.join("")}</ListBucketResult>`,
+        ),
+  );
+  const stage = stageOf();
+  const options = optionsOf(s3Source, {
+    endpoint: `http://127.0.0.1:${server.addr.port}`,
+    bucket: "shop",
+    access_key_id: "a",
+    secret_access_key: "b",
+  });
+  const reader = await driver.open(options, stage) as Reader;
+  for (let count = 1; count < objectFailuresMax; count++) {
+    await using failing = new Reading(reader);
+    await rejection(failing.take(1), Code.Unavailable);
+  }
+  await using source = new Reading(reader);
+  assertEquals(await texts(source, 1), ["b"]);
+  assertMatch(stage.logged.join(), /skipped.*"a".*InternalError/s);
+});
