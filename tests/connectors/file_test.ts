@@ -29,8 +29,9 @@ Deno.test("file runs the documented pipeline, and loses nothing to a rotation an
   await router.restart();
   Deno.writeTextFileSync(path, "n\n1,2\nlast\n");
   await until(async () =>
-    (await router.stage("import", "write"))?.recordsDeadLettered === 1n
+    (await router.stage("import", "read"))?.recordsDeadLettered === 1n
   );
+  await until(() => lines().at(-1) === '{"n":"last"}');
   assertEquals(
     [...new Set(lines())],
     [...numbers, "last"].map((n) => `{"n":"${n}"}`),
@@ -38,7 +39,7 @@ Deno.test("file runs the documented pipeline, and loses nothing to a rotation an
   assertMatch((await router.ctl("letters", "list")).stdout, /a.csv": line 2/);
 });
 
-Deno.test("file makes a dead letter of a bad line with the documented edge", async () => {
+Deno.test("file sends a bad line along the documented edge", async () => {
   await using router = await HostedRouter.start();
   Deno.writeTextFileSync(`${router.folder}/a.jsonl`, "1\n{\n2");
   await router.apply(`id: once
@@ -46,11 +47,10 @@ enabled: true
 stages:
   - { id: read, connector: { file: { path: a.jsonl } } }
   - { id: write, connector: { file: { path: out/a.txt } } }
+  - { id: quarantine, connector: { file: { path: bad/a.txt } } }
 ${pageExample("formats")}`);
   await until(() => linesIn(`${router.folder}/out`).join() === "1,2");
-  await until(async () =>
-    (await router.stage("once", "read"))?.recordsDeadLettered === 1n
-  );
+  await until(() => linesIn(`${router.folder}/bad`).join() === "{");
   await router.process.line("line 2 is not JSON");
 });
 
@@ -74,10 +74,29 @@ stages:
   - { id: read, connector: { file: { path: "in/${from}" } } }
   - { id: write, connector: { file: { path: "in/${to}" } } }
 edges: [read -> write]`;
-  for (const file of [copy("link", "a"), copy("a", "link")]) {
-    assertMatch((await router.tryApply(file)).stderr, /may not use "in\/link"/);
+  Deno.symlinkSync("../missing", `${router.folder}/in/link2`);
+  for (
+    const file of [copy("link", "a"), copy("a", "link"), copy("a", "link2")]
+  ) {
+    assertMatch((await router.tryApply(file)).stderr, /may not use "in\/link/);
   }
-  await router.apply(copy("*.log", "a"));
+  Deno.writeTextFileSync(`${router.folder}/in/list`, "2\n");
+  assertMatch(
+    await router.apply(`enabled: true\n${copy("li*", "a")}`),
+    /"in\/link" is skipped.*--connector-dirs/,
+  );
+  await until(async () =>
+    /in\/link.*--connector-dirs/s.test((await router.ctl("status")).stdout)
+  );
+  const copied = `${router.folder}/in/a`;
+  await until(() => existsSync(copied) && Deno.readTextFileSync(copied) !== "");
+  assertEquals(Deno.readTextFileSync(copied), "2\n");
+  for (const name of ["link", "link2"]) {
+    Deno.removeSync(`${router.folder}/in/${name}`);
+  }
+  await until(async () =>
+    !(await router.ctl("status")).stdout.includes("in/link")
+  );
 });
 
 Deno.test("file clears its error from the status without a new record", async () => {

@@ -4,15 +4,6 @@
  * grants nothing unless its operator names it.
  */
 import {
-  basename,
-  dirname,
-  isAbsolute,
-  join,
-  relative,
-  resolve,
-  sep,
-} from "node:path";
-import {
   formOption,
   hostForm,
   tcpListenForm,
@@ -30,6 +21,7 @@ import {
   needsOfAddress,
   processPermits,
 } from "../../base/permissions.ts";
+import { isInside } from "../../connector/parts/granted_path.ts";
 
 /**
  * What the connectors of pipelines may use. `"*"` grants everything of its kind. The default of each
@@ -95,6 +87,11 @@ export class Grants {
       .flatMap((host) => needsOfAddress(host).net);
   }
 
+  /** The folders that a driver must stay in, because links can appear later. Undefined if all are granted. */
+  get dirs(): readonly string[] | undefined {
+    return this.#granted.dirs.includes("*") ? undefined : this.#granted.dirs;
+  }
+
   requireVariable(name: string): void {
     this.#require(
       "env",
@@ -125,10 +122,11 @@ export class Grants {
     }
     // The system and the runtime disagree about ".." after a link.
     const turnsBack = /[^./\\][./\\]*[/\\]\.\.([/\\]|$)/.test(path);
-    this.#require("dirs", path, (folder) => {
-      const way = relative(realPath(folder), realPath(path));
-      return !turnsBack && way.split(sep)[0] !== ".." && !isAbsolute(way);
-    });
+    this.#require(
+      "dirs",
+      path,
+      (folder) => !turnsBack && isInside(folder, path),
+    );
   }
 
   #require(
@@ -150,16 +148,4 @@ function refusal(wanted: string, flag: string): ConveyorError {
       quote(wanted)
     }: start the router with --${flag}=${wanted}`,
   );
-}
-
-/** Follows the links in the part of the path that exists. */
-function realPath(path: string): string {
-  try {
-    return Deno.realPathSync(path);
-  } catch {
-    const parent = dirname(path);
-    return parent === path
-      ? resolve(path)
-      : join(realPath(parent), basename(path));
-  }
 }

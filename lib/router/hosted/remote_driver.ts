@@ -111,7 +111,8 @@ export class RemoteDriver implements Tenant {
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
       admit: (batch) => this.#reads.get(batch.read)?.(batch),
     });
-    this.#loaded = this.#link.call("load", { ...stage, nodeId, secrets })
+    const { dirs } = grants;
+    this.#loaded = this.#link.call("load", { ...stage, nodeId, secrets, dirs })
       .then(() => void (this.#worker.hasLoaded = true), nameMissingLibrary)
       .catch((error) => {
         // A Worker remembers a failed import, so only a new one can try again.

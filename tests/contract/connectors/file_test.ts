@@ -42,21 +42,19 @@ function targetOf(
 accept({
   connector: "file",
   source: {
-    exempt: { "gap": "the subject cannot lose rows yet" },
     open(trial, _server, { partitions = 1 }) {
       const { folder, outage } = folderOf(trial);
       for (let at = 0; at < partitions; at++) {
         Deno.writeTextFileSync(`${folder}/${at}.jsonl`, "");
       }
+      const path = `${folder}/${partitions >> 1}.jsonl`;
+      const put = (rows: readonly string[]) =>
+        Deno.writeTextFile(path, fileOf(rows), { append: true });
       return {
         options: { path: `${folder}/*.jsonl`, follow: true },
         outage,
-        put: (rows) =>
-          Deno.writeTextFile(
-            `${folder}/${partitions >> 1}.jsonl`,
-            fileOf(rows),
-            { append: true },
-          ),
+        put,
+        lose: (rows) => put(rows).then(() => Deno.remove(path)),
       };
     },
   },

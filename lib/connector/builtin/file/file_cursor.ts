@@ -1,11 +1,12 @@
 /**
- * The cursor of a `file` source: a digest of its `path` option, and a bookmark for each file. The
- * cluster stores cursors, so later versions must read this form.
+ * The cursor of a `file` source: a digest of its `path` option, the spans of its closed files, and a
+ * bookmark for each other file. The cluster stores cursors, so later versions must read this form.
+ * Earlier versions have no spans, and their bookmarks end after `checked`.
  */
 import { digest } from "../../parts/digest.ts";
 import type { Position } from "../../../formats/row.ts";
 
-export interface Bookmark extends Position {
+export interface Bookmark extends Position, FileNotes {
   /** The identity of the file, which a rename does not change. */
   readonly id: string;
   /** How often the file was truncated or overwritten. */
@@ -14,6 +15,19 @@ export interface Bookmark extends Position {
   readonly checksum: number;
   readonly start: number;
   readonly checked: number;
+  /** For a copy: the identity and generation of the first file, so that the keys stay the same. */
+  readonly origin: string | undefined;
+}
+
+/** What the source last saw of the whole file. */
+export interface FileNotes {
+  /** True if the file has unread bytes or may get some. Then its loss is a gap. */
+  readonly isOwed: boolean;
+  /** Zero if it is unknown. */
+  readonly modifiedMs: number;
+  /** The CRC-32 of the first `summed` bytes. */
+  readonly summed: number;
+  readonly sum: number;
 }
 
 /** The number of a deleted file's inode is soon used again, so the time of creation counts too. */
@@ -22,15 +36,7 @@ export function identityOf({ ino, birthtime }: Deno.FileInfo): string {
 }
 
 export function firstBookmark(id: string, generation = 0): Bookmark {
-  return {
-    id,
-    generation,
-    byte: 0,
-    line: 0,
-    checksum: 0,
-    start: 0,
-    checked: 0,
-  };
+  return bookmarkOf(`${id}:${generation}`, false);
 }
 
 export function cursorStart(path: string): string {
@@ -38,24 +44,48 @@ export function cursorStart(path: string): string {
 }
 
 /** The text that a bookmark adds to a cursor. */
-export function bookmarkText(
-  { id, generation, byte, line, checksum, start, checked }: Bookmark,
-): string {
-  return ` ${id}:${generation}:${byte}:${line}:${checksum}:${start}:${checked}`;
+export function bookmarkText(bookmark: Bookmark): string {
+  const { id, generation, byte, line, checksum, start, checked } = bookmark;
+  const { isOwed, modifiedMs, summed, sum, origin } = bookmark;
+  const notes = [Number(isOwed), modifiedMs, summed, sum]
+    .map((each) => each.toString(36)).join(":");
+  return ` ${id}:${generation}:${byte}:${line}:${checksum}:${start}:${checked}:${notes}${
+    origin === undefined ? "" : `:${origin}`
+  }`;
 }
 
-export function bookmarksOf(cursor: string): Map<string, Bookmark> {
+export function spansOf(cursor: string): string {
+  return cursor.startsWith("file:") ? cursor.split(" ", 1)[0]! : "";
+}
+
+export function bookmarksOf(
+  cursor: string,
+  follow: boolean,
+): Map<string, Bookmark> {
   const texts = cursor.startsWith("file:") ? cursor.split(" ").slice(1) : [];
-  return new Map(texts.map((text) => {
-    const [id = "", ...numbers] = text.split(":");
-    const [
-      generation = 0,
-      byte = 0,
-      line = 0,
-      checksum = 0,
-      start = 0,
-      checked = 0,
-    ] = numbers.map(Number);
-    return [id, { id, generation, byte, line, checksum, start, checked }];
-  }));
+  return new Map(
+    texts.map((text) => bookmarkOf(text, follow)).map((
+      each,
+    ) => [each.id, each]),
+  );
+}
+
+function bookmarkOf(text: string, follow: boolean): Bookmark {
+  const [id = "", ...parts] = text.split(":");
+  const number = (at: number, radix = 10): number =>
+    parseInt(parts[at] ?? "0", radix);
+  return {
+    id,
+    generation: number(0),
+    byte: number(1),
+    line: number(2),
+    checksum: number(3),
+    start: number(4),
+    checked: number(5),
+    isOwed: parts.length > 6 ? number(6) === 1 : follow && number(1) > 0,
+    modifiedMs: number(7, 36),
+    summed: number(8, 36),
+    sum: number(9, 36),
+    origin: parts.slice(10).join(":") || undefined,
+  };
 }

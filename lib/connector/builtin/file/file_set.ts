@@ -1,241 +1,211 @@
-/** The files of a `file` source. They match its path, or matched it before a rotation. */
-import { basename, dirname, join } from "node:path";
-import { nextTurn } from "../../../base/pause.ts";
+/**
+ * Reads the files of a `file` source in turn, and makes its cursors. The open files and the cursor
+ * are bounded: with too many files, the source opens them in steps and closes those that are read.
+ */
+import { messageOf } from "../../../base/errors.ts";
 import type { ReadEvent, StageContext } from "../../contract.ts";
 import {
+  fileAwayMs,
+  fileFaultsLoggedMax,
   fileQuietMs,
-  filesPerTurn,
+  filesPerStep,
   openFilesMax,
-  rotatedArchivesMax,
+  pollMsPerFile,
+  pollMsPerName,
 } from "../../limits.ts";
-import { bookmarkInCopy } from "./compressed_copy.ts";
-import { ifFound } from "./disk.ts";
-import {
-  type Bookmark,
-  bookmarksOf,
-  bookmarkText,
-  cursorStart,
-  firstBookmark,
-  identityOf,
-} from "./file_cursor.ts";
-import { OpenFile } from "./open_file.ts";
 import type { FileSourceOptions } from "./definition.ts";
+import { bookmarkText, cursorStart } from "./file_cursor.ts";
+import { FileFinder } from "./file_finder.ts";
+import { failOn, inTurns } from "./listing.ts";
+import type { OpenFile } from "./open_file.ts";
 
 export class FileSet implements Disposable {
   readonly #options: FileSourceOptions;
   readonly #stage: StageContext;
-  /** By identity, the oldest file first. */
-  readonly #open = new Map<string, OpenFile>();
-  /** Files that appeared during a read. The next read takes them. */
-  readonly #held = new Map<string, OpenFile>();
+  readonly #files: FileFinder;
   /** True from the end of a scan to the end of its read. */
   #isReading = false;
-  /** The bookmarks of the stored cursor, until the first scan. */
-  readonly #stored: Map<string, Bookmark>;
-  /** After an edit of `path`, the files of the old path must not count as rotated. */
-  readonly #isSamePath: boolean;
-  /** Without `follow`: the files of the first scan that are not yet read to their end. */
-  #unread: Set<string> | undefined;
+  #lastReadMs = -Infinity;
+  #lastCursor: string;
+  /** The waiting files of the last scan that were not yet tried. Undefined before the first scan. */
+  #untried: string[] | undefined;
+  /** Without `follow`: the open files that are read to their end. */
+  readonly #ended = new WeakSet<OpenFile>();
+  #loggedFaults: ReadonlyMap<string, string> = new Map();
+  #faultCount = 0;
 
   constructor(options: FileSourceOptions, cursor: string, stage: StageContext) {
     this.#options = options;
     this.#stage = stage;
-    this.#stored = bookmarksOf(cursor);
-    this.#isSamePath = cursor.startsWith(cursorStart(options.path));
+    this.#files = new FileFinder(options, cursor, stage);
+    this.#lastCursor = cursor || cursorStart(options.path);
   }
 
-  get size(): number {
-    return this.#open.size;
+  /** The time that the source should leave to others between two looks at its files. */
+  get restMs(): number {
+    const { open, matching } = this.#files;
+    return open.size * pollMsPerFile + matching.size * pollMsPerName;
+  }
+
+  /** True if the next read has files to open, and needs no pause. */
+  get hasBacklog(): boolean {
+    return !!this.#untried?.length && this.#files.open.size < openFilesMax;
   }
 
   /** True if the source reads its files once, and has read them all. */
   get isDone(): boolean {
-    return this.#unread?.size === 0;
+    const { open, waiting, faults } = this.#files;
+    return !this.#options.follow && waiting.size + faults.size === 0 &&
+      open.values().every((file) => this.#ended.has(file));
+  }
+
+  /** Describes the files that cannot be read now. */
+  get skipped(): string | undefined {
+    const [first] = this.#loggedFaults;
+    return first &&
+      `Files skipped: ${this.#faultCount}. Cannot read ${
+        JSON.stringify(first[0])
+      }: ${first[1]}`;
   }
 
   /** Looks for new files, and yields the new records of all files. */
   async *read(nowMs: number): AsyncGenerator<ReadEvent> {
-    const { follow } = this.#options;
-    const matching = this.#unread ?? await this.#scan();
-    if (!follow) this.#unread ??= new Set(this.#open.keys());
+    const files = this.#files;
+    if (this.#needsScan) {
+      yield* files.scan(
+        nowMs - this.#lastReadMs > fileAwayMs + 2 * this.restMs,
+      );
+      this.#untried = [...files.waiting.keys()].reverse();
+    }
+    this.#lastReadMs = nowMs;
+    if (files.isCrowded) this.#closeOldest(nowMs);
+    await this.#openNext();
     this.#isReading = true;
-    // A cursor names all files. Sliced and added texts share their memory.
-    let before = cursorStart(this.#options.path);
-    let after = Array.from(
-      this.#open.values(),
-      ({ bookmark }) => bookmarkText(bookmark),
-    ).join("");
-    for await (const [id, file] of inTurns(this.#open)) {
-      after = after.slice(bookmarkText(file.bookmark).length);
-      const others = before + after;
-      const isDue = this.#unread?.has(id) ?? true;
-      if (isDue) yield* file.read(nowMs, others);
-      const isOver = follow && !matching.has(id) &&
-        file.quietMs(nowMs) >= fileQuietMs;
-      if (
-        file.hasUnfinishedRow && (isOver || await file.looksFinished(nowMs))
-      ) yield* file.finish(others);
-      if (!file.hasUnfinishedRow) this.#unread?.delete(id);
-      // The wait for a file that does not grow is short, so the files keep their order.
-      else if (!follow && !file.hasGrown) return;
-      if (isOver) {
-        this.#open.delete(id);
-        file.close();
-        yield { kind: "progress", cursor: others };
-      } else before += bookmarkText(file.bookmark);
+    for await (const event of this.#readOpen(nowMs)) {
+      if (event.kind === "records") {
+        this.#lastCursor = event.cursorAfter(event.batch.count - 1);
+      }
+      yield event;
+    }
+    const cursor = this.#cursorStart() + this.#bookmarkTexts().join("");
+    if (cursor !== this.#lastCursor) {
+      yield { kind: "progress", cursor: this.#lastCursor = cursor };
     }
     this.#isReading = false;
+    this.#reportFaults();
   }
 
   /** Opens new files while backpressure holds up a read, so that a rotation cannot take them away. */
   async holdNewFiles(): Promise<void> {
-    if (!this.#isReading) return;
-    const matching = await matchingFiles(this.#options.path);
-    for await (const { id, path } of inTurns(matching)) {
-      if (!this.#isReading) return;
-      if (this.#has(id)) continue;
-      if (this.#open.size + this.#held.size >= openFilesMax) {
-        throw new Error(`at most ${openFilesMax} files may be open`);
-      }
-      this.#openFile(path, this.#held);
-    }
+    if (this.#isReading) await this.#files.hold(() => this.#isReading);
   }
 
   [Symbol.dispose](): void {
     this.#isReading = false;
-    for (const files of [this.#open, this.#held]) {
-      for (const file of files.values()) file.close();
-      files.clear();
-    }
+    this.#files[Symbol.dispose]();
   }
 
-  #has(id: string): boolean {
-    return this.#open.has(id) || this.#held.has(id);
+  get #needsScan(): boolean {
+    const { open, waiting, faults } = this.#files;
+    if (this.#untried === undefined) return true;
+    if (open.values().some((file) => file.isOverwritten)) return true;
+    return !this.hasBacklog &&
+      (this.#options.follow || waiting.size + faults.size > 0);
   }
 
-  /** Opens new files. Returns the identities of the files that match. */
-  async #scan(): Promise<ReadonlySet<string>> {
-    const { path } = this.#options;
-    for (const [id, file] of this.#held) this.#open.set(id, file);
-    this.#held.clear();
-    const rotated = this.#isSamePath && this.#stored.size > 0
-      ? await this.#storedFiles()
-      : [];
-    const matching = await matchingFiles(path);
-    for await (const { id, path } of inTurns([...rotated, ...matching])) {
-      if (!this.#open.has(id)) this.#openFile(path, this.#open);
-    }
-    if (this.#isSamePath && this.#stored.size > 0) {
-      this.#stage.log.warn(
-        "Files removed since the last read: they are skipped",
-        {
-          path,
-          count: this.#stored.size,
-        },
-      );
-    }
-    this.#stored.clear();
-    return new Set(matching.map(({ id }) => id));
-  }
-
-  /** Finds the files of the stored cursor under any name. A compressed file gets its bookmark back. */
-  async #storedFiles(): Promise<readonly FoundFile[]> {
-    const { path, follow } = this.#options;
-    const stored = this.#stored;
-    const files = await filesIn(dirname(path), () => true);
-    const ids = new Set(files.map(({ id }) => id));
-    const lost = [...stored.values()]
-      .filter(({ id, byte }) => follow && byte > 0 && !ids.has(id))
-      .slice(-rotatedArchivesMax);
-    const start = basename(path).split("*")[0]!;
-    const archives = files.filter(({ id, path }) =>
-      path.endsWith(".gz") && basename(path).startsWith(start) &&
-      !stored.get(id)?.byte
-    ).slice(-rotatedArchivesMax).reverse();
-    for (const bookmark of lost) {
-      for (const { id, path } of archives) {
-        if (stored.get(id)?.byte) continue;
-        using file = ifReadable(path);
-        const found = file && await bookmarkInCopy(file, bookmark);
-        if (found === undefined) continue;
-        stored.delete(bookmark.id);
-        stored.set(found.id, found);
-        break;
+  async *#readOpen(nowMs: number): AsyncGenerator<ReadEvent> {
+    const { follow } = this.#options;
+    const { open, matching, faults } = this.#files;
+    // A cursor names all files. Sliced and added texts share their memory.
+    const texts = this.#bookmarkTexts();
+    let before = this.#cursorStart(), after = texts.join(""), at = 0;
+    for await (const [id, file] of inTurns(open)) {
+      after = after.slice(texts[at++]!.length);
+      const others = before + after;
+      file.mayGrow = follow && this.#files.isLive(id);
+      let isOver = false;
+      try {
+        if (!this.#ended.has(file)) yield* file.read(nowMs, others);
+        isOver = follow && !matching.has(id) && !file.isOverwritten &&
+          file.quietMs(nowMs) >= fileQuietMs;
+        if (
+          file.hasUnfinishedRow && (isOver || await file.looksFinished(nowMs))
+        ) yield* file.finish(others);
+        if (!follow && !file.hasUnreadBytes) this.#ended.add(file);
+        // The wait for a file that does not grow is short, so the files keep their order.
+        else if (!follow && !file.hasGrown) return;
+      } catch (error) {
+        // The next scan opens the file again, or finds that it is gone.
+        faults.set(file.found.path, messageOf(error));
+        before += bookmarkText(file.bookmark);
+        this.#files.parked.set(id, file.bookmark);
+        this.#files.waiting.set(id, file.found);
+        isOver = true;
       }
+      if (isOver) {
+        open.delete(id);
+        file.close();
+      } else before += bookmarkText(file.bookmark);
     }
-    return files.filter(({ id }) => stored.has(id));
   }
 
-  #openFile(path: string, into: Map<string, OpenFile>): void {
-    const file = ifFound(() => Deno.openSync(path));
-    if (file === undefined) return;
-    // The name can belong to another file by now.
-    const id = identityOf(file.statSync());
-    if (this.#has(id)) return file.close();
-    const bookmark = this.#stored.get(id) ?? firstBookmark(id);
-    this.#stored.delete(id);
-    into.set(
-      id,
-      new OpenFile(file, path, bookmark, this.#options, this.#stage),
+  #cursorStart(): string {
+    const { closed, parked } = this.#files;
+    return cursorStart(this.#options.path) + closed.text +
+      Array.from(parked.values(), bookmarkText).join("");
+  }
+
+  #bookmarkTexts(): string[] {
+    return Array.from(
+      this.#files.open.values(),
+      ({ bookmark }) => bookmarkText(bookmark),
     );
   }
-}
 
-/** An archive that the source may not read must not stop it. */
-function ifReadable(path: string): Deno.FsFile | undefined {
-  try {
-    return ifFound(() => Deno.openSync(path));
-  } catch (error) {
-    if (error instanceof Deno.errors.PermissionDenied) return undefined;
-    throw error;
+  async #openNext(): Promise<void> {
+    const files = this.#files;
+    const room = openFilesMax - files.open.size;
+    const count = files.isCrowded ? Math.min(filesPerStep, room) : room;
+    const ids = count > 0 ? this.#untried!.splice(-count).reverse() : [];
+    for await (const id of inTurns(ids)) files.take(files.waiting.get(id)!);
   }
-}
 
-interface FoundFile {
-  readonly id: string;
-  readonly path: string;
-  readonly modifiedMs: number;
-}
-
-/** As in a shell, `*` does not match the dot of a hidden file. */
-export async function matchingFiles(
-  path: string,
-): Promise<readonly FoundFile[]> {
-  if (ifFound(() => Deno.statSync(path))?.isDirectory) {
-    throw new Error(`it is a folder; to read its files, write "${path}/*"`);
+  /** The newest files stay open, because they are the most likely to grow. */
+  #closeOldest(nowMs: number): void {
+    const { open, closed, matching } = this.#files;
+    const read = [...open.values()]
+      .filter((file) => matching.has(file.found.id) && file.isAtRest(nowMs))
+      .map((file) => ({ file, bookmark: file.bookmark }))
+      .sort((a, b) => a.bookmark.modifiedMs - b.bookmark.modifiedMs);
+    const isFull = open.size >= openFilesMax && read.length <= filesPerStep;
+    for (
+      const { file, bookmark } of isFull ? read : read.slice(0, -filesPerStep)
+    ) {
+      closed.add(bookmark, file.size);
+      open.delete(bookmark.id);
+      file.close();
+    }
   }
-  const parts = basename(path).split(/\*+/).map(RegExp.escape);
-  const visible = parts[0] === "" ? "(?!\\.)" : "";
-  const pattern = new RegExp(`^${visible}${parts.join(".*")}$`, "s");
-  const files = await filesIn(dirname(path), (name) => pattern.test(name));
-  if (files.length <= openFilesMax) return files;
-  throw new Error(
-    `at most ${openFilesMax} files may match, found ${files.length}; move some away`,
-  );
-}
 
-/** The oldest file comes first. */
-async function filesIn(
-  folder: string,
-  matches: (name: string) => boolean,
-): Promise<FoundFile[]> {
-  const names = Array.from(Deno.readDirSync(folder), ({ name }) => name);
-  const files: FoundFile[] = [];
-  for await (const name of inTurns(names.filter(matches).sort())) {
-    const path = join(folder, name);
-    const info = ifFound(() => Deno.statSync(path));
-    if (!info?.isFile) continue;
-    const modifiedMs = info.mtime?.getTime() ?? 0;
-    files.push({ id: identityOf(info), path, modifiedMs });
-  }
-  return files.sort((a, b) => a.modifiedMs - b.modifiedMs);
-}
-
-/** Lets the other stages of the thread work during a loop over many files. */
-async function* inTurns<T>(files: Iterable<T>): AsyncGenerator<T> {
-  let count = 0;
-  for (const file of files) {
-    if (++count % filesPerTurn === 0) await nextTurn();
-    yield file;
+  /** Throws if no file is readable. */
+  #reportFaults(): void {
+    const { faults, open, closed, matching } = this.#files;
+    if (open.size === 0 && closed.text === "") {
+      failOn(faults);
+      if (!this.#options.follow && matching.size === 0) {
+        throw new Error("no file matches");
+      }
+    }
+    const logged = new Map(faults.entries().take(fileFaultsLoggedMax));
+    for (const [file, error] of logged) {
+      if (this.#loggedFaults.get(file) === error) continue;
+      this.#stage.log.warn("File skipped until it can be read", {
+        file,
+        error,
+        skipped: faults.size,
+      });
+    }
+    this.#loggedFaults = logged;
+    this.#faultCount = faults.size;
   }
 }

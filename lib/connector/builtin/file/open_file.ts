@@ -1,11 +1,9 @@
 /**
  * One file of a `file` source. It stays open, so it can be read to its end after it was renamed or
- * deleted. If it is truncated or overwritten, it is read again from the start, with new keys.
+ * deleted. If it is truncated or overwritten, it stops and says so.
  */
 import { returnBytes, takeBytes } from "../../../base/byte_pool.ts";
 import { systemClock } from "../../../base/clock.ts";
-import { crc32c, crc32cIn } from "../../../base/crc32c.ts";
-import { sameBytes } from "../../../base/same_bytes.ts";
 import {
   DamagedFile,
   formatOfName,
@@ -14,8 +12,6 @@ import {
 } from "../../../formats/format.ts";
 import { isGzip } from "../../../formats/gzip.ts";
 import { binarySampleBytes, readChunkBytes } from "../../../formats/limits.ts";
-import type { RowEnd, Start } from "../../../formats/row.ts";
-import { RowList } from "../../../formats/row_list.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import { readWholeFile } from "../../../formats/whole_file.ts";
 import type { ReadRecords, StageContext } from "../../contract.ts";
@@ -27,10 +23,18 @@ import {
   lastRowQuietMs,
 } from "../../limits.ts";
 import { FileRecords, type RowMark } from "../../parts/file_records.ts";
-import { gzipChecksum } from "./compressed_copy.ts";
+import { ContentCheck } from "./content_check.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { readAt } from "./disk.ts";
-import { type Bookmark, bookmarkText, firstBookmark } from "./file_cursor.ts";
+import { chunksOf, gzipChecksum, hasBytesOf } from "./file_copy.ts";
+import {
+  type Bookmark,
+  bookmarkText,
+  type FileNotes,
+  firstBookmark,
+} from "./file_cursor.ts";
+import { hasWholeRows, startAt } from "./last_row.ts";
+import type { FoundFile } from "./listing.ts";
 
 /** The source's cursor without the bookmark of this file. */
 type OtherBookmarks = string;
@@ -40,19 +44,25 @@ interface Pass {
   readonly from: Bookmark;
   readonly reader: RowReader;
   readonly records: FileRecords;
-  readonly bookmarkAt: (mark: RowMark) => Bookmark;
+  readonly bookmarkAt: (mark: RowMark, notes: FileNotes) => Bookmark;
 }
 
 export class OpenFile {
-  readonly #file: Deno.FsFile;
-  readonly #path: string;
+  readonly handle: Deno.FsFile;
+  readonly found: FoundFile;
+  /** True while a writer may append to the file. */
+  mayGrow: boolean;
+  /** True if the file counts as quiet since its own time, and not since the source found it. */
+  countsAge = false;
+  /** True if the file no longer has what was read. */
+  isOverwritten = false;
+  /** True for a compressed file that `follow` does not read. */
+  isSkipped: boolean;
   readonly #options: FileSourceOptions;
   readonly #stage: StageContext;
   readonly #format: InputFormat;
   #pass: Pass;
-  /** The first bytes of the file. */
-  #head: Uint8Array = new Uint8Array(0);
-  #headChecksum = 0;
+  #check: ContentCheck;
   /** The size and the times of the file at the last read, and when they changed. */
   #version = "";
   #changedMs = 0;
@@ -63,31 +73,49 @@ export class OpenFile {
   /** The version whose last row was found to be incomplete. */
   #cutVersion = "";
   #hasWarned = false;
+  #isBehind: boolean;
+  #modifiedMs: number;
 
   constructor(
     file: Deno.FsFile,
-    path: string,
-    bookmark: Bookmark,
+    found: FoundFile,
+    from: Bookmark | undefined,
     options: FileSourceOptions,
     stage: StageContext,
   ) {
-    this.#file = file;
-    this.#path = path;
+    this.handle = file;
+    this.found = found;
     this.#options = options;
     this.#stage = stage;
     this.#format = options.records_at === undefined
-      ? options.format ?? inputFormat(formatOfName(path))
+      ? options.format ?? inputFormat(formatOfName(found.path))
       : "json";
+    const bookmark = from ?? firstBookmark(found.id);
+    this.isSkipped = this.#skipsGzip(bookmark) && isGzip(readAt(file, 0, 2));
+    this.mayGrow = options.follow && bookmark.isOwed;
+    this.#isBehind = from ? from.isOwed : found.size > 0;
+    this.#modifiedMs = bookmark.modifiedMs || found.modifiedMs;
+    this.#check = new ContentCheck(file, bookmark);
     this.#pass = this.#newPass(bookmark);
   }
 
   get bookmark(): Bookmark {
     const { from, records: { last }, bookmarkAt } = this.#pass;
-    return last ? bookmarkAt(last) : from;
+    const notes = this.#notes();
+    return last ? bookmarkAt(last, notes) : { ...from, ...notes };
+  }
+
+  /** The size at the last read. */
+  get size(): number {
+    return this.#size ?? 0;
   }
 
   get hasUnfinishedRow(): boolean {
-    return this.#pass.reader.hasUnfinishedRow;
+    return !this.isOverwritten && this.#pass.reader.hasUnfinishedRow;
+  }
+
+  get hasUnreadBytes(): boolean {
+    return this.#isBehind || this.#pass.reader.hasUnfinishedRow;
   }
 
   get hasGrown(): boolean {
@@ -99,27 +127,76 @@ export class OpenFile {
     return nowMs - this.#changedMs;
   }
 
+  /** True if the source has taken all that it will take of this content. */
+  isAtRest(nowMs: number): boolean {
+    if (this.#isBehind || this.#size === undefined) return false;
+    if (!this.hasUnfinishedRow) return true;
+    const { follow, last_line_after: givenMs } = this.#options;
+    if (!follow || givenMs !== undefined) return false;
+    return this.#cutVersion === this.#version &&
+      this.quietMs(nowMs) >= lastRowQuietMs;
+  }
+
+  /** Sets and returns `isOverwritten`. An error is left to the next read. */
+  async checkOverwritten(): Promise<boolean> {
+    return this.isOverwritten ||= await this.#hasOtherContent().catch(() =>
+      false
+    );
+  }
+
+  async #hasOtherContent(): Promise<boolean> {
+    const info = this.handle.statSync();
+    if (versionOf(info) === this.#version) return false;
+    const { bookmark } = this;
+    if (isGzip(readAt(this.handle, 0, 2))) {
+      return bookmark.byte > 0 &&
+        bookmark.checksum !== gzipChecksum(this.handle);
+    }
+    if (!this.#hasSameContent()) return true;
+    // To compare all bytes at each append would be too slow.
+    const mayBeEdited = info.mtime?.getTime() !== this.#modifiedMs &&
+      (info.size <= this.#check.summed ||
+        this.#size === undefined && !this.#options.follow);
+    return mayBeEdited && !await hasBytesOf(bookmark, chunksOf(this.handle));
+  }
+
   /** Yields the new records up to the present end, so a busy file does not hold up the others. */
   async *read(
     nowMs: number,
     others: OtherBookmarks,
   ): AsyncGenerator<ReadRecords> {
-    const { size, mtime, ctime } = this.#file.statSync();
-    const version = `${size} ${mtime?.getTime()} ${ctime?.getTime()}`;
-    if (version === this.#version) {
-      if (
-        this.#pass.reader.hasUnfinishedRow && this.quietMs(nowMs) >= fileQuietMs
-      ) {
-        this.#warn('Last line waits for its end: see "last_line_after"');
-      }
-      return;
-    }
-    this.#version = version;
+    const info = this.handle.statSync(), { size, mtime } = info;
+    if (versionOf(info) === this.#version) return this.#warnOfLastLine(nowMs);
+    if (await this.checkOverwritten()) return;
+    this.#version = versionOf(info);
+    this.#modifiedMs = mtime?.getTime() ?? 0;
+    this.#isBehind = true;
     this.#changedMs = nowMs;
     this.#hasGrown ||= size !== (this.#size ?? size);
     this.#size = size;
     this.#ageMs = Math.max(0, systemClock.nowMs() - (mtime?.getTime() ?? 0));
-    const start = readAt(this.#file, 0, binarySampleBytes);
+    if (this.countsAge) this.#changedMs -= this.#ageMs;
+    try {
+      yield* this.#readContent(size, others);
+    } catch (error) {
+      // The bookmark is after these records already.
+      yield* this.#take(others);
+      throw error;
+    }
+    this.#isBehind = this.isOverwritten;
+  }
+
+  #warnOfLastLine(nowMs: number): void {
+    if (this.hasUnfinishedRow && this.quietMs(nowMs) >= fileQuietMs) {
+      this.#warn('Last line waits for its end: see "last_line_after"');
+    }
+  }
+
+  async *#readContent(
+    size: number,
+    others: OtherBookmarks,
+  ): AsyncGenerator<ReadRecords> {
+    const start = readAt(this.handle, 0, binarySampleBytes);
     if (isGzip(start)) return yield* this.#readCompressed(others);
     try {
       this.#pass.reader.requireText(start);
@@ -136,7 +213,7 @@ export class OpenFile {
     const quietMs = this.quietMs(nowMs);
     if (!follow) {
       // A large file can have grown while it was read.
-      if (this.#file.statSync().size !== this.#size) return false;
+      if (this.handle.statSync().size !== this.#size) return false;
       return this.#hasGrown
         ? quietMs >= (givenMs ?? lastRowQuietMs)
         : quietMs + this.#ageMs >= (givenMs ?? lastRowOnceQuietMs);
@@ -146,7 +223,9 @@ export class OpenFile {
       return false;
     }
     this.#cutVersion = this.#version;
-    return await this.#endsWithWholeRow();
+    if (await this.#endsWithWholeRow()) return true;
+    this.#warnOfLastLine(nowMs);
+    return false;
   }
 
   /** A program that buffers its output can pause in the middle of a row for any time. */
@@ -156,17 +235,15 @@ export class OpenFile {
     // Half a line of text looks like a whole one, so the lines of a log always wait.
     if (this.#format === "text") {
       return !this.#hasGrown && this.#pass.from.byte === 0 &&
-        !/\.log\b[^/]*$/i.test(this.#path);
+        !/\.log\b[^/]*$/i.test(this.found.path);
     }
-    const rows = new RowList();
-    const steps = readWholeFile(
-      new RowReader(this.#format, this.#options, rows, this.bookmark),
-      (byte) => readAt(this.#file, byte, readChunkBytes),
-    );
-    for await (const _ of steps) {
-      if (rows.take().some(({ fault }) => fault)) return false;
-    }
-    return this.#file.statSync().size === this.#size;
+    return await hasWholeRows(
+      this.handle,
+      this.bookmark,
+      this.#format,
+      this.#options,
+    ) &&
+      this.handle.statSync().size === this.#size;
   }
 
   /** Yields one unreadable record for the whole file. A bookmark with a line and no byte says so. */
@@ -174,6 +251,7 @@ export class OpenFile {
     const { id, generation, byte, line } = this.bookmark;
     if (byte === 0 && line > 0) return;
     const refused = { ...firstBookmark(id, generation + 1), line: 1 };
+    this.#check = new ContentCheck(this.handle, refused);
     this.#pass = this.#newPass(refused);
     const cursor = others + bookmarkText(refused);
     yield this.#pass.records.damaged(fault, `${id}:${generation}`, cursor);
@@ -186,7 +264,7 @@ export class OpenFile {
   }
 
   close(): void {
-    this.#file.close();
+    this.handle.close();
   }
 
   async *#readPlain(
@@ -196,15 +274,15 @@ export class OpenFile {
     const buffer = takeBytes(fileReadBytes);
     do {
       const { reader, records } = this.#pass;
-      const start = this.#file.seekSync(reader.nextByte, Deno.SeekMode.Start);
-      const length = await this.#file.read(buffer);
+      const start = this.handle.seekSync(reader.nextByte, Deno.SeekMode.Start);
+      const length = await this.handle.read(buffer);
       // The check follows the read, so it notices a chunk that belongs to new content.
       if (!this.#hasSameContent()) {
-        yield* this.#take(others);
-        this.#restart();
-        continue;
+        this.isOverwritten = true;
+        break;
       }
       if (!length) break;
+      this.#check.add(buffer.subarray(0, length), start);
       for (const _ of reader.steps(buffer.subarray(0, length), start)) {
         if (records.isFull) yield* this.#take(others);
       }
@@ -216,21 +294,18 @@ export class OpenFile {
   async *#readCompressed(
     others: OtherBookmarks,
   ): AsyncGenerator<ReadRecords> {
-    // A rotation compresses files that were read before. One with a bookmark can have unread lines.
-    if (this.#options.follow && this.bookmark.byte === 0) {
+    this.isSkipped ||= this.#skipsGzip(this.#pass.from);
+    if (this.isSkipped) {
       return this.#warn('Compressed file skipped: it needs "follow: false"');
     }
-    const checksum = gzipChecksum(this.#file);
-    if (this.bookmark.byte > 0 && this.bookmark.checksum !== checksum) {
-      this.#restart();
-    }
+    const checksum = gzipChecksum(this.handle);
     const { reader, records } = this.#pass = this.#newPass(
       this.bookmark,
       checksum,
     );
     const steps = readWholeFile(
       reader,
-      (byte) => readAt(this.#file, byte, readChunkBytes),
+      (byte) => readAt(this.handle, byte, readChunkBytes),
     );
     try {
       for await (const _ of steps) {
@@ -248,41 +323,39 @@ export class OpenFile {
     this.#pass = this.#newPass(this.bookmark);
   }
 
-  #hasSameContent(): boolean {
-    const { byte, checksum, start, checked } = this.bookmark;
-    const before = this.#head;
-    const head = this.#head = readAt(this.#file, 0, fileCheckBytes);
-    this.#headChecksum = crc32c(head);
-    const last = readAt(this.#file, start, checked);
-    return this.#file.statSync().size >= this.#pass.reader.nextByte &&
-      sameBytes(before, head.subarray(0, before.length)) &&
-      crc32c(last, crc32c(head.subarray(0, byte))) === checksum;
+  /** A rotation compresses files that were read before. The finder marks those with unread lines. */
+  #skipsGzip({ byte, isOwed, generation }: Bookmark): boolean {
+    return this.#options.follow && byte === 0 && !(isOwed && generation === 0);
   }
 
-  #restart(): void {
-    const { id, generation, byte } = this.bookmark;
-    this.#stage.log.warn(
-      "File truncated or overwritten: reading it from the start",
-      {
-        file: this.#path,
-        bytesRead: byte,
-      },
-    );
-    this.#pass = this.#newPass(firstBookmark(id, generation + 1));
+  #hasSameContent(): boolean {
+    return this.#check.holds(this.bookmark, this.#pass.reader.nextByte);
+  }
+
+  #notes(): FileNotes {
+    return {
+      isOwed: !this.isSkipped && (this.mayGrow || this.hasUnreadBytes),
+      modifiedMs: this.#modifiedMs,
+      summed: this.#check.summed,
+      sum: this.#check.sum,
+    };
   }
 
   #take(others: OtherBookmarks): readonly ReadRecords[] {
     const { records, bookmarkAt } = this.#pass;
-    return records.take((mark) => others + bookmarkText(bookmarkAt(mark)));
+    const notes = { ...this.#notes(), isOwed: true };
+    return records.take((mark) =>
+      others + bookmarkText(bookmarkAt(mark, notes))
+    );
   }
 
   /** All rows of a compressed file have the checksum of the whole file. */
   #newPass(from: Bookmark, ofWholeFile?: number): Pass {
-    const { id, generation } = from;
+    const { id, generation, origin } = from;
     const options = this.#options;
-    const records = new FileRecords(this.#path, options.record_type, {
-      name: `${id}:${generation}`,
-      checksumOf: (end) => ofWholeFile ?? this.#checksumOf(end),
+    const records = new FileRecords(this.found.path, options.record_type, {
+      name: origin ?? `${id}:${generation}`,
+      checksumOf: (end) => ofWholeFile ?? this.#check.checksumOf(end),
     }, this.#stage);
     const checkedMax = ofWholeFile === undefined ? fileCheckBytes : 0;
     return {
@@ -292,32 +365,33 @@ export class OpenFile {
         this.#format,
         options,
         records,
-        ofWholeFile === undefined ? this.#startAt(from) : from,
+        ofWholeFile === undefined ? startAt(this.handle, from) : from,
       ),
-      bookmarkAt: ({ byte, line, checksum, start, length }) => {
+      bookmarkAt: ({ byte, line, checksum, start, length }, notes) => {
         const checked = Math.min(length, checkedMax);
-        return { id, generation, byte, line, checksum, start, checked };
+        return {
+          id,
+          generation,
+          origin,
+          byte,
+          line,
+          checksum,
+          start,
+          checked,
+          ...notes,
+        };
       },
     };
   }
 
-  #startAt({ byte, line }: Bookmark): Start {
-    if (byte === 0) return { byte, line: 0 };
-    // In UTF-16, a zero can follow the byte of the line end.
-    const last = readAt(this.#file, Math.max(0, byte - 2), Math.min(2, byte))
-      .findLast((each) => each !== 0);
-    return { byte, line, isInLine: last !== 10 && last !== 13 };
-  }
-
-  #checksumOf({ byte, raw: { view, start, end } }: RowEnd): number {
-    const ofHead = byte < this.#head.length
-      ? crc32c(this.#head.subarray(0, byte))
-      : this.#headChecksum;
-    return crc32cIn(view, start, Math.min(end, start + fileCheckBytes), ofHead);
-  }
-
   #warn(message: string): void {
-    if (!this.#hasWarned) this.#stage.log.warn(message, { file: this.#path });
+    if (!this.#hasWarned) {
+      this.#stage.log.warn(message, { file: this.found.path });
+    }
     this.#hasWarned = true;
   }
+}
+
+function versionOf({ size, mtime, ctime }: Deno.FileInfo): string {
+  return `${size} ${mtime?.getTime()} ${ctime?.getTime()}`;
 }

@@ -6,6 +6,7 @@ import { gzipped } from "../../../formats/gzip.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
 import type { SinkDriver, StageContext, WriteCall } from "../../contract.ts";
 import { digest } from "../../parts/digest.ts";
+import { grantedPath } from "../../parts/granted_path.ts";
 import { writeEncoded } from "../../parts/write_encoded.ts";
 import { WriteQueue } from "../../parts/write_queue.ts";
 import { append } from "./append.ts";
@@ -37,12 +38,16 @@ export const driver: SinkDriver<FileSinkOptions> = {
     }),
   async open(options, stage) {
     const { path } = options;
-    const format = await writing(options, () => appendedFormat(options));
+    const format = await writing(options, () => {
+      if (path !== undefined) grantedPath(path, stage);
+      return appendedFormat(options);
+    });
     const { head, row } = rowWriter(format, options, stage.log);
     const header = headerOf(options, format);
     const write: WriteRows = path === undefined
       ? await writing(options, () => newFiles(options, head, stage))
-      : (rows, call) => append(path, head, rows, call, header);
+      : (rows, call) =>
+        append(grantedPath(path, stage), head, rows, call, header);
     const queue = new WriteQueue();
     return {
       write: (batch, call) =>
@@ -119,21 +124,26 @@ async function writing<T>(
 function newFiles(
   options: FileSinkOptions,
   head: Uint8Array,
-  { pipelineId, stageId, nodeId }: StageContext,
+  stage: StageContext,
 ): WriteRows {
-  const folder = sinkFolder(options);
+  const { pipelineId, stageId, nodeId } = stage;
+  const granted = (): string => grantedPath(sinkFolder(options), stage);
   const extension = extensionOf(sinkFormat(options), options.gzip);
   const hidden = `.${digest([pipelineId, stageId, `${nodeId}`])}-`;
-  for (const { name } of ifFound(() => [...Deno.readDirSync(folder)]) ?? []) {
-    if (name.startsWith(hidden)) Deno.removeSync(join(folder, name));
+  for (
+    const { name } of ifFound(() => [...Deno.readDirSync(granted())]) ?? []
+  ) {
+    if (name.startsWith(hidden)) Deno.removeSync(join(granted(), name));
   }
   const writer = crypto.randomUUID().slice(-12);
-  const draft = join(folder, `${hidden}${writer}.tmp`);
   let lastMs = 0;
   return async (rows) => {
+    const folder = granted(), draft = join(folder, `${hidden}${writer}.tmp`);
     const bytes = withHead(head, rows);
     try {
-      using file = openToWrite(draft, { write: true, truncate: true });
+      // A new file cannot be a link. A draft can be left from a rename that failed.
+      ifFound(() => Deno.removeSync(draft));
+      using file = openToWrite(draft, { write: true, createNew: true });
       await writeAll(file, options.gzip ? await gzipped(bytes) : bytes);
       await file.sync();
     } catch (error) {

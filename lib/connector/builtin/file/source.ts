@@ -1,6 +1,6 @@
 /** Reads files once, or follows them. It polls, because network file systems report no changes. */
 import { systemClock } from "../../../base/clock.ts";
-import { messageOf } from "../../../base/errors.ts";
+import { messageOf, quote } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import type {
   ReadEvent,
@@ -8,31 +8,71 @@ import type {
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
-import { fileHoldPollMs, filePollMs, pollMsPerFile } from "../../limits.ts";
+import {
+  fileFaultsLoggedMax,
+  fileHoldPollMs,
+  filePollMs,
+  openFilesMax,
+} from "../../limits.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { diskError } from "./disk.ts";
-import { FileSet, matchingFiles } from "./file_set.ts";
+import { FileSet } from "./file_set.ts";
+import { inTurns, matchingFiles, openFound } from "./listing.ts";
 
 export const driver: SourceDriver<FileSourceOptions> = {
-  async check({ path }) {
+  async check(options, stage) {
+    const { path } = options;
     try {
-      const isEmpty = (await matchingFiles(path)).length === 0;
-      return isEmpty ? [`No file matches "${path}" yet`] : [];
+      return await warningsOf(options, stage);
     } catch (error) {
       throw diskError(`read "${path}"`, error);
     }
   },
-  open: (options, stage) => ({ read: (start) => read(options, start, stage) }),
+  open(options, stage) {
+    const running = new Set<FileSet>();
+    return {
+      read: (start) => read(options, start, stage, running),
+      skipped: () => [...running].at(-1)?.skipped,
+    };
+  },
 };
+
+async function warningsOf(
+  { path, follow }: FileSourceOptions,
+  stage: StageContext,
+): Promise<readonly string[]> {
+  const { files, faults: ofNames } = await matchingFiles(path, stage);
+  if (files.size + ofNames.size === 0) return [`No file matches "${path}" yet`];
+  const faults = new Map(ofNames);
+  for await (const file of inTurns(files.values().take(openFilesMax))) {
+    try {
+      openFound(file, stage)?.close();
+    } catch (error) {
+      faults.set(file.path, messageOf(error));
+    }
+  }
+  const warnings = [...faults].slice(0, fileFaultsLoggedMax).map((
+    [file, error],
+  ) => `${quote(file)} is skipped until it can be read: ${error}`);
+  return follow && /\.gz$/i.test(path)
+    ? [
+      ...warnings,
+      `The files of "${path}" are compressed, and need "follow: false"`,
+    ]
+    : warnings;
+}
 
 async function* read(
   options: FileSourceOptions,
   { cursor = "", signal }: ReadStart,
   stage: StageContext,
+  running: Set<FileSet>,
 ): AsyncGenerator<ReadEvent> {
   const { path, follow } = options;
   try {
     using files = new FileSet(options, cursor, stage);
+    running.add(files);
+    using _entry = { [Symbol.dispose]: () => void running.delete(files) };
     await using _holder = follow ? holdNewFiles(files, stage) : undefined;
     do {
       let isIdle = true;
@@ -41,11 +81,10 @@ async function* read(
         isIdle = false;
         yield event;
       }
-      if (!follow && files.size === 0) throw new Error("no file matches");
       if (isIdle) yield { kind: "idle" };
-      const pauseMs = (isIdle ? filePollMs : 0) + files.size * pollMsPerFile;
+      const pauseMs = (isIdle ? filePollMs : 0) + files.restMs;
       if (files.isDone) stage.log.info("Files read to their end", { path });
-      else await pause(pauseMs, signal);
+      else if (!files.hasBacklog) await pause(pauseMs, signal);
     } while (!files.isDone && !signal.aborted);
   } catch (error) {
     throw diskError(`read "${path}"`, error);
@@ -61,7 +100,7 @@ function holdNewFiles(files: FileSet, { log }: StageContext): AsyncDisposable {
   const running = (async () => {
     let lastError = "";
     for (;;) {
-      await pause(fileHoldPollMs + files.size * pollMsPerFile, stop.signal);
+      await pause(fileHoldPollMs + files.restMs, stop.signal);
       if (stop.signal.aborted) return;
       const error = await files.holdNewFiles().then(() => "", messageOf);
       if (error !== "" && error !== lastError) {

@@ -2,7 +2,6 @@ import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { FileSet } from "../../../../../lib/connector/builtin/file/file_set.ts";
 import { fileSource } from "../../../../../lib/connector/builtin/file/definition.ts";
-import type { CursorRecord } from "../../../../../lib/connector/kit/cursor_record.ts";
 import {
   fileQuietMs,
   lastRowOnceQuietMs,
@@ -15,43 +14,8 @@ import {
   textOf,
 } from "../../../../connectors/direct_stage.ts";
 import { recordsOf } from "../../../../fixtures/batches.ts";
+import { append, Follower } from "../../../../fixtures/file_follower.ts";
 import { inFolder } from "../../../../fixtures/in_folder.ts";
-
-/** Follows a path, and keeps the records that it has read. */
-class Follower implements Disposable {
-  readonly stage = stageOf();
-  readonly records: CursorRecord[] = [];
-  readonly #files: FileSet;
-
-  constructor(path: string, cursor = "", given = {}) {
-    const options = optionsOf(fileSource, { path, follow: true, ...given });
-    this.#files = new FileSet(options, cursor, this.stage);
-  }
-
-  get cursor(): string {
-    return this.records.at(-1)!.cursor;
-  }
-
-  get keys(): string[] {
-    return this.records.map(({ id }) => textOf(id?.idempotencyKey));
-  }
-
-  async read(nowMs = 0): Promise<string[]> {
-    const records = (await Array.fromAsync(this.#files.read(nowMs)))
-      .flatMap(recordsOf);
-    this.records.push(...records);
-    return records.filter(({ skip }) => !skip)
-      .map(({ payload, metadata }) => metadata!["error"] ?? textOf(payload));
-  }
-
-  [Symbol.dispose](): void {
-    this.#files[Symbol.dispose]();
-  }
-}
-
-function append(path: string, text: string): void {
-  Deno.writeTextFileSync(path, text, { append: true });
-}
 
 Deno.test("FileSet continues from each cursor with the same keys", () =>
   inFolder(async (folder) => {
@@ -276,6 +240,7 @@ Deno.test("FileSet reads the rest of a file that was compressed while it was sto
       );
       Deno.writeFileSync(`${path}.2.gz`, gzipSync("other\n".repeat(30_000)));
       Deno.utimeSync(`${path}.1.gz`, 1, 1);
+      Deno.utimeSync(`${path}.2.gz`, 2, 2);
       Deno.removeSync(path);
       append(path, "c\n");
       const starts = async (files: Follower) =>

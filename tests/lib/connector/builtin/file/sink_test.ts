@@ -185,3 +185,29 @@ Deno.test("file sink writes tabs into a .tsv file, unless the file has commas", 
       assertEquals(Deno.readTextFileSync(path), after);
     }
   }));
+
+Deno.test("file sink follows no link out of the granted folders", () =>
+  inFolder(async (folder) => {
+    const granted = `${folder}/out`, outside = `${folder}/outside`;
+    for (const each of [granted, outside]) Deno.mkdirSync(each);
+    const stage = { ...stageOf(), dirs: [granted] };
+    for (
+      const [options, link, target] of [
+        [{ path: `${granted}/a` }, "a", "../outside/missing"],
+        [{ path: `${granted}/b/a` }, "b", outside],
+        [{ folder: `${granted}/c` }, "c", outside],
+      ] as const
+    ) {
+      await using sink = await openSink(
+        driver,
+        optionsOf(fileSink, options),
+        stage,
+      );
+      Deno.symlinkSync(target, `${granted}/${link}`);
+      const error = await rejection(sink.write(["1"]), Code.FailedPrecondition);
+      assertMatch(error.message, /outside.*--connector-dirs/);
+      Deno.removeSync(`${granted}/${link}`);
+      assertEquals(await sink.write(["1"]), ["ok"]);
+    }
+    assertEquals([...Deno.readDirSync(outside)], []);
+  }));

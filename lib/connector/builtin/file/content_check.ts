@@ -1,0 +1,53 @@
+/** Keeps checksums of the bytes that were read, and tells whether an open file still has them. */
+import { crc32 } from "node:zlib";
+import { crc32c, crc32cIn } from "../../../base/crc32c.ts";
+import { sameBytes } from "../../../base/same_bytes.ts";
+import type { RowEnd } from "../../../formats/row.ts";
+import { fileCheckBytes } from "../../limits.ts";
+import { readAt } from "./disk.ts";
+import type { Bookmark } from "./file_cursor.ts";
+
+export class ContentCheck {
+  readonly #file: Deno.FsFile;
+  /** The first bytes of the file. */
+  #head: Uint8Array = new Uint8Array(0);
+  #headChecksum = 0;
+  /** As in a bookmark. */
+  summed: number;
+  sum: number;
+
+  constructor(file: Deno.FsFile, { summed, sum }: Bookmark) {
+    this.#file = file;
+    this.summed = summed;
+    this.sum = sum;
+  }
+
+  /** Adds a chunk whose first byte has the position `start`. */
+  add(chunk: Uint8Array, start: number): void {
+    if (start > this.summed || start + chunk.length <= this.summed) return;
+    this.sum = crc32(chunk.subarray(this.summed - start), this.sum);
+    this.summed = start + chunk.length;
+  }
+
+  /** Looks only at the size, the first bytes and the last line. */
+  holds(
+    { byte, checksum, start, checked }: Bookmark,
+    sizeMin: number,
+  ): boolean {
+    const before = this.#head;
+    const head = this.#head = readAt(this.#file, 0, fileCheckBytes);
+    this.#headChecksum = crc32c(head);
+    const last = readAt(this.#file, start, checked);
+    return this.#file.statSync().size >= sizeMin &&
+      sameBytes(before, head.subarray(0, before.length)) &&
+      crc32c(last, crc32c(head.subarray(0, byte))) === checksum;
+  }
+
+  /** The checksum of a row that was read before the last call of `holds`. */
+  checksumOf({ byte, raw: { view, start, end } }: RowEnd): number {
+    const ofHead = byte < this.#head.length
+      ? crc32c(this.#head.subarray(0, byte))
+      : this.#headChecksum;
+    return crc32cIn(view, start, Math.min(end, start + fileCheckBytes), ofHead);
+  }
+}

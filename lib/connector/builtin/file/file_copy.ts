@@ -1,0 +1,80 @@
+/** Recognizes the content of a bookmark in another file, which may be compressed. */
+import { crc32 } from "node:zlib";
+import { crc32c } from "../../../base/crc32c.ts";
+import { nextTurn } from "../../../base/pause.ts";
+import { sameBytes } from "../../../base/same_bytes.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
+import { DamagedFile } from "../../../formats/format.ts";
+import { gunzipped, isGzip } from "../../../formats/gzip.ts";
+import { readChunkBytes } from "../../../formats/limits.ts";
+import { fileCheckBytes } from "../../limits.ts";
+import { readAt } from "./disk.ts";
+import { type Bookmark, identityOf } from "./file_cursor.ts";
+
+/** The same position as `lost` in this file, or undefined if the file has other content. */
+export async function bookmarkInCopy(
+  file: Deno.FsFile,
+  lost: Bookmark,
+): Promise<Bookmark | undefined> {
+  const { byte, start, checked, checksum } = lost;
+  const id = identityOf(file.statSync());
+  const origin = lost.origin ?? `${lost.id}:${lost.generation}`;
+  const head = readAt(file, 0, fileCheckBytes);
+  if (!isGzip(head)) {
+    const last = readAt(file, start, checked);
+    const isCopy = crc32c(last, crc32c(head.subarray(0, byte))) === checksum &&
+      await hasBytesOf(lost, chunksOf(file));
+    return isCopy ? { ...lost, id, origin } : undefined;
+  }
+  const ofFile = gzipChecksum(file);
+  if (checked === 0 && checksum === ofFile) return { ...lost, id, origin };
+  return await hasBytesOf(lost, gunzipped(chunksOf(file)))
+    ? { ...lost, id, checksum: ofFile, checked: 0, summed: 0, sum: 0 }
+    : undefined;
+}
+
+/** Compares all bytes that the bookmark has a checksum of. */
+export async function hasBytesOf(
+  { byte, start, checked, checksum, summed, sum }: Bookmark,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<boolean> {
+  const head = new ByteWriter(), last = new ByteWriter();
+  const end = Math.max(byte, summed);
+  let at = 0, found = 0;
+  try {
+    for await (const chunk of chunks) {
+      const part = (from: number, to: number): Uint8Array =>
+        chunk.subarray(Math.max(0, from - at), Math.max(0, to - at));
+      head.raw(part(0, Math.min(byte, fileCheckBytes)));
+      last.raw(part(start, start + checked));
+      if (at < summed) found = crc32(part(0, summed), found);
+      if ((at += chunk.length) >= end) break;
+    }
+  } catch (error) {
+    if (!(error instanceof DamagedFile)) throw error;
+  }
+  return at >= end && found === sum &&
+    crc32c(last.written, crc32c(head.written)) === checksum;
+}
+
+/** True if `copy` begins and ends with the bytes that `file` has at the same positions. */
+export function isStartOf(copy: Deno.FsFile, file: Deno.FsFile): boolean {
+  const { size } = copy.statSync(), length = Math.min(size, fileCheckBytes);
+  return [0, size - length].every((at) =>
+    sameBytes(readAt(copy, at, length), readAt(file, at, length))
+  );
+}
+
+/** A gzip file ends with the checksum and the length of its content. */
+export function gzipChecksum(file: Deno.FsFile): number {
+  return crc32c(readAt(file, Math.max(0, file.statSync().size - 8), 8));
+}
+
+export async function* chunksOf(file: Deno.FsFile): AsyncGenerator<Uint8Array> {
+  for (let at = 0;; at += readChunkBytes) {
+    const chunk = readAt(file, at, readChunkBytes);
+    if (chunk.length > 0) yield chunk;
+    if (chunk.length < readChunkBytes) return;
+    await nextTurn();
+  }
+}

@@ -1,0 +1,80 @@
+/** Finds where a rotation or a copy has put the content of bookmarks. */
+import { fileComparisonsMax, rotatedArchivesMax } from "../../limits.ts";
+import { bookmarkInCopy } from "./file_copy.ts";
+import type { Bookmark } from "./file_cursor.ts";
+import { type FoundFile, inTurns } from "./listing.ts";
+
+/** The path before a rotation: `app.log` for `app.log.1`, `app.log-20240101` and `app.log.2.gz`. */
+export function stemOf(path: string): string {
+  return path.replace(/([._-]\d[\d._T-]*)?(\.gz)?$/, "");
+}
+
+export interface Copy {
+  readonly file: FoundFile;
+  readonly bookmark: Bookmark;
+}
+
+/** Returns the copies by the identities of the lost files. Both lists begin with the oldest file. */
+export async function findCopies(
+  lost: readonly Bookmark[],
+  candidates: readonly FoundFile[],
+  open: (file: FoundFile) => Deno.FsFile | undefined,
+): Promise<Map<string, Copy>> {
+  const copies = new Map<string, Copy>();
+  const left = new Set(candidates);
+  const bySize = Map.groupBy(candidates, ({ size }) => size);
+  // Each comparison unpacks an archive, so only the newest are tried.
+  const archives = candidates.filter(({ path }) => path.endsWith(".gz"))
+    .slice(-rotatedArchivesMax).reverse();
+  function* likelyCopies({ byte, summed }: Bookmark): Generator<FoundFile> {
+    const size = Math.max(byte, summed);
+    yield* bySize.get(size) ?? [];
+    for (const file of left) {
+      if (file.size > size && !file.path.endsWith(".gz")) yield file;
+    }
+    yield* archives;
+  }
+  let comparisons = 0;
+  for await (const each of inTurns(lost.filter(({ byte }) => byte > 0))) {
+    for await (const file of inTurns(likelyCopies(each))) {
+      if (!left.has(file)) continue;
+      if (++comparisons > fileComparisonsMax) return copies;
+      using opened = open(file);
+      const bookmark = opened && await bookmarkInCopy(opened, each);
+      if (bookmark === undefined) continue;
+      left.delete(file);
+      copies.set(each.id, { file, bookmark });
+      break;
+    }
+  }
+  return copies;
+}
+
+/** A bookmark, and the file that has its content or had it last. */
+export interface Trace {
+  readonly bookmark: Bookmark;
+  readonly file: FoundFile | undefined;
+  /** True if the file still has the content. */
+  readonly isIntact: boolean;
+}
+
+/** The rotated files that were written after the source last saw their log. The oldest comes first. */
+export function missedRotations(
+  traces: readonly Trace[],
+  candidates: readonly FoundFile[],
+  isFollowed: (stem: string) => boolean,
+): FoundFile[] {
+  const seenMs = new Map<string | undefined, number>();
+  for (const { bookmark: { byte, modifiedMs }, file, isIntact } of traces) {
+    if (modifiedMs === 0) continue;
+    const stem = file && stemOf(file.real);
+    const isUnrotated = isIntact && byte > 0 && stem === file?.real;
+    const ms = isUnrotated ? Infinity : modifiedMs;
+    seenMs.set(stem, Math.max(ms, seenMs.get(stem) ?? 0));
+  }
+  return candidates.filter(({ real, modifiedMs }) => {
+    const stem = stemOf(real);
+    return stem !== real && isFollowed(stem) &&
+      modifiedMs >= (seenMs.get(stem) ?? seenMs.get(undefined) ?? Infinity);
+  });
+}
