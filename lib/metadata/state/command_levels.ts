@@ -24,7 +24,7 @@
 import { codecOf, type MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
 import { schema } from "../../../proto/schema.ts";
-import { hasOwnKeys, hostedCountIn } from "./pipeline_outline.ts";
+import { hasOnGap, hasOwnKeys, hostedCountIn } from "./pipeline_outline.ts";
 import { sourceIdLabel } from "./pull_shares.ts";
 
 /** The kind of a command: the name of its field in `Command`. */
@@ -59,6 +59,8 @@ const labels: { readonly [label: string]: number } = { [sourceIdLabel]: 1 };
 const hostedLevel = 2;
 /** The level from which routers act on `own_keys`. An earlier version would send other keys. */
 const ownKeysLevel = 3;
+/** The level from which routers know `on_gap`. An earlier version would not run the pipeline. */
+const onGapLevel = 3;
 
 type Levels = { readonly [part in CommandPart]?: number };
 
@@ -112,6 +114,7 @@ function levelOfPipeline(
 
 function levelOfConfig(config: Uint8Array): number {
   if (hasOwnKeys(config)) return ownKeysLevel;
+  if (hasOnGap(config)) return onGapLevel;
   return hostedCountIn(config) > 0 ? hostedLevel : 0;
 }
 

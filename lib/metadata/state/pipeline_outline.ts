@@ -75,6 +75,19 @@ export function hostedConfigs(
     .map(({ config }) => codec.decode(config));
 }
 
+/** True if a connector or the buffer of a stored configuration sets `on_gap`. */
+export function hasOnGap(config: Uint8Array): boolean {
+  if (hostedCountIn(config) === 0) return false;
+  const { stages, buffer } = codec.decode(config);
+  return [buffer, ...stages.map(({ connector }) => connector)].some((each) => {
+    try {
+      return each !== undefined && "on_gap" in JSON.parse(each.options);
+    } catch {
+      return false;
+    }
+  });
+}
+
 export function isHosted(stage: Stage): boolean {
   return stage.connector !== undefined || stage.function !== undefined;
 }
