@@ -78,6 +78,17 @@ export function versionOf(position: string): bigint {
   return (BigInt(`0x${position.slice(0, 16)}`) << 10n) + BigInt(nth);
 }
 
+/** The payload of a notice has the shape of a truncate. */
+export function noticePayload(table: string): string {
+  return JSON.stringify({ op: "notice", table, before: null, after: null });
+}
+
+/** True if a payload is that of a notice, and so has no data that a function must see. */
+export function isNoticePayload(bytes: Uint8Array): boolean {
+  return /^\{"op":"notice","table":"([^"\\]|\\.){1,254}","before":null,"after":null\}$/
+    .test(new TextDecoder().decode(bytes.subarray(0, 1_024)));
+}
+
 export function tableText(
   { origin, schema, name, key, columns }: SourceTable,
 ): string {

@@ -10,7 +10,7 @@ import {
 
 type Fields = { readonly [name: string]: unknown };
 
-/** `field` is the number of a field of Record, other than the payload. */
+/** `field` is the number of a field of Record, other than the payload and the metadata. */
 export function writeChangedField(
   out: ByteWriter,
   field: number,
@@ -28,11 +28,6 @@ export function writeChangedField(
       );
     case 3:
       return writeKey(out, output.key ?? "");
-    case 5:
-      return writeMetadata(
-        out,
-        requireObject("metadata", output.metadata ?? {}),
-      );
     case 6:
       return writeTime(out, 0x32, "eventTime", output.eventTime);
     case 7:
@@ -84,7 +79,14 @@ function writeKey(out: ByteWriter, key: unknown): void {
   writeValue(out, 0x1a, key);
 }
 
-function writeMetadata(out: ByteWriter, metadata: Fields): void {
+/** Adds the entries of `kept` that the output lacks. */
+export function writeMetadata(
+  out: ByteWriter,
+  output: Output,
+  kept?: Fields,
+): void {
+  const given = requireObject("metadata", output.metadata ?? {});
+  const metadata = kept ? { ...kept, ...given } : given;
   for (const name in metadata) {
     const value = metadata[name];
     if (typeof value !== "string") {

@@ -10,6 +10,7 @@ import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { quote } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
+import { changeEntry, isNoticePayload } from "../../data/table_change.ts";
 import {
   defineField,
   isPlainObject,
@@ -17,7 +18,13 @@ import {
   type Payload,
   ViewedRecord,
 } from "../payload_views.ts";
-import { writeChangedField, writeValue } from "./changed_fields.ts";
+import {
+  writeChangedField,
+  writeMetadata,
+  writeValue,
+} from "./changed_fields.ts";
+
+const changeEntries: ReadonlySet<string> = new Set(Object.values(changeEntry));
 
 /** A value, and the range that it was decoded from. The next record often has the same bytes. */
 class Decoded<T> {
@@ -120,6 +127,12 @@ export class RecordCodec {
     return record;
   }
 
+  /** True if the last record tells a mirror about a table. */
+  get isNotice(): boolean {
+    const { metadata, payload } = this.#original;
+    return changeEntry.notice in metadata && isNoticePayload(payload);
+  }
+
   /** Adds an output of the last record to a RecordBatch. Throws if the output is invalid. */
   write(out: ByteWriter, output: Output, origin: ViewedRecord): void {
     const payload = checkedPayload(output, origin);
@@ -143,12 +156,24 @@ export class RecordCodec {
         for (; unwritten & 2 * bit - 1; unwritten &= unwritten - 1) {
           const field = 31 - Math.clz32(unwritten & -unwritten);
           if (field === 4) writePayload(out, payload);
+          else if (field === 5) writeMetadata(out, output, this.#keptEntries());
           else writeChangedField(out, field, output, id);
         }
       }
       if (!isEnd) to = fields[n + 1]!;
     }
     closeRecord(out, start);
+  }
+
+  /** The entries that a mirror needs, and that an output therefore keeps. */
+  #keptEntries(): Record["metadata"] | undefined {
+    const entries = this.#entries;
+    let kept: Record["metadata"] | undefined;
+    for (let n = 0; n < this.#entryCount; n += 2) {
+      const name = entries[n]!.value;
+      if (changeEntries.has(name)) (kept ??= {})[name] = entries[n + 1]!.value;
+    }
+    return kept;
   }
 
   /** The changed fields, as one bit for each field number. */

@@ -87,7 +87,8 @@ async function runBatch(
     const record = codec.read(tried);
     const start = out.length;
     try {
-      let returned = transform(record, context);
+      // A notice has no row. A mirror needs it, whatever the function does to rows.
+      let returned = codec.isNotice ? record : transform(record, context);
       if (returned instanceof Promise) returned = await returned;
       const count = writeOutputs(codec, returned, record);
       if (count !== 1) exceptions.push([tried, count]);

@@ -3,6 +3,11 @@ import { TransformClient } from "@conveyor/grpc";
 import { type RecordFunction, serveTransform } from "@conveyor/grpc/connector";
 import { seededRandom } from "../../../../lib/base/random.ts";
 import { readAnswer } from "../../../../lib/data/function_answer.ts";
+import { BatchView } from "../../../../lib/data/batch_view.ts";
+import {
+  changeEntry,
+  noticePayload,
+} from "../../../../lib/data/table_change.ts";
 import type { RecordBatch } from "../../../../proto/messages/common.ts";
 import { schema } from "../../../../proto/schema.ts";
 import { codecOf, unknownFields } from "../../../../proto/codec.ts";
@@ -66,4 +71,28 @@ Deno.test("a hosted function gives the same results as serveTransform() for rand
     assertEquals(outcomes, expected.map(({ length }) => length));
     assertEquals(codec.decode(outputs).records, expected.flat());
   }
+});
+
+Deno.test("a hosted function does not see notices, and its outputs keep what a mirror needs", async () => {
+  const kept = { [changeEntry.position]: "1", [changeEntry.table]: "{}" };
+  const marked = { ...kept, [changeEntry.notice]: '{"kind":"copy"}' };
+  const records = [
+    [marked, noticePayload('public."a"')],
+    [{ ...kept, other: "x" }, '{"secret":1}'],
+    [marked, '{"secret":2}'],
+  ].map(([metadata, text]) => ({
+    id: { sourceId: "s" },
+    metadata: metadata as Record<string, string>,
+    payload: new TextEncoder().encode(text as string),
+  }));
+  await using stage = hosted("export default () => ({ json: 0 })");
+  const request = processBatch.request.encode({ inputBatch: { records } });
+  const { outputs } = readAnswer(await stage.call(request, noLimits), 3);
+  const batch = new BatchView(outputs);
+  assertEquals(
+    [0, 1, 2].map((
+      i,
+    ) => [batch.metadata(i), new TextDecoder().decode(batch.payload(i))]),
+    [[marked, noticePayload('public."a"')], [kept, "0"], [marked, "0"]],
+  );
 });
