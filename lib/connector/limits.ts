@@ -64,6 +64,24 @@ export const postgresReadBytes = 128 * 1024;
 /** Records and payload bytes that a source yields at a time. More go into its next event. */
 export const postgresEventRecords = 2_500;
 export const postgresEventBytes = 1024 * 1024;
+/** Pause between two looks at the catalog. A new column or table is noticed within this time. */
+export const postgresCatalogCheckMs = 2_000;
+/** The size that a chunk of a copy aims at, and the size at which it is cut. One row can be larger. */
+export const postgresChunkBytes = 2 * 1024 * 1024;
+export const postgresChunkBytesMax = 6 * 1024 * 1024;
+/** Rows of a table's first chunk, and of any chunk. More go into the next. */
+export const postgresChunkFirstRows = 1_000;
+export const postgresChunkRowsMax = 50_000;
+/** Time for which a chunk waits for a lock, and the changes with it. Then it is tried again. */
+export const postgresChunkLockTimeoutMs = 100;
+/** Pause after a chunk has failed. Changes flow meanwhile. */
+export const postgresChunkRetryMs = 500;
+/** Pause between two looks at the transactions that a copy waits for. */
+export const postgresWriterPollMs = 20;
+/** Time for a chunk or a look at the catalog. Then the source reconnects. */
+export const postgresCopyStepTimeoutMs = 120_000;
+/** Keys that a cursor names to be read again. With more, their table is copied again. */
+export const postgresAgainKeysMax = 1_000;
 /** With this many changes in about this time, a source is busy. Below it, no change waits. */
 export const postgresBusyChanges = 250;
 export const postgresBusyWindowMs = 100;

@@ -22,6 +22,7 @@ import {
 } from "./pgoutput.ts";
 import {
   advance,
+  commitLsnText,
   cursorOf,
   firstPosition,
   moveBetween,
@@ -43,6 +44,7 @@ const tag = {
   update: 85,
   delete: 68,
   truncate: 84,
+  message: 77,
   newRow: 78,
 } as const;
 /** A message of pgoutput follows a tag, two LSNs and a time. */
@@ -56,7 +58,28 @@ interface Table extends Relation {
   readonly partitions?: PartitionIdentities;
 }
 
+/** Sees the stream of a source that also copies rows. */
+export interface ChangeObserver {
+  /** True if no further message may be read until the records so far are taken. */
+  readonly mustPause: boolean;
+  begin(view: DataView, at: number): void;
+  /** Gets each change and message of a transaction, also those that the cursor covers. */
+  count(): void;
+  relation(relation: Relation): void;
+  message(view: DataView, at: number): void;
+  /** Returns false if the change makes no record. */
+  admits(
+    view: DataView,
+    relation: Relation,
+    before?: Tuple,
+    after?: Tuple,
+  ): boolean;
+  /** Adds to the record of that change. */
+  finish(batch: BatchBuilder, view: DataView, after?: Tuple): void;
+}
+
 export class ChangeRecords {
+  readonly #observer: ChangeObserver | undefined;
   readonly #origin: string;
   readonly #keyHead: DataView;
   readonly #primaryKeys: PrimaryKeys;
@@ -84,7 +107,9 @@ export class ChangeRecords {
     origin: string,
     start: Position,
     primaryKeys: PrimaryKeys,
+    observer?: ChangeObserver,
   ) {
+    this.#observer = observer;
     this.#origin = origin;
     this.#keyHead = viewOf(sourceKey(stage, `0/${origin}@`));
     this.#primaryKeys = primaryKeys;
@@ -99,6 +124,7 @@ export class ChangeRecords {
       // A keepalive says how far the server has read the WAL.
       moveBetween(this.#complete, view, at + 1);
     }
+    if (this.#observer?.mustPause) return false;
     const batch = this.#batch;
     return !batch ||
       batch.count < postgresEventRecords &&
@@ -127,6 +153,25 @@ export class ChangeRecords {
       : { kind: "idle" };
   }
 
+  /** The cursor after all that was read. */
+  cursor(slotStart: Position): string {
+    const position = firstPosition();
+    advance(position, slotStart);
+    advance(position, this.#returned);
+    return cursorOf(this.#origin, position);
+  }
+
+  /** The commit of the latest transaction. */
+  commit(): { lsn: string; eventTime: { seconds: bigint; nanos: number } } {
+    const eventTime = { seconds: BigInt(this.#seconds), nanos: this.#nanos };
+    return { lsn: commitLsnText(this.#position), eventTime };
+  }
+
+  /** Replaces the table that the server has just described. */
+  replace(relation: Relation): void {
+    this.#relations.set(relation.id | 0, this.#described = relation);
+  }
+
   /** Names of types and origins are not needed. */
   #message(view: DataView, start: number, lsnAt: number): void {
     const type = view.getUint8(start);
@@ -138,6 +183,7 @@ export class ChangeRecords {
         this.#seconds = Math.floor(micros / 1e6);
         this.#nanos = (micros - this.#seconds * 1e6) * 1_000;
         this.#inTransaction = true;
+        this.#observer?.begin(view, at);
         return moveBetween(this.#position, view, at);
       }
       case tag.commit:
@@ -151,8 +197,12 @@ export class ChangeRecords {
         if (this.#nextIsNew(view, lsnAt)) this.#rowChange(type, view, at);
         return;
       case tag.relation:
-        this.#described = readRelation(view, at, this.#primaryKeys);
-        this.#relations.set(view.getInt32(at), this.#described);
+        this.replace(readRelation(view, at, this.#primaryKeys));
+        return this.#observer?.relation(this.#described!);
+      case tag.message:
+        if (this.#inTransaction && this.#nextIsNew(view, lsnAt)) {
+          this.#observer?.message(view, at);
+        }
         return;
       case tag.truncate:
         this.#described = undefined;
@@ -180,6 +230,7 @@ export class ChangeRecords {
 
   /** Moves to the next change. Returns false if the cursor covers it. */
   #nextIsNew(view: DataView, lsnAt: number): boolean {
+    this.#observer?.count();
     moveToChange(this.#position, view, lsnAt);
     return advance(this.#returned, this.#position);
   }
@@ -224,6 +275,8 @@ export class ChangeRecords {
     after?: Tuple,
     keyColumns: readonly Column[] = relation.keyColumns,
   ): void {
+    const observer = this.#observer;
+    if (observer && !observer.admits(view, relation, before, after)) return;
     const batch = this.#batch ??= new BatchBuilder();
     const { key, payload, fields } = batch;
     const position = this.#position;
@@ -239,6 +292,7 @@ export class ChangeRecords {
     const entry = append(fields, head.type).open(0x2a);
     const value = append(fields, lsnName).open(0x12);
     writeCommitLsn(fields, position).close(value).close(entry);
+    observer?.finish(batch, view, after);
     batch.eventTime(this.#seconds, this.#nanos);
     batch.end();
   }

@@ -10,7 +10,7 @@ import type { ReplicationSocket } from "./replication_socket.ts";
 import { addressOf, type ServerOptions } from "./definition.ts";
 
 export type Sql = postgres.Sql;
-type Settings = { readonly [name: string]: string };
+export type Settings = { readonly [name: string]: string };
 
 const textType = 25;
 const textsType = 1009;

@@ -9,6 +9,7 @@ import {
 } from "../../definition.ts";
 import {
   choice,
+  flag,
   group,
   hostOf,
   list,
@@ -20,6 +21,7 @@ import {
 import { hasIdempotencyKey, recordFields } from "../../parts/field_option.ts";
 import { mirrorConflict, mirrorFields } from "../../parts/mirror_options.ts";
 import { tls } from "../../parts/tls_option.ts";
+import { hasParts, hasWildcard } from "./table_patterns.ts";
 
 /** These parameters of a URL name hosts and files, which `uses` would not report. */
 const refusedParameters = ["host", "port", "sslrootcert", "sslcert", "sslkey"];
@@ -107,8 +109,36 @@ const sourceOptions = group(
   {
     ...server,
     tables: optional(
-      list(text()),
-      "The source creates a publication for these tables. The user must own them, and have `CREATE` on the database.",
+      list(
+        text(
+          'must be a table, or a pattern such as "public.*"',
+          (name) => name !== "" && (!hasWildcard(name) || hasParts(name, 1, 2)),
+        ),
+      ),
+      "The source creates a publication for these tables. `*` stands for any text. The user must own them, and have `CREATE` on the database.",
+    ),
+    exclude: optional(
+      list(
+        text(
+          'must be a table, or a pattern such as "public.tmp_*"',
+          (name) => hasParts(name, 1, 2),
+        ),
+      ),
+      "Tables that the patterns in `tables` do not stand for.",
+    ),
+    existing_rows: optional(
+      flag,
+      "Also copies the rows that the tables have, for a mirror.",
+      { default: false },
+    ),
+    exclude_columns: optional(
+      list(
+        text(
+          'must name a table and a column, such as "users.password" or "*.*.secret"',
+          (name) => hasParts(name, 2, 3),
+        ),
+      ),
+      "Columns that no record has, as `table.column` or `schema.table.column`. It needs `existing_rows`.",
     ),
     publication: optional(
       text(),
@@ -123,9 +153,13 @@ const sourceOptions = group(
       { unset: "`conveyor_PIPELINE_STAGE_…`" },
     ),
   },
-  ({ tables, publication }) =>
+  ({ tables, publication, exclude, exclude_columns, existing_rows }) =>
     (tables === undefined) === (publication === undefined)
       ? 'must have either "tables" or "publication"'
+      : exclude && !tables?.some(hasWildcard)
+      ? 'has "exclude", which needs a pattern with * in "tables"'
+      : exclude_columns && !existing_rows
+      ? 'has "exclude_columns", which needs existing_rows: true'
       : undefined,
 );
 

@@ -11,6 +11,8 @@ export type PrimaryKeys = ReadonlyMap<number, readonly string[]>;
 /** A table, with the bytes that its records repeat. */
 export interface Relation extends Record<Operation, RecordHead> {
   readonly id: number;
+  readonly schema: string;
+  readonly name: string;
   readonly hasFullIdentity: boolean;
   readonly columns: readonly Column[];
   readonly keyColumns: readonly Column[];
@@ -32,6 +34,7 @@ export interface Column {
   /** `,"name":` */
   readonly label: DataView;
   readonly type: number;
+  readonly modifier: number;
   readonly inIdentity: boolean;
 }
 
@@ -65,13 +68,12 @@ export function readRelation(
 
   const id = uint(4);
   const primaryKey = primaryKeys.get(id);
-  const table = `${text()}.${text()}`;
+  const [schema, name] = [text(), text()];
+  const table = `${schema}.${name}`;
   const hasFullIdentity = uint(1) === letter.fullIdentity;
   const columns = Array.from({ length: uint(2) }, (_, index) => {
     const [inIdentity, name, type] = [uint(1) === 1, text(), uint(4)];
-    at += 4; // the modifier of the type
-    const label = constant(`,${JSON.stringify(name)}:`);
-    return { index, name, label, type, inIdentity };
+    return columnOf(index, { name, type, modifier: uint(4) | 0 }, inIdentity);
   });
   const head = (op: Operation): RecordHead => ({
     type: viewOf(sharedFields({ recordType: `${table}.${op}` })),
@@ -81,6 +83,8 @@ export function readRelation(
   });
   return {
     id,
+    schema,
+    name,
     hasFullIdentity,
     columns,
     // A full identity changes with every update, so it would not keep the changes of a row in order.
@@ -94,6 +98,15 @@ export function readRelation(
     delete: head("delete"),
     truncate: head("truncate"),
   };
+}
+
+export function columnOf(
+  index: number,
+  { name, type, modifier }: Pick<Column, "name" | "type" | "modifier">,
+  inIdentity = false,
+): Column {
+  const label = constant(`,${JSON.stringify(name)}:`);
+  return { index, name, label, type, modifier, inIdentity };
 }
 
 /** Fills the tuple, and returns the end of the row. */

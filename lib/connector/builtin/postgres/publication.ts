@@ -6,13 +6,16 @@ import { quote } from "../../../base/errors.ts";
 import { postgresLockTimeoutMs, postgresWarningsMax } from "../../limits.ts";
 import { identifier, misfit, type Sql } from "./database.ts";
 import type { SourceOptions } from "./definition.ts";
+import { matchingTables } from "./matching_tables.ts";
 import {
+  copyObstacle,
   describeTables,
   publishObstacle,
   type TableTree,
   tableWarnings,
   writeHazard,
 } from "./source_tables.ts";
+import { hasWildcard } from "./table_patterns.ts";
 
 /**
  * Marks the publications that a source has created. It changes and drops no others. Routers of
@@ -40,7 +43,7 @@ export interface Publication {
 export interface PublicationPlan {
   /** The statements that make the publication match `tables`. */
   readonly statements: readonly string[];
-  /** True if they only add child tables or generated columns, so the source can read without them. */
+  /** True if they only add child tables, matching tables or generated columns, so the source can read without them. */
   readonly canWait: boolean;
   /** The tables that are published after the statements. Undefined if a lock hides them. */
   readonly tables: readonly string[] | undefined;
@@ -99,15 +102,18 @@ export async function planPublication(
   const found = await sql<{ name: string; id: number | null }[]>`
     select name, to_regclass(name)::oid::bigint::float8 as id
     from json_array_elements_text(${
-    JSON.stringify(options.tables)
+    JSON.stringify(options.tables.filter((name) => !hasWildcard(name)))
   }::text::json) name`;
-  const trees = await describeTables(sql, found.flatMap(({ id }) => id ?? []));
+  const ids = found.flatMap(({ id }) => id ?? []);
+  const matched = await matchingTables(sql, options);
+  const trees = await describeTables(sql, [...ids, ...matched]);
   const named = new Map(found.map(({ name, id }) => [name, trees.get(id!)]));
   const published = new Set(publication?.tables);
   const { wanted, ...findings } = chooseTables(
     named,
+    matched.flatMap((id) => trees.get(id) ?? []),
     published,
-    sendsGenerated,
+    { sendsGenerated, copies: options.existing_rows },
   );
   // A table that is missing may have been renamed, and its changes still arrive.
   const tables = findings.refusals.length > 0
@@ -116,8 +122,8 @@ export async function planPublication(
   return {
     ...findings,
     statements: statementsFor(name, publication, tables, sendsGenerated),
-    canWait: published.isSubsetOf(tables) &&
-      trees.values().every(({ name }) => published.has(name)),
+    canWait: publication !== undefined && published.isSubsetOf(tables) &&
+      named.values().every((table) => !table || published.has(table.name)),
     tables: [...tables],
     added: [...tables.difference(published)],
   };
@@ -125,8 +131,9 @@ export async function planPublication(
 
 function chooseTables(
   named: ReadonlyMap<string, TableTree | undefined>,
+  matched: readonly TableTree[],
   published: ReadonlySet<string>,
-  sendsGenerated: boolean,
+  { sendsGenerated, copies }: { sendsGenerated: boolean; copies: boolean },
 ): Pick<PublicationPlan, "refusals" | "hazards" | "warnings"> & {
   readonly wanted: ReadonlySet<string>;
 } {
@@ -135,14 +142,17 @@ function chooseTables(
   const hazards: string[] = [];
   const warnings: string[] = [];
   /** Returns the reason if the table stays out. */
-  const choose = (table: TableTree): string | undefined => {
+  const choose = (table: TableTree, mayLeave = false): string | undefined => {
     const hazard = hazardOf(table);
+    // If the table gets its key back, it is copied again, so no change is lost.
+    const noCopy = copies && (copyObstacle(table) ?? hazard);
+    if (noCopy && (mayLeave || !published.has(table.name))) return noCopy;
     const reason = publishObstacle(table) ?? hazard;
     if (reason && !published.has(table.name)) return reason;
     if (hazard) hazards.push(`Table ${table.name} is published, but ${hazard}`);
     wanted.add(table.name);
     warnings.push(...tableWarnings(table, sendsGenerated ? table.stored : []));
-    if (!table.hasRows && !table.hasPrimaryKey) {
+    if (!table.hasRows && table.primaryKey.length === 0) {
       warnings.push(
         `Table ${table.name} has no primary key for new partitions to inherit. Give each new partition ` +
           "a primary key or REPLICA IDENTITY FULL, or PostgreSQL refuses its updates and deletes",
@@ -163,6 +173,16 @@ function chooseTables(
         `Changes of ${child.name}, a child table of ${table.name}, are not read: ${reason}`,
       );
     }
+  }
+  for (const table of matched) {
+    const reason = !wanted.has(table.name) && choose(table, true);
+    if (!reason) continue;
+    warnings.push(
+      `Table ${table.name} is left out: ${reason}. To end this warning, name it in "exclude"`,
+    );
+  }
+  if (named.size + matched.length === 0) {
+    warnings.push('No table matches "tables" yet');
   }
   return { wanted, refusals, hazards, warnings: bounded(warnings) };
 }
@@ -189,7 +209,7 @@ function statementsFor(
   const generated = "publish_generated_columns = stored";
   if (!publication) {
     return [
-      `create ${target} for table ${only(tables)}
+      `create ${target} ${tables.size > 0 ? `for table ${only(tables)}` : ""}
         with (publish_via_partition_root${
         sendsGenerated ? `, ${generated}` : ""
       })`,

@@ -1,7 +1,8 @@
 /**
  * Keeps the publication of a running source in line with its tables. A publication holds a table by
  * its id, so it does not follow a migration that replaces the table, and it gets no new child table.
- * The server sends no change from before a table was added, so each addition is a gap.
+ * The server sends no change from before a table was added, so each addition is a gap,
+ * unless the source copies the table.
  */
 import { abortable } from "../../../base/abortable.ts";
 import { systemClock } from "../../../base/clock.ts";
@@ -64,7 +65,7 @@ export class PublicationKeeper {
     await this.#loadKeys(sql);
     if (!plan.tables) return;
     // Nothing shows the gap after the tables are added, so it is stored first.
-    if (hasSlot && plan.added.length > 0) {
+    if (hasSlot && plan.added.length > 0 && !this.#options.existing_rows) {
       await this.#gap(
         `Tables were missing from the publication: changes of ${
           plan.added.join(", ")
@@ -163,7 +164,7 @@ export class PublicationKeeper {
     const returned = entries.filter(({ id, entry, name }) =>
       (this.#entries.get(id) ?? entry) !== entry && !added.includes(name)
     );
-    if (returned.length > 0) {
+    if (returned.length > 0 && !this.#options.existing_rows) {
       await this.#gap(
         `Tables left the publication and came back: changes of ${
           returned.map(({ name }) => name).join(", ")

@@ -22,6 +22,9 @@ import {
 } from "../../limits.ts";
 import { answerOf } from "../../parts/session_writer.ts";
 import { ChangeRecords } from "./change_records.ts";
+import { forkGap, mirrorGap, stateAtStart } from "./copy/copy_start.ts";
+import { type CopyState, streamCursorOf } from "./copy/copy_state.ts";
+import { MirrorRead } from "./copy/mirror_read.ts";
 import {
   cursorGap,
   lostSlotGap,
@@ -55,14 +58,23 @@ import { slotOf, type SourceOptions } from "./definition.ts";
 import { WalStream } from "./wal_stream.ts";
 
 /** The text of values must not depend on the settings of the server. */
-const replication = {
-  replication: "database",
-  wal_sender_timeout: `${postgresSilenceMs}`,
+const valueText = {
   DateStyle: "ISO",
   IntervalStyle: "iso_8601",
   TimeZone: "UTC",
   bytea_output: "hex",
   extra_float_digits: "3",
+};
+/** A mirror must also read `money` and `regclass` back. */
+const mirrorText = {
+  ...valueText,
+  lc_monetary: "C",
+  search_path: "pg_catalog",
+};
+const replication = {
+  replication: "database",
+  wal_sender_timeout: `${postgresSilenceMs}`,
+  ...valueText,
 };
 
 export const driver: SourceDriver<SourceOptions> = {
@@ -87,6 +99,8 @@ interface Prepared {
   readonly slotStart: Position;
   /** True if the server does not check that texts are UTF-8. */
   readonly checksText: boolean;
+  /** Set if the source also copies rows. */
+  readonly copy: CopyState | undefined;
 }
 
 class SlotReader implements Reader {
@@ -107,7 +121,9 @@ class SlotReader implements Reader {
 
   async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
     const socket = new ReplicationSocket();
-    const sql = connect(this.#options, replication, socket);
+    const { existing_rows } = this.#options;
+    const settings = { ...replication, ...existing_rows && mirrorText };
+    const sql = connect(this.#options, settings, socket);
     const close = (): Promise<void> => {
       socket.close();
       return disconnect(sql);
@@ -125,7 +141,8 @@ class SlotReader implements Reader {
   }
 
   stored(_partition: number, cursor: string): void {
-    const position = this.#latest && positionOf(this.#latest.origin, cursor);
+    const position = this.#latest &&
+      positionOf(this.#latest.origin, streamCursorOf(cursor));
     if (position) this.#latest?.wal.confirm(commitLsnOf(position));
   }
 
@@ -136,25 +153,44 @@ class SlotReader implements Reader {
   ): AsyncGenerator<ReadEvent> {
     /** The gaps that were found beside the stream, and are not yielded yet. */
     const gaps: ReadGap[] = [];
-    this.#keeper.report = async (gap) => {
+    this.#keeper.report = async (found) => {
+      const gap = this.#gap(found);
       await keepGap?.(gap);
       if (gaps.at(-1)?.id !== gap.id) gaps.push(gap);
     };
-    const { origin, start, slotStart, checksText } = yield* this.#prepare(
+    const { origin, start, slotStart, checksText, copy } = yield* this.#prepare(
       sql,
       cursor,
       signal,
     );
     const slot = this.#slot;
     const { primaryKeys } = this.#keeper;
-    const changes = new ChangeRecords(this.#stage, origin, start, primaryKeys);
+    const mirror = copy && new MirrorRead(
+      this.#options,
+      this.#stage,
+      { ...mirrorText, ...checksText && { client_encoding: "SQL_ASCII" } },
+      copy,
+      signal,
+    );
+    const changes = new ChangeRecords(
+      this.#stage,
+      origin,
+      start,
+      primaryKeys,
+      mirror?.observer,
+    );
     const publication = this.#options.publication ?? slot;
-    const command = startCommand(slot, publication, start);
+    const command = startCommand(
+      slot,
+      publication,
+      start,
+      mirror !== undefined,
+    );
     signal.throwIfAborted();
     const wal = new WalStream(socket, command, commitLsnOf(start), (notice) => {
       this.#warn(notice);
       if (notice.routine !== publicationSkipped) return;
-      const gap = skippedGap(publication, start);
+      const gap = this.#gap(skippedGap(publication, start));
       if (gaps.at(-1)?.id !== gap.id) gaps.push(gap);
     });
     // Some versions of the server would move the slot back to an earlier cursor.
@@ -164,6 +200,9 @@ class SlotReader implements Reader {
     const watching = this.#keeper.watch(AbortSignal.any([signal, ended.signal]))
       .catch((error) => wal.fail(error));
     try {
+      if (mirror) {
+        return yield* mirror.events({ wal, changes, slotStart, gaps });
+      }
       for (let progressDueMs = 0, count = 0; !signal.aborted;) {
         await wal.ready(count);
         const hasRead = wal.read(changes.add);
@@ -187,9 +226,10 @@ class SlotReader implements Reader {
   /** Makes the slot and the connection ready, and yields a gap between the cursor and the slot. */
   async *#prepare(
     sql: Sql,
-    cursor: string | undefined,
+    whole: string | undefined,
     signal: AbortSignal,
   ): AsyncGenerator<ReadGap, Prepared> {
+    const cursor = whole && streamCursorOf(whole);
     const options = this.#options;
     const stage = this.#stage;
     const slot = this.#slot;
@@ -200,8 +240,9 @@ class SlotReader implements Reader {
     let prepared = await prepareSlot(options, stage, this.#keeper, signal);
     const gap = prepared.isLost
       ? lostSlotGap(slot, prepared)
-      : cursorGap(cursor, server, slot, prepared);
-    if (gap) yield gap;
+      : cursorGap(cursor, server, slot, prepared) ??
+        (options.existing_rows && await answer(forkGap(sql, cursor, server)));
+    if (gap) yield this.#gap(gap);
     if (prepared.isLost) {
       await dropLostSlot(options, stage);
       prepared = await prepareSlot(options, stage, this.#keeper, signal);
@@ -216,7 +257,21 @@ class SlotReader implements Reader {
     const start = known && commitLsnOf(known) <= server.endLsn
       ? known
       : firstPosition();
-    return { origin, start, slotStart, checksText };
+    const slotLsn = prepared.confirmedLsn;
+    const copy = options.existing_rows
+      ? stateAtStart(stage, {
+        cursor: whole,
+        server,
+        slot,
+        slotLsn,
+        hasGap: !!gap,
+      })
+      : undefined;
+    return { origin, start, slotStart, checksText, copy };
+  }
+
+  #gap(gap: ReadGap): ReadGap {
+    return this.#options.existing_rows ? mirrorGap(gap, this.#stage) : gap;
   }
 
   #warn({ message, detail }: postgres.PostgresError): void {
@@ -265,10 +320,13 @@ function startCommand(
   slot: string,
   publication: string,
   start: Position,
+  needsMessages: boolean,
 ): string {
   // Replication commands take no parameters.
   const names = identifier(publication).replaceAll("'", "''");
   const lsn = commitLsnText(start);
   return `START_REPLICATION SLOT ${identifier(slot)} LOGICAL ${lsn} ` +
-    `(proto_version '1', publication_names '${names}')`;
+    `(proto_version '1', publication_names '${names}'${
+      needsMessages ? ", messages 'true'" : ""
+    })`;
 }

@@ -1,6 +1,7 @@
 /** Finds what `apply` must say about a source: what cannot work, and which changes may not arrive. */
 import { quote } from "../../../base/errors.ts";
 import type { StageName } from "../../contract.ts";
+import { checkCopy } from "./copy/copy_check.ts";
 import { misfit, type Sql } from "./database.ts";
 import { slotOf, type SourceOptions } from "./definition.ts";
 import { inspect, type Inspection } from "./slot.ts";
@@ -49,6 +50,9 @@ export async function checkSource(
     slot?.isLost &&
     `Replication slot "${name}" has lost its WAL, so changes are lost. The source reports this gap`,
     ...plan.warnings,
+    ...options.existing_rows
+      ? await checkCopy(sql, options, plan.tables ?? [])
+      : [],
     inspection.getsFailover && server.absentStandbys.length > 0 &&
     `The source gets no changes until a standby reads slot ${
         server.absentStandbys.map(quote).join(", ")

@@ -13,7 +13,7 @@ export interface SourceTable {
   /** False for unlogged and foreign tables. */
   readonly writesWal: boolean;
   readonly isOwned: boolean;
-  readonly hasPrimaryKey: boolean;
+  readonly primaryKey: readonly string[];
   readonly hasFullIdentity: boolean;
   /** The columns of the index that is the replica identity. */
   readonly identity: readonly string[];
@@ -51,9 +51,12 @@ export async function describeTables(
       relispartition as "isPartition", relkind <> 'p' as "hasRows",
       relkind <> 'f' and relpersistence = 'p' as "writesWal",
       pg_has_role(relowner, 'usage') as "isOwned", relreplident = 'f' as "hasFullIdentity",
-      exists(
-        select from pg_index where indrelid = id and indisprimary and indimmediate
-      ) as "hasPrimaryKey",
+      to_json(array(
+        select attname from pg_index join pg_attribute on attrelid = indrelid
+        where indrelid = id and attnum = any((indkey::int2[])[0:indnkeyatts - 1])
+          and indisprimary and indimmediate
+        order by attname
+      )) as "primaryKey",
       to_json(array(
         select attname from pg_index join pg_attribute on attrelid = indrelid
         where indrelid = id and attnum = any((indkey::int2[])[0:indnkeyatts - 1])
@@ -100,6 +103,20 @@ export function writeHazard(table: SourceTable): string | undefined {
       "Use a primary key with REPLICA IDENTITY DEFAULT, or a stored column";
   }
   return undefined;
+}
+
+export const needsKey =
+  "it has no key. Add a primary key, or run ALTER TABLE … REPLICA IDENTITY USING INDEX with a unique index";
+
+/** Says why the rows of a table cannot be copied by one key. */
+export function copyObstacle(table: TableTree): string | undefined {
+  const key = table.hasFullIdentity ? table.primaryKey : table.identity;
+  if (key.length === 0) return needsKey;
+  const other = table.partitions.find(({ hasFullIdentity, identity }) =>
+    !hasFullIdentity && identity.join("\0") !== key.join("\0")
+  );
+  return other &&
+    `its partition ${other.name} has another replica identity. Give it that of the table, or FULL`;
 }
 
 /** Says why the source cannot add the table to its publication. */

@@ -72,8 +72,8 @@ export class WalStream {
     this.#send(frame.query, new TextEncoder().encode(`${command}\0`));
   }
 
-  /** Waits for a frame, or throws at the end. `changes` counts the changes of the last `read`. */
-  async ready(changes: number): Promise<void> {
+  /** Waits for a frame or for `waitMs`, or throws at the end. `changes` counts those of the last `read`. */
+  async ready(changes: number, waitMs?: number): Promise<void> {
     const nowMs = systemClock.monotonicMs();
     const kept = Math.exp((this.#countedAtMs - nowMs) / postgresBusyWindowMs);
     this.#recentChanges = this.#recentChanges * kept + changes;
@@ -85,7 +85,8 @@ export class WalStream {
     }
     while (!this.#hasFrame) {
       if (this.#failure) throw this.#failure;
-      await this.#forData.start();
+      await this.#forData.start(waitMs);
+      if (waitMs) return;
     }
   }
 
@@ -233,7 +234,7 @@ function ended(): Error {
 }
 
 /** Each field of an error or notice is a letter, a text and a zero byte. */
-function errorOf(body: Uint8Array): postgres.PostgresError {
+export function errorOf(body: Uint8Array): postgres.PostgresError {
   const fields = new TextDecoder().decode(body).split("\0");
   const field = (letter: string): string =>
     fields.find((text) => text[0] === letter)?.slice(1) ?? "";

@@ -1,0 +1,245 @@
+/**
+ * Copies tables in chunks while their changes flow. It reads a chunk, writes a marker into the WAL, and
+ * gives the rows out when the marker arrives. Everything that the stream does not show takes effect at
+ * a marker: a new table, a change of the catalog, and the start and the end of a copy.
+ */
+import postgres from "postgres";
+import { systemClock } from "../../../../base/clock.ts";
+import type { Log } from "../../../../base/log.ts";
+import { postgresChunkRetryMs, postgresWriterPollMs } from "../../../limits.ts";
+import type { Sql } from "../database.ts";
+import { columnOf, notSent, type Tuple } from "../pgoutput.ts";
+import type { Catalog, KnownTable } from "./catalog.ts";
+import { Chunk, isSameKey, keyOf } from "./chunk.ts";
+import type { ChunkReader } from "./chunk_reader.ts";
+import {
+  copyAgain,
+  type CopyState,
+  follow,
+  type Key,
+  mayLackRows,
+  readAgain,
+  type RowKey,
+  type Running,
+} from "./copy_state.ts";
+import { type DescribedTable, describeTable } from "./described_table.ts";
+import { type Message, writeMessage } from "./messages.ts";
+import { Visibility } from "./visibility.ts";
+
+/** What waits for a marker. */
+export interface Step {
+  readonly marker: string;
+  /** The catalog as it was before the marker was written. */
+  readonly tables: ReadonlyMap<number, KnownTable>;
+  read?: Read | undefined;
+}
+
+export type Read =
+  & { readonly table: DescribedTable; readonly chunk: Chunk }
+  & (
+    | {
+      readonly of: Running;
+      readonly last?: Key | undefined;
+      readonly isLast: boolean;
+    }
+    | { readonly asked: readonly RowKey[] }
+  );
+
+/** Says when `advance` must be called again. With `holds`, no change may pass until then. */
+export interface Pause {
+  readonly ms: number;
+  readonly holds?: boolean;
+}
+
+export interface CopierParts {
+  readonly sql: Sql;
+  readonly catalog: Catalog;
+  readonly reader: ChunkReader;
+  readonly slot: string;
+  readonly log: Log;
+}
+
+const lockTimeout = "55P03";
+
+export class Copier {
+  state: CopyState;
+  /** What the copy waits for, to follow the words "waits for". */
+  waitsFor: string | undefined;
+  readonly visibility: Visibility;
+  readonly #parts: CopierParts;
+  #step: Step | undefined;
+  #arrived: Step | undefined;
+  /** The catalog that `state` is known to fit. */
+  #followed: Step["tables"] | undefined;
+  #hasMarked = false;
+  #retryMs = 0;
+  #failure: string | undefined;
+  #wasRange = false;
+
+  constructor(parts: CopierParts, state: CopyState) {
+    this.#parts = parts;
+    this.state = state;
+    this.visibility = new Visibility(parts.sql);
+  }
+
+  get hasArrived(): boolean {
+    return this.#arrived !== undefined;
+  }
+
+  /** Writes the next marker, if one is needed and none is on its way. */
+  async advance(): Promise<Pause | undefined> {
+    if (this.#step) return undefined;
+    const { catalog, sql } = this.#parts, { state } = this;
+    const { tables } = catalog;
+    const step: Step = { marker: crypto.randomUUID(), tables };
+    const fits = this.#hasMarked && (tables === this.#followed ||
+      follow(state, [...tables.values()]) === state);
+    if (fits) this.#followed = tables;
+    if (fits && (state.running || state.again.length > 0)) {
+      const read = await this.#read();
+      if ("ms" in read) return read;
+      step.read = read;
+    } else if (fits && state.queue.length === 0) {
+      this.waitsFor = undefined;
+      return void await this.#parts.reader.close();
+    }
+    this.#step = step;
+    this.#hasMarked = true;
+    this.waitsFor = "the stream to catch up";
+    await writeMessage(sql, { marker: step.marker });
+    return undefined;
+  }
+
+  /** Returns the step whose marker has arrived, once. Its catalog is in `state` then. */
+  takeArrived(): Step | undefined {
+    const step = this.#arrived;
+    if (!step) return undefined;
+    this.#step = this.#arrived = this.waitsFor = undefined;
+    if (step.tables !== this.#followed) {
+      const before = this.state;
+      this.state = follow(before, [...step.tables.values()]);
+      if (this.state !== before) this.visibility.awaitWriters();
+    }
+    const { read } = step, { running, again } = this.state;
+    // A request may have started the copy anew.
+    const isWanted = read &&
+      ("of" in read
+        ? read.of === running
+        : read.asked.some((key) => again.includes(key)));
+    return isWanted ? step : { ...step, read: undefined };
+  }
+
+  /** Copies all tables again. */
+  restart(): void {
+    this.state = Object.keys(this.state.tables).map(Number)
+      .reduce(copyAgain, this.state);
+  }
+
+  message(message: Message): void {
+    if ("marker" in message) {
+      if (message.marker === this.#step?.marker) this.#arrived = this.#step;
+    } else if (message.slot !== this.#parts.slot) return;
+    else if ("keys" in message) {
+      const size = this.#parts.catalog.tables.get(message.table)?.key.length;
+      const keys = message.keys.filter(({ length }) => length === size);
+      this.state = readAgain(this.state, message.table, keys);
+    } else if (message.tables) {
+      this.state = message.tables.reduce(copyAgain, this.state);
+    } else this.restart();
+  }
+
+  /** Corrects the waiting chunk by a change. A truncate has no rows. */
+  change(
+    view: DataView,
+    table: DescribedTable,
+    before?: Tuple,
+    after?: Tuple,
+  ): void {
+    const { key } = table;
+    const isPartial = after !== undefined && lacksValues(table, after);
+    const isMoved = before !== undefined && after !== undefined &&
+      !isSameKey(view, key, before, view, key, after);
+    // The row may have moved from ahead of the copy to behind it, and no target can make it of this change.
+    if (isPartial && isMoved && mayLackRows(this.state, table.id)) {
+      this.state = readAgain(this.state, table.id, [keyOf(view, key, after)]);
+    }
+    const step = this.#step;
+    if (step?.read?.table.id !== table.id) return;
+    const { chunk } = step.read;
+    if (step.read.table.text !== table.text) step.read = undefined;
+    else if (!before && !after) chunk.clear();
+    else if (isPartial && !isMoved) chunk.merge(view, table, after);
+    else {
+      if (before) chunk.drop(view, table, before);
+      if (after) chunk.drop(view, table, after);
+    }
+  }
+
+  describe(table: KnownTable): DescribedTable {
+    const columns = table.columns.map((column, i) => columnOf(i, column));
+    const { types } = this.#parts.catalog;
+    return describeTable({ ...table, columns }, this.state.origin, types);
+  }
+
+  async #read(): Promise<Read | Pause> {
+    const { catalog, log } = this.#parts;
+    const leftMs = this.#retryMs - systemClock.monotonicMs();
+    if (leftMs > 0) return { ms: leftMs };
+    const writer = await this.visibility.earlierWriter();
+    if (writer) {
+      this.waitsFor = `the end of transaction ${writer}`;
+      return { ms: postgresWriterPollMs };
+    }
+    const hidden = await this.visibility.hidden();
+    if (hidden !== undefined) {
+      this.waitsFor = `a standby to confirm transaction ${hidden}`;
+      return { ms: postgresWriterPollMs, holds: true };
+    }
+    const { running, again } = this.state;
+    // Both kinds take turns.
+    const range = again.length === 0 || !this.#wasRange ? running : undefined;
+    const table = catalog.tables.get((range ?? again[0]!).table)!;
+    this.#wasRange = range !== undefined;
+    try {
+      const read = await this.#query(table, range);
+      this.#failure = undefined;
+      if (await catalog.isCurrent(table)) return read;
+    } catch (error) {
+      if (!(error instanceof postgres.PostgresError)) throw error;
+      const name = `${table.schema}.${table.name}`;
+      this.#retryMs = systemClock.monotonicMs() + postgresChunkRetryMs;
+      this.waitsFor = error.code === lockTimeout
+        ? `a lock on ${name}`
+        : `the server to let it read ${name}: ${error.message}`;
+      // The first failure may come from a migration that the catalog does not show yet.
+      if (error.code !== lockTimeout && this.#failure === this.waitsFor) {
+        log.error(`The copy waits for ${this.waitsFor}`);
+        this.#retryMs += 10 * postgresChunkRetryMs;
+      }
+      this.#failure = this.waitsFor;
+    }
+    await catalog.refresh();
+    return { ms: 1 };
+  }
+
+  async #query(known: KnownTable, of: Running | undefined): Promise<Read> {
+    const { reader } = this.#parts;
+    const table = this.describe(known);
+    if (of) {
+      const rows = await reader.range(known, of);
+      const chunk = new Chunk(rows, table);
+      return { table, chunk, of, last: chunk.lastKey(), isLast: rows.isLast };
+    }
+    const all = this.state.again.filter((each) => each.table === known.id);
+    const rows = await reader.keys(known, all.map(({ key }) => key));
+    const asked = all.slice(0, rows.starts.length);
+    return { table, chunk: new Chunk(rows, table), asked };
+  }
+}
+
+function lacksValues({ columns }: DescribedTable, row: Tuple): boolean {
+  for (let i = 0; i < columns.length; i++) {
+    if (row[columns[i]!.index] === notSent) return true;
+  }
+  return false;
+}

@@ -1,0 +1,88 @@
+/** A table with the bytes that each of its records repeats, for changes and copied rows alike. */
+import { sharedFields } from "../../../../data/batch_builder.ts";
+import { type ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
+import { changeEntry, tableText } from "../../../../data/table_change.ts";
+import { type Column, constant, type Tuple } from "../pgoutput.ts";
+import type { CatalogTypes } from "./catalog_types.ts";
+import type { Layout } from "./chunk.ts";
+
+export interface TableShape {
+  readonly id: number;
+  readonly schema: string;
+  readonly name: string;
+  readonly columns: readonly Column[];
+  readonly key: readonly string[];
+}
+
+export interface DescribedTable extends Layout {
+  readonly id: number;
+  /** As records name it: `schema.table`. */
+  readonly name: string;
+  /** The value of the metadata entry for the table, and that entry serialized. */
+  readonly text: string;
+  readonly entry: DataView;
+  /** The columns for payloads and keys, in the order of the table. */
+  readonly written: readonly Column[];
+  readonly writtenKey: readonly Column[];
+  readonly json: readonly Column[];
+}
+
+const jsonType = 114, jsonbType = 3802;
+const jsonNullsLabel = constant(',"json_nulls":[');
+
+export function describeTable(
+  { id, schema, name, columns, key }: TableShape,
+  origin: string,
+  types: CatalogTypes,
+): DescribedTable {
+  const text = tableText({
+    origin,
+    schema,
+    name,
+    key,
+    columns: columns.map((column) => types.column(column)),
+  });
+  // A mirror needs the exact text of `json`, so it is copied as that of `jsonb` is.
+  const written = columns.map((column) =>
+    column.type === jsonType ? { ...column, type: jsonbType } : column
+  );
+  return {
+    id,
+    name: `${schema}.${name}`,
+    text,
+    entry: viewOf(sharedFields({ metadata: { [changeEntry.table]: text } })),
+    columns,
+    key: key.map((name) => columns.find((column) => column.name === name)!),
+    written,
+    writtenKey: written.filter(({ name }) => key.includes(name)),
+    json: written.filter(({ type }) => type === jsonbType),
+  };
+}
+
+/** Adds to a complete payload the columns whose `null` is a JSON value, and not SQL's NULL. */
+export function writeJsonNulls(
+  payload: ByteWriter,
+  view: DataView,
+  { json }: DescribedTable,
+  row: Tuple,
+): void {
+  let count = 0;
+  for (let i = 0; i < json.length; i++) {
+    const { index, label } = json[i]!;
+    if (!isJsonNull(view, row[index]!)) continue;
+    if (count++ === 0) {
+      payload.length -= "}".length;
+      payload.range(jsonNullsLabel, 0, jsonNullsLabel.byteLength);
+    }
+    payload.range(label, count === 1 ? 1 : 0, label.byteLength - 1);
+  }
+  if (count > 0) payload.text("]}");
+}
+
+/** No other JSON value starts with `n`. */
+function isJsonNull(view: DataView, at: number): boolean {
+  if (at <= 0) return false;
+  let first = at + 4;
+  while (view.getUint8(first) <= 32) first++;
+  return view.getUint8(first) === 110;
+}

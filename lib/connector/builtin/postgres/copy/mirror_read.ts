@@ -1,0 +1,273 @@
+/**
+ * One read of a source with `existing_rows`. It puts changes, chunks and notices into one order, and
+ * gives each a cursor with the state of the copy.
+ */
+import { abortable } from "../../../../base/abortable.ts";
+import { systemClock } from "../../../../base/clock.ts";
+import { pause } from "../../../../base/pause.ts";
+import type { BatchBuilder } from "../../../../data/batch_builder.ts";
+import type { ReadEvent, ReadGap, StageContext } from "../../../contract.ts";
+import {
+  postgresCopyStepTimeoutMs,
+  postgresLockTimeoutMs,
+  postgresStatusMs,
+} from "../../../limits.ts";
+import { answerOf } from "../../../parts/session_writer.ts";
+import type { ChangeRecords } from "../change_records.ts";
+import {
+  connect,
+  disconnect,
+  serverOf,
+  type Settings,
+  type Sql,
+} from "../database.ts";
+import { slotOf, type SourceOptions } from "../definition.ts";
+import type { Position } from "../position.ts";
+import type { WalStream } from "../wal_stream.ts";
+import { Catalog } from "./catalog.ts";
+import { ChunkReader } from "./chunk_reader.ts";
+import { Copier, type Read, type Step } from "./copier.ts";
+import { CopyRecords, type Place } from "./copy_records.ts";
+import { begin, type CopyState, cursorWith, hasCopy } from "./copy_state.ts";
+import type { DescribedTable } from "./described_table.ts";
+import { StreamTables } from "./stream_tables.ts";
+
+export interface Stream {
+  readonly wal: WalStream;
+  readonly changes: ChangeRecords;
+  readonly slotStart: Position;
+  /** The gaps that were found beside the stream. */
+  readonly gaps: ReadGap[];
+}
+
+export class MirrorRead {
+  readonly observer: StreamTables;
+  readonly #options: SourceOptions;
+  readonly #stage: StageContext;
+  readonly #signal: AbortSignal;
+  readonly #sql: Sql;
+  readonly #catalog: Catalog;
+  readonly #reader: ChunkReader;
+  readonly #copier: Copier;
+  readonly #records: CopyRecords;
+  /** What the last notice of each table said. */
+  readonly #announced = new Map<number, string>();
+  #announcedTables: Step["tables"] | undefined;
+  /** The cursor of the last event. Records that are not in the WAL repeat it. */
+  #cursor = "";
+  #place!: Place;
+
+  /** `settings` decide the text of values. */
+  constructor(
+    options: SourceOptions,
+    stage: StageContext,
+    settings: Settings,
+    state: CopyState,
+    signal: AbortSignal,
+  ) {
+    const slot = slotOf(options, stage), { log } = stage;
+    this.#options = options;
+    this.#stage = stage;
+    this.#signal = signal;
+    const sql = this.#sql = connect(options, {
+      search_path: "pg_catalog",
+      lock_timeout: `${postgresLockTimeoutMs}`,
+      // A marker need not wait for a standby.
+      synchronous_commit: "local",
+      jit: "off",
+    });
+    const catalog = this.#catalog = new Catalog(sql, options, slot, log);
+    const reader = this.#reader = new ChunkReader(options, settings);
+    this.#copier = new Copier({ sql, catalog, reader, slot, log }, state);
+    this.observer = new StreamTables(options, this.#copier, catalog);
+    this.#records = new CopyRecords(stage);
+  }
+
+  async *events(stream: Stream): AsyncGenerator<ReadEvent> {
+    const close = (): Promise<unknown> =>
+      Promise.all([disconnect(this.#sql), this.#reader.close()]);
+    this.#signal.addEventListener("abort", close);
+    try {
+      yield* this.#events(stream);
+    } finally {
+      this.#signal.removeEventListener("abort", close);
+      await close();
+    }
+  }
+
+  async *#events(stream: Stream): AsyncGenerator<ReadEvent> {
+    const { wal, changes, slotStart, gaps } = stream;
+    const copier = this.#copier, catalog = this.#catalog;
+    this.#cursor = cursorWith(copier.state, changes.cursor(slotStart));
+    for (let progressDueMs = 0, count = 0; !this.#signal.aborted;) {
+      if (systemClock.monotonicMs() >= catalog.dueMs) {
+        await this.#answer(catalog.refresh());
+        // This forgets the transactions that have passed.
+        await this.#answer(copier.visibility.hidden());
+      }
+      const wait = await this.#answer(copier.advance());
+      if (wait?.holds) await pause(wait.ms, this.#signal);
+      else {
+        await wal.ready(count, wait?.ms);
+        wal.read(changes.add);
+        const hasGap = gaps.length > 0;
+        while (gaps.length > 0) yield gaps.shift()!;
+        count = yield* this.#changes(changes);
+        if (hasGap) copier.restart();
+        const relation = this.observer.undescribed;
+        if (relation) yield* this.#describe(changes);
+        const step = copier.takeArrived();
+        if (step) yield* this.#atMarker(step, stream);
+      }
+      if (systemClock.monotonicMs() >= progressDueMs) {
+        progressDueMs = systemClock.monotonicMs() + postgresStatusMs;
+        changes.progress(slotStart);
+        yield this.#progress(stream);
+      }
+    }
+  }
+
+  /** Yields the changes that were read, after the notices that they need. Returns their number. */
+  async *#changes(changes: ChangeRecords): AsyncGenerator<ReadEvent, number> {
+    const records = changes.take();
+    if (!records) return 0;
+    const { tables, states, position } = this.observer.takeFacts();
+    const { batch, cursorAfter: inStream } = records, { count } = batch;
+    this.#place = { ...changes.commit(), position };
+    await this.#announce([...tables], states[0]!.state);
+    yield* this.#taken();
+    const cursorAfter = (i: number): string =>
+      cursorWith(states.findLast(({ from }) => from <= i)!.state, inStream(i));
+    this.#cursor = cursorAfter(count - 1);
+    yield { kind: "records", batch, cursorAfter };
+    return count;
+  }
+
+  async *#describe(changes: ChangeRecords): AsyncGenerator<ReadEvent> {
+    const { observer } = this, relation = observer.undescribed!;
+    if (observer.isNew(relation)) {
+      // The transaction that made a type must be visible before the catalog has the type.
+      while (await this.#answer(this.#copier.visibility.hidden())) {
+        await pause(postgresStatusMs / 10, this.#signal);
+        yield { kind: "idle" };
+      }
+      await this.#answer(this.#catalog.learn(relation.columns));
+    }
+    changes.replace(observer.describe(relation));
+  }
+
+  async *#atMarker(
+    { tables, read }: Step,
+    stream: Stream,
+  ): AsyncGenerator<ReadEvent> {
+    const copier = this.#copier;
+    let later = 0;
+    const nextPlace = (): Place =>
+      this.#place = {
+        ...stream.changes.commit(),
+        position: this.observer.position(++later),
+      };
+    nextPlace();
+    if (tables !== this.#announcedTables) {
+      this.#announcedTables = tables;
+      // A table that was altered meanwhile is announced at the next marker.
+      const same = [...this.#catalog.tables.values()].filter(({ id, shape }) =>
+        tables.get(id)?.shape === shape
+      );
+      await this.#announce(same.map((table) => copier.describe(table)));
+    }
+    if (read) {
+      await this.#announce([read.table]);
+      const batches = this.#records.rows(read.table, read.chunk, nextPlace());
+      for (const batch of batches) yield this.#event(batch);
+      this.#noteRead(read, nextPlace());
+    }
+    await this.#beginNext(tables, nextPlace);
+    yield* this.#taken();
+    yield this.#progress(stream);
+  }
+
+  #noteRead(read: Read, place: Place): void {
+    const copier = this.#copier, { state } = copier;
+    if ("asked" in read) {
+      const again = state.again.filter((key) => !read.asked.includes(key));
+      copier.state = { ...state, again };
+      return;
+    }
+    const { of, last: after, isLast, table, chunk } = read;
+    const rows = of.rows + chunk.count;
+    const running = isLast ? undefined : { ...of, after, rows };
+    copier.state = { ...state, running };
+    if (!isLast || of.partition) return;
+    this.#records.notice(table, { kind: "copied", since: of.since }, place);
+    this.#stage.log.info("Table copied", { table: table.name, rows });
+  }
+
+  /** The start comes before the first chunk is read, so that each change in the chunk's time follows it. */
+  async #beginNext(
+    tables: Step["tables"],
+    nextPlace: () => Place,
+  ): Promise<void> {
+    const copier = this.#copier, { running, queue: [job] } = copier.state;
+    if (running || !job) return;
+    const known = this.#catalog.tables.get(job.table);
+    if (!known || known.shape !== tables.get(job.table)?.shape) return;
+    const place = nextPlace();
+    if (!job.partition) {
+      const table = copier.describe(known);
+      // A target may have lost the table.
+      this.#announced.delete(table.id);
+      await this.#announce([table]);
+      this.#records.notice(table, { kind: "copy" }, place);
+    }
+    copier.state = begin(copier.state, place.position);
+  }
+
+  /** Adds a notice for each table whose last one is outdated. */
+  async #announce(
+    tables: readonly DescribedTable[],
+    state = this.#copier.state,
+  ): Promise<void> {
+    const catalog = this.#catalog;
+    if (tables.some(({ columns }) => catalog.types.hasEnum(columns))) {
+      await this.#answer(catalog.refreshLabels());
+    }
+    for (const table of tables) {
+      const types = catalog.types.definitions(table.columns);
+      const text = table.text + JSON.stringify(types);
+      if (this.#announced.get(table.id) === text) continue;
+      this.#announced.set(table.id, text);
+      this.#records.notice(table, {
+        kind: "table",
+        types,
+        serials: catalog.tables.get(table.id)?.serials ?? [],
+        database: catalog.database,
+        ...hasCopy(state, table.id) && { hasCopy: true },
+      }, this.#place);
+    }
+  }
+
+  *#taken(): Generator<ReadEvent> {
+    const batch = this.#records.take();
+    if (batch) yield this.#event(batch);
+  }
+
+  #event(batch: BatchBuilder): ReadEvent {
+    const cursor = this.#cursor;
+    return { kind: "records", batch, cursorAfter: () => cursor };
+  }
+
+  #progress({ changes, slotStart }: Stream): ReadEvent {
+    const cursor = cursorWith(this.#copier.state, changes.cursor(slotStart));
+    if (cursor === this.#cursor) return { kind: "idle" };
+    return { kind: "progress", cursor: this.#cursor = cursor };
+  }
+
+  #answer<T>(work: Promise<T>): Promise<T> {
+    return answerOf(
+      serverOf(this.#options),
+      postgresCopyStepTimeoutMs,
+      abortable(work, this.#signal),
+    );
+  }
+}

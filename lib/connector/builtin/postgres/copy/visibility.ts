@@ -1,0 +1,64 @@
+/**
+ * Knows when a query may read a chunk. A commit is in the WAL before queries see it, and with a slow
+ * synchronous standby long before. A chunk from that time would undo a change that has passed.
+ */
+import type { Sql } from "../database.ts";
+
+export class Visibility {
+  readonly #sql: Sql;
+  /** The transactions that have passed, and that the last snapshot did not see. */
+  #passed: number[] = [];
+  /** The last snapshot, with ids of 32 bits as the stream has them. */
+  #xmax: number | undefined;
+  #running: ReadonlySet<number> = new Set();
+  /** The writers before this id must end. Undefined until the next question. */
+  #horizon: string | undefined;
+  #isPastHorizon = false;
+
+  constructor(sql: Sql) {
+    this.#sql = sql;
+  }
+
+  /** Notes a transaction of the stream. */
+  pass(xid: number): void {
+    if (!this.#sees(xid)) this.#passed.push(xid);
+  }
+
+  /** Returns a transaction that has passed and that queries cannot see yet. */
+  async hidden(): Promise<number | undefined> {
+    if (this.#passed.length === 0) return undefined;
+    const [row] = await this.#sql`select pg_current_snapshot()::text as text`;
+    const [, xmax, ...running] = (row!.text as string).match(/\d+/g)!
+      .map((id) => Number(BigInt.asUintN(32, BigInt(id))));
+    this.#xmax = xmax;
+    this.#running = new Set(running);
+    this.#passed = this.#passed.filter((xid) => !this.#sees(xid));
+    return this.#passed[0];
+  }
+
+  /** A writer that runs now may have changed a table before it was published. */
+  awaitWriters(): void {
+    this.#horizon = undefined;
+    this.#isPastHorizon = false;
+  }
+
+  /**
+   * Returns a writer that has run since the start or since `awaitWriters`. An earlier read of the slot
+   * may have passed its commit.
+   */
+  async earlierWriter(): Promise<string | undefined> {
+    if (this.#isPastHorizon) return undefined;
+    const sql = this.#sql;
+    this.#horizon ??= (await sql`select pg_current_xact_id()::text as id`)[0]!
+      .id as string;
+    const [row] = await sql`
+      select pg_snapshot_xmin(pg_current_snapshot())::text as id`;
+    this.#isPastHorizon = BigInt(row!.id) > BigInt(this.#horizon);
+    return this.#isPastHorizon ? undefined : row!.id;
+  }
+
+  #sees(xid: number): boolean {
+    return this.#xmax !== undefined && (xid - this.#xmax | 0) < 0 &&
+      !this.#running.has(xid);
+  }
+}
