@@ -11,7 +11,8 @@
  * - `InvalidArgument`: the server refuses a record. The record becomes a dead letter.
  * - `Aborted`: a write failed for an unknown reason. The stage halves the batch and tests other
  *   records. A record becomes a dead letter only if another record passes.
- * - `DeadlineExceeded`: a write took too long. The stage halves the batch, and a single record waits.
+ * - `DeadlineExceeded`: a write took too long. The stage halves the batch. A single record waits,
+ *   and after ten such failures in a row the stage tests other records.
  */
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";

@@ -1,5 +1,5 @@
 /** The driver of the `postgres` sink against a real server. */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
 import { driver } from "../../lib/connector/builtin/postgres/sink.ts";
 import { postgresSink } from "../../lib/connector/builtin/postgres/definition.ts";
@@ -275,7 +275,7 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
       });
       await sql.begin(async (transaction) => {
         await transaction`lock loose`;
-        await rejection(sink.write(['{"n":0}'], 500), Code.Unavailable);
+        await rejection(sink.write(['{"n":0}'], 500), Code.DeadlineExceeded);
         await rejection(
           sink.write(['{"n":0}', '{"n":0}'], 200),
           Code.DeadlineExceeded,
@@ -283,10 +283,17 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
       });
       await sink.write(['{"n":1}']);
       proxy.freeze();
-      await rejection(sink.write(['{"n":0}'], 200), Code.Unavailable);
+      await rejection(sink.write(['{"n":0}'], 200), Code.DeadlineExceeded);
       await sink.write(['{"n":2}']);
       await server.kill();
-      await rejection(sink.write(['{"n":0}'], 500), Code.Unavailable);
+      // The library dials again if it has noticed the crash already.
+      assertMatch(
+        await sink.write(['{"n":0}'], 500).then(
+          String,
+          ({ code }) => Code[code]!,
+        ),
+        /^(Unavailable|DeadlineExceeded)$/,
+      );
       await rejection(check({ table: "loose" }), Code.Unavailable);
       await server.restart();
       await sink.write(['{"n":3}']);

@@ -30,7 +30,7 @@ export interface SessionCall {
 }
 
 /**
- * `server` names the server in errors. `lateCode` is the code for several records that took too long.
+ * `server` names the server in errors. `lateCode` is the code for records that took too long.
  * With DeadlineExceeded, the stage sends them again in halves.
  */
 export function sessionWriter(
@@ -56,8 +56,7 @@ export function sessionWriter(
       };
       try {
         const writing = session.write(batch, call);
-        const code = batch.count > 1 ? lateCode : Code.Unavailable;
-        await answerOf(server, timeoutMs, abortable(writing, signal), code);
+        await answerOf(server, timeoutMs, abortable(writing, signal), lateCode);
         idle.push(session);
         return refusals;
       } catch (error) {

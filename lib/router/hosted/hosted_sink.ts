@@ -1,6 +1,11 @@
 /** A hosted connector as the sink of a stage. */
 import { WriteStatus } from "../../../proto/messages/sink.ts";
-import { asConveyorError, Code, UnansweredError } from "../../base/errors.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  UnansweredError,
+} from "../../base/errors.ts";
 import type { CallLimits } from "../../records/flow/ports.ts";
 import { attemptTimeoutMs } from "../../records/limits.ts";
 import { HostedConnector } from "./hosted_connector.ts";
@@ -8,7 +13,6 @@ import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 
 /** These errors say nothing about the records, so the stage waits and makes no dead letter. */
 const outages: ReadonlySet<Code> = new Set([
-  Code.DeadlineExceeded,
   Code.FailedPrecondition,
   Code.PermissionDenied,
   Code.Unauthenticated,
@@ -34,10 +38,11 @@ export class HostedSink {
       return await this.#connector.call("write", request, limits) ?? written;
     } catch (thrown) {
       const { code, message, retryDelayMs } = asConveyorError(thrown);
-      // The stage halves a batch that timed out, which helps a slow server.
-      const mayBeTooLarge = code === Code.DeadlineExceeded &&
-        limits.records > 1;
-      if (!outages.has(code) || mayBeTooLarge) throw thrown;
+      // The stage halves a batch that timed out. A single record waits, and is tested against others much later.
+      if (code === Code.DeadlineExceeded && limits.records === 1) {
+        throw new ConveyorError(Code.Unavailable, message);
+      }
+      if (!outages.has(code)) throw thrown;
       throw new UnansweredError("refused", code, message, { retryDelayMs });
     }
   }

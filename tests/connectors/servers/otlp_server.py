@@ -1,5 +1,7 @@
 """Receives traces with OpenTelemetry's own messages, and appends the names of spans to a file."""
+import os
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import grpc
@@ -11,6 +13,15 @@ class Traces(services.TraceServiceServicer):
     def Export(self, request, context):
         scopes = [scope for resource in request.resource_spans for scope in resource.scope_spans]
         names = [span.name for scope in scopes for span in scope.spans]
+        if os.path.exists("locked"):
+            context.abort(grpc.StatusCode.UNAUTHENTICATED, "wrong token")
+        if os.path.exists("failures") and (failures := os.path.getsize("failures")):
+            os.truncate("failures", failures - 1)
+            context.abort(grpc.StatusCode.INTERNAL, "the disk is gone")
+        while any(name.startswith('{"n":-8,') for name in names):
+            if not context.is_active():
+                return None
+            time.sleep(0.01)
         if "odd" in names:
             context.abort(grpc.StatusCode.INTERNAL, "the exporter has crashed")
         with open("spans", "a", encoding="utf-8") as file:

@@ -9,6 +9,7 @@ import type { Role } from "../../../lib/connector/contract.ts";
 import { freePort } from "../../fixtures/free_ports.ts";
 import { HostedRouter } from "../../fixtures/hosted_router.ts";
 import { testOrSkip } from "../../fixtures/test_or_skip.ts";
+import { faultSituations } from "./fault_situations.ts";
 import { sinkSituations } from "./sink_situations.ts";
 import { sourceSituations } from "./source_situations.ts";
 import type { Subject } from "./subject.ts";
@@ -17,6 +18,7 @@ import { Trial } from "./trial.ts";
 interface Step<Server> {
   readonly role: Role;
   readonly name: string;
+  readonly exempt: object | undefined;
   readonly run: (trial: Trial, server: Server) => Promise<void>;
 }
 
@@ -36,13 +38,13 @@ export function accept<Server = undefined>(subject: Subject<Server>): void {
       await using server = await subject.start?.();
       await using router = await HostedRouter.start({ port: freePort() });
       await using admin = await AdminClient.connect(router.url);
-      for (const { role, name, run } of stepsOf(subject)) {
+      for (const { role, name, exempt = {}, run } of stepsOf(subject)) {
         const title = `${role} ${name}`;
         if (
           Deno.args.length > 0 &&
           !Deno.args.some((text) => title.includes(text))
         ) continue;
-        const reason = Reflect.get(subject[role]!.exempt ?? {}, name);
+        const reason = Reflect.get(exempt, name);
         await t.step({
           name: reason ? `${title} (cannot apply: ${reason})` : title,
           ignore: Boolean(reason),
@@ -57,7 +59,7 @@ export function accept<Server = undefined>(subject: Subject<Server>): void {
 }
 
 function* stepsOf<Server>(
-  { source, sink }: Subject<Server>,
+  { source, sink, faults }: Subject<Server>,
 ): Generator<Step<Server>> {
   for (
     const [name, situation] of source ? Object.entries(sourceSituations) : []
@@ -65,6 +67,7 @@ function* stepsOf<Server>(
     yield {
       role: "source",
       name,
+      exempt: source!.exempt,
       run: (trial, server) =>
         situation(trial, async (plan) => {
           const origin = await source!.open(trial, server, plan);
@@ -73,12 +76,23 @@ function* stepsOf<Server>(
         }),
     };
   }
-  for (const [name, situation] of sink ? Object.entries(sinkSituations) : []) {
-    yield {
-      role: "sink",
-      name,
-      run: async (trial, server) =>
-        await situation(trial, await sink!.open(trial, server)),
-    };
-  }
+  yield* sinkSteps(sink, sinkSituations);
+  yield* sinkSteps(faults, faultSituations);
+}
+
+function sinkSteps<Server, Target>(
+  sink: {
+    readonly exempt?: object;
+    open(trial: Trial, server: Server): Target | Promise<Target>;
+  } | undefined,
+  situations: Record<string, (trial: Trial, target: Target) => Promise<void>>,
+): Step<Server>[] {
+  if (!sink) return [];
+  return Object.entries(situations).map(([name, situation]) => ({
+    role: "sink",
+    name,
+    exempt: sink.exempt,
+    run: async (trial, server) =>
+      await situation(trial, await sink.open(trial, server)),
+  }));
 }

@@ -173,7 +173,7 @@ export const sinkSituations = {
   },
 } satisfies { readonly [name: string]: Situation };
 
-function recordsOf(
+export function recordsOf(
   { payloadOf = bytesOf }: Target,
   rows: readonly string[],
   keys = "key",
@@ -197,7 +197,7 @@ async function stored(
 }
 
 /** The target has exactly these rows, in any order. */
-async function assertStored(
+export async function assertStored(
   trial: Trial,
   target: Target,
   rows: readonly string[],

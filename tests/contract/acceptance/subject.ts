@@ -1,6 +1,7 @@
 /** What a connector gives to the acceptance suite: its server, and ways to fill and read it. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
+import type { faultSituations } from "./fault_situations.ts";
 import type { sinkSituations } from "./sink_situations.ts";
 import type { sourceSituations } from "./source_situations.ts";
 import type { Trial } from "./trial.ts";
@@ -21,6 +22,11 @@ export interface Subject<Server> {
   readonly sink?: {
     readonly exempt?: Exemptions<typeof sinkSituations>;
     open(trial: Trial, server: Server): Target | Promise<Target>;
+  };
+  /** For a sink whose server runs the user's code. */
+  readonly faults?: {
+    readonly exempt?: Exemptions<typeof faultSituations>;
+    open(trial: Trial, server: Server): FaultyTarget | Promise<FaultyTarget>;
   };
 }
 
@@ -89,6 +95,14 @@ export interface Target extends Place {
   readonly repeats: "dropped" | "kept";
   /** For each row, the key by which a consumer can drop a repeat that was kept. */
   keys?(): readonly string[] | Promise<readonly string[]>;
+}
+
+/** A target that also knows `endlessRow` and `slowRow`. */
+export interface FaultyTarget extends Target {
+  /** Lets this number of writes fail with an error that does not say who is at fault. */
+  failNext(writes: number): unknown;
+  /** Refuses the password of `options`, and accepts it again. */
+  readonly lockOut: Outage;
 }
 
 /** Returns a part of a place that a situation cannot do without. */

@@ -1,8 +1,10 @@
 /** `http` with the client and the server of the runtime. An outage cuts the network. */
+import { pause } from "../../../lib/base/pause.ts";
 import { bytesOf } from "../../connectors/direct_stage.ts";
 import { freePort } from "../../fixtures/free_ports.ts";
 import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
 import { accept } from "../acceptance/accept.ts";
+import { endlessRow, slowRow } from "../acceptance/fault_situations.ts";
 import {
   chunksOf,
   fileOf,
@@ -10,20 +12,32 @@ import {
   numberOf,
   rowOf,
 } from "../acceptance/rows.ts";
-import type { Target } from "../acceptance/subject.ts";
+import type { FaultyTarget } from "../acceptance/subject.ts";
 import type { Trial } from "../acceptance/trial.ts";
 
 const password = "lovelace";
 const authorization = `Bearer ${password}`;
 
-function targetOf({ name, stack }: Trial, format: "raw" | "jsonl"): Target {
+function targetOf(
+  { name, stack }: Trial,
+  format: "raw" | "jsonl",
+): FaultyTarget {
   const rows: string[] = [];
   const keys: string[] = [];
+  let failures = 0;
+  let isLockedOut = false;
   const server = stack.use(
     Deno.serve(
       { hostname: "127.0.0.1", port: 0, onListen: () => {} },
       async (request) => {
         const body = await request.text();
+        if (isLockedOut) return new Response("", { status: 401 });
+        if (failures > 0) {
+          return new Response("", { status: [500, 403, 404][failures-- % 3]! });
+        }
+        if (body.includes(endlessRow)) return new Response("", { status: 504 });
+        const slowRows = body.split(slowRow).length - 1;
+        if (slowRows > 0) await pause(50 * slowRows);
         if (body.includes(rowOf(-13))) {
           return new Response("unlucky number", {
             status: 422,
@@ -53,6 +67,11 @@ function targetOf({ name, stack }: Trial, format: "raw" | "jsonl"): Target {
     keys: () => keys,
     bad: { record: { payload: bytesOf(rowOf(-13)) }, reason: /unlucky number/ },
     unexplained: { row: rowOf(-7), reason: /403: firewall/ },
+    failNext: (writes) => failures = writes,
+    lockOut: {
+      kill: () => void (isLockedOut = true),
+      restart: () => void (isLockedOut = false),
+    },
   };
 }
 
@@ -93,10 +112,12 @@ accept({
     },
   },
   sink: { open: (trial) => targetOf(trial, "raw") },
+  faults: { open: (trial) => targetOf(trial, "raw") },
 });
 
 accept({
   connector: "http",
   variant: "in batches",
   sink: { open: (trial) => targetOf(trial, "jsonl") },
+  faults: { open: (trial) => targetOf(trial, "jsonl") },
 });

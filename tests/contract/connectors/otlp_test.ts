@@ -11,6 +11,7 @@ import {
 import { freePort } from "../../fixtures/free_ports.ts";
 import { accept } from "../acceptance/accept.ts";
 import { chunksOf, linesOf } from "../acceptance/rows.ts";
+import type { FaultyTarget } from "../acceptance/subject.ts";
 
 const password = "lovelace";
 const headers = { authorization: `Bearer ${password}` };
@@ -35,6 +36,27 @@ function namesIn(message: Uint8Array, depth = 4): string[] {
     names.push(...namesIn(reader.bytes(), depth - 1));
   }
   return names;
+}
+
+function targetOf(server: PythonServer): FaultyTarget {
+  const { folder } = server;
+  Deno.writeTextFileSync(`${folder}/spans`, "");
+  return {
+    options: { url: server.url, signal: "traces" },
+    outage: server,
+    login: { password, options: { headers } },
+    payloadOf: (row) => requestOf([row]),
+    read: () => linesOf(Deno.readTextFileSync(`${folder}/spans`)),
+    repeats: "kept",
+    unexplained: { row: "odd", reason: /exporter has crashed/ },
+    bad: { record: { payload: requestOf(["old"]) }, reason: /too old/ },
+    failNext: (writes) =>
+      Deno.writeFileSync(`${folder}/failures`, new Uint8Array(writes)),
+    lockOut: {
+      kill: () => Deno.writeTextFile(`${folder}/locked`, ""),
+      restart: () => Deno.remove(`${folder}/locked`),
+    },
+  };
 }
 
 accept({
@@ -77,20 +99,9 @@ accept({
       };
     },
   },
-  sink: {
-    open(_trial, server) {
-      const path = `${server.folder}/spans`;
-      Deno.writeTextFileSync(path, "");
-      return {
-        options: { url: server.url, signal: "traces" },
-        outage: server,
-        login: { password, options: { headers } },
-        payloadOf: (row) => requestOf([row]),
-        read: () => linesOf(Deno.readTextFileSync(path)),
-        repeats: "kept",
-        unexplained: { row: "odd", reason: /exporter has crashed/ },
-        bad: { record: { payload: requestOf(["old"]) }, reason: /too old/ },
-      };
-    },
+  sink: { open: (_trial, server) => targetOf(server) },
+  faults: {
+    exempt: { "slow batch": "each record is a request of its own" },
+    open: (_trial, server) => targetOf(server),
   },
 });

@@ -94,6 +94,36 @@ const subject: Subject<PostgresServer> = {
       };
     },
   },
+  faults: {
+    async open(trial, server) {
+      const { name } = trial, { sql } = server;
+      const target = await subject.sink!.open(trial, server);
+      // A sequence counts the writes, because a rollback does not change it.
+      await sql.unsafe(`create sequence ${name}_writes minvalue -100 start 1;
+        create function ${name}() returns trigger language plpgsql as $$ begin
+          if nextval('${name}_writes') < 1 then execute 'table nowhere'; end if;
+          perform pg_sleep(case new.n when -8 then 100 when -9 then 0.05 else 0 end);
+          return new; end $$;
+        create trigger faults before insert on ${name} for each row execute function ${name}();
+        create user ${name} superuser password 'elephant'`);
+      const setPassword = async (password: string): Promise<void> => {
+        await sql.unsafe(`alter user ${name} password '${password}'`);
+        await sql`select pg_terminate_backend(pid, 5000) from pg_stat_activity where usename = ${name}`;
+      };
+      const url = server.url.replace("//postgres", `//${name}`);
+      return {
+        ...target,
+        options: { ...target.options, url },
+        // The sink tries each write twice, as the table may have changed.
+        failNext: (writes) =>
+          sql.unsafe(`select setval('${name}_writes', ${-2 * writes})`),
+        lockOut: {
+          kill: () => setPassword("other"),
+          restart: () => setPassword("elephant"),
+        },
+      };
+    },
+  },
 };
 
 accept({ ...subject, missing: postgresMissing, start });

@@ -45,6 +45,10 @@ function writer(
     if (options.dead_letter_statuses.includes(answer.status)) {
       throw answerError(answer, Code.InvalidArgument);
     }
+    // A gateway got no answer. The server may be down, or too slow for this request, or crash at it.
+    if (answer.status === 502 || answer.status === 504) {
+      throw answerError(answer, Code.DeadlineExceeded);
+    }
     if (!answer.ok) throw answerError(answer);
   };
   if (format === "raw") {

@@ -140,6 +140,7 @@ const lasting: ReadonlySet<Code> = new Set([
 ]);
 
 function writeCode(error: ConveyorError): Code {
+  if (error.code === Code.DeadlineExceeded) return error.code;
   return lasting.has(error.code) && !(error instanceof UnansweredError)
     ? unknownFault
     : checkCode(error);

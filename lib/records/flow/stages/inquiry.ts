@@ -3,7 +3,7 @@
  * Finds out whether the failing records of a batch or their service are at fault. The suspects are the records of the
  * next call. Another record is sent before them, alone and to the same instance. If possible it has another key, as
  * records with the same key keep their order. Otherwise it is the record behind the suspect. If that one passes, the
- * suspect is not sent again.
+ * suspect is not sent again. Only a connector gets it once more if it has no key, as an outage may just have ended.
  *
  * If the other records fail too, the round ends and all records wait. Most rounds test the same first records, so
  * that the order is kept when the service comes back. Every fourth round tests more records, so that a long row of
@@ -38,6 +38,7 @@ export interface FailedCall {
   /** Records that wait in all lanes of the stage. */
   readonly waiting: number;
   readonly areReplayed: boolean;
+  readonly isConnector: boolean;
   /** Dead letters of the stage without proof since its last success. */
   readonly unproven: number;
 }
@@ -76,6 +77,9 @@ export class Inquiry {
   /** Records that are still to be tested in this round. */
   #others: number[] = [];
   #rounds = 0;
+  /** True if the suspect is sent again after its successor has passed. */
+  #mayBeLate = false;
+  #late: number | undefined;
 
   /** `takeMore` adds waiting records of the lane to the batch. It returns false if there are none. */
   constructor(batch: LaneBatch, calls: CallQueue, takeMore: () => boolean) {
@@ -89,10 +93,15 @@ export class Inquiry {
     return this.#instanceId;
   }
 
+  /** The position in the next call, if it is a suspect whose successor has passed. */
+  get late(): number | undefined {
+    return this.#tested === undefined ? this.#late : undefined;
+  }
+
   /** Ends the inquiry, as there are no suspects or their instance is gone. */
   end(): void {
     if (this.#tested !== undefined) this.#calls.pushBack();
-    this.#tested = this.#instanceId = undefined;
+    this.#tested = this.#late = this.#instanceId = undefined;
     this.#rounds = 0;
   }
 
@@ -106,6 +115,10 @@ export class Inquiry {
     this.#tested = undefined;
     const { positions } = this.#calls.next;
     if (!this.#isOvertakenBy(tested, positions)) return send;
+    if (this.#mayBeLate) {
+      this.#late = positions[0];
+      return send;
+    }
     this.#calls.take();
     this.end();
     return { kind: "dead letters", positions, isProven: true };
@@ -117,6 +130,7 @@ export class Inquiry {
     if (this.#tested !== undefined) return this.#testFailed(call);
     const { instanceId, attemptsMax } = call;
     const attempts = this.#batch.attemptsOf(positions);
+    this.#mayBeLate = call.isConnector && !this.#hasKey(positions[0]!);
     const others = attempts < attemptsMax - 1
       ? "none"
       : this.#lookForOthers(call);
@@ -153,7 +167,7 @@ export class Inquiry {
 
   /** Chooses the records to test in this round. */
   #lookForOthers(
-    { waiting, startMs, nowMs }: FailedCall,
+    { waiting, startMs, nowMs, hint, isConnector }: FailedCall,
   ): "another key" | "successor" | "none" {
     const suspects = this.#calls.next.positions;
     const keys = new Set(
@@ -162,7 +176,10 @@ export class Inquiry {
     const isSlow = nowMs - startMs >= slowFailureMs;
     let { rest } = this.#calls;
     let firsts = this.#firstsOfKeys(keys, rest);
-    const further = this.#furtherIn(isSlow, firsts.length);
+    // An outage often ends during a slow call. A successor would then overtake a good record.
+    const keepsOrder = isConnector && hint === "unavailable" &&
+      (isSlow || !this.#mayBeLate);
+    const further = keepsOrder ? 0 : this.#furtherIn(isSlow, firsts.length);
     while (
       (rest.length < further ||
         firsts.length === 0 && rest.length < othersLookedAtMax) &&
@@ -186,7 +203,7 @@ export class Inquiry {
       return "another key";
     }
     // Other lanes have records with other keys, whose results will show whether the service works.
-    if (waiting > suspects.length + rest.length) return "none";
+    if (keepsOrder || waiting > suspects.length + rest.length) return "none";
     this.#others = rest.slice(0, 1);
     return rest.length > 0 ? "successor" : "none";
   }
@@ -203,6 +220,11 @@ export class Inquiry {
     if (round % every !== 0) return 0;
     const number = round / every;
     return (isSlow ? 2 : othersAskedMax) * (number & -number);
+  }
+
+  #hasKey(position: number): boolean {
+    const { view } = this.#batch.buffer(position);
+    return view.key(this.#batch.indexes[position]!).length > 0;
   }
 
   /** The first record of each key that is not in `keys`. */
@@ -247,7 +269,7 @@ export class Inquiry {
     return { kind: "wait", rounds: ++this.#rounds };
   }
 
-  /** True if the one suspect must not be sent again, as a later record of its key has passed. */
+  /** True if the record that has passed is a later one with the key of the one suspect. */
   #isOvertakenBy(position: number, suspects: Uint32Array): boolean {
     const [suspect] = suspects;
     return suspects.length === 1 && !this.#batch.overtaken.has(suspect!) &&

@@ -16,7 +16,8 @@ import type { ServedKind } from "../ports.ts";
 import { backoffMs } from "../../../base/retry.ts";
 import { asConveyorError, Code, ConveyorError } from "../../../base/errors.ts";
 import { InvariantViolation } from "../../../base/invariant.ts";
-import { shownKeyBytesMax, turnedAwayMax } from "../../limits.ts";
+import { turnedAwayMax } from "../../limits.ts";
+import { stoppedAt, waitingAt, warnOfLate } from "./record_reports.ts";
 import type { StageScope } from "./stage_scope.ts";
 import type { EndedCall, StageService } from "./stage_service.ts";
 
@@ -60,6 +61,8 @@ export class LaneRetries<Kind extends ServedKind> {
   readonly #inquiry: Inquiry;
   /** Calls that failed as if the service was unavailable. */
   #turnedAway = 0;
+  /** At a connector, only the calls in a row that begin with this position are counted. */
+  #firstPosition: number | undefined;
 
   /** `takeMore` adds waiting records of the lane to the batch. It returns false if there are none. */
   constructor(
@@ -88,6 +91,8 @@ export class LaneRetries<Kind extends ServedKind> {
 
   /** Handles a successful call, which was removed from the queue. */
   passed(): NextStep {
+    const { late } = this.#inquiry;
+    if (late !== undefined) warnOfLate(this.#stage, this.#batch, late);
     return this.#follow(this.#inquiry.passed());
   }
 
@@ -98,8 +103,10 @@ export class LaneRetries<Kind extends ServedKind> {
     mayBeOthers: boolean,
   ): NextStep {
     const { positions } = this.#calls.next;
-    const failure = failureOf(error);
     const hint = hintOf(error);
+    const failure = this.#isConnector
+      ? this.#connectorFailure(error, hint)
+      : failureOf(error);
     const { retryDelayMs } = error;
     const isAway = hint === "service" ||
       !this.#stage.hasTimeout && hint !== "record" ||
@@ -111,10 +118,10 @@ export class LaneRetries<Kind extends ServedKind> {
       return nextCall;
     }
     if (positions.length > 1) return this.#halve(failure, call);
-    this.#batch.failures.set(positions[0]!, failure);
+    this.#batch.failures.set(positions[0]!, failureOf(error));
     return this.#stage.settings.stopsAtFailure
       ? this.#stopAt(positions[0]!, call)
-      : this.#failedAlone(hint, call);
+      : this.#failedAlone(hint, call, failure);
   }
 
   /** Handles an answer that cannot be read, or that reports a failure of the whole call. */
@@ -209,7 +216,7 @@ export class LaneRetries<Kind extends ServedKind> {
     calls.take();
     if (notTried.length > 0) calls.put(Uint32Array.from(notTried));
     calls.put(Uint32Array.from(failed));
-    return this.#failedAlone("either", call);
+    return this.#failedAlone("either", call, batch.failures.get(failed[0]!)!);
   }
 
   /** Sends all records again that have not passed, in their order. */
@@ -233,20 +240,8 @@ export class LaneRetries<Kind extends ServedKind> {
 
   /** Shows the failed record in the status. The next call comes after a pause, as in an outage. */
   #stopAt(position: number, { instance }: EndedCall<Kind>): NextStep {
-    const batch = this.#batch;
-    const { view } = batch.buffer(position);
-    const i = batch.indexes[position]!;
-    const { code, message } = batch.failures.get(position)!;
-    const key = new TextDecoder().decode(
-      view.key(i).subarray(0, shownKeyBytesMax),
-    );
     this.#countFailures([position]);
-    this.#service.markUnavailable(instance, {
-      code,
-      message: `The stage stops at the record ${view.recordTypes[i]} ${key}`
-        .trimEnd() +
-        `, because a mirror needs every record: ${message}`,
-    });
+    this.#service.markUnavailable(instance, stoppedAt(this.#batch, position));
     this.#stage.run.callFailed();
     return nextCall;
   }
@@ -266,10 +261,10 @@ export class LaneRetries<Kind extends ServedKind> {
   #failedAlone(
     hint: Hint,
     { instance, startMs, lastPass }: EndedCall<Kind>,
+    failure: Failure,
   ): NextStep {
     const { run, settings, unfinished } = this.#stage;
     const { positions } = this.#calls.next;
-    const failure = this.#batch.failures.get(positions[0]!)!;
     // An instance that was tested must get its result in any case, or it is never called again.
     this.#service.markFailing(instance, failure, 1);
     if (this.#continuesWithout) return this.withoutService(noPause);
@@ -286,12 +281,31 @@ export class LaneRetries<Kind extends ServedKind> {
       areReplayed: positions.every((position) =>
         run.context.replays.has(this.#batch.slots[position]!)
       ),
+      isConnector: this.#isConnector,
       unproven: this.#service.unproven,
     });
     if (step.kind === "wait") this.#service.markAtFault(failure);
     const next = this.#follow(step);
     run.callFailed();
     return next;
+  }
+
+  /** If one record gets no answer again and again, the status names it. */
+  #connectorFailure(error: ConveyorError, hint: Hint): Failure {
+    const { positions } = this.#calls.next;
+    if (this.#inquiry.instanceId === undefined) {
+      if (positions[0] !== this.#firstPosition) this.#turnedAway = 0;
+      this.#firstPosition = positions[0];
+    }
+    const isNamed = hint === "unavailable" && positions.length === 1 &&
+      this.#turnedAway > 0;
+    return isNamed
+      ? waitingAt(this.#batch, this.#firstPosition!, failureOf(error))
+      : failureOf(error);
+  }
+
+  get #isConnector(): boolean {
+    return this.#stage.settings.selector.hosted?.kind === "connector";
   }
 
   /** True if the service is unavailable and the stage continues without it. */

@@ -46,6 +46,7 @@ class Scene {
       attemptsMax: 2,
       waiting: this.calls.count,
       areReplayed: false,
+      isConnector: false,
       unproven: 0,
       ...more,
     }).kind;
@@ -76,6 +77,33 @@ Deno.test("Inquiry makes the suspect a dead letter if the next record of its key
   const scene = new Scene("a", "a", "a", "a");
   assertEquals([scene.fail(), scene.next], ["send", [1]]);
   assertEquals([scene.pass(), scene.next], ["dead letters", [2, 3]]);
+});
+
+Deno.test("Inquiry sends a connector a suspect without a key again, after its successor has passed", () => {
+  const isConnector = true;
+  for (const isBad of [false, true]) {
+    const scene = new Scene("", "", "", "");
+    assertEquals([scene.fail({ isConnector }), scene.next], ["send", [1]]);
+    assertEquals([scene.pass(), scene.next], ["send", [0]]);
+    assertEquals(scene.inquiry.late, 0);
+    const lastPass = { startMs: 5, endMs: 6 };
+    assertEquals(
+      isBad ? scene.fail({ isConnector, lastPass }) : scene.pass(),
+      isBad ? "dead letters" : "send",
+    );
+    assertEquals([scene.inquiry.late, scene.next], [undefined, [2, 3]]);
+  }
+});
+
+Deno.test("Inquiry tests no successor at a connector without an answer, if the call was slow or has a key", () => {
+  const call = { isConnector: true, hint: "unavailable" } as const;
+  const slow = { ...call, startMs: 0, nowMs: 5_000 };
+  const keyed = new Scene("a", "a"), keyless = new Scene("", "");
+  for (let round = 0; round < 8; round++) {
+    assertEquals([keyed.fail(call), keyless.fail(slow)], ["wait", "wait"]);
+  }
+  assertEquals(keyless.fail(call), "send");
+  assertEquals(new Scene("a", "b").fail(slow), "send");
 });
 
 Deno.test("Inquiry makes all records wait if no other one passes, and sometimes tests more records", () => {
