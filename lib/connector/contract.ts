@@ -35,6 +35,8 @@ export interface StageContext extends StageName {
   readonly log: Log;
   /** The folders of `--connector-dirs`. Undefined if all are granted. */
   readonly dirs?: readonly string[] | undefined;
+  /** Adds to the router's metric of values that are not stored as their records have them. */
+  countValues(kind: ValueWarningKind, count: number): void;
 }
 
 /** Both names are as the server has them, without quotes. */
@@ -51,6 +53,13 @@ export interface SourceTables {
   readonly patterns: readonly string[];
   readonly excluded: readonly string[];
 }
+
+/** A field has no column, a column has never had a value, or the server rounds or changes a value. */
+export type ValueWarningKind =
+  | "unknown_field"
+  | "empty_column"
+  | "rounded"
+  | "changed";
 
 /** The steps of a driver that an operator's command starts. Each closes what it opens. */
 export interface Lifecycle<Options> {

@@ -36,9 +36,9 @@ export const postgresPlainInsertRowsMin = 100;
 /** Bytes of parameters whose memory a sink keeps for its next batch. More are freed. */
 export const postgresKeptBytesMax = 2 * 1024 * 1024;
 /** Names of fields without a column that a sink remembers. Further names get no warning. */
-export const postgresFieldNamesMax = 1_000;
+export const warnedNamesMax = 1_000;
 /** The length of such a name. A longer name is cut in the warning. */
-export const postgresFieldNameCharsMax = 200;
+export const warnedNameCharsMax = 200;
 /** Time between status messages to a slot. A cursor without records moves at most this often. */
 export const postgresStatusMs = 1_000;
 /** Silence on a replication connection. Then both sides close it, and the source reconnects. */

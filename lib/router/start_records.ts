@@ -24,6 +24,7 @@ import { HostedStages } from "./hosted/hosted_stages.ts";
 import { gapMetric } from "./hosted/open_gaps.ts";
 import { replicatedCursors } from "./hosted/replicated_cursors.ts";
 import { ReplicatedGaps } from "./hosted/replicated_gaps.ts";
+import { ValueCounts } from "./hosted/value_counts.ts";
 import { nodeMetrics } from "./node_metrics.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
@@ -107,6 +108,7 @@ export async function startRecords(
     activity: new FlowActivity(flow, directory.calls, pulls, sidecars, [
       () => process.metrics(),
       () => pulls.metrics(),
+      () => targets.values.metrics(),
       () => spans?.metrics() ?? [],
       () => [gapMetric(state)],
       () => guard.metrics(),
@@ -136,7 +138,9 @@ async function openTargets(
   );
   const outlets = await PulledStages.open(nodeId, dataDir);
   const workers = started.add(new ConnectorWorkers(grants));
+  const values = new ValueCounts();
   const host = {
+    values,
     nodeId,
     grants,
     workers,
@@ -159,5 +163,5 @@ async function openTargets(
     await openKvDeadLetters({ directory: dataDir, identity, sinks }),
   );
   const lifecycle = new HostedLifecycle(host);
-  return { channels, outlets, hosted, lifecycle, directory, letters };
+  return { channels, outlets, hosted, lifecycle, directory, letters, values };
 }

@@ -36,7 +36,14 @@ export function stageOf(
   const keep = (message: string, fields?: object): void =>
     void logged.push(`${message} ${Deno.inspect(fields)}`);
   const log = { debug: () => {}, info: () => {}, warn: keep, error: keep };
-  return { pipelineId, stageId: "stage", nodeId: 1, log, logged };
+  return {
+    pipelineId,
+    stageId: "stage",
+    nodeId: 1,
+    log,
+    logged,
+    countValues: () => {},
+  };
 }
 
 export interface DirectSink extends AsyncDisposable {

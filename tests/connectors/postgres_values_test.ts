@@ -178,6 +178,21 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
     },
   );
 
+  await t.step("counts the values that a column rounds", async () => {
+    await sql`create domain cents as numeric(9, 2)`;
+    await sql`create table coarse (c cents, r real, at timestamptz, t time(0), d date)`;
+    await using sink = await open({ table: "coarse" });
+    await sink.write([
+      '{"c":1.250,"r":0.1,"at":"2026-01-31T13:45:00.123456000Z","t":"13:45:00","d":"2026-01-31"}',
+    ]);
+    assertEquals(warned(), []);
+    await sink.write([
+      '{"c":"1.255","r":16777217,"at":"2026-01-31T13:45:00.1234567Z","t":"13:45:00.5","d":"2026-01-31 13:45"}',
+      '{"c":1e-3}',
+    ]);
+    assertEquals(warned(), ["c 2", "r 1", "at 1", "t 1", "d 1"]);
+  });
+
   await t.step("keeps the scale of a number", async () => {
     await sql`create domain price as numeric`;
     await sql`create table scales (t text, own price, inside numeric, doc text)`;
@@ -223,7 +238,7 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
     await using sink = await open(given);
     await assertResults(sink, {
       '{"name":"A","n":1}': "ok",
-      '{"name":"a","n":2}': "ok",
+      '{"name":"a","code":null,"n":2}': "ok",
     });
     await assertResults(sink, { '{"n":3}': "violates not-null" });
     for (const key of ["id", "at"]) {

@@ -64,7 +64,15 @@ export class DriverHost implements DriverCalls {
       driver: (await loading).driver as Loaded["driver"],
       options,
       setup,
-      stage: { pipelineId, stageId, nodeId, dirs, log: logOf(this.#router) },
+      stage: {
+        pipelineId,
+        stageId,
+        nodeId,
+        dirs,
+        log: logOf(this.#router),
+        countValues: (kind, count) =>
+          this.#router.notify("countValues", { kind, count }),
+      },
       hide: secretHider(secrets),
     };
   }

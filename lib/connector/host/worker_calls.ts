@@ -9,7 +9,13 @@ import type {
   SentBatch,
   SettledRanges,
 } from "../../records/pull/local_source.ts";
-import type { ReadGap, Role, SourceTables, StageName } from "../contract.ts";
+import type {
+  ReadGap,
+  Role,
+  SourceTables,
+  StageName,
+  ValueWarningKind,
+} from "../contract.ts";
 import type { SavedCursor } from "../cursor/cursor_store.ts";
 import type { Secrets } from "./secret_references.ts";
 
@@ -91,6 +97,7 @@ export interface LogLine {
 /** The methods of the router for a stage. */
 export interface RouterCalls {
   log(lines: readonly LogLine[]): void;
+  countValues(values: { kind: ValueWarningKind; count: number }): void;
   /** Resolves when the batch is in the flow, or its read has ended. */
   admit(batch: OfRead<SentBatch>): Promise<void> | undefined;
   loadCursor(partition: number): Promise<SavedCursor | undefined>;

@@ -67,6 +67,7 @@ export class HostedStages {
 
   remove(pipelineId: string): void {
     this.#keepOnly(pipelineId, new Set());
+    this.#host.values.remove(pipelineId);
   }
 
   /** The one instance of a hosted stage. */

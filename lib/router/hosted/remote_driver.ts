@@ -38,6 +38,7 @@ import type {
 import type { Grants } from "./grants.ts";
 import { nameMissingLibrary } from "./missing_library.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
+import type { ValueCounts } from "./value_counts.ts";
 
 /** The router, as far as its connectors need it. */
 export interface ConnectorHost {
@@ -46,6 +47,7 @@ export interface ConnectorHost {
   readonly cursors: CursorStore;
   readonly gaps: ReplicatedGaps;
   readonly workers: ConnectorWorkers;
+  readonly values: ValueCounts;
 }
 
 export type ConnectorStage = StageName & ConnectorSettings;
@@ -68,7 +70,7 @@ export class RemoteDriver implements Tenant {
   constructor(
     stage: ConnectorStage,
     secrets: Secrets,
-    { nodeId, grants, cursors, gaps, workers }: ConnectorHost,
+    { nodeId, grants, cursors, gaps, workers, values }: ConnectorHost,
     group: string,
     onCrash: (error: ConveyorError, crash: Crash) => void,
   ) {
@@ -98,6 +100,7 @@ export class RemoteDriver implements Tenant {
             ),
           })
         ),
+      countValues: ({ kind, count }) => values.add(stage, kind, count),
       loadCursor: (partition) => cursors.load(name, partition),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),

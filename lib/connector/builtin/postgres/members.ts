@@ -1,9 +1,6 @@
 /** Arranges the paths of a table's columns as a tree, which finds a field by the bytes of its name. */
 import { ByteWriter } from "../../../data/byte_writer.ts";
-import {
-  postgresFieldNameCharsMax,
-  postgresFieldNamesMax,
-} from "../../limits.ts";
+import { warnedNameCharsMax, warnedNamesMax } from "../../limits.ts";
 import type { Column, Table } from "./table.ts";
 
 /** The paths of a table are arranged once. */
@@ -71,9 +68,8 @@ export class Member {
     );
     stray.isStray = true;
     if (twins.length === 1) stray.twin = twins[0];
-    const hasRoom =
-      this.#names.size < this.members.length + postgresFieldNamesMax;
-    if (hasRoom && name.length <= postgresFieldNameCharsMax) this.#keep(stray);
+    const hasRoom = this.#names.size < this.members.length + warnedNamesMax;
+    if (hasRoom && name.length <= warnedNameCharsMax) this.#keep(stray);
     return stray;
   }
 

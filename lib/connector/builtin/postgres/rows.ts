@@ -4,7 +4,7 @@ import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldJson, notJson } from "../../../data/field.ts";
 import { readJson } from "../../../data/json_reader.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../../data/json_scan.ts";
-import { postgresFieldNamesMax } from "../../limits.ts";
+import { warnedNamesMax } from "../../limits.ts";
 import { encodingFault } from "../../parts/write_encoded.ts";
 import { Cells, char, hasEscape } from "./cells.ts";
 import { type Member, payloadOf } from "./members.ts";
@@ -20,6 +20,7 @@ import {
 import type { Column, Table } from "./table.ts";
 import { doubtOf, isPlainTime } from "./times.ts";
 
+const encoder = new TextEncoder();
 const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
 
 /** The range of a field's name in the batch, and its member. */
@@ -40,6 +41,8 @@ export class Rows {
   /** The columns with times that the server may misread, each with a warning and the number of records. */
   readonly doubts: Map<Column, { warning: string; records: number }> =
     new Map();
+  /** The columns that round values, each with the number of records. */
+  readonly rounded: Map<Column, number> = new Map();
   readonly #batch: BatchView;
   readonly #parts = new JsonParts();
   readonly #payload: Member;
@@ -114,6 +117,8 @@ export class Rows {
       const column = keyColumns[k]!;
       const first = this.cells.firstByte(column, i);
       if (first === 0 && column.hasFixedDefault) continue;
+      // If the trigger sets no value, the server refuses the row.
+      if (first === char.n && column.hasTrigger && column.isNotNull) continue;
       const isNull = first === char.n || first === 0 && !column.hasDefault;
       if (isNull ? !keyMatchesNulls : first === 0) return keyRefusal(column);
     }
@@ -223,7 +228,7 @@ export class Rows {
       throw unknownFieldRefusal(name, table);
     }
     const count = unknownFields.get(name) ?? 0;
-    if (count > 0 || unknownFields.size < postgresFieldNamesMax) {
+    if (count > 0 || unknownFields.size < warnedNamesMax) {
       unknownFields.set(name, count + 1);
     }
   }
@@ -243,6 +248,9 @@ export class Rows {
         this.#checkTime(column, fieldJson(batch, start, end));
       }
       if (first === char.quote || this.#fits(column, i, start, end)) {
+        if (end - start > column.precision.exactBytes) {
+          this.#checkDigits(column, batch.bytes, start, end);
+        }
         cells.set(column, i, start, end);
       } else if (column.isText) {
         this.#make(column, i, readJson(batch, start, end, rawJSON));
@@ -270,6 +278,16 @@ export class Rows {
     else this.doubts.set(column, { warning, records: 1 });
   }
 
+  #checkDigits(
+    column: Column,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
+    if (!column.precision.rounds(bytes, start, end)) return;
+    this.rounded.set(column, (this.rounded.get(column) ?? 0) + 1);
+  }
+
   #readFields(columns: readonly Column[], i: number): void {
     for (const column of columns) {
       this.#make(column, i, column.field?.(this.#batch, i));
@@ -282,7 +300,12 @@ export class Rows {
       return this.cells.setNull(column, i);
     }
     if (column.isTime) this.#checkTime(column, value);
-    this.cells.setJson(column, i, JSON.stringify(value));
+    const json = JSON.stringify(value);
+    if (json.length > column.precision.exactBytes) {
+      const bytes = encoder.encode(json);
+      this.#checkDigits(column, bytes, 0, bytes.length);
+    }
+    this.cells.setJson(column, i, json);
   }
 }
 

@@ -41,9 +41,9 @@ import { readTable, type Table, versionSql } from "./table.ts";
 
 export const driver: SinkDriver<SinkOptions> = {
   check,
-  open: async (options, { log }) => {
+  open: async (options, stage) => {
     await check(options);
-    const warnings = new FieldWarnings(log);
+    const warnings = new FieldWarnings(stage);
     return sessionWriter(
       serverOf(options),
       () => new TableSession(options, warnings),

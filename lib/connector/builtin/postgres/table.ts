@@ -6,6 +6,13 @@ import {
   type RecordField,
 } from "../../../data/field.ts";
 import { unknownName } from "../../option.ts";
+import {
+  days,
+  decimals,
+  float32,
+  type Precision,
+  seconds,
+} from "../../parts/precision.ts";
 import { misfit, type Sql, textParameter } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 
@@ -52,6 +59,7 @@ export interface Column extends CatalogColumn {
   readonly emptyIsNull: boolean;
   /** True for a time without a time zone. */
   readonly dropsOffset: boolean;
+  readonly precision: Precision;
   /** True if a key without this value can still find its row, by a default or a trigger. */
   readonly hasFixedDefault: boolean;
 }
@@ -61,6 +69,8 @@ interface CatalogColumn {
   /** The type with and without its length or precision, quoted for SQL by the server. */
   readonly type: string;
   readonly bareType: string;
+  /** The same as `type`, but for a domain the type behind it. */
+  readonly baseType: string;
   readonly isEnum: boolean;
   readonly isArray: boolean;
   /** These two also hold for domains and arrays of such types. */
@@ -215,9 +225,22 @@ function columnOf(
     emptyIsNull: neverEmptyOutputs.test(output) ||
       neverEmptyCategories.includes(category) && !column.hasEmptyLabel,
     dropsOffset: output === "timestamp_out" || output === "time_out",
+    precision: precisionOf(column.baseType),
     hasFixedDefault: hasFixedDefault(column),
     ...column,
   };
+}
+
+const exact: Precision = { exactBytes: 2 ** 30 - 1, rounds: () => false };
+
+function precisionOf(type: string): Precision {
+  const scale = /^numeric\(\d+,(-?\d+)\)$/.exec(type)?.[1];
+  if (scale) return decimals(Number(scale));
+  const [, time, digits = 6] =
+    /^(time|timestamp)(?:\((\d)\))? with(?:out)? time zone$/.exec(type) ?? [];
+  const plain = time === "time" ? '"13:45:00"' : '"2026-01-31 13:45:00"';
+  if (time) return seconds(Number(digits), plain.length);
+  return type === "real" ? float32 : type === "date" ? days : exact;
 }
 
 function hasFixedDefault(column: CatalogColumn): boolean {
@@ -245,6 +268,8 @@ async function catalogEntry(
           'name', attname,
           'type', format_type(atttypid, atttypmod),
           'bareType', format_type(atttypid, -1),
+          'baseType', case t.typtype when 'd' then format_type(t.typbasetype, t.typtypmod)
+            else format_type(atttypid, atttypmod) end,
           'isEnum', t.typtype = 'e',
           'isArray', t.typcategory = 'A',
           'isText', coalesce(e.typcategory, t.typcategory) = 'S',
