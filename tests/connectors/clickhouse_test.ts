@@ -140,7 +140,7 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
       const text = JSON.stringify(row);
       assertMatch(
         (await sink.write([text]))[0]!,
-        /DB::Exception|column "n" must be 0 to/,
+        /DB::Exception|column "n" must be 0 to|has no column/,
         text,
       );
     }
@@ -249,31 +249,83 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
     assertEquals(await sql("SELECT n FROM grown"), "300");
   });
 
-  await step(
-    "sink asks for no halves that would repeat rows after a view failed",
-    async () => {
-      const rows = ['{"s":"1"}', '{"s":"n/a"}'];
-      for (const engine of ["MergeTree", "ReplacingMergeTree"]) {
-        await sql(
-          `CREATE TABLE ${engine} (s String) ENGINE ${engine} ORDER BY s`,
-        );
-        await using sink = await openSink(driver, options(engine));
-        await sql(
-          `CREATE MATERIALIZED VIEW of${engine} ENGINE Memory AS SELECT toUInt32(s) AS n FROM ${engine}`,
-        );
-        const warnings = await driver.check!(options(engine), stageOf());
-        if (engine === "MergeTree") {
-          assertMatch(warnings.join(), /view.*ofMergeTree/);
-          for (const result of await sink.write(rows)) {
-            assertMatch(result, /may have the row/);
-          }
-        } else {
-          assertEquals(warnings, []);
-          await rejection(sink.write(rows), Code.InvalidArgument);
+  await step("a row that a view refuses is the only dead letter", async () => {
+    await sql(
+      `CREATE TABLE raw (n UInt32, size String DEFAULT '1', twice String MATERIALIZED concat(size, size))
+      ENGINE MergeTree ORDER BY n`,
+    );
+    await sql(
+      "CREATE MATERIALIZED VIEW sizes ENGINE Memory AS SELECT raw.n, toUInt32(twice) AS size FROM raw",
+    );
+    await sql(
+      "CREATE MATERIALIZED VIEW total ENGINE Memory AS SELECT count() AS c FROM raw AS r WHERE intDiv(1, r.n - 7) < 9",
+    );
+    const rows = Array.from(
+      { length: 20 },
+      (_, n) => JSON.stringify({ n, ...n === 13 && { size: "n/a" } }),
+    );
+    await using router = await HostedRouter.start();
+    const path = `${router.folder}/rows.jsonl`;
+    await Deno.writeTextFile(path, `${rows.join("\n")}\n`);
+    await router.apply(JSON.stringify({
+      id: "raw",
+      enabled: true,
+      stages: [
+        { id: "in", connector: { file: { path } } },
+        { id: "out", connector: { clickhouse: { url, table: "raw" } } },
+      ],
+      edges: ["in -> out"],
+    }));
+    await until(async () => await sql("SELECT max(n) FROM sizes") === "19");
+    assertEquals(
+      await sql(
+        "SELECT count(), uniqExact(n), (SELECT count() FROM sizes), (SELECT sum(c) FROM total) FROM raw",
+      ),
+      "18\t18\t18\t18",
+    );
+  });
+
+  await step("sink asks for no halves that would repeat rows", async () => {
+    // The view's query passes, and its target fails.
+    await sql(
+      "CREATE TABLE checked (s String, CONSTRAINT known CHECK s != 'n/a') ENGINE MergeTree ORDER BY s",
+    );
+    const rows = ['{"s":"1"}', '{"s":"n/a"}'];
+    for (const engine of ["MergeTree", "ReplacingMergeTree"]) {
+      await sql(
+        `CREATE TABLE ${engine} (s String) ENGINE ${engine} ORDER BY s`,
+      );
+      await using sink = await openSink(driver, options(engine));
+      await sql(
+        `CREATE MATERIALIZED VIEW of${engine} TO checked AS SELECT s FROM ${engine}`,
+      );
+      if (engine === "MergeTree") {
+        for (const result of await sink.write(rows)) {
+          assertMatch(result, /may have the row/);
         }
-      }
-    },
-  );
+      } else await rejection(sink.write(rows), Code.InvalidArgument);
+    }
+  });
+
+  await step("sink counts the values that the server changes", async () => {
+    await sql(
+      "CREATE TABLE coarse (f Array(Float32), at DateTime, n Int8, own Int8 DEFAULT 1) ENGINE Memory",
+    );
+    const stage = stageOf();
+    await using sink = await openSink(driver, options("coarse"), stage);
+    await sink.write([
+      '{"f":[0.1],"at":"2026-01-31T13:45:00.000Z","own":null}',
+    ]);
+    assertEquals(stage.logged, []);
+    await sink.write([
+      '{"f":[1,16777217],"at":"2026-01-31T13:45:00.5Z","n":null}',
+      '{"n":""}',
+    ]);
+    assertMatch(
+      stage.logged.join(),
+      /precision.*"f".*precision.*"at".*not Nullable.*"n",\s+records: 2/s,
+    );
+  });
 
   await step(
     "sink asks for halves of a batch with too many partitions",

@@ -13,6 +13,7 @@ import { faultSituations } from "./fault_situations.ts";
 import { sinkSituations } from "./sink_situations.ts";
 import { sourceSituations } from "./source_situations.ts";
 import type { Subject } from "./subject.ts";
+import { tableSituations } from "./table_situations.ts";
 import { Trial } from "./trial.ts";
 
 interface Step<Server> {
@@ -59,7 +60,7 @@ export function accept<Server = undefined>(subject: Subject<Server>): void {
 }
 
 function* stepsOf<Server>(
-  { source, sink, faults }: Subject<Server>,
+  { source, sink, faults, table }: Subject<Server>,
 ): Generator<Step<Server>> {
   for (
     const [name, situation] of source ? Object.entries(sourceSituations) : []
@@ -78,6 +79,7 @@ function* stepsOf<Server>(
   }
   yield* sinkSteps(sink, sinkSituations);
   yield* sinkSteps(faults, faultSituations);
+  yield* sinkSteps(table, tableSituations);
 }
 
 function sinkSteps<Server, Target>(

@@ -4,6 +4,7 @@ import type { Record } from "../../../proto/messages/common.ts";
 import type { faultSituations } from "./fault_situations.ts";
 import type { sinkSituations } from "./sink_situations.ts";
 import type { sourceSituations } from "./source_situations.ts";
+import type { tableSituations } from "./table_situations.ts";
 import type { Trial } from "./trial.ts";
 
 export interface Subject<Server> {
@@ -22,6 +23,11 @@ export interface Subject<Server> {
   readonly sink?: {
     readonly exempt?: Exemptions<typeof sinkSituations>;
     open(trial: Trial, server: Server): Target | Promise<Target>;
+  };
+  /** For a sink that puts fields into columns. */
+  readonly table?: {
+    readonly exempt?: Exemptions<typeof tableSituations>;
+    open(trial: Trial, server: Server): Promise<TableTarget>;
   };
   /** For a sink whose server runs the user's code. */
   readonly faults?: {
@@ -95,6 +101,12 @@ export interface Target extends Place {
   readonly repeats: "dropped" | "kept";
   /** For each row, the key by which a consumer can drop a repeat that was kept. */
   keys?(): readonly string[] | Promise<readonly string[]>;
+}
+
+/** A table with an integer `n`, and a `price` with two decimals. Both can be null. */
+export interface TableTarget extends Place {
+  /** The rows in the order of `n`, such as "1 1.25" and "2 null". */
+  read(): Promise<readonly string[]>;
 }
 
 /** A target that also knows `endlessRow` and `slowRow`. */

@@ -12,6 +12,15 @@ import { linesOf, rowOf } from "../acceptance/rows.ts";
 const sorted = "a table keeps its rows in the order of its sorting key";
 const password = "lovelace";
 
+function sqlOf({ url }: PythonServer): (body: string) => Promise<string> {
+  return async (body) => {
+    const response = await fetch(url, { method: "POST", body });
+    const text = await response.text();
+    assert(response.ok, text);
+    return text;
+  };
+}
+
 accept({
   connector: "clickhouse",
   missing: pythonMissing,
@@ -20,15 +29,25 @@ accept({
     await server.restart();
     return server;
   },
+  table: {
+    async open({ name }, server) {
+      const sql = sqlOf(server);
+      await sql(
+        `CREATE TABLE ${name} (n Nullable(Int32), price Nullable(Decimal(9, 2))) ENGINE Memory`,
+      );
+      return {
+        options: { url: server.url, table: name },
+        read: async () =>
+          linesOf(await sql(`SELECT * FROM ${name} ORDER BY n`)).map((line) =>
+            line.replace("\t", " ").replaceAll("\\N", "null")
+          ),
+      };
+    },
+  },
   sink: {
     exempt: { "order": sorted, "order of each key": sorted },
     async open({ name, stack }, server) {
-      const sql = async (body: string): Promise<string> => {
-        const response = await fetch(server.url, { method: "POST", body });
-        const text = await response.text();
-        assert(response.ok, text);
-        return text;
-      };
+      const sql = sqlOf(server);
       await sql(
         `CREATE TABLE ${name} (id String, n Int64, amount Decimal(38, 9), text Nullable(String),
         CONSTRAINT lucky CHECK n != -13,

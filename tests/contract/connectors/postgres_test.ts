@@ -94,6 +94,18 @@ const subject: Subject<PostgresServer> = {
       };
     },
   },
+  table: {
+    async open({ name }, { sql, url }) {
+      await sql.unsafe(`create table ${name} (n int, price numeric(9, 2))`);
+      return {
+        options: { url, table: name },
+        read: async () =>
+          (await sql`select * from ${sql(name)} order by n`).map((
+            { n, price },
+          ) => `${n} ${price}`),
+      };
+    },
+  },
   faults: {
     async open(trial, server) {
       const { name } = trial, { sql } = server;

@@ -1,6 +1,7 @@
 /** Defines `clickhouse`. */
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import {
+  choice,
   group,
   hostOf,
   mapping,
@@ -43,6 +44,11 @@ const options = group({
     text(),
     "A `String` column that gets the idempotency key.",
   ),
+  unknown_fields: optional(
+    choice("warn", "ignore", "dead_letter"),
+    "What happens to a field without a column.",
+    { unset: "`dead_letter`" },
+  ),
   settings: optional(
     mapping(setting),
     "Settings of the queries: `{ insert_quorum: 2 }`.",
@@ -51,6 +57,18 @@ const options = group({
 }, (options) => clientConflict(options));
 
 export type ClickHouseOptions = ValueOf<typeof options>;
+
+/** The setting is older than the option, so it still counts. */
+export function unknownFieldsOf(
+  options: ClickHouseOptions,
+): NonNullable<ClickHouseOptions["unknown_fields"]> {
+  const skips = isOn(options, "input_format_skip_unknown_fields");
+  return options.unknown_fields ?? (skips ? "warn" : "dead_letter");
+}
+
+export function isOn({ settings }: ClickHouseOptions, name: string): boolean {
+  return /^(1|true)$/i.test(settings.get(name) ?? "");
+}
 
 export const clickHouseSink: Spec<ClickHouseOptions> = {
   options,

@@ -1,35 +1,30 @@
 /** Writes records as lines of the format JSONEachRow. */
-import { cachedText, textIn } from "../../../../proto/text_cache.ts";
-import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import { cachedText } from "../../../../proto/text_cache.ts";
 import { fieldJson, payloadJson } from "../../../data/field.ts";
-import {
-  JsonFlag,
-  JsonParts,
-  type JsonSource,
-  scanJson,
-} from "../../../data/json_scan.ts";
+import { JsonFlag, JsonParts, scanJson } from "../../../data/json_scan.ts";
 import { objectLine, scanObject } from "../../../formats/row_writer.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import type { ByteWriter } from "../../../data/byte_writer.ts";
+import {
+  deleteRefusal,
+  hidesDeletes,
+  refuseTombstone,
+} from "../../parts/removals.ts";
 import type { Encode } from "../../parts/write_encoded.ts";
 import type { ClickHouseOptions } from "./definition.ts";
-import { checkOfType, type Dialect } from "./value_checks.ts";
-
-/** The type of each column, by its name. */
-export type ColumnTypes = ReadonlyMap<string, string>;
-
-/**
- * Throws InvalidArgument if the column would store another value than the one in this range. Returns
- * true for an empty text that must be sent as null, because the server would store 0.
- */
-type RequireFit = (json: JsonSource, start: number, end: number) => boolean;
+import type { Doubts } from "./doubts.ts";
+import { Fits } from "./fits.ts";
+import type { Column } from "./table.ts";
+import type { Dialect } from "./value_checks.ts";
 
 export function rowEncoder(
-  { columns, id_column: idColumn }: ClickHouseOptions,
-  types: ColumnTypes,
+  options: ClickHouseOptions,
+  tableColumns: readonly Column[],
   dialect: Dialect,
+  doubts: Doubts,
 ): Encode {
-  const fits = fitsOf(types, dialect);
+  const { columns, id_column: idColumn } = options;
+  const fits = new Fits(options, tableColumns, dialect, doubts);
   if (columns === undefined) {
     return idColumn === undefined
       ? wholePayload(fits)
@@ -40,16 +35,32 @@ export function rowEncoder(
   const cells = Array.from(
     fields,
     ([name, field]) => ({
+      name,
       label: `${JSON.stringify(name)}:`,
       field,
-      requireFit: fits.get(name),
+      requireFit: fits.checks.get(name),
     }),
   );
+  const { emptyColumns } = doubts;
+  if (options.unknown_fields !== "ignore") {
+    for (const name of columns.keys()) emptyColumns.add(name);
+  }
+  const parts = [...columns.values()];
+  const mayHideDelete = hidesDeletes(parts);
   return (batch, i, out) => {
+    if (batch.payloads.starts[i] === batch.payloads.ends[i]) {
+      refuseTombstone(batch, i, parts, options.table);
+    }
+    if (mayHideDelete && !Object(payloadJson(batch, i)).after) {
+      const refusal = deleteRefusal(batch, i, options.table);
+      if (refusal) throw refusal;
+    }
     const start = out.byte(0x7b).length;
-    for (const { label, field, requireFit } of cells) {
+    for (const { name, label, field, requireFit } of cells) {
       const value = field(batch, i);
       if (value === undefined) continue;
+      if (emptyColumns.size > 0) emptyColumns.delete(name);
+      if (value === null) fits.noteNull(name);
       if (out.length > start) out.byte(0x2c);
       const valueStart = out.text(label).length;
       out.text(JSON.stringify(value));
@@ -62,50 +73,51 @@ export function rowEncoder(
   };
 }
 
-function fitsOf(
-  types: ColumnTypes,
-  dialect: Dialect,
-): ReadonlyMap<string, RequireFit> {
-  const fits = new Map<string, RequireFit>();
-  for (const [name, type] of types) {
-    const check = checkOfType(type, dialect);
-    const isEmptyNull =
-      /^(LowCardinality\()?Nullable\((?!String|FixedString|Enum)/.test(type);
-    if (check === undefined && !isEmptyNull) continue;
-    fits.set(name, (json, start, end) => {
-      if (isEmptyNull && end - start === 2 && json.bytes[start] === 0x22) {
-        return true;
-      }
-      const rule = check?.(json, start, end);
-      if (rule === undefined) return false;
-      const found = quote(textIn(json.bytes, start, end).replace(/^"|"$/g, ""));
-      throw new ConveyorError(
-        Code.InvalidArgument,
-        `The value for the ${type} column "${name}" ${rule}, found ${found}: convert the value, or change the column's type`,
-      );
-    });
-  }
-  return fits;
-}
-
-/** Returns the members that must become null, if there are any. */
+/** Returns the members that must change, if there are any. Undefined removes a member. */
 function requireMembersFit(
   batch: BatchView,
+  i: number,
   { count, nameStarts, nameEnds, valueStarts, valueEnds }: JsonParts,
   flags: number,
-  fits: ReadonlyMap<string, RequireFit>,
-): Record<string, null> | undefined {
-  let nulls: Record<string, null> | undefined;
+  fits: Fits,
+): Record<string, unknown> | undefined {
+  let changes: Record<string, unknown> | undefined;
   for (let at = 0; at < count; at++) {
     let name = cachedText(batch.bytes, nameStarts[at]!, nameEnds[at]!);
     if (flags & JsonFlag.Escapes && name.includes("\\")) {
       name = JSON.parse(`"${name}"`);
     }
-    if (fits.get(name)?.(batch, valueStarts[at]!, valueEnds[at]!)) {
-      (nulls ??= {})[name] = null;
+    const start = valueStarts[at]!, end = valueEnds[at]!;
+    let requireFit = fits.checks.get(name);
+    if (requireFit === undefined) {
+      const twin = fits.twinOf(name);
+      if (twin === undefined || hasRival(batch, i, name, twin, fits)) {
+        fits.noteUnknown(name);
+        // Some servers ignore case, and would take the field for a repeated one.
+        if (twin !== undefined) (changes ??= {})[name] = undefined;
+        continue;
+      }
+      (changes ??= {})[name] = undefined;
+      changes[twin] = fieldJson(batch, start, end);
+      requireFit = fits.checks.get(name = twin);
     }
+    if (batch.bytes[start] === 0x6e) fits.noteNull(name);
+    else if (requireFit?.(batch, start, end)) (changes ??= {})[name] = null;
   }
-  return nulls;
+  return changes;
+}
+
+/** True if another field of the record could be meant for the column too. */
+function hasRival(
+  batch: BatchView,
+  i: number,
+  field: string,
+  column: string,
+  fits: Fits,
+): boolean {
+  return Object.keys(payloadJson(batch, i) as object).some((other) =>
+    other !== field && fits.twinOf(other) === column
+  );
 }
 
 function writeChanged(
@@ -118,13 +130,12 @@ function writeChanged(
   out.text(JSON.stringify(row)).byte(10);
 }
 
-function wholePayload(fits: ReadonlyMap<string, RequireFit>): Encode {
-  if (fits.size === 0) return objectLine;
+function wholePayload(fits: Fits): Encode {
   const members = new JsonParts();
   return (batch, i, out) => {
     const flags = scanObject(batch, i, members);
-    const nulls = requireMembersFit(batch, members, flags, fits);
-    if (nulls) return writeChanged(batch, i, nulls, out);
+    const changes = requireMembersFit(batch, i, members, flags, fits);
+    if (changes) return writeChanged(batch, i, changes, out);
     if (flags & JsonFlag.LineEnds) return objectLine(batch, i, out);
     const { starts, ends } = batch.payloads;
     out.range(batch.view, starts[i]!, ends[i]!).byte(10);
@@ -134,17 +145,17 @@ function wholePayload(fits: ReadonlyMap<string, RequireFit>): Encode {
 /** Copies the members of the payload, and adds the id. The id replaces a member with its name. */
 function payloadWithId(
   idColumn: string,
-  fits: ReadonlyMap<string, RequireFit>,
+  fits: Fits,
 ): Encode {
   const label = `${JSON.stringify(idColumn)}:"`;
   const members = new JsonParts();
   const areDistinct = distinctNames(idColumn);
   return (batch, i, out) => {
     const flags = scanObject(batch, i, members);
-    const nulls = requireMembersFit(batch, members, flags, fits);
+    const changes = requireMembersFit(batch, i, members, flags, fits);
     const id = idOf(batch, i);
-    if (nulls || !areDistinct(batch, members)) {
-      return writeChanged(batch, i, { ...nulls, [idColumn]: id }, out);
+    if (changes || !areDistinct(batch, members)) {
+      return writeChanged(batch, i, { ...changes, [idColumn]: id }, out);
     }
     const { count, nameStarts, nameEnds, valueStarts, valueEnds } = members;
     out.byte(0x7b);

@@ -1,5 +1,6 @@
 /** Runs queries about one table over the HTTP interface of ClickHouse. Names are parameters. */
 import { Code, ConveyorError } from "../../../base/errors.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
 import {
   answerError,
   blamelessCode,
@@ -7,7 +8,7 @@ import {
   textOf,
 } from "../../parts/http_answer.ts";
 import { HttpClient, type HttpRequest } from "../../parts/http_client.ts";
-import type { ClickHouseOptions } from "./definition.ts";
+import { type ClickHouseOptions, unknownFieldsOf } from "./definition.ts";
 
 const defaults = {
   // The server answers after the rows are stored, so the status tells the outcome.
@@ -15,8 +16,6 @@ const defaults = {
   async_insert: "0",
   wait_for_async_insert: "1",
   insert_distributed_sync: "1",
-  // Otherwise the server silently drops a misspelt field.
-  input_format_skip_unknown_fields: "0",
   date_time_input_format: "best_effort",
 };
 
@@ -63,6 +62,14 @@ const aboutServer = new Set([
 /** An insert that failed in a materialized view. The table and its other views may have the rows. */
 export class ViewError extends ConveyorError {}
 
+/** The text of a query before and after a string with rows. */
+export type Rehearsal = readonly [before: string, after: string];
+
+const defaultQueryBytes = 262_144;
+
+/** An insert without a row. */
+export const noRows: HttpRequest = { body: Uint8Array.of(10) };
+
 export class ClickHouse implements Disposable {
   readonly #options: ClickHouseOptions;
   readonly #client: HttpClient;
@@ -89,6 +96,22 @@ export class ClickHouse implements Disposable {
     }, request);
   }
 
+  /** Runs a query on the JSON lines of `request`, and drops its result. */
+  async rehearse(
+    [before, after]: Rehearsal,
+    request: HttpRequest,
+  ): Promise<void> {
+    // No row can know this mark, so none can end the text.
+    const mark = `$r${crypto.randomUUID().replaceAll("-", "")}$`;
+    const body = new ByteWriter().text(`SELECT * FROM (${before}${mark}`)
+      .raw(request.body!).text(`${mark}${after}) FORMAT Null`).written;
+    await this.#run({
+      max_query_size: `${body.length + defaultQueryBytes}`,
+      // The rows are part of the query.
+      log_queries: "0",
+    }, { ...request, body });
+  }
+
   close(): void {
     this.#client.close();
   }
@@ -106,6 +129,9 @@ export class ClickHouse implements Disposable {
     const all = {
       ...defaults,
       ...Object.fromEntries(settings),
+      // By default the server silently drops a misspelt field.
+      input_format_skip_unknown_fields:
+        unknownFieldsOf(this.#options) === "dead_letter" ? "0" : "1",
       ...parameters,
       param_database: database,
       param_table: table,

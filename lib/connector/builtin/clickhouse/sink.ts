@@ -2,13 +2,19 @@
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
-import type { Failure, SinkDriver, WriteCall } from "../../contract.ts";
+import type {
+  Failure,
+  SinkDriver,
+  StageContext,
+  WriteCall,
+} from "../../contract.ts";
 import { clickHouseTableAgeMs } from "../../limits.ts";
 import { digest } from "../../parts/digest.ts";
 import {
   repeatingBeforeHalving,
   unknownFault,
 } from "../../parts/unknown_fault.ts";
+import { ValueWarnings } from "../../parts/value_warnings.ts";
 import {
   type Encode,
   type Encoded,
@@ -16,8 +22,9 @@ import {
   writeEncoded,
 } from "../../parts/write_encoded.ts";
 import type { ClickHouseOptions } from "./definition.ts";
+import { Doubts } from "./doubts.ts";
 import { rowEncoder } from "./rows.ts";
-import { ClickHouse, ViewError } from "./server.ts";
+import { ClickHouse, noRows, type Rehearsal, ViewError } from "./server.ts";
 import {
   describeTable,
   dialectOf,
@@ -26,20 +33,25 @@ import {
   warningsOf,
 } from "./table.ts";
 import type { Dialect } from "./value_checks.ts";
+import { rehearsalsOf } from "./views.ts";
 
 export const driver: SinkDriver<ClickHouseOptions> = {
   async check(options) {
     using server = new ClickHouse(options);
-    return warningsOf(await describeTable(server, options), options.id_column);
+    const table = await describeTable(server, options);
+    // The server checks the right to insert before it reads a row.
+    await server.insert("", noRows);
+    const { untried } = await rehearsalsOf(server, options, table);
+    return warningsOf(table, untried, options.id_column);
   },
-  async open(options) {
+  async open(options, stage) {
     const server = new ClickHouse(options);
     // A missing column would make a dead letter of every record.
     const [table, dialect] = await Promise.all([
       describeTable(server, options),
       dialectOf(server, options),
     ]).finally(() => server.close());
-    const inserts = new Inserts(server, options, table, dialect);
+    const inserts = new Inserts(server, options, table, dialect, stage);
     return {
       write: repeatingBeforeHalving((batch, call) =>
         inserts.write(batch, call)
@@ -53,7 +65,11 @@ class Inserts {
   readonly #server: ClickHouse;
   readonly #options: ClickHouseOptions;
   readonly #dialect: Dialect;
+  readonly #warnings: ValueWarnings;
+  readonly #doubts = new Doubts();
   #table!: Table;
+  /** The queries of views to try before an insert. Undefined until they are read for `#table`. */
+  #selects: readonly Rehearsal[] | undefined;
   #describedMs = 0;
   /** Replaced only if the columns have changed. */
   #encode!: Encode;
@@ -63,7 +79,9 @@ class Inserts {
     options: ClickHouseOptions,
     table: Table,
     dialect: Dialect,
+    stage: StageContext,
   ) {
+    this.#warnings = new ValueWarnings(stage);
     this.#dialect = dialect;
     this.#server = server;
     this.#options = options;
@@ -74,11 +92,22 @@ class Inserts {
     if (systemClock.monotonicMs() - this.#describedMs > clickHouseTableAgeMs) {
       await this.#describe();
     }
+    const selects = this.#selects ??=
+      (await rehearsalsOf(this.#server, this.#options, this.#table)).selects;
     const encode = this.#encode;
+    this.#doubts.take(0);
     let sent: readonly number[] = [];
-    const failures = await writeEncoded(batch, encode, (rows) => {
+    const failures = await writeEncoded(batch, encode, async (rows) => {
       sent = rows.indexes;
-      return this.#insert(batch, rows, call);
+      const doubts = this.#doubts.take(sent.length);
+      for (const select of selects) {
+        await this.#server.rehearse(select, { ...call, body: rows.bytes });
+      }
+      const refusals = await this.#insert(batch, rows, call);
+      for (const doubt of refusals.length > 0 ? [] : doubts) {
+        this.#warnings.add(...doubt, { table: this.#table.name });
+      }
+      return refusals;
     });
     if (sent.length === batch.count) return failures;
     // A column may have become wider. The other rows are stored, so an error must not fail the batch.
@@ -123,10 +152,16 @@ class Inserts {
   #use(table: Table): void {
     const { columns } = table;
     if (JSON.stringify(columns) !== JSON.stringify(this.#table?.columns)) {
-      const types = new Map(columns.map(({ name, type }) => [name, type]));
-      this.#encode = rowEncoder(this.#options, types, this.#dialect);
+      this.#encode = rowEncoder(
+        this.#options,
+        columns,
+        this.#dialect,
+        this.#doubts,
+      );
+      this.#warnings.clear();
     }
     this.#table = table;
+    this.#selects = undefined;
     this.#describedMs = systemClock.monotonicMs();
   }
 }

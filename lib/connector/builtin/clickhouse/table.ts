@@ -14,10 +14,14 @@ export interface Table {
   readonly columns: readonly Column[];
 }
 
-interface Column {
+export interface Column {
   readonly name: string;
   readonly type: string;
   readonly isKey: number;
+  /** Empty if the column has no default. */
+  readonly defaultSql: string;
+  /** 1 if the server computes the column, and takes no value for it. */
+  readonly isComputed: number;
 }
 
 /** Throws FailedPrecondition if the table or a column of the options is missing. */
@@ -37,7 +41,8 @@ export async function describeTable(
     );
   }
   const columns = await server.select<Column>(
-    "SELECT name, type, is_in_sorting_key AS isKey FROM system.columns " +
+    "SELECT name, type, is_in_sorting_key AS isKey, default_expression AS defaultSql, " +
+      "default_kind IN ('MATERIALIZED', 'ALIAS') AS isComputed FROM system.columns " +
       "WHERE database = {database:String} AND table = {table:String}",
   );
   const known = columns.map(({ name }) => name);
@@ -76,8 +81,12 @@ export function survivesHalving({ engine, views }: Table): boolean {
     (engine === "Null" || engine.includes("Replacing"));
 }
 
-export function warningsOf(table: Table, idColumn?: string): readonly string[] {
-  const { name, engine, views, columns } = table;
+export function warningsOf(
+  table: Table,
+  untriedViews: readonly string[],
+  idColumn?: string,
+): readonly string[] {
+  const { name, engine, columns } = table;
   const warnings: string[] = [];
   if (!engine.includes("Replacing")) {
     warnings.push(
@@ -89,12 +98,12 @@ export function warningsOf(table: Table, idColumn?: string): readonly string[] {
       `The column "${idColumn}" is not in the ORDER BY of ${name}, so rows with different ids can replace each other`,
     );
   }
-  if (views.length > 0 && !survivesHalving(table)) {
+  if (untriedViews.length > 0) {
     warnings.push(
-      `If a materialized view of ${name} (${
-        views.join(", ")
-      }) fails at one row, all rows of that insert become dead letters: ` +
-        "use functions that cannot fail in views, such as toUInt32OrNull",
+      `The sink cannot try the materialized views ${
+        untriedViews.join(", ")
+      } of ${name} before an insert. If one fails at a row, all rows of that insert become dead letters: ` +
+        "grant SELECT on what they read, or use functions that cannot fail in views, such as toUInt32OrNull",
     );
   }
   return warnings;

@@ -9,6 +9,7 @@ import {
   type JsonSource,
   scanJson,
 } from "../../../data/json_scan.ts";
+import * as precision from "../../parts/precision.ts";
 
 /** Returns the rule that the value in this range breaks, or undefined. */
 export type ValueCheck = (
@@ -80,6 +81,43 @@ export function checkOfType(
         dialect,
       );
     }
+    default:
+      return undefined;
+  }
+}
+
+/** A check that returns a text for a value with too many digits. Undefined if the type keeps all. */
+export function roundingOfType(type: string): ValueCheck | undefined {
+  const [, name = "", inner = ""] = /^(\w+)(?:\((.*)\))?$/s.exec(type) ?? [];
+  const lastArgument = inner.replace(/^[^,]*, /, "");
+  const checkOf =
+    ({ exactBytes, rounds }: precision.Precision): ValueCheck =>
+    ({ bytes }, start, end) =>
+      end - start > exactBytes && rounds(bytes, start, end)
+        ? "is rounded"
+        : undefined;
+  switch (name) {
+    case "Nullable":
+    case "LowCardinality":
+      return roundingOfType(inner);
+    case "SimpleAggregateFunction":
+      return roundingOfType(lastArgument);
+    case "Array":
+      return checkOfParts(roundingOfType(inner));
+    case "Map":
+      return checkOfParts(roundingOfType(lastArgument));
+    case "Decimal":
+      return checkOf(precision.decimals(Number(lastArgument)));
+    case "Float32":
+      return checkOf(precision.float32);
+    case "Date":
+    case "Date32":
+      return checkOf(precision.days);
+    case "DateTime":
+    case "DateTime64":
+      return checkOf(
+        precision.seconds(parseInt(inner) || 0, "1718000000".length),
+      );
     default:
       return undefined;
   }

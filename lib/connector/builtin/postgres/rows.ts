@@ -5,15 +5,14 @@ import { fieldJson, notJson } from "../../../data/field.ts";
 import { readJson } from "../../../data/json_reader.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../../data/json_scan.ts";
 import { warnedNamesMax } from "../../limits.ts";
+import { deleteRefusal, refuseTombstone } from "../../parts/removals.ts";
 import { encodingFault } from "../../parts/write_encoded.ts";
 import { Cells, char, hasEscape } from "./cells.ts";
 import { type Member, payloadOf } from "./members.ts";
 import {
   bareKeyRefusal,
-  deleteRefusal,
   emptyRefusal,
   keyRefusal,
-  refuseTombstone,
   unknownFieldRefusal,
   versionRefusal,
 } from "./row_refusals.ts";
@@ -78,7 +77,12 @@ export class Rows {
     const { cells, table } = this;
     const { count } = cells;
     if (batch.payloads.starts[i] === batch.payloads.ends[i]) {
-      refuseTombstone(batch, i, table);
+      refuseTombstone(
+        batch,
+        i,
+        table.columns.map(({ field }) => field),
+        table.name,
+      );
     }
     if (this.#others.length < table.columns.length) {
       const start = payload.start = batch.payloads.starts[i]!;
@@ -106,7 +110,7 @@ export class Rows {
       refusal ||
       after && (after.end === 0 || batch.bytes[after.start] === char.n)
     ) {
-      const reason = deleteRefusal(batch, i, table) ?? refusal;
+      const reason = deleteRefusal(batch, i, table.name) ?? refusal;
       if (reason) throw reason;
     }
   }

@@ -1,10 +1,6 @@
 /** Reads the table of a sink from the catalog, and compares it with the options. */
 import { quote } from "../../../base/errors.ts";
-import {
-  fieldNamed,
-  payloadJson,
-  type RecordField,
-} from "../../../data/field.ts";
+import { payloadJson, type RecordField } from "../../../data/field.ts";
 import { unknownName } from "../../option.ts";
 import {
   days,
@@ -13,6 +9,7 @@ import {
   type Precision,
   seconds,
 } from "../../parts/precision.ts";
+import { hidesDeletes } from "../../parts/removals.ts";
 import { misfit, type Sql, textParameter } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 
@@ -103,8 +100,6 @@ const neverEmptyCategories = "ABCDEGINRT";
 const neverEmptyOutputs = /^(uuid|macaddr8?|pg_lsn)_out$/;
 const clockSql = /now\(\)|_timestamp\(\)|CURRENT_TIME|LOCALTIME/;
 const roundingSql = /date_(trunc|bin)\(|::date\b/;
-/** The parts of a record that have all of a change, or its operation. */
-const wholeChanges = ["json", "text", "type"].map(fieldNamed);
 
 /** The version of the table that `$1` names. It costs the server much less than the description. */
 export const versionSql = `
@@ -196,16 +191,9 @@ export async function readTable(
     versionColumn: columns.find(({ name }) => name === version),
     matchesByName: !options.columns,
     unknownFields: options.unknown_fields,
-    hidesDeletes: hidesDeletes(columns),
+    hidesDeletes: hidesDeletes(columns.map(({ field }) => field)),
     detectsRepeats: dataKeys.length > 0,
   };
-}
-
-function hidesDeletes(columns: readonly Column[]): boolean {
-  const reads = (name: string): boolean =>
-    columns.some(({ field }) => field?.jsonPath?.[0] === name);
-  return reads("after") && !reads("op") && !reads("before") &&
-    !columns.some(({ field }) => wholeChanges.includes(field));
 }
 
 function columnOf(

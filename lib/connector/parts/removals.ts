@@ -1,0 +1,64 @@
+/** Finds the records that remove rows, for sinks that would store them as ordinary rows. */
+import { Code, ConveyorError } from "../../base/errors.ts";
+import type { BatchView } from "../../data/batch_view.ts";
+import { fieldNamed, type RecordField } from "../../data/field.ts";
+import { readJson } from "../../data/json_reader.ts";
+
+type Fields = readonly (RecordField | undefined)[];
+
+/** The values of `op` in the changes of the source `postgres`, and in those of Debezium. */
+const removals = new Map<unknown, string>([
+  ["delete", "delete"],
+  ["d", "delete"],
+  ["truncate", "truncate"],
+  ["t", "truncate"],
+]);
+/** The parts of a record that have all of a change, or its operation. */
+const wholeChanges = ["json", "text", "type"].map(fieldNamed);
+
+/** True if the columns take the new row of a change, and nothing that would show a delete. */
+export function hidesDeletes(fields: Fields): boolean {
+  const reads = (name: string): boolean =>
+    fields.some((field) => field?.jsonPath?.[0] === name);
+  return reads("after") && !reads("op") && !reads("before") &&
+    !fields.some((field) => wholeChanges.includes(field));
+}
+
+/** Undefined unless record `i` is a change that removes rows. */
+export function deleteRefusal(
+  batch: BatchView,
+  i: number,
+  table: string,
+): Error | undefined {
+  const { starts, ends } = batch.payloads;
+  const change = readJson(batch, starts[i]!, ends[i]!, Number) as
+    | { readonly op?: unknown; readonly after?: unknown }
+    | null
+    | undefined;
+  const removal = change?.after ? undefined : removals.get(change?.op);
+  return removal === undefined ? undefined : removalRefusal(removal, table);
+}
+
+/** Throws for a tombstone of Kafka, unless a column takes the metadata that marks it. */
+export function refuseTombstone(
+  batch: BatchView,
+  i: number,
+  fields: Fields,
+  table: string,
+): void {
+  if (batch.metadata(i)["kafka.tombstone"] !== "true") return;
+  const isShown = fields.some((field) =>
+    field === fieldNamed("metadata") ||
+    !field?.jsonPath && field !== fieldNamed("json") &&
+      field?.(batch, i) === "true"
+  );
+  if (!isShown) throw removalRefusal("delete (a tombstone)", table);
+}
+
+export function removalRefusal(removal: string, table: string): Error {
+  return new ConveyorError(
+    Code.InvalidArgument,
+    `The record is a ${removal}, and the sink does not delete rows of ${table}. ` +
+      "Delete them there, or let a function turn the record into an update that marks the row",
+  );
+}
