@@ -49,6 +49,8 @@ export interface Spec<Options = unknown> {
    * name of the stage. Secrets in `options` are not resolved.
    */
   replayWarning?(options: Options): string | undefined;
+  /** True if all stages must share one Worker, because their driver orders their writes. */
+  readonly oneWorker?: boolean;
 }
 
 /** The hosts and files that a connector uses. */

@@ -56,10 +56,11 @@ export class ConnectorWorkers {
   }
 
   /** The Worker for one more stage of a group. */
-  choose(group: string): ConnectorWorker {
+  choose(group: string, oneWorker = false): ConnectorWorker {
     const open = [...this.#workers].filter((each) => each.group === group)
       .sort((a, b) => a.size - b.size);
-    if (open[0]?.size === 0 || open.length >= this.#groupMax) return open[0]!;
+    const workersMax = oneWorker ? 1 : this.#groupMax;
+    if (open[0]?.size === 0 || open.length >= workersMax) return open[0]!;
     requireOwnCode();
     const worker: ConnectorWorker = new ConnectorWorker(
       group,

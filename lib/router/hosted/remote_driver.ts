@@ -89,7 +89,10 @@ export class RemoteDriver implements Tenant {
         : `Connector ${stage.name}`;
       onCrash(this.#end(`${who} crashed: ${crash.reason}`), crash);
     };
-    this.#worker = workers.choose(group);
+    // After a crash `group` splits the stages, which these must not be.
+    this.#worker = specOf(stage)!.oneWorker
+      ? workers.choose(`${stage.name} ${stage.role}`, true)
+      : workers.choose(group);
     this.#link = new Link<RouterCalls, DriverCalls>(this.#worker.add(this), {
       log: (lines) =>
         lines.forEach(({ level, message, fields }) =>

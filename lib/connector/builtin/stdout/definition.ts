@@ -17,6 +17,7 @@ export const stdoutSink: Spec<StdoutOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses: () => ({}),
+  oneWorker: true,
 };
 
 export const stdout: Connector = {
