@@ -3,6 +3,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
 import { postgresSink } from "../../lib/connector/builtin/postgres/definition.ts";
 import { driver } from "../../lib/connector/builtin/postgres/sink.ts";
+import { freePort } from "../fixtures/free_ports.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
@@ -341,7 +342,10 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
       if new.id = 7 then execute 'table nowhere'; end if;
       return new; end $$`;
       await sql`create trigger guard before insert on payments for each row execute function guard()`;
-      await using router = await HostedRouter.start();
+      const dashboard = `127.0.0.1:${freePort()}`;
+      await using router = await HostedRouter.start({
+        flags: ["--http-addr", dashboard],
+      });
       const apply = (more: object) =>
         router.apply(JSON.stringify({
           id: "pay",
@@ -376,6 +380,10 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
       await until(async () => await server.count("payments") === 18);
       await until(async () =>
         /closed[^]*nowhere/.test((await router.ctl("letters", "list")).stdout)
+      );
+      assertStringIncludes(
+        await (await fetch(`http://${dashboard}/api/letters`)).text(),
+        "may overwrite a newer row",
       );
       const replay = () => router.ctl("letters", "replay", "--all");
       assertStringIncludes(

@@ -54,7 +54,7 @@ export function hostedCount({ stages, buffer }: PipelineConfig): number {
 export function hostedCountIn(config: Uint8Array): number {
   let count = hostedCounts.get(config);
   if (count === undefined) {
-    const decoded = decode(config);
+    const decoded = storedConfig(config);
     hostedCounts.set(config, count = decoded ? hostedCount(decoded) : 0);
   }
   return count;
@@ -64,7 +64,7 @@ const hostedCounts = new WeakMap<Uint8Array, number>();
 
 /** True if a stage of a stored configuration has `own_keys`. */
 export function hasOwnKeys(config: Uint8Array): boolean {
-  return decode(config)?.stages.some(({ ownKeys }) => ownKeys) ?? false;
+  return storedConfig(config)?.stages.some(({ ownKeys }) => ownKeys) ?? false;
 }
 
 /** The configurations that have a connector, a function or a buffer. */
@@ -113,7 +113,8 @@ export function outlineOf(
 }
 
 function read(config: Uint8Array): StageOutline[] {
-  const { id: pipelineId = "", stages = [], edges = [] } = decode(config) ?? {};
+  const { id: pipelineId = "", stages = [], edges = [] } =
+    storedConfig(config) ?? {};
   const next = new Map<string, Set<string>>();
   for (const { id } of stages) next.set(id, new Set());
   for (const { fromStage, toStage } of edges) {
@@ -122,7 +123,8 @@ function read(config: Uint8Array): StageOutline[] {
   return inOrder(pipelineId, stages, next);
 }
 
-function decode(config: Uint8Array): PipelineConfig | undefined {
+/** A stored configuration. Undefined if it cannot be read. */
+export function storedConfig(config: Uint8Array): PipelineConfig | undefined {
   try {
     return codec.decode(config);
   } catch (error) {

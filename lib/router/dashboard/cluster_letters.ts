@@ -41,6 +41,11 @@ export async function listLetters(
     },
   );
   found.sort((a, b) => a.id < b.id ? -1 : 1);
+  for (const [id, letters] of Map.groupBy(found, ({ pipeline }) => pipeline)) {
+    warnings.push(
+      ...places.replayWarnings(id, letters.map(({ stage }) => stage)),
+    );
+  }
   return {
     letters: found.slice(0, lettersPerPage),
     hasMore: found.length > lettersPerPage,
@@ -72,6 +77,9 @@ export async function replayLetters(
         reasons.set(nodeId, result.errorMessage || "The dead letter is gone");
       }
     },
+  );
+  warnings.push(
+    ...places.replayWarnings(query.text("pipeline"), [query.text("stage")]),
   );
   return { ...tally, warnings: [...new Set(reasons.values()), ...warnings] };
 }

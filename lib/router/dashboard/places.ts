@@ -12,6 +12,8 @@ import { type Method, rawMethod, serviceOf } from "../../../proto/service.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
 import { msOf } from "../../base/wire_time.ts";
+import { warningsBehind } from "../../connector/host/replay_warnings.ts";
+import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
 import {
   otherRouters,
   type RouterPlace,
@@ -74,6 +76,13 @@ export class Places {
     return this.#parts.replicated.metadata.members.filter(({ removed }) =>
       !removed
     ).map(({ id }) => id);
+  }
+
+  /** The warnings for a replay of dead letters from these stages. */
+  replayWarnings(pipelineId: string, stages: readonly string[]): string[] {
+    const stored = this.#parts.replicated.state.pipelines.get(pipelineId);
+    const config = stored && storedConfig(stored.config);
+    return config ? warningsBehind(config, stages) : [];
   }
 
   /** All routers, and the live sidecars. Closes the connections to processes that have left. */

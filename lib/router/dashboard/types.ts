@@ -157,7 +157,7 @@ export interface LetterGroup {
 export interface LetterPage {
   readonly letters: readonly Letter[];
   readonly hasMore: boolean;
-  /** Routers that did not answer, with the reason. */
+  /** Routers that did not answer, with the reason, and the harm that a replay can do. */
   readonly warnings: readonly string[];
 }
 
