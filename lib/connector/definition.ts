@@ -49,6 +49,11 @@ export interface Spec<Options = unknown> {
    * name of the stage. Secrets in `options` are not resolved.
    */
   replayWarning?(options: Options): string | undefined;
+  /**
+   * Says why a source cannot read its records again, and the way out. `ctl offsets reset` is then
+   * refused. Secrets in `options` are not resolved.
+   */
+  cannotGoBack?(options: Options): string | undefined;
   /** True if all stages must share one Worker, because their driver orders their writes. */
   readonly oneWorker?: boolean;
 }

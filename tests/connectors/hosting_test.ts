@@ -323,3 +323,24 @@ Deno.test("an update of a hosted source does not repeat the records in flight", 
   await until(() => written.includes("201"));
   assertEquals(written, upTo(201));
 });
+
+Deno.test("a reset is refused for a source that cannot go back", async () => {
+  await using router = await HostedRouter.start();
+  await router.apply(JSON.stringify({
+    id: "hooks",
+    stages: [
+      { id: "in", connector: { http: { listen: "127.0.0.1:1" } } },
+      { id: "out", connector: "log" },
+    ],
+    edges: ["in -> out"],
+  }));
+  const { code, stderr } = await router.ctl(
+    "offsets",
+    "reset",
+    "hooks/in",
+    "--yes",
+    "--to=earliest",
+  );
+  assertEquals(code === 0, false);
+  assertStringIncludes(stderr, "a port keeps no records");
+});

@@ -265,6 +265,27 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
     assertEquals(await rows("coded"), ["(1,A,a)"]);
   });
 
+  await t.step("names the rights that the user lacks", async () => {
+    await sql.unsafe(`create table guarded (id serial primary key, "a b" int);
+      grant insert on guarded to writer`);
+    const check = async () =>
+      (await driver.check!(
+        optionsOf(postgresSink, {
+          url: url.replace("//postgres", "//writer"),
+          table: "guarded",
+          on_conflict: "update",
+        }),
+        stage,
+      )).join();
+    assertMatch(await check(), /SELECT \(id\).*UPDATE \("a b"\).*USAGE ON SEQ/);
+    await sql.unsafe(`grant select, update on guarded to writer;
+      grant usage on guarded_id_seq to writer`);
+    assertEquals(await check(), "");
+    await sql`alter user writer set default_transaction_read_only = on`;
+    assertMatch(await check(), /read-only/);
+    await sql`alter user writer reset all`;
+  });
+
   await t.step("blames no record for a missing grant or a lock", async () => {
     await using sink = await open({
       url: url.replace("//postgres", "//writer"),
@@ -343,9 +364,7 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
       return new; end $$`;
       await sql`create trigger guard before insert on payments for each row execute function guard()`;
       const dashboard = `127.0.0.1:${freePort()}`;
-      await using router = await HostedRouter.start({
-        flags: ["--http-addr", dashboard],
-      });
+      await using router = await HostedRouter.start({ http: dashboard });
       const apply = (more: object) =>
         router.apply(JSON.stringify({
           id: "pay",

@@ -1,88 +1,154 @@
 /**
- * Finds edges between two connectors that can never work. A condition or a stage between them can
- * make such a pair work, so only plain edges are refused.
+ * Finds pairs of a source and a sink that cannot work. A condition or a stage between them can make
+ * such a pair work. So only a plain edge is refused, and other paths get a warning.
  */
-import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import {
+  type PipelineConfig,
+  StageType,
+} from "../../../proto/messages/router.ts";
 import type { FieldViolation } from "../../base/errors.ts";
-import { extensionOf } from "../../formats/format.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
 import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
 import { clickHouseSink } from "../builtin/clickhouse/definition.ts";
 import { elasticsearchSink } from "../builtin/elasticsearch/definition.ts";
-import { fileSink, sinkFormat } from "../builtin/file/definition.ts";
+import {
+  fileSink,
+  fileSource,
+  sinkFormat,
+} from "../builtin/file/definition.ts";
+import { generateSource, placeholder } from "../builtin/generate/definition.ts";
 import { httpSink } from "../builtin/http/definition.ts";
-import { kafkaSink, kafkaSource } from "../builtin/kafka/definition.ts";
-import { otlpSource } from "../builtin/otlp/definition.ts";
-import { redisSink, redisSource } from "../builtin/redis/definition.ts";
-import { bucketUrl, s3Sink, s3Source } from "../builtin/s3/definition.ts";
+import { otlpSink, otlpSource } from "../builtin/otlp/definition.ts";
+import {
+  postgresSink,
+  postgresSource,
+} from "../builtin/postgres/definition.ts";
+import { s3Sink, s3Source } from "../builtin/s3/definition.ts";
+import { stdoutSink } from "../builtin/stdout/definition.ts";
 import type { Spec } from "../definition.ts";
 import { readOptions, specOf } from "./connector_options.ts";
+import { loopOf, type OptionsAs } from "./loops.ts";
 
-/** Returns the options of a stage if it has this connector, and if they are valid. */
-type OptionsAs = <Options>(spec: Spec<Options>) => Options | undefined;
-
-export function edgeFaults(
-  { stages, edges }: PipelineConfig,
-): readonly FieldViolation[] {
-  const optionsAt =
-    (at: number): OptionsAs => <Options>(spec: Spec<Options>) => {
-      const connector = stages[at] && connectorOf(stages[at]);
-      // The list of connectors has copies of the specs, with `on_gap`.
-      if (!connector || specOf(connector)?.load !== spec.load) return undefined;
-      const faults = new Faults();
-      const options = readOptions(connector, "", faults) as Options;
-      return faults.none ? options : undefined;
-    };
-  return edges.flatMap(({ fromStage, toStage, condition }) => {
-    if (condition) return [];
-    const from = stages.findIndex(({ id }) => id === fromStage);
-    const to = stages.findIndex(({ id }) => id === toStage);
-    const fault = faultOf(optionsAt(from), optionsAt(to), `"${fromStage}"`);
-    return fault
-      ? { field: `stages[${to}].connector`, description: fault }
-      : [];
-  });
+interface Finding extends FieldViolation {
+  readonly stageId: string;
+  readonly isCertain: boolean;
 }
 
-function faultOf(
+export function edgeFaults(config: PipelineConfig): readonly FieldViolation[] {
+  return findingsOf(config).filter(({ isCertain }) => isCertain)
+    .map(({ field, description }) => ({ field, description }));
+}
+
+export function edgeWarnings(config: PipelineConfig): readonly string[] {
+  return findingsOf(config).filter(({ isCertain }) => !isCertain)
+    .map(({ stageId, description }) => `Stage "${stageId}" ${description}`);
+}
+
+function findingsOf(config: PipelineConfig): Finding[] {
+  const ends = config.stages.flatMap((stage, at) => {
+    const connector = connectorOf(stage);
+    if (!connector) return [];
+    const faults = new Faults();
+    const options = readOptions(connector, "", faults);
+    const as: OptionsAs = <Options>(spec: Spec<Options>) =>
+      // The list of connectors has copies of the specs, with `on_gap`.
+      specOf(connector)?.load === spec.load ? options as Options : undefined;
+    const isSource = stage.stageType === StageType.Source;
+    return faults.none ? [{ id: stage.id, at, as, isSource }] : [];
+  });
+  const edgesFrom = Map.groupBy(config.edges, ({ fromStage }) => fromStage);
+  const findings: Finding[] = [];
+  for (const source of ends.filter(({ isSource }) => isSource)) {
+    const reached = new Set([source.id]);
+    for (const id of reached) {
+      for (const { toStage } of edgesFrom.get(id) ?? []) reached.add(toStage);
+    }
+    for (const sink of ends) {
+      if (sink.isSource || !reached.has(sink.id)) continue;
+      const edges = edgesFrom.get(source.id)!.filter(({ toStage }) =>
+        toStage === sink.id
+      );
+      const isPlain = edges.some(({ condition }) => !condition);
+      const name = `"${source.id}"`;
+      const found = edges.length > 0 && misfitOf(source.as, sink.as, name) ||
+        loopFinding(source.as, sink.as, name, isPlain);
+      if (!found) continue;
+      findings.push({
+        field: `stages[${sink.at}].connector`,
+        stageId: sink.id,
+        description: found.description,
+        isCertain: found.isCertain && isPlain,
+      });
+    }
+  }
+  return findings;
+}
+
+type Verdict = Pick<Finding, "description" | "isCertain"> | undefined;
+
+function loopFinding(
   source: OptionsAs,
   sink: OptionsAs,
   name: string,
-): string | undefined {
+  isPlain: boolean,
+): Verdict {
+  const loop = loopOf(source, sink);
+  if (!loop) return undefined;
+  const isCertain = loop.isCertain && isPlain;
+  const description = isCertain
+    ? `writes into its own source ${name}, so each record would come back without end`
+    : `may write into its own source ${name}, so records can come back in a loop`;
+  return { description: `${description}: ${loop.wayOut}`, isCertain };
+}
+
+/** Compares the payloads of the source with those that the sink takes. */
+function misfitOf(source: OptionsAs, sink: OptionsAs, name: string): Verdict {
+  const wayOut = "put a transform between them";
   if (source(otlpSource) && needsJson(sink)) {
-    return `needs JSON, but the source ${name} gives OTLP requests as protobuf: put a transform between them, or use the sink "otlp"`;
+    return {
+      description:
+        `needs JSON, but the source ${name} gives OTLP requests as protobuf: ${wayOut}, or use the sink "otlp"`,
+      isCertain: true,
+    };
   }
-  const wayOut = wayOutOfLoop(source, sink);
-  return wayOut &&
-    `writes into its own source ${name}, so each record would come back without end: ${wayOut}`;
+  const template = source(generateSource)?.template;
+  const givesText = template !== undefined || source(postgresSource) ||
+    source(fileSource) || source(s3Source);
+  if (givesText && sink(otlpSink)) {
+    return {
+      description:
+        `needs OTLP requests as protobuf, but the source ${name} gives JSON or text: ${wayOut}`,
+      isCertain: false,
+    };
+  }
+  const givesPlainText = template === undefined
+    ? (source(fileSource) ?? source(s3Source))?.format === "text"
+    : !isJson(template.replace(placeholder, "1"));
+  return givesPlainText && needsJson(sink)
+    ? {
+      description:
+        `needs JSON, but the source ${name} gives plain text, and other text becomes a dead letter: ${wayOut}, or change the format`,
+      isCertain: false,
+    }
+    : undefined;
 }
 
 function needsJson(sink: OptionsAs): boolean {
   const file = sink(fileSink);
   const format = file
     ? sinkFormat(file)
-    : (sink(s3Sink) ?? sink(httpSink))?.format;
+    : (sink(s3Sink) ?? sink(httpSink) ?? sink(stdoutSink))?.format;
   if (format) return format !== "raw" && format !== "text";
-  const table = sink(clickHouseSink);
-  return table ? !table.columns : sink(elasticsearchSink) !== undefined;
+  const table = sink(clickHouseSink) ?? sink(postgresSink);
+  if (!table) return sink(elasticsearchSink) !== undefined;
+  return table.columns?.values().some(({ jsonPath }) => jsonPath) ?? true;
 }
 
-function wayOutOfLoop(source: OptionsAs, sink: OptionsAs): string | undefined {
-  const read = source(s3Source), written = sink(s3Sink);
-  if (
-    read && written && bucketUrl(read) === bucketUrl(written) &&
-    written.prefix.startsWith(read.prefix) &&
-    extensionOf(written.format, written.gzip).endsWith(read.suffix)
-  ) {
-    return `give the source a "prefix" that "${written.prefix}" does not begin with`;
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
   }
-  const consumer = source(kafkaSource), producer = sink(kafkaSink);
-  if (
-    consumer && producer && consumer.topic === producer.topic &&
-    consumer.brokers.some((each) => producer.brokers.includes(each))
-  ) return `choose another "topic" than "${producer.topic}"`;
-  const from = source(redisSource), to = sink(redisSink);
-  return from && to && from.url === to.url && from.stream === to.stream
-    ? `choose another "stream" than "${to.stream}"`
-    : undefined;
 }

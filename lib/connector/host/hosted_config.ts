@@ -6,7 +6,8 @@ import type {
   Stage,
 } from "../../../proto/messages/router.ts";
 import { schema } from "../../../proto/schema.ts";
-import type { FieldViolation } from "../../base/errors.ts";
+import { type FieldViolation, quote } from "../../base/errors.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { withBufferStages } from "../../records/pipeline/buffer_stages.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
 import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
@@ -15,8 +16,8 @@ import { compilePipeline } from "../../records/pipeline/pipeline.ts";
 import { isMirror, mirrorBatch } from "../parts/mirror_options.ts";
 import { bufferFaults } from "./buffer_checks.ts";
 import { readOptions, resolvedOptions, specOf } from "./connector_options.ts";
-import { edgeFaults } from "./edge_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
+import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
 
 const batchCodec = codecOf<BatchPolicy>(
   schema.lookupType("conveyor.router.BatchPolicy"),
@@ -55,6 +56,36 @@ function hostedFaults({ stages }: PipelineConfig): readonly FieldViolation[] {
     if (connector) readOptions(connector, `stages[${at}].connector`, faults);
   });
   return faults.list();
+}
+
+/** The warnings about a valid pipeline that need no server. */
+export function connectorWarnings(config: PipelineConfig): readonly string[] {
+  const withPassword = config.stages.filter(({ connector }) => {
+    // A reference becomes a slash, which no password of a URL has.
+    const options = connector?.options.replace(/\$\{[^}]*\}/g, "/") ?? "";
+    return /:\/\/[^:@"]*:[^/@"\s]+@/.test(options);
+  });
+  return [
+    ...edgeWarnings(config),
+    ...withPassword.map(({ id }) =>
+      `Stage ${
+        quote(id)
+      } has a password in a URL, which "ctl get" and backups show: write \${env:NAME} or \${file:PATH} in its place`
+    ),
+  ];
+}
+
+/** Why a reset cannot make this source of the pipeline read again. Undefined if it can. */
+export function resetRefusal(
+  { id, stages }: PipelineConfig,
+  sourceId: string,
+): string | undefined {
+  const stage = stages.find((each) => hostedName(id, each.id) === sourceId);
+  const connector = stage && connectorOf(stage);
+  if (!connector) return undefined;
+  const faults = new Faults();
+  const options = readOptions(connector, "", faults);
+  return faults.none ? specOf(connector)?.cannotGoBack?.(options) : undefined;
 }
 
 /** The pipeline that a router runs for a stored one. Throws if a connector is not valid here. */

@@ -85,6 +85,10 @@ export function tlsConflict(
     : undefined;
 }
 
+export function portCannotGoBack(): string {
+  return "a port keeps no records, so ask their senders to send them again";
+}
+
 export const listenFields = {
   listen: required(
     address,

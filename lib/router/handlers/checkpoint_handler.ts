@@ -17,6 +17,8 @@ import { type Clock, systemClock } from "../../base/clock.ts";
 import { CommandBatcher } from "../../metadata/consensus/command_batcher.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { cursorIn, cursorKey } from "../../connector/cursor/cursor_store.ts";
+import { resetRefusal } from "../../connector/host/hosted_config.ts";
+import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
 import { abortable } from "../../base/abortable.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
@@ -138,6 +140,7 @@ export class CheckpointHandler implements CheckpointHandlers {
     requiredString("source_id", sourceId);
     const partitions = partition === undefined ? [] : [partition];
     const state = await this.#replicated.upToDate(context.signal);
+    requireWayBack(state, sourceId);
     const cursor = cursorIn(
       state.checkpoints.get(cursorKey(sourceId, partition ?? 0)),
     );
@@ -342,6 +345,21 @@ export class CheckpointHandler implements CheckpointHandlers {
       watermarks: sourceIds.flatMap((id) => state.watermarks.list(id)),
     };
   };
+}
+
+function requireWayBack(
+  { pipelines }: Pick<State, "pipelines">,
+  sourceId: string,
+): void {
+  for (const { pipelineId, config: bytes } of pipelines.list()) {
+    const config = sourceId.startsWith(`${pipelineId}/`) && storedConfig(bytes);
+    const reason = config && resetRefusal(config, sourceId);
+    if (!reason) continue;
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      `Cannot reset source "${sourceId}", which cannot go back: ${reason}`,
+    );
+  }
 }
 
 /** The holds and epochs of a source by partition, for one partition or all. */

@@ -20,9 +20,12 @@ import {
   resolvedOptions,
   specOf,
 } from "../../connector/host/connector_options.ts";
-import { runnableConfig } from "../../connector/host/hosted_config.ts";
 import { keyWarnings } from "../../connector/host/key_collisions.ts";
 import { mirrorSource } from "../../connector/host/mirror_paths.ts";
+import {
+  connectorWarnings,
+  runnableConfig,
+} from "../../connector/host/hosted_config.ts";
 import type { DriverCalls } from "../../connector/host/worker_calls.ts";
 import {
   hostedConfigs,
@@ -81,6 +84,7 @@ export class HostedLifecycle {
     return {
       faults: [...found.flatMap(({ faults }) => faults), ...stranding],
       warnings: [
+        ...connectorWarnings(config),
         ...found.flatMap(({ warnings }) => warnings),
         ...left.map((each) =>
           `The pipeline no longer uses ${each}: remove it from its server`

@@ -38,6 +38,7 @@ import type {
 import type { Grants } from "./grants.ts";
 import { nameMissingLibrary } from "./missing_library.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
+import { explained } from "./plain_errors.ts";
 import type { ValueCounts } from "./value_counts.ts";
 
 /** The router, as far as its connectors need it. */
@@ -194,7 +195,9 @@ export class RemoteDriver implements Tenant {
 
   #hidden(thrown: unknown): ConveyorError {
     const { code, message, retryDelayMs } = asConveyorError(thrown);
-    return new ConveyorError(code, this.#hide(message), { retryDelayMs });
+    return new ConveyorError(code, explained(this.#hide(message)), {
+      retryDelayMs,
+    });
   }
 }
 

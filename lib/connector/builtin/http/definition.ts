@@ -25,6 +25,7 @@ import {
   clientFields,
   headerName,
   listenFields,
+  portCannotGoBack,
 } from "../../parts/http_options.ts";
 
 const sourceOptions = group({
@@ -76,6 +77,7 @@ export const httpSource: Spec<HttpSourceOptions> = {
   options: sourceOptions,
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses: ({ listen }) => ({ hosts: [listen] }),
+  cannotGoBack: portCannotGoBack,
 };
 
 const sinkOptions = group({

@@ -14,6 +14,7 @@ import {
   headersField,
   httpsField,
   listenFields,
+  portCannotGoBack,
   tlsConflict,
 } from "../../parts/http_options.ts";
 
@@ -35,6 +36,7 @@ export const otlpSource: Spec<OtlpSourceOptions> = {
   options: sourceOptions,
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses: ({ listen }) => ({ hosts: [listen] }),
+  cannotGoBack: portCannotGoBack,
 };
 
 const sinkOptions = group({

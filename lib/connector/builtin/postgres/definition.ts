@@ -187,6 +187,8 @@ export const postgresSource: Spec<SourceOptions> = {
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses,
+  cannotGoBack: () =>
+    "a replication slot forgets the changes that were delivered, so copy the rows from the tables",
   creates: (options, stage) => `replication slot "${slotOf(options, stage)}"`,
 };
 

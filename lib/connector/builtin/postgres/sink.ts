@@ -36,13 +36,14 @@ import {
   insertOf,
   type Parameter,
 } from "./inserts.ts";
+import { rightsWarnings } from "./rights.ts";
 import { Rows } from "./rows.ts";
 import { readTable, type Table, versionSql } from "./table.ts";
 
 export const driver: SinkDriver<SinkOptions> = {
   check,
   open: async (options, stage) => {
-    await check(options);
+    await withDatabase(options, (sql) => readTable(sql, options));
     const warnings = new FieldWarnings(stage);
     return sessionWriter(
       serverOf(options),
@@ -53,7 +54,16 @@ export const driver: SinkDriver<SinkOptions> = {
 };
 
 async function check(options: SinkOptions): Promise<readonly string[]> {
-  const table = await withDatabase(options, (sql) => readTable(sql, options));
+  return await withDatabase(options, async (sql) => {
+    const table = await readTable(sql, options);
+    return [
+      ...await rightsWarnings(sql, table),
+      ...keyWarnings(options, table),
+    ];
+  });
+}
+
+function keyWarnings(options: SinkOptions, table: Table): readonly string[] {
   if (options.on_conflict !== "nothing" || table.detectsRepeats) return [];
   const id = table.columns.find(({ isAlwaysIdentity }) => isAlwaysIdentity);
   return [

@@ -1,11 +1,15 @@
-import { assertThrows } from "@std/assert";
+import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
+import type { PipelineConfig } from "../../../../proto/messages/router.ts";
+import { connectorWarnings } from "../../../../lib/connector/host/hosted_config.ts";
 
-const read = (source: string, sink: string) =>
-  readPipelines(
-    "a.yaml",
-    `{ id: a, stages: [{ id: in, connector: { ${source} } }, { id: out, connector: { ${sink} } }], edges: [in -> out] }`,
-  );
+const read = (source: string, sink: string, edges = "in -> out", more = "") =>
+  connectorWarnings(
+    readPipelines(
+      "a.yaml",
+      `{ id: a, stages: [{ id: in, connector: { ${source} } }, { id: out, connector: { ${sink} } }, ${more}], edges: [${edges}] }`,
+    )[0]!.config as PipelineConfig,
+  ).join();
 
 Deno.test("a pipeline is refused if a sink writes into its own source", () => {
   const s3 = (more: string) =>
@@ -33,8 +37,108 @@ Deno.test("a pipeline is refused if OTLP requests go to a sink that needs JSON",
       `opensearch: { ${url}, index: a }`,
       `clickhouse: { ${url}, table: a }`,
       `http: { ${url}, format: json }`,
+      'postgres: { url: "${env:PG}", table: a }',
+      "stdout: { format: jsonl }",
     ]
   ) assertThrows(() => read(otlp, sink), Error, "protobuf");
   read(otlp, `http: { ${url} }`);
   read(otlp, `otlp: { ${url} }`);
+});
+
+Deno.test("a loop is refused on a plain edge, and gets a warning on any other path", () => {
+  // Each source has a sink that writes into it, and one that does not.
+  const cases = [
+    [
+      'kafka: { brokers: ["localhost:1"], topic: a }',
+      'kafka: { brokers: ["127.0.0.1:1"], topic: @ }',
+      "a",
+      "b",
+    ],
+    [
+      "file: { path: d/*.jsonl, follow: true }",
+      "file: { @ }",
+      "folder: ./d",
+      "folder: d, gzip: true",
+    ],
+    [
+      "file: { path: d/a*, follow: true }",
+      "file: { path: @ }",
+      "d/all.log",
+      "d/ball.log",
+    ],
+    [
+      'http: { listen: "0.0.0.0:1", path: /a }',
+      'http: { url: "http://localhost:1/@" }',
+      "a",
+      "b",
+    ],
+    [
+      'otlp: { listen: "127.0.0.1:1" }',
+      'otlp: { url: "http://127.0.0.1:@" }',
+      "1",
+      "2",
+    ],
+    [
+      'redis: { url: "redis://localhost", stream: a }',
+      'redis: { url: "redis://localhost:6379/@", stream: a }',
+      "0",
+      "1",
+    ],
+    [
+      'postgres: { url: "${env:PG}", tables: [a] }',
+      'postgres: { url: "${env:PG}", table: @ }',
+      "public.a",
+      "b",
+    ],
+    [
+      'nats: { servers: ["a:1"], stream: ORDERS }',
+      'nats: { servers: ["a:1"], subject: @ }',
+      "orders.paid",
+      "bills",
+    ],
+  ] as const;
+  for (const [source, sink, same, other] of cases) {
+    const loop = sink.replace("@", same);
+    if (/^(postgres|nats)/.test(source)) {
+      assertMatch(read(source, loop), /own source/);
+    } else assertThrows(() => read(source, loop), Error, "own source");
+    assertMatch(
+      read(
+        source,
+        loop,
+        "{ from_stage: in, to_stage: out, condition: { record_type: a } }",
+      ),
+      /may write into its own/,
+    );
+    assertMatch(
+      read(source, loop, "in -> t -> out", "{ id: t, transform: t }"),
+      /may write into its own/,
+    );
+    assertEquals(read(source, sink.replace("@", other)), "");
+  }
+});
+
+Deno.test("a pipeline gets a warning if its payloads may not fit the sink", () => {
+  const json = "stdout: { format: jsonl }";
+  assertMatch(read('generate: { template: "tick {{n}}" }', json), /needs JSON/);
+  assertMatch(read("file: { path: a, format: text }", json), /needs JSON/);
+  assertMatch(
+    read("generate: {}", 'otlp: { url: "http://a:1" }'),
+    /needs OTLP/,
+  );
+  assertEquals(read("generate: {}", json), "");
+});
+
+Deno.test("a pipeline gets a warning for a password in a URL, which does not show it", () => {
+  const warned = (login: string) =>
+    read(
+      "generate: {}",
+      `postgres: { url: "postgres://${login}db:1/a", table: a }`,
+    );
+  for (const login of ["ada:lovelace@", ":lovelace@", "${env:U}:lovelace@"]) {
+    assertMatch(warned(login), /^(?!.*lovelace).*has a password/);
+  }
+  for (const login of ["", "ada@", "ada:${env:P}@", "${file:/a}@"]) {
+    assertEquals(warned(login), "");
+  }
 });

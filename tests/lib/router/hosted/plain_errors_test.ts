@@ -1,0 +1,10 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { explained } from "../../../../lib/router/hosted/plain_errors.ts";
+
+Deno.test("explained() adds the way out to the words of a library, once", () => {
+  const refused = explained("connect ECONNREFUSED 127.0.0.1:1");
+  assertMatch(refused, /^connect ECONNREFUSED 127.0.0.1:1. Nothing listens/);
+  assertEquals(explained(refused), refused);
+  assertMatch(explained("invalid peer certificate: UnknownIssuer"), /tls.ca/);
+  assertEquals(explained("no such table"), "no such table");
+});
