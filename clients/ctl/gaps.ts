@@ -3,7 +3,7 @@ import type { StageGaps } from "../../proto/messages/router.ts";
 import { schema } from "../../proto/schema.ts";
 import type { Call, Command } from "./command.ts";
 import { type Column, printable, rowsOf } from "./output.ts";
-import { existing } from "./pipelines.ts";
+import { existing, found } from "./pipelines.ts";
 import { type Form, writeForm } from "./write_form.ts";
 
 const gapType = schema.lookupType("conveyor.router.Gap");
@@ -58,7 +58,9 @@ async function accept({ session, words, flags, say }: Call): Promise<void> {
   const id = words[0]!;
   const stageId = flags.text("stage");
   await using admin = await session.admin();
-  const accepted = Object.entries(await admin.acceptGaps(id, stageId));
+  const accepted = Object.entries(
+    await found(id, admin.acceptGaps(id, stageId)),
+  );
   for (const [stage, gaps] of accepted) {
     const older = olderOf(gaps);
     if (older > 0) say(`older gaps of ${id}/${stage} accepted: ${older}`);

@@ -120,7 +120,7 @@ export async function existing(
 }
 
 /** Awaits a change of a pipeline. If there is no such pipeline, the error says so. */
-async function found<T>(id: string, change: Promise<T>): Promise<T> {
+export async function found<T>(id: string, change: Promise<T>): Promise<T> {
   try {
     return await change;
   } catch (error) {
