@@ -25,6 +25,7 @@ export const adminWalks: readonly Walk[] = [
       await here.refuses(Code.NotFound, admin.updatePipeline, update);
       await here.refuses(Code.NotFound, admin.enablePipeline, of);
       await here.refuses(Code.NotFound, admin.disablePipeline, of);
+      await here.refuses(Code.NotFound, admin.acceptGaps, of);
       await here.refuses(Code.NotFound, admin.deletePipeline, of);
       const endless = { ...config, edges: [] };
       await here.refuses(Code.InvalidArgument, admin.createPipeline, {
@@ -50,6 +51,7 @@ export const adminWalks: readonly Walk[] = [
         status: { version: 2n },
       });
       assertEquals(await listed(false), true);
+      await here.answers(admin.acceptGaps, of, { accepted: {} });
       await here.answers(admin.disablePipeline, { ...of, drain: true }, {
         pendingRecords: 0n,
       });

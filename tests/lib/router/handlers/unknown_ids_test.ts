@@ -38,6 +38,7 @@ const refused: Requests = {
   deletePipeline: { pipelineId },
   enablePipeline: { pipelineId },
   disablePipeline: { pipelineId },
+  acceptGaps: { pipelineId },
   streamSnapshot: { snapshotId },
   restoreSnapshot: { snapshotId },
 };
