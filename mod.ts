@@ -213,6 +213,7 @@ export type {
   GetClusterStatusResponse,
   LookupConfig,
   MetadataMatch,
+  MirrorStatus,
   NodeStatus,
   NotCondition,
   OrCondition,
@@ -225,6 +226,7 @@ export type {
   Stage,
   StageGaps,
   StageStatus,
+  TableStatus,
 } from "./proto/messages/router.ts";
 export type { Codec, MessageInit } from "./proto/codec.ts";
 export type { Method, MethodKind } from "./proto/service.ts";

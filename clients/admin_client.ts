@@ -329,6 +329,16 @@ export class AdminClient extends Client {
     return accepted;
   }
 
+  /** Copies these tables of a mirror again, or all. Resolves with their names before the copy begins. */
+  async recopy(
+    pipelineId: string,
+    tables: readonly string[] = [],
+    options?: CallOptions,
+  ): Promise<readonly string[]> {
+    return (await this.call(methods.recopy, { pipelineId, tables }, options))
+      .tables;
+  }
+
   /**
    * Says where a record is in the whole cluster: at which stages, which dead letters it became, or
    * that it is settled. The partition is 0 by default.

@@ -7,6 +7,7 @@ import * as cluster from "./cluster.ts";
 import { connectorsCommand } from "./connectors.ts";
 import { gapCommands } from "./gaps.ts";
 import * as letters from "./letters.ts";
+import { recopyCommand } from "./mirrors.ts";
 import * as offsets from "./offsets.ts";
 import { schemaCommand } from "./pipeline_schema.ts";
 import { disable, enable, get, list, remove } from "./pipelines.ts";
@@ -150,6 +151,7 @@ export const commands: readonly Command[] = [
     run: letters.discard,
   },
   ...gapCommands,
+  recopyCommand,
   {
     name: "services",
     help: "list registered services",

@@ -7,6 +7,8 @@ export type Output = typeof outputs[number];
 
 /** A result to print. */
 export interface Findings {
+  /** Texts that follow the table. */
+  readonly below?: readonly string[];
   /** One item, or a list. */
   readonly forms: Form | readonly Form[];
   /** Column heads and cells. */
@@ -14,10 +16,13 @@ export interface Findings {
 }
 
 /** Formats `found`. A list is one array in JSON, and one document per item in YAML. */
-export function render(output: Output, { forms, table }: Findings): string {
+export function render(
+  output: Output,
+  { forms, table, below = [] }: Findings,
+): string {
   switch (output) {
     case "table":
-      return tableOf(table());
+      return tableOf(table()) + below.map((text) => `${text}\n`).join("");
     case "json":
       return escaped(`${JSON.stringify(forms, wideAsText, 2)}\n`);
     case "yaml":

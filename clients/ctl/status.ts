@@ -13,11 +13,13 @@ import { schema } from "../../proto/schema.ts";
 import type { AdminClient, PipelineDescription } from "../admin_client.ts";
 import type { Call } from "./command.ts";
 import { noteUnasked, onEachRouter } from "./each_router.ts";
+import { mirrorText } from "./mirrors.ts";
 import { type Column, fieldAt, rowsOf } from "./output.ts";
 import { existing } from "./pipelines.ts";
 import { type Form, writeForm } from "./write_form.ts";
 
 const stageType = schema.lookupType("conveyor.router.StageStatus");
+const mirrorType = schema.lookupType("conveyor.router.MirrorStatus");
 const gapsType = schema.lookupType("conveyor.router.StageGaps");
 /** Time that `--rate` measures. */
 const rateMs = 1_000;
@@ -77,6 +79,8 @@ export async function status(call: Call): Promise<void> {
   const { session, flags, words: [id] } = call;
   const withRate = flags.isSet("rate");
   const forms: Form[] = [];
+  /** The tables of each mirror, by the name of its source. */
+  const mirrors = new Map<string, string>();
   const isAlone = session.routers.length === 1;
   let includeSidecars = true;
   const answered = await onEachRouter(
@@ -98,6 +102,10 @@ export async function status(call: Call): Promise<void> {
       const now = await look(admin, id, includeSidecars);
       includeSidecars = false;
       for (const each of now.found.values()) {
+        for (const [stageId, mirror] of Object.entries(each.status.mirrors)) {
+          const name = `${each.config.id}/${stageId}`;
+          mirrors.set(name, mirrorText(name, mirror, id !== undefined));
+        }
         for (const { router, statusesOf } of places) {
           const statuses = statusesOf(each);
           if (statuses === undefined) continue;
@@ -114,6 +122,7 @@ export async function status(call: Call): Promise<void> {
                 true,
               ) as object,
               ...gapsOf(each, stage.id),
+              ...mirrorOf(each, stage.id),
               ...before &&
                 {
                   records_per_second: rateOf(
@@ -143,6 +152,7 @@ export async function status(call: Call): Promise<void> {
         ...withRate ? [rateColumn] : [],
         ...columns.slice(-1),
       ], forms),
+    below: [...mirrors.values()],
   });
   await noteUnasked(call);
 }
@@ -164,6 +174,11 @@ function stagesOf(
 function gapsOf({ status }: PipelineDescription, stageId: string): object {
   const gaps = ownEntry(status.gaps, stageId);
   return gaps ? { gaps: writeForm(gapsType, gaps, true) } : {};
+}
+
+function mirrorOf({ status }: PipelineDescription, stageId: string): object {
+  const mirror = ownEntry(status.mirrors, stageId);
+  return mirror ? { mirror: writeForm(mirrorType, mirror, true) } : {};
 }
 
 /** A newer router may have types that this version does not know. */

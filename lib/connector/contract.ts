@@ -61,6 +61,33 @@ export type ValueWarningKind =
   | "rounded"
   | "changed";
 
+export interface Recopy {
+  /** Names or patterns. If there is none, all tables are copied. */
+  readonly tables: readonly string[];
+  /** Only these rows, by the text of each column of their key. A row that is gone is sent as a delete. */
+  readonly keys?: readonly (readonly string[])[];
+}
+
+/** How far the pipeline has come with the tables of a source that feeds a mirror. */
+export interface CopyReport {
+  readonly tables: readonly TableReport[];
+  /** The part of the server's log that the pipeline has not settled, and the age of its start. */
+  readonly lagBytes: number;
+  readonly lagMs: number;
+  /** The log that the server keeps for this source. */
+  readonly heldBytes: number;
+}
+
+export interface TableReport {
+  readonly name: string;
+  readonly phase: "queued" | "copying" | "following";
+  readonly rowsCopied: number;
+  /** Zero if it is unknown. */
+  readonly rowsEstimated: number;
+  /** Follows the words "waits for". Empty if nothing holds the table up. */
+  readonly waitsFor: string;
+}
+
 /** The steps of a driver that an operator's command starts. Each closes what it opens. */
 export interface Lifecycle<Options> {
   /**
@@ -94,6 +121,12 @@ export interface Lifecycle<Options> {
     stage: StageContext,
     waitMs: number,
   ): Promise<string | undefined>;
+  /** Asks a source that feeds a mirror to send rows again. Returns the names of their tables. */
+  recopy?(
+    options: Options,
+    stage: StageContext,
+    wanted: Recopy,
+  ): Promise<readonly string[]>;
   /** Describes the records that `remove` would destroy. `delete` then needs `--force`. */
   holds?(options: Options, stage: StageContext): Promise<string | undefined>;
   /**
@@ -219,6 +252,8 @@ export interface ReadStart {
    * could not find the gap again. It still yields the gap.
    */
   readonly keepGap?: (gap: ReadGap) => Promise<void>;
+  /** Stores a report for the status. */
+  readonly report?: ((report: CopyReport) => Promise<void>) | undefined;
 }
 
 /** A source that receives records on a port. It runs on every router. */

@@ -80,6 +80,10 @@ export const postgresChunkRetryMs = 500;
 export const postgresWriterPollMs = 20;
 /** Time for a chunk or a look at the catalog. Then the source reconnects. */
 export const postgresCopyStepTimeoutMs = 120_000;
+/** Pause between two reports of a mirror's source for the status. */
+export const postgresReportMs = 2_000;
+/** Ends of the WAL that a lagging source remembers with their times. With more, it forgets every second. */
+export const postgresLagSamplesMax = 1_000;
 /** Keys that a cursor names to be read again. With more, their table is copied again. */
 export const postgresAgainKeysMax = 1_000;
 /** With this many changes in about this time, a source is busy. Below it, no change waits. */

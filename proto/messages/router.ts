@@ -62,6 +62,15 @@ export interface RouterAdminMethods {
     response: AcceptGapsResponse;
     kind: "unary";
   };
+  /**
+   * Copies tables of a mirror again while changes flow. A source that waits at
+   * a gap copies all.
+   */
+  recopy: {
+    request: RecopyRequest;
+    response: RecopyResponse;
+    kind: "unary";
+  };
   /** The cluster as the answering router sees it. */
   getClusterStatus: {
     request: GetClusterStatusRequest;
@@ -541,6 +550,58 @@ export interface PipelineStatus {
    * same.
    */
   gaps: { [key: string]: StageGaps };
+  /**
+   * The latest report of each source with existing_rows, by stage id. All
+   * routers have the same.
+   */
+  mirrors: { [key: string]: MirrorStatus };
+}
+
+/** How far a pipeline has come with the tables of a source. */
+export interface MirrorStatus {
+  /**
+   * The tables, first those whose copy is not complete. The list can be shorter
+   * than the count.
+   */
+  tables: TableStatus[];
+  /** Number of tables. */
+  tableCount: number;
+  /** Bytes of the server's log that the pipeline has not settled. */
+  lagBytes: bigint;
+  /** Time since the source first saw the oldest of these bytes. */
+  lagMs: bigint;
+  /** Bytes of the log that the server keeps for the source. */
+  heldBytes: bigint;
+  /** When the source reported this, by the clock of its router. */
+  reportedAt?: Timestamp | undefined;
+}
+
+/** One table of a mirror. */
+export interface TableStatus {
+  /** Schema and name, without quotes. */
+  name: string;
+  /** "queued", "copying" or "following". Changes flow in each phase. */
+  phase: string;
+  /** Rows of the running copy that are settled. */
+  rowsCopied: bigint;
+  /** Rows by the server's statistics; 0: unknown. */
+  rowsEstimated: bigint;
+  /** What the copy waits for, for people. Empty if nothing holds it up. */
+  waitsFor: string;
+}
+
+/** The tables to copy again. */
+export interface RecopyRequest {
+  /** Id of the pipeline. */
+  pipelineId: string;
+  /** Names or patterns; none: all tables. */
+  tables: string[];
+}
+
+/** Answers a request for a copy, before the copy begins. */
+export interface RecopyResponse {
+  /** The tables that will be copied. Empty if no source has existing_rows. */
+  tables: string[];
 }
 
 /** The gaps of one source stage. */

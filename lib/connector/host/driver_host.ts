@@ -11,6 +11,7 @@ import type {
   Driver,
   Listener,
   Reader,
+  Recopy,
   SourceTables,
   StageContext,
   Writer,
@@ -108,6 +109,11 @@ export class DriverHost implements DriverCalls {
     return warning && hide(warning);
   }
 
+  async recopy(wanted: Recopy): Promise<readonly string[]> {
+    const { driver, options, stage } = this.#loaded;
+    return await driver.recopy?.(options, stage, wanted) ?? [];
+  }
+
   async holds(): Promise<string | undefined> {
     const { driver, options, stage, hide } = this.#loaded;
     const held = await driver.holds?.(options, stage);
@@ -201,6 +207,7 @@ export class DriverHost implements DriverCalls {
         pass: (partition, signal) =>
           this.#router.call("passGaps", partition, signal),
       },
+      report: (report) => this.#router.call("keepReport", report),
       log: stage.log,
       admit: (batch) => this.#router.call("admit", batch),
     });

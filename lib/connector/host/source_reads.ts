@@ -22,6 +22,7 @@ import type { OfRead, Sharing } from "./worker_calls.ts";
 export interface SourceParts {
   readonly store: CursorStore;
   readonly gaps: SourceGaps;
+  readonly report?: ReadStart["report"];
   readonly log: Log;
   readonly admit: (batch: OfRead<SentBatch>) => Promise<unknown>;
 }
@@ -82,7 +83,10 @@ export class SourceReads {
     const read = await CursorRead.start({ ...request, source, store, report });
     if (signal.aborted) return;
     this.#reads.set(request.read, read);
-    const gated = { read: (at: ReadStart) => gatedEvents(source, at, gaps) };
+    const gated = {
+      read: (at: ReadStart) =>
+        gatedEvents(source, { ...at, report: this.#parts.report }, gaps),
+    };
     let isFirst = true;
     let admitted: Promise<unknown> | undefined;
     try {

@@ -10,7 +10,9 @@ import type {
   SettledRanges,
 } from "../../records/pull/local_source.ts";
 import type {
+  CopyReport,
   ReadGap,
+  Recopy,
   Role,
   SourceTables,
   StageName,
@@ -71,6 +73,7 @@ export interface DriverCalls {
   /** `before` is JSON, with references to secrets. */
   update(before: string): Promise<void>;
   kept(waitMs: number): Promise<string | undefined>;
+  recopy(wanted: Recopy): Promise<readonly string[]>;
   holds(): Promise<string | undefined>;
   remove(): Promise<string | undefined>;
   /** Resolves with a serialized WriteBatchResponse, unless all records are written. */
@@ -105,6 +108,7 @@ export interface RouterCalls {
   saveCursor(
     cursor: SavedCursor & { readonly partition: number },
   ): Promise<void>;
+  keepReport(report: CopyReport): Promise<void>;
   keepGap(gap: ReadGap & { readonly partition: number }): Promise<void>;
   /** Resolves when no gap stops the partition. */
   passGaps(partition: number, signal: AbortSignal): Promise<void>;

@@ -24,7 +24,7 @@
 import { codecOf, type MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
 import { schema } from "../../../proto/schema.ts";
-import { hasOnGap, hasOwnKeys, hostedCountIn } from "./pipeline_outline.ts";
+import { hasOption, hasOwnKeys, hostedCountIn } from "./pipeline_outline.ts";
 import { sourceIdLabel } from "./pull_shares.ts";
 
 /** The kind of a command: the name of its field in `Command`. */
@@ -59,8 +59,16 @@ const labels: { readonly [label: string]: number } = { [sourceIdLabel]: 1 };
 const hostedLevel = 2;
 /** The level from which routers act on `own_keys`. An earlier version would send other keys. */
 const ownKeysLevel = 3;
-/** The level from which routers know `on_gap`. An earlier version would not run the pipeline. */
-const onGapLevel = 3;
+/** The level from which routers know these options. An earlier version would not run the pipeline. */
+const laterOptionsLevel = 3;
+const laterOptions = [
+  "on_gap",
+  "existing_rows",
+  "exclude",
+  "exclude_columns",
+  "mirror",
+  "replace_rows",
+];
 
 type Levels = { readonly [part in CommandPart]?: number };
 
@@ -114,7 +122,7 @@ function levelOfPipeline(
 
 function levelOfConfig(config: Uint8Array): number {
   if (hasOwnKeys(config)) return ownKeysLevel;
-  if (hasOnGap(config)) return onGapLevel;
+  if (hasOption(config, laterOptions)) return laterOptionsLevel;
   return hostedCountIn(config) > 0 ? hostedLevel : 0;
 }
 

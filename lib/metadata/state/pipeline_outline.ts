@@ -75,13 +75,17 @@ export function hostedConfigs(
     .map(({ config }) => codec.decode(config));
 }
 
-/** True if a connector or the buffer of a stored configuration sets `on_gap`. */
-export function hasOnGap(config: Uint8Array): boolean {
+/** True if a connector or the buffer of a stored configuration sets one of these options. */
+export function hasOption(
+  config: Uint8Array,
+  names: readonly string[],
+): boolean {
   if (hostedCountIn(config) === 0) return false;
   const { stages, buffer } = codec.decode(config);
   return [buffer, ...stages.map(({ connector }) => connector)].some((each) => {
     try {
-      return each !== undefined && "on_gap" in JSON.parse(each.options);
+      const options = JSON.parse(each?.options ?? "{}");
+      return names.some((name) => name in options);
     } catch {
       return false;
     }

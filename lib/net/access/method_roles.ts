@@ -68,6 +68,7 @@ export const methodRoles: Readonly<
     EnablePipeline: operators,
     DisablePipeline: operators,
     AcceptGaps: operators,
+    Recopy: operators,
   },
   "conveyor.router.DeadLetters": {
     Stats: viewers,

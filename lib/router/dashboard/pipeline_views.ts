@@ -5,6 +5,7 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import { readerSuffix } from "../../records/pipeline/buffer_stages.ts";
+import { copyReports } from "../hosted/copy_reports.ts";
 import { type OpenGaps, openGaps } from "../hosted/open_gaps.ts";
 import { overviewGraphsMax, rowsMax } from "./limits.ts";
 import { shapeOf } from "./pipeline_shape.ts";
@@ -88,6 +89,10 @@ export async function pipelineView(
     graph,
     trend: (series ?? idleStage).trend,
     sources,
+    mirrors: copyReports(state, id).map(({ tables, tableCount, ...rest }) => ({
+      ...rest,
+      tables: { rows: tables.slice(0, rowsMax), total: tableCount },
+    })),
   };
 }
 

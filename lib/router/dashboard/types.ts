@@ -139,6 +139,23 @@ export interface PipelineView {
   /** Of the selected stage, or else of the pipeline. */
   readonly trend: Trend;
   readonly sources: readonly string[];
+  readonly mirrors: readonly MirrorRow[];
+}
+
+/** The latest report of a source that feeds a mirror. */
+export interface MirrorRow {
+  readonly stageId: string;
+  readonly atMs: number;
+  readonly lagMs: number;
+  readonly lagBytes: number;
+  readonly heldBytes: number;
+  readonly tables: Rows<{
+    readonly name: string;
+    readonly phase: "queued" | "copying" | "following";
+    readonly rowsCopied: number;
+    readonly rowsEstimated: number;
+    readonly waitsFor: string;
+  }>;
 }
 
 export interface LettersView {

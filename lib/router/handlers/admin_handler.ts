@@ -20,6 +20,8 @@ import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
 import { requiredString } from "../../base/options.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../hosted/open_gaps.ts";
+import { mirrorStatuses } from "../hosted/copy_reports.ts";
+import { noPipeline } from "../hosted/replicated_gaps.ts";
 import { checkedConfig, checkHosted } from "./pipeline_checks.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
 import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
@@ -280,6 +282,18 @@ export class AdminHandler implements AdminHandlers {
     return { accepted: gapsByStage(open) };
   };
 
+  recopy: AdminHandlers["recopy"] = async (
+    { pipelineId, tables },
+    { signal },
+  ) => {
+    requiredString("pipeline_id", pipelineId);
+    const { pipelines } = await this.#replicated.upToDate(signal);
+    const config = configOf(
+      pipelines.get(pipelineId) ?? noPipeline(pipelineId),
+    );
+    return { tables: await this.#hosted.recopy(config, { tables }, signal) };
+  };
+
   getClusterStatus: AdminHandlers["getClusterStatus"] = (
     _request,
     { signal },
@@ -308,6 +322,7 @@ export class AdminHandler implements AdminHandlers {
       createdAt: timestampOf(pipeline.createdAtMs),
       updatedAt: timestampOf(pipeline.updatedAtMs),
       stageStatuses: this.#activity.stageStatuses(pipelineId),
+      mirrors: mirrorStatuses(this.#replicated.state, pipelineId),
       gaps: gapsByStage(openGaps(this.#replicated.state, pipelineId)),
       ...includeSidecars && {
         sidecarStatuses: await this.#activity.sidecarStatuses(pipelineId),

@@ -41,7 +41,7 @@ export function gapKeysOf(pipelineId: string): string {
 
 export function gapKey(
   { pipelineId, stageId }: StageName,
-  part: number | "accepted",
+  part: number | "accepted" | "copy",
 ): string {
   return `${gapKeysOf(pipelineId)}${digest([stageId])}/${part}/`;
 }

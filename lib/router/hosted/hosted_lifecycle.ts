@@ -35,7 +35,11 @@ import {
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import { runnablePipeline } from "../../records/flow/pipelines/runnable_pipeline.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
-import type { SourceTables, StageName } from "../../connector/contract.ts";
+import type {
+  Recopy,
+  SourceTables,
+  StageName,
+} from "../../connector/contract.ts";
 import { applyStepMs, connectorStepMs, keptWaitMs } from "../limits.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
@@ -120,6 +124,38 @@ export class HostedLifecycle {
       }),
     );
     return found.flat();
+  }
+
+  /** Asks the sources of a mirror to send rows again, and lets them pass their gaps. Returns the tables. */
+  async recopy(
+    config: PipelineConfig,
+    wanted: Recopy,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
+    const sources = sourcesThatCreate(config).filter((stage) =>
+      specOf(stage)?.feedsMirror?.(resolvedOptions(stage))
+    );
+    const tables: string[] = [];
+    let notFound: unknown;
+    for (const stage of sources) {
+      try {
+        let names = await this.#step(stage, "recopy", wanted);
+        // A source copies all its tables when it passes a gap.
+        if (
+          !wanted.keys &&
+          (await this.gaps.accept(config.id, stage.stageId, signal)).length > 0
+        ) {
+          names = await this.#step(stage, "recopy", { tables: [] });
+        }
+        tables.push(...names);
+      } catch (error) {
+        // Another source may have the table.
+        if (asConveyorError(error).code !== Code.NotFound) throw error;
+        notFound = error;
+      }
+    }
+    if (notFound && tables.length === 0) throw notFound;
+    return tables;
   }
 
   /** Describes the records that a deletion would destroy. */

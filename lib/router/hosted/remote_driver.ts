@@ -115,6 +115,14 @@ export class RemoteDriver implements Tenant {
           wayOut: hide(wayOut),
           onGap: onGap ?? specOf(stage)!.onGap ?? "continue",
         }),
+      keepReport: (report) =>
+        gaps.keepReport(stage, {
+          ...report,
+          tables: report.tables.map((table) => ({
+            ...table,
+            waitsFor: hide(table.waitsFor),
+          })),
+        }),
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
       admit: (batch) => this.#reads.get(batch.read)?.(batch),
     });

@@ -3,13 +3,14 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
-import type { StageName } from "../../connector/contract.ts";
+import type { CopyReport, StageName } from "../../connector/contract.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import { digest } from "../../connector/parts/digest.ts";
 import { chosenOnGap } from "../../connector/parts/gap_option.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { gapAcceptedLookMs, gapRemovalsAtOnce } from "../limits.ts";
+import { keepReport } from "./copy_reports.ts";
 import {
   type AcceptedEntry,
   type FoundEntry,
@@ -50,6 +51,10 @@ export class ReplicatedGaps {
     log.error(`Gap found: ${gap.what}`, { stage, partition });
     const entry = { pipelineId, stageId, createdAtMs, partition, gaps };
     await this.#save(`store a gap of source "${stage}"`, key, entry, signal);
+  }
+
+  keepReport(stage: StageName, report: CopyReport): Promise<void> {
+    return keepReport(this.#replicated, stage, report);
   }
 
   /** Resolves when no gap stops the partition. The state must be as new as the start of the read. */
@@ -138,6 +143,6 @@ export class ReplicatedGaps {
   }
 }
 
-function noPipeline(id: string): never {
+export function noPipeline(id: string): never {
   throw new ConveyorError(Code.NotFound, `There is no pipeline ${quote(id)}`);
 }

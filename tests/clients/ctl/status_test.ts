@@ -42,7 +42,13 @@ Deno.test("status shows the number of a stage type that only a newer router know
   const config = pipelineConfig({ id: "orders" });
   const table = await tableOf({
     config: { ...config, stages: [{ ...config.stages![0], stageType: 99 }] },
-    status: { enabled: true, stageStatuses: {}, sidecarStatuses: {}, gaps: {} },
+    status: {
+      enabled: true,
+      stageStatuses: {},
+      sidecarStatuses: {},
+      mirrors: {},
+      gaps: {},
+    },
   });
   assertEquals(table[1]!.slice(0, 3), ["orders", "in", "99"]);
 });
@@ -61,6 +67,7 @@ Deno.test("status shows a condition that fails on records", async () => {
       enabled: true,
       stageStatuses: { in: failed },
       sidecarStatuses: {},
+      mirrors: {},
       gaps: {},
     },
   });
@@ -85,6 +92,7 @@ Deno.test("status counts filtered records and dead letters separately from forwa
         },
       },
       sidecarStatuses: {},
+      mirrors: {},
       gaps: {},
     },
   });
@@ -102,6 +110,7 @@ Deno.test("status shows the gaps of a disabled pipeline, and of a source that wa
       enabled: false,
       stageStatuses: {},
       sidecarStatuses: {},
+      mirrors: {},
       gaps: { in: gaps, old: gaps },
     },
   });

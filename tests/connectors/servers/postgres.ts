@@ -21,6 +21,11 @@ export const postgres18Missing: string | undefined =
     ? undefined
     : "PostgreSQL 18 is not installed; run .ci/servers/postgres18";
 
+const initdbArgs = [
+  ...["--username=postgres", "--pwfile=password", "--auth=scram-sha-256"],
+  ...["--encoding=UTF8", "--locale=C", "--no-sync"],
+];
+
 /** PostgreSQL refuses to run as root. */
 const user = Deno.uid() === 0 ? { uid: 65534, gid: 65534 } : undefined;
 
@@ -47,6 +52,24 @@ export class PostgresServer implements AsyncDisposable {
     await server.restart();
     unlessStarted.move();
     return server;
+  }
+
+  /** Starts a standby that reads the physical slot "standby", and copies this server's failover slots. */
+  async startStandby(...settings: readonly string[]): Promise<PostgresServer> {
+    await using unlessStarted = new AsyncDisposableStack();
+    const standby = unlessStarted.use(new PostgresServer());
+    standby.#programs = this.#programs;
+    await standby.#create("pg_basebackup", [
+      ...[`--dbname=${this.url}`, "--write-recovery-conf", "--no-sync"],
+      ...["--create-slot", "--slot=standby", "--checkpoint=fast"],
+    ]);
+    await standby.restart(
+      "hot_standby_feedback=on",
+      "sync_replication_slots=on",
+      ...settings,
+    );
+    unlessStarted.move();
+    return standby;
   }
 
   /** A client for another database. The caller ends it. */
@@ -90,7 +113,7 @@ export class PostgresServer implements AsyncDisposable {
     await Deno.remove(this.#folder, { recursive: true });
   }
 
-  async #create(): Promise<void> {
+  async #create(program = "initdb", args = initdbArgs): Promise<void> {
     const files = {
       "password": "elephant",
       "server.pem": await Deno.readTextFile(`${tlsFolder}/server.pem`),
@@ -102,10 +125,8 @@ export class PostgresServer implements AsyncDisposable {
       await Deno.writeTextFile(path, text, { mode: 0o600 });
       if (user) await Deno.chown(path, user.uid, user.gid);
     }
-    const { success, stderr } = await this.#command("initdb", [
-      ...["--username=postgres", "--pwfile=password", "--auth=scram-sha-256"],
-      ...["--encoding=UTF8", "--locale=C", "--no-sync"],
-    ], "piped").output();
+    const { success, stderr } = await this.#command(program, args, "piped")
+      .output();
     if (!success) throw new Error(new TextDecoder().decode(stderr));
   }
 

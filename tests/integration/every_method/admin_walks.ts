@@ -27,6 +27,7 @@ export const adminWalks: readonly Walk[] = [
       await here.refuses(Code.NotFound, admin.disablePipeline, of);
       await here.refuses(Code.NotFound, admin.acceptGaps, of);
       await here.refuses(Code.NotFound, admin.deletePipeline, of);
+      await here.refuses(Code.NotFound, admin.recopy, of);
       const endless = { ...config, edges: [] };
       await here.refuses(Code.InvalidArgument, admin.createPipeline, {
         config: endless,
@@ -57,6 +58,7 @@ export const adminWalks: readonly Walk[] = [
       });
       assertEquals([await listed(false), await listed(true)], [false, true]);
       await there.answers(admin.enablePipeline, of, { success: true });
+      await here.answers(admin.recopy, of, { tables: [] });
       await here.answers(admin.deletePipeline, of, { success: false });
       await here.answers(admin.deletePipeline, { ...of, force: true }, {
         success: true,

@@ -128,7 +128,7 @@ const sourceOptions = group(
     ),
     existing_rows: optional(
       flag,
-      "Also copies the rows that the tables have, for a mirror.",
+      "Also copies the rows that the tables have, for a [mirror](../mirror.md).",
       { default: false },
     ),
     exclude_columns: optional(
@@ -186,6 +186,7 @@ export const postgresSource: Spec<SourceOptions> = {
   options: sourceOptions,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
+  feedsMirror: ({ existing_rows }) => existing_rows,
   uses,
   cannotGoBack: () =>
     "a replication slot forgets the changes that were delivered, so copy the rows from the tables",

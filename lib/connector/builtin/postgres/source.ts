@@ -25,6 +25,7 @@ import { ChangeRecords } from "./change_records.ts";
 import { forkGap, mirrorGap, stateAtStart } from "./copy/copy_start.ts";
 import { type CopyState, streamCursorOf } from "./copy/copy_state.ts";
 import { MirrorRead } from "./copy/mirror_read.ts";
+import { requestCopy } from "./copy/recopy.ts";
 import {
   cursorGap,
   lostSlotGap,
@@ -89,6 +90,7 @@ export const driver: SourceDriver<SourceOptions> = {
   open: (options, stage) => new SlotReader(options, stage),
   update: publishNewTables,
   kept: awaitKept,
+  recopy: requestCopy,
   remove: removeSlot,
 };
 
@@ -110,7 +112,11 @@ class SlotReader implements Reader {
   readonly #keeper: PublicationKeeper;
   #lastNotice: string | undefined;
   #textWarningDueMs = 0;
-  #latest: { readonly origin: string; readonly wal: WalStream } | undefined;
+  #latest: {
+    readonly origin: string;
+    readonly wal: WalStream;
+    readonly mirror: MirrorRead | undefined;
+  } | undefined;
 
   constructor(options: SourceOptions, stage: StageContext) {
     this.#options = options;
@@ -143,14 +149,18 @@ class SlotReader implements Reader {
   stored(_partition: number, cursor: string): void {
     const position = this.#latest &&
       positionOf(this.#latest.origin, streamCursorOf(cursor));
-    if (position) this.#latest?.wal.confirm(commitLsnOf(position));
+    if (!position) return;
+    const { wal, mirror } = this.#latest!;
+    wal.confirm(commitLsnOf(position));
+    if (mirror) mirror.reporter.cursor = cursor;
   }
 
   async *#changes(
     sql: Sql,
     socket: ReplicationSocket,
-    { cursor, signal, keepGap }: ReadStart,
+    read: ReadStart,
   ): AsyncGenerator<ReadEvent> {
+    const { cursor, signal, keepGap } = read;
     /** The gaps that were found beside the stream, and are not yielded yet. */
     const gaps: ReadGap[] = [];
     this.#keeper.report = async (found) => {
@@ -195,13 +205,19 @@ class SlotReader implements Reader {
     });
     // Some versions of the server would move the slot back to an earlier cursor.
     wal.confirm(commitLsnOf(slotStart));
-    this.#latest = { origin, wal };
+    this.#latest = { origin, wal, mirror };
     const ended = new AbortController();
     const watching = this.#keeper.watch(AbortSignal.any([signal, ended.signal]))
       .catch((error) => wal.fail(error));
     try {
       if (mirror) {
-        return yield* mirror.events({ wal, changes, slotStart, gaps });
+        return yield* mirror.events({
+          wal,
+          changes,
+          slotStart,
+          gaps,
+          start: read,
+        });
       }
       for (let progressDueMs = 0, count = 0; !signal.aborted;) {
         await wal.ready(count);

@@ -1,6 +1,7 @@
 /** The overview, and the view of one pipeline. */
 import type {
   Figures,
+  MirrorRow,
   Overview,
   PipelineGraph,
   PipelineRow,
@@ -8,7 +9,7 @@ import type {
 } from "../types.ts";
 import { live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
-import { count, duration, plural, rate } from "./format.ts";
+import { ago, count, duration, plural, rate } from "./format.ts";
 import { graph } from "./graph.ts";
 import { plots } from "./plots.ts";
 import {
@@ -70,7 +71,7 @@ export function overview(
 }
 
 export function pipelineView(
-  { graph: shown, trend, sources }: PipelineView,
+  { graph: shown, trend, sources, mirrors }: PipelineView,
   nowMs: number,
 ): Child {
   const { id: pipeline, stages } = shown;
@@ -108,6 +109,7 @@ export function pipelineView(
         "number",
       ],
     ]),
+    mirrors.map((each) => mirror(each, nowMs)),
     sources.length > 0 &&
     h(
       "div.bar",
@@ -115,6 +117,50 @@ export function pipelineView(
       h("h2", {}, "Offsets of sources"),
       sources.map((source) => link({ view: "source", source }, source)),
     ),
+  ];
+}
+
+const phaseTones = {
+  queued: "calm",
+  copying: "warn",
+  following: "good",
+} as const;
+
+function mirror(
+  { stageId, atMs, lagMs, lagBytes, heldBytes, tables }: MirrorRow,
+  nowMs: number,
+): Child {
+  const size = (bytes: number) => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+  return [
+    h(
+      "div.bar",
+      {},
+      h("h2", {}, `Tables of stage ${stageId}`),
+      h(
+        "span.dim",
+        {},
+        `Lag ${duration(lagMs)} (${size(lagBytes)}). The slot holds ${
+          size(heldBytes)
+        } of WAL. `,
+        `Reported ${ago(atMs, nowMs)}.`,
+      ),
+    ),
+    table(tables.rows, [
+      ["Table", (row) => row.name],
+      ["Phase", ({ phase }) => badge(phaseTones[phase], phase)],
+      [
+        "Rows copied",
+        (row) => row.phase === "copying" ? count(row.rowsCopied) : "–",
+        "number",
+      ],
+      [
+        "Of about",
+        (row) => row.rowsEstimated ? count(row.rowsEstimated) : "–",
+        "number",
+      ],
+      ["Waits for", (row) => row.waitsFor],
+    ]),
+    leftOut(tables),
   ];
 }
 

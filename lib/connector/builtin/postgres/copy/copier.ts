@@ -6,7 +6,11 @@
 import postgres from "postgres";
 import { systemClock } from "../../../../base/clock.ts";
 import type { Log } from "../../../../base/log.ts";
-import { postgresChunkRetryMs, postgresWriterPollMs } from "../../../limits.ts";
+import {
+  postgresChunkRetryMs,
+  postgresStatusMs,
+  postgresWriterPollMs,
+} from "../../../limits.ts";
 import type { Sql } from "../database.ts";
 import { columnOf, notSent, type Tuple } from "../pgoutput.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
@@ -63,8 +67,8 @@ const lockTimeout = "55P03";
 
 export class Copier {
   state: CopyState;
-  /** What the copy waits for, to follow the words "waits for". */
-  waitsFor: string | undefined;
+  #waitsFor: string | undefined;
+  #markedMs = 0;
   readonly visibility: Visibility;
   readonly #parts: CopierParts;
   #step: Step | undefined;
@@ -80,6 +84,13 @@ export class Copier {
     this.#parts = parts;
     this.state = state;
     this.visibility = new Visibility(parts.sql);
+  }
+
+  /** Follows the words "waits for". */
+  get waitsFor(): string | undefined {
+    const isLate =
+      systemClock.monotonicMs() - this.#markedMs > postgresStatusMs;
+    return this.#step && isLate ? "earlier changes to be read" : this.#waitsFor;
   }
 
   get hasArrived(): boolean {
@@ -100,12 +111,13 @@ export class Copier {
       if ("ms" in read) return read;
       step.read = read;
     } else if (fits && state.queue.length === 0) {
-      this.waitsFor = undefined;
+      this.#waitsFor = undefined;
       return void await this.#parts.reader.close();
     }
     this.#step = step;
     this.#hasMarked = true;
-    this.waitsFor = "the stream to catch up";
+    this.#markedMs = systemClock.monotonicMs();
+    this.#waitsFor = undefined;
     await writeMessage(sql, { marker: step.marker });
     return undefined;
   }
@@ -114,7 +126,7 @@ export class Copier {
   takeArrived(): Step | undefined {
     const step = this.#arrived;
     if (!step) return undefined;
-    this.#step = this.#arrived = this.waitsFor = undefined;
+    this.#step = this.#arrived = this.#waitsFor = undefined;
     if (step.tables !== this.#followed) {
       const before = this.state;
       this.state = follow(before, [...step.tables.values()]);
@@ -187,12 +199,12 @@ export class Copier {
     if (leftMs > 0) return { ms: leftMs };
     const writer = await this.visibility.earlierWriter();
     if (writer) {
-      this.waitsFor = `the end of transaction ${writer}`;
+      this.#waitsFor = `the end of transaction ${writer}`;
       return { ms: postgresWriterPollMs };
     }
     const hidden = await this.visibility.hidden();
     if (hidden !== undefined) {
-      this.waitsFor = `a standby to confirm transaction ${hidden}`;
+      this.#waitsFor = `a standby to confirm transaction ${hidden}`;
       return { ms: postgresWriterPollMs, holds: true };
     }
     const { running, again } = this.state;
@@ -208,15 +220,15 @@ export class Copier {
       if (!(error instanceof postgres.PostgresError)) throw error;
       const name = `${table.schema}.${table.name}`;
       this.#retryMs = systemClock.monotonicMs() + postgresChunkRetryMs;
-      this.waitsFor = error.code === lockTimeout
+      this.#waitsFor = error.code === lockTimeout
         ? `a lock on ${name}`
         : `the server to let it read ${name}: ${error.message}`;
       // The first failure may come from a migration that the catalog does not show yet.
-      if (error.code !== lockTimeout && this.#failure === this.waitsFor) {
-        log.error(`The copy waits for ${this.waitsFor}`);
+      if (error.code !== lockTimeout && this.#failure === this.#waitsFor) {
+        log.error(`The copy waits for ${this.#waitsFor}`);
         this.#retryMs += 10 * postgresChunkRetryMs;
       }
-      this.#failure = this.waitsFor;
+      this.#failure = this.#waitsFor;
     }
     await catalog.refresh();
     return { ms: 1 };

@@ -65,7 +65,7 @@ export function mirrorGap(gap: ReadGap, { pipelineId }: StageName): ReadGap {
   };
 }
 
-function partsOf(
+export function partsOf(
   cursor = "",
 ): { timeline: string; slot: string; lsn: bigint } | undefined {
   const [, timeline, slot, lsn] = /^postgres:\d+:(\d+):.*:(\w+)@(\d+):[\d:]+$/s

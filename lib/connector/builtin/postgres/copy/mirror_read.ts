@@ -6,7 +6,12 @@ import { abortable } from "../../../../base/abortable.ts";
 import { systemClock } from "../../../../base/clock.ts";
 import { pause } from "../../../../base/pause.ts";
 import type { BatchBuilder } from "../../../../data/batch_builder.ts";
-import type { ReadEvent, ReadGap, StageContext } from "../../../contract.ts";
+import type {
+  ReadEvent,
+  ReadGap,
+  ReadStart,
+  StageContext,
+} from "../../../contract.ts";
 import {
   postgresCopyStepTimeoutMs,
   postgresLockTimeoutMs,
@@ -28,7 +33,14 @@ import { Catalog } from "./catalog.ts";
 import { ChunkReader } from "./chunk_reader.ts";
 import { Copier, type Read, type Step } from "./copier.ts";
 import { CopyRecords, type Place } from "./copy_records.ts";
-import { begin, type CopyState, cursorWith, hasCopy } from "./copy_state.ts";
+import { CopyReporter } from "./copy_report.ts";
+import {
+  begin,
+  type CopyState,
+  cursorWith,
+  hasCopy,
+  stateOf,
+} from "./copy_state.ts";
 import type { DescribedTable } from "./described_table.ts";
 import { StreamTables } from "./stream_tables.ts";
 
@@ -38,10 +50,12 @@ export interface Stream {
   readonly slotStart: Position;
   /** The gaps that were found beside the stream. */
   readonly gaps: ReadGap[];
+  readonly start: ReadStart;
 }
 
 export class MirrorRead {
   readonly observer: StreamTables;
+  readonly reporter: CopyReporter;
   readonly #options: SourceOptions;
   readonly #stage: StageContext;
   readonly #signal: AbortSignal;
@@ -56,6 +70,8 @@ export class MirrorRead {
   /** The cursor of the last event. Records that are not in the WAL repeat it. */
   #cursor = "";
   #place!: Place;
+  /** Since when the host has had the last event. */
+  #heldSinceMs = Infinity;
 
   /** `settings` decide the text of values. */
   constructor(
@@ -81,15 +97,31 @@ export class MirrorRead {
     this.#copier = new Copier({ sql, catalog, reader, slot, log }, state);
     this.observer = new StreamTables(options, this.#copier, catalog);
     this.#records = new CopyRecords(stage);
+    const waitsFor = (): string | undefined =>
+      systemClock.monotonicMs() - this.#heldSinceMs > postgresStatusMs
+        ? "the pipeline"
+        : this.#copier.waitsFor;
+    this.reporter = new CopyReporter({ sql, slot, catalog, waitsFor });
   }
 
   async *events(stream: Stream): AsyncGenerator<ReadEvent> {
     const close = (): Promise<unknown> =>
       Promise.all([disconnect(this.#sql), this.#reader.close()]);
     this.#signal.addEventListener("abort", close);
+    const { cursor = "", report } = stream.start, ended = new AbortController();
+    this.reporter.cursor = stateOf(cursor)?.offset === this.#copier.state.offset
+      ? cursor
+      : "";
+    const signal = AbortSignal.any([this.#signal, ended.signal]);
+    if (report) void this.reporter.run(report, signal);
     try {
-      yield* this.#events(stream);
+      for await (const event of this.#events(stream)) {
+        this.#heldSinceMs = systemClock.monotonicMs();
+        yield event;
+        this.#heldSinceMs = Infinity;
+      }
     } finally {
+      ended.abort();
       this.#signal.removeEventListener("abort", close);
       await close();
     }

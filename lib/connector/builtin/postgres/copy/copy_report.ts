@@ -1,0 +1,89 @@
+/** Reports how far a mirror is, also under backpressure. Only what the pipeline has settled counts. */
+import { systemClock } from "../../../../base/clock.ts";
+import { pause } from "../../../../base/pause.ts";
+import type { CopyReport, TableReport } from "../../../contract.ts";
+import { postgresLagSamplesMax, postgresReportMs } from "../../../limits.ts";
+import type { Sql } from "../database.ts";
+import type { Catalog, KnownTable } from "./catalog.ts";
+import { partsOf } from "./copy_start.ts";
+import { type CopyState, hasCopy, stateOf } from "./copy_state.ts";
+
+export interface ReportParts {
+  readonly sql: Sql;
+  readonly slot: string;
+  readonly catalog: Catalog;
+  readonly waitsFor: () => string | undefined;
+}
+
+export class CopyReporter {
+  /** The last cursor that the cluster has stored. */
+  cursor = "";
+  readonly #parts: ReportParts;
+  /** Ends of the WAL that the cursor has not reached, and when each was first seen. */
+  #samples: { readonly lsn: number; readonly atMs: number }[] = [];
+
+  constructor(parts: ReportParts) {
+    this.#parts = parts;
+  }
+
+  /** Reports until `signal` aborts. The read itself notices a server that fails. */
+  async run(
+    report: (report: CopyReport) => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    for (let waitMs = postgresReportMs / 4;; waitMs = postgresReportMs) {
+      await pause(waitMs, signal);
+      if (signal.aborted) return;
+      await this.#read().then(report).catch(() => {});
+    }
+  }
+
+  async #read(): Promise<CopyReport> {
+    const { sql, slot, catalog, waitsFor } = this.#parts;
+    const { end, held } = (await sql`
+      select (pg_current_wal_flush_lsn() - '0/0')::float8 as end,
+        (pg_current_wal_flush_lsn() - restart_lsn)::float8 as held
+      from pg_replication_slots where slot_name = ${slot}`)[0]!;
+    const lsn = Number(partsOf(this.cursor)?.lsn ?? end);
+    const state = stateOf(this.cursor), nowMs = systemClock.monotonicMs();
+    const isFull = this.#samples.length >= postgresLagSamplesMax;
+    this.#samples = [...this.#samples, { lsn: end, atMs: nowMs }]
+      .filter((sample, i) => sample.lsn > lsn && !(isFull && i % 2));
+    const lagMs = Math.round(nowMs - (this.#samples[0]?.atMs ?? nowMs));
+    const reason = waitsFor() ??
+      (lagMs > 2 * postgresReportMs ? "the pipeline" : "");
+    return {
+      tables: Array.from(
+        catalog.tables.values(),
+        (table) => tableReport(table, state, reason),
+      ),
+      lagBytes: Math.max(0, end - lsn),
+      lagMs,
+      heldBytes: Math.max(0, held ?? 0),
+    };
+  }
+}
+
+function tableReport(
+  { id, schema, name: table, rows, partitions }: KnownTable,
+  state: CopyState | undefined,
+  waitsFor: string,
+): TableReport {
+  const name = `${schema}.${table}`, { running } = state ?? {};
+  if (running?.table === id) {
+    const part = partitions.find((each) => each.id === running.partition);
+    const rowsCopied = running.rows, estimate = part?.rows ?? rows;
+    // Statistics can be old, or missing.
+    const rowsEstimated = estimate && Math.max(estimate, rowsCopied);
+    return { name, phase: "copying", rowsCopied, rowsEstimated, waitsFor };
+  }
+  const isDone = state && hasCopy(state, id) &&
+    !state.queue.some((job) => job.table === id);
+  return {
+    name,
+    phase: isDone ? "following" : "queued",
+    rowsCopied: 0,
+    rowsEstimated: rows,
+    waitsFor: isDone ? "" : running ? "its turn" : waitsFor,
+  };
+}

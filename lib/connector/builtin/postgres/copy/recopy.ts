@@ -1,0 +1,50 @@
+/** Asks a running source for a new copy. The request is in the WAL, so it outlives any restart. */
+import { Buffer } from "node:buffer";
+import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
+import type { Recopy, StageName } from "../../../contract.ts";
+import { postgresAgainKeysMax } from "../../../limits.ts";
+import { withDatabase } from "../database.ts";
+import { slotOf, type SourceOptions } from "../definition.ts";
+import { matcherOf } from "../table_patterns.ts";
+import { catalogTables, publishedTables } from "./catalog_tables.ts";
+import { writeMessage } from "./messages.ts";
+
+export function requestCopy(
+  options: SourceOptions,
+  stage: StageName,
+  { tables: patterns, keys }: Recopy,
+): Promise<readonly string[]> {
+  const slot = slotOf(options, stage), { publication } = options;
+  return withDatabase(options, async (sql) => {
+    const published = await publishedTables(
+      sql,
+      publication ?? slot,
+      !publication,
+    );
+    const all = await catalogTables(sql, options, published);
+    const chosen = patterns.length === 0 ? all : patterns.flatMap((pattern) => {
+      const matches = matcherOf([pattern]);
+      // The status shows names without quotes.
+      const found = all.filter(({ schema, name }) =>
+        matches(schema, name) || pattern === `${schema}.${name}`
+      );
+      if (found.length > 0) return found;
+      throw new ConveyorError(
+        Code.NotFound,
+        `Cannot copy ${quote(pattern)} again: the source has no such table. ` +
+          `To list its tables, run: conveyor status ${stage.pipelineId}`,
+      );
+    });
+    if (!keys || keys.length > postgresAgainKeysMax) {
+      await writeMessage(sql, { slot, tables: chosen.map(({ id }) => id) });
+    } else {
+      const bytes = keys.map((key) =>
+        key.map((text) => Buffer.from(text).toString("latin1"))
+      );
+      for (const { id } of chosen) {
+        await writeMessage(sql, { slot, table: id, keys: bytes });
+      }
+    }
+    return [...new Set(chosen.map(({ schema, name }) => `${schema}.${name}`))];
+  }, { synchronous_commit: "local" });
+}

@@ -1,0 +1,103 @@
+/**
+ * The latest report of each source that feeds a mirror. It is a checkpoint beside those of the gaps, so
+ * every router can show it, and it is freed with them.
+ */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type { MirrorStatus } from "../../../proto/messages/router.ts";
+import { systemClock } from "../../base/clock.ts";
+import { timestampOf } from "../../base/wire_time.ts";
+import type { CopyReport, StageName } from "../../connector/contract.ts";
+import { cursorTimeoutMs } from "../../connector/limits.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { copyReportAgainMs, copyReportTablesMax } from "../limits.ts";
+import { gapKey, gapKeysOf, type GapState } from "./gap_checkpoints.ts";
+
+export interface StoredReport extends CopyReport {
+  readonly stageId: string;
+  readonly atMs: number;
+  /** The number of tables, of which the list may have only a part. */
+  readonly tableCount: number;
+}
+
+interface Entry {
+  /** Tells the pipeline from a deleted one with the same id, and from its earlier versions. */
+  readonly owner: string;
+  readonly atMs: number;
+  readonly report: Omit<StoredReport, "atMs">;
+}
+
+const checkpointId = "conveyor/copy";
+const phases = ["copying", "queued", "following"];
+
+/** Stores a report. One that says the same as the last is stored only now and then. */
+export async function keepReport(
+  replicated: ReplicatedState,
+  { pipelineId, stageId }: StageName,
+  given: CopyReport,
+): Promise<void> {
+  const { state } = replicated, atMs = Math.round(systemClock.nowMs());
+  const owner = ownerOf(state, pipelineId);
+  if (owner === undefined) return;
+  const tables = given.tables
+    .toSorted((a, b) => phases.indexOf(a.phase) - phases.indexOf(b.phase))
+    .slice(0, copyReportTablesMax);
+  const report = { ...given, stageId, tables, tableCount: given.tables.length };
+  const last = entriesOf(state, pipelineId).find((each) =>
+    each.report.stageId === stageId
+  );
+  if (
+    last && atMs - last.atMs < copyReportAgainMs &&
+    JSON.stringify(last.report) === JSON.stringify(report)
+  ) return;
+  const entry: Entry = { owner, atMs, report };
+  await replicated.change(`store the progress of pipeline "${pipelineId}"`, {
+    saveCheckpoint: {
+      serviceId: gapKey({ pipelineId, stageId }, "copy"),
+      checkpointId,
+      data: new TextEncoder().encode(JSON.stringify(entry)),
+    },
+  }, AbortSignal.timeout(cursorTimeoutMs));
+}
+
+export function copyReports(
+  state: GapState,
+  pipelineId: string,
+): StoredReport[] {
+  return entriesOf(state, pipelineId).map(({ atMs, report }) => ({
+    ...report,
+    atMs,
+  }));
+}
+
+/** By stage id, as messages have them. */
+export function mirrorStatuses(
+  state: GapState,
+  pipelineId: string,
+): Record<string, MessageInit<MirrorStatus>> {
+  return Object.fromEntries(
+    copyReports(state, pipelineId).map((report) => [report.stageId, {
+      tables: report.tables.map((table) => ({
+        ...table,
+        rowsCopied: BigInt(table.rowsCopied),
+        rowsEstimated: BigInt(Math.round(table.rowsEstimated)),
+      })),
+      tableCount: report.tableCount,
+      lagBytes: BigInt(report.lagBytes),
+      lagMs: BigInt(report.lagMs),
+      heldBytes: BigInt(report.heldBytes),
+      reportedAt: timestampOf(report.atMs),
+    }]),
+  );
+}
+
+function entriesOf(state: GapState, pipelineId: string): Entry[] {
+  return state.checkpoints.under(gapKeysOf(pipelineId))
+    .filter((each) => each.checkpointId === checkpointId)
+    .map(({ data }): Entry => JSON.parse(new TextDecoder().decode(data)))
+    .filter(({ owner }) => owner === ownerOf(state, pipelineId));
+}
+
+function ownerOf({ pipelines }: GapState, id: string): string | undefined {
+  const pipeline = pipelines.get(id);
+  return pipeline && `${pipeline.createdAtMs}/${pipeline.version}`;
+}
