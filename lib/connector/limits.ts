@@ -239,6 +239,11 @@ export const lastRowOnceQuietMs = 5_000;
 export const fileCheckBytes = 1_024;
 /** Timeout of a request to a server, if the stage's timeout does not apply. */
 export const httpRequestMs = 30_000;
+/** The pause of `stdout` before it writes to a full, non-blocking pipe again. */
+export const fullPipePauseMs = 2;
+/** The largest write that a pipe of Linux never takes in part. */
+export const pipeBytes = 4_096;
+
 /** Retries of a whole batch after a timeout or an unknown fault. Then the stage halves the batch. */
 export const unchangedRetriesMax = 2;
 /** Bytes of an HTTP answer that are read. The rest is dropped. */

@@ -1,6 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
+import { pythonMissing } from "./servers/python_server.ts";
 
 Deno.test("stdout stages do not mix lines that are longer than the pipe", async () => {
   await using router = await HostedRouter.start();
@@ -26,3 +28,39 @@ Deno.test("stdout stages do not mix lines that are longer than the pipe", async 
     0,
   );
 });
+
+const writer = `
+  import { driver } from "./lib/connector/builtin/stdout/sink.ts";
+  import { stdoutSink } from "./lib/connector/builtin/stdout/definition.ts";
+  import { openSink, optionsOf, stageOf } from "./tests/connectors/direct_stage.ts";
+  const stage = { ...stageOf(), log: console };
+  const sink = await openSink(driver, optionsOf(stdoutSink, {}), stage);
+  await sink.write(Array(3000).fill("a".repeat(99)));
+  await sink.write(Array(3000).fill("b".repeat(99)));`;
+
+/** Reads the pipe only after the warning that it is full. */
+const parent = `
+import os, subprocess, sys
+read, write = os.pipe()
+os.set_blocking(write, False)
+child = subprocess.Popen(sys.argv[1:], stdout=write, stderr=subprocess.PIPE)
+os.close(write)
+next(line for line in child.stderr if b"non-blocking" in line)
+sys.stdout.write(os.fdopen(read).read())
+sys.exit(child.wait())`;
+
+testOrSkip(
+  pythonMissing,
+  "stdout waits for a full pipe that is non-blocking",
+  async () => {
+    const { code, stdout } = await new Deno.Command("python3", {
+      args: ["-c", parent, Deno.execPath(), "eval", writer],
+    }).output();
+    const batch = (letter: string) => `${letter.repeat(99)}\n`.repeat(3000);
+    const whole = `\n${batch("a")}${batch("b")}`;
+    assertEquals([code, new TextDecoder().decode(stdout).endsWith(whole)], [
+      0,
+      true,
+    ]);
+  },
+);

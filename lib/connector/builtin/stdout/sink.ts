@@ -1,6 +1,9 @@
 /** Writes records to the standard output of the router, whose log goes to standard error. */
+import type { Log } from "../../../base/log.ts";
+import { pause } from "../../../base/pause.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
 import type { SinkDriver } from "../../contract.ts";
+import { fullPipePauseMs, pipeBytes } from "../../limits.ts";
 import { writeEncoded } from "../../parts/write_encoded.ts";
 import { WriteQueue } from "../../parts/write_queue.ts";
 import { diskError, writeAll } from "../file/disk.ts";
@@ -10,6 +13,9 @@ import type { StdoutOptions } from "./definition.ts";
 const queue = new WriteQueue();
 const isTerminal = Deno.stdout.isTerminal();
 
+/** True once a write has shown that the parent process made the pipe non-blocking. */
+let isNonBlocking = false;
+
 export const driver: SinkDriver<StdoutOptions> = {
   open(options, { log }) {
     const { head, row } = rowWriter(options.format, options, log);
@@ -17,10 +23,7 @@ export const driver: SinkDriver<StdoutOptions> = {
     const write = async (rows: Uint8Array): Promise<void> => {
       const bytes = isFirst ? withHead(head, rows) : rows;
       try {
-        await writeAll(
-          Deno.stdout,
-          isTerminal ? withoutControls(bytes) : bytes,
-        );
+        await writeOut(isTerminal ? withoutControls(bytes) : bytes, log);
       } catch (error) {
         throw diskError("write to standard output", error);
       }
@@ -35,6 +38,31 @@ export const driver: SinkDriver<StdoutOptions> = {
         ),
     };
   },
+};
+
+async function writeOut(bytes: Uint8Array, log: Log): Promise<void> {
+  if (isNonBlocking) return await writeAll(inPieces, bytes);
+  try {
+    await writeAll(Deno.stdout, bytes);
+  } catch (error) {
+    if (!(error instanceof Deno.errors.WouldBlock)) throw error;
+    // The runtime does not say how much it has written.
+    isNonBlocking = true;
+    log.warn(
+      "Standard output is a non-blocking pipe, and was full. One line may be cut, and its batch is written again",
+    );
+    await writeAll(inPieces, withHead(Uint8Array.of(10), bytes));
+  }
+}
+
+/** A pipe takes a small write as a whole, or not at all. */
+const inPieces = {
+  write: (bytes: Uint8Array): Promise<number> =>
+    Deno.stdout.write(bytes.subarray(0, pipeBytes)).catch(async (error) => {
+      if (!(error instanceof Deno.errors.WouldBlock)) throw error;
+      await pause(fullPipePauseMs);
+      return 0;
+    }),
 };
 
 /** A terminal would obey the control characters in a payload. */
