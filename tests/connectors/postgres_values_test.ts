@@ -217,7 +217,7 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
         '{"id":7,"name":"bolt"}': "ok",
         '{"shop":"a","id":8,"name":"nut"}': "ok",
         '{"shop":"a","id":7,"n":1}': "ok",
-        '{"shop":"a","id":8,"n":2}': "ok",
+        '{"shop":"a","id":8,"n":2,"name":"__debezium_unavailable_value"}': "ok",
         '{"shop":"a","id":9,"n":3}': "violates not-null",
         '{"name":"no id"}': 'key column "id"',
         '{"id":null,"name":"null"}': 'key column "id"',

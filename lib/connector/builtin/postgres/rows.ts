@@ -20,6 +20,8 @@ import type { Column, Table } from "./table.ts";
 import { doubtOf, isPlainTime } from "./times.ts";
 
 const encoder = new TextEncoder();
+/** Debezium sends this for a large value that an update has not changed. */
+const unavailable = encoder.encode('"__debezium_unavailable_value"');
 const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
 
 /** The range of a field's name in the batch, and its member. */
@@ -248,6 +250,9 @@ export class Rows {
         cells.setNull(column, i);
         continue;
       }
+      if (end - start === unavailable.length && this.#isUnavailable(start)) {
+        continue;
+      }
       if (column.isTime && !isPlainTime(column, batch.bytes, start, end)) {
         this.#checkTime(column, fieldJson(batch, start, end));
       }
@@ -260,6 +265,14 @@ export class Rows {
         this.#make(column, i, readJson(batch, start, end, rawJSON));
       } else this.#make(column, i, fieldJson(batch, start, end));
     }
+  }
+
+  /** An update must keep the stored value then. */
+  #isUnavailable(start: number): boolean {
+    const { bytes } = this.#batch;
+    return bytes[start + 1] === unavailable[1] &&
+      this.table.onConflict === "update" &&
+      unavailable.every((byte, at) => bytes[start + at] === byte);
   }
 
   /** An integer column takes 7.0 only as 7, and a text column gets JSON without white space. */
