@@ -303,6 +303,14 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
         for (const result of await sink.write(rows)) {
           assertMatch(result, /may have the row/);
         }
+        await sql(
+          "ALTER TABLE checked ADD CONSTRAINT odd CHECK match('a', if(s = '(', s, 'a'))",
+        );
+        const { message } = await rejection(
+          sink.write(['{"s":"("}']),
+          Code.Unavailable,
+        );
+        assertMatch(message, /each retry can add its rows/);
       } else await rejection(sink.write(rows), Code.InvalidArgument);
     }
   });

@@ -130,12 +130,14 @@ class Inserts {
     } catch (error) {
       if (!(error instanceof ViewError)) throw error;
       const { code, message } = error;
-      if (code !== Code.InvalidArgument && code !== unknownFault) throw error;
       await this.#describe();
       if (survivesHalving(this.#table)) throw error;
       // Each half would add its rows to the table again.
-      if (code === unknownFault) {
-        throw new ConveyorError(Code.Unavailable, message);
+      if (code !== Code.InvalidArgument) {
+        throw new ConveyorError(
+          code === unknownFault ? Code.Unavailable : code,
+          `A materialized view failed, and each retry can add its rows to ${this.#table.name} again, unless the table remembers deduplication tokens: ${message}`,
+        );
       }
       const refusal = new ConveyorError(
         code,
