@@ -4,6 +4,7 @@ import {
   Code,
   invalidArgument,
 } from "../../lib/base/errors.ts";
+import { connectorWarnings } from "../../lib/connector/host/hosted_config.ts";
 import {
   keyWarnings,
   withKeysOf,
@@ -26,6 +27,9 @@ export async function apply(call: Call): Promise<void> {
   const pipelines = await pipelinesOf(call);
   if (call.flags.isSet("dry-run")) {
     for (const { config } of pipelines) {
+      for (const warning of connectorWarnings(config)) {
+        call.note(`Warning: ${warning}`);
+      }
       call.say(`pipeline "${config.id}" is valid`);
     }
     return;

@@ -6,6 +6,7 @@ import { pause } from "../../lib/base/pause.ts";
 import { serveSink } from "../../lib/connector/kit/serve_sink.ts";
 import { serveSource } from "../../lib/connector/kit/serve_source.ts";
 import { freePorts } from "../fixtures/free_ports.ts";
+import { ctl } from "../fixtures/ctl.ts";
 import { HostedRouter, onLoopback } from "../fixtures/hosted_router.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
 import { until } from "../fixtures/until.ts";
@@ -322,6 +323,18 @@ Deno.test("an update of a hosted source does not repeat the records in flight", 
   delayMs = 0;
   await until(() => written.includes("201"));
   assertEquals(written, upTo(201));
+});
+
+Deno.test("apply --dry-run warns of a password in a URL", async () => {
+  const path = await Deno.makeTempFile({ suffix: ".yaml" });
+  await Deno.writeTextFile(
+    path,
+    `{ id: a, edges: [in -> out], stages: [{ id: in, connector: generate },
+      { id: out, connector: { redis: { url: "redis://:lovelace@127.0.0.1:1", stream: a } } }] }`,
+  );
+  const { stderr } = await ctl(["apply", "--dry-run", "-f", path]);
+  await Deno.remove(path);
+  assertStringIncludes(stderr, "has a password in a URL");
 });
 
 Deno.test("a reset is refused for a source that cannot go back", async () => {

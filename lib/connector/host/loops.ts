@@ -1,4 +1,7 @@
-/** Compares the place that a sink writes with the place that a source reads, by their options alone. */
+/**
+ * Compares the place that a sink writes with the place that a source reads, by their options alone.
+ * Only the server knows the subjects of a NATS stream, so that source has its own check.
+ */
 import { basename, dirname, resolve } from "node:path";
 import { extensionOf } from "../../formats/format.ts";
 import {
@@ -9,12 +12,12 @@ import {
 } from "../builtin/file/definition.ts";
 import { httpSink, httpSource } from "../builtin/http/definition.ts";
 import { kafkaSink, kafkaSource } from "../builtin/kafka/definition.ts";
-import { natsSink, natsSource } from "../builtin/nats/definition.ts";
 import { otlpSink, otlpSource } from "../builtin/otlp/definition.ts";
 import {
   postgresSink,
   postgresSource,
 } from "../builtin/postgres/definition.ts";
+import { matcherOf } from "../builtin/postgres/table_patterns.ts";
 import {
   redisPort,
   redisSink,
@@ -84,28 +87,13 @@ export function loopOf(source: OptionsAs, sink: OptionsAs): Loop | undefined {
         shareHost(from.brokers, to.brokers) && from.topic === to.topic &&
         certain(another("topic", to.topic)),
     ) ??
-    pair(natsSource, natsSink, (from, to) => {
-      // Only the server knows the subjects of a stream. They often begin with its name.
-      const filter = from.subject === ">" ? `${from.stream}>` : from.subject;
-      const subject = to.subject + (to.subject_suffix ? ".x" : "");
-      return shareHost(from.servers, to.servers) &&
-        matches(
-          filter.replace(">", "*").toLowerCase(),
-          subject.toLowerCase(),
-        ) &&
-        likely(
-          `publish to a subject that stream "${from.stream}" does not have, or leave it out with the source's "subject"`,
-        );
+    pair(postgresSource, postgresSink, (from, to) => {
+      // A mirror asks the servers. A name without a schema is usually in "public".
+      const name = ["public", ...to.table.replaceAll('"', "").split(".")];
+      return !to.mirror && placeOf(from.url, 5432) === placeOf(to.url, 5432) &&
+        matcherOf(from.tables)(...name) && !matcherOf(from.exclude)(...name) &&
+        likely(another("table", to.table));
     }) ??
-    pair(
-      postgresSource,
-      postgresSink,
-      (from, to) =>
-        placeOf(from.url, 5432) === placeOf(to.url, 5432) &&
-        from.tables?.some((table) =>
-          matches(withSchema(table), withSchema(to.table ?? ""))
-        ) && likely(another("table", to.table ?? "")),
-    ) ??
     pair(httpSource, httpSink, (from, to) =>
       listensAt(from.listen, to.url) &&
       (from.path ?? new URL(to.url).pathname) === new URL(to.url).pathname &&
@@ -139,10 +127,6 @@ function matches(pattern: string, name: string): boolean {
   return parts.length === 1
     ? pattern === name
     : name.startsWith(parts[0]!) && name.endsWith(parts.at(-1)!);
-}
-
-function withSchema(table: string): string {
-  return table.includes(".") ? table : `public.${table}`;
 }
 
 function plainHost(address: string): string {

@@ -3,7 +3,7 @@
 
 const explanations: readonly (readonly [RegExp, string])[] = [
   [
-    /ECONNREFUSED|Connection refused/,
+    /ECONNREFUSED|connection refused/i,
     "Nothing listens at this address: check the host and the port, and that the server runs",
   ],
   [

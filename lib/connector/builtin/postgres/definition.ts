@@ -188,8 +188,10 @@ export const postgresSource: Spec<SourceOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   feedsMirror: ({ existing_rows }) => existing_rows,
   uses,
-  cannotGoBack: () =>
-    "a replication slot forgets the changes that were delivered, so copy the rows from the tables",
+  cannotGoBack: ({ existing_rows }) =>
+    existing_rows
+      ? undefined
+      : "a replication slot forgets the changes that were delivered. To copy the rows of the tables, set existing_rows: true",
   creates: (options, stage) => `replication slot "${slotOf(options, stage)}"`,
 };
 

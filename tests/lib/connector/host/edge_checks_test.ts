@@ -85,21 +85,15 @@ Deno.test("a loop is refused on a plain edge, and gets a warning on any other pa
       "1",
     ],
     [
-      'postgres: { url: "${env:PG}", tables: [a] }',
+      'postgres: { url: "${env:PG}", tables: ["public.*"], exclude: [b] }',
       'postgres: { url: "${env:PG}", table: @ }',
       "public.a",
       "b",
     ],
-    [
-      'nats: { servers: ["a:1"], stream: ORDERS }',
-      'nats: { servers: ["a:1"], subject: @ }',
-      "orders.paid",
-      "bills",
-    ],
   ] as const;
   for (const [source, sink, same, other] of cases) {
     const loop = sink.replace("@", same);
-    if (/^(postgres|nats)/.test(source)) {
+    if (source.startsWith("postgres")) {
       assertMatch(read(source, loop), /own source/);
     } else assertThrows(() => read(source, loop), Error, "own source");
     assertMatch(
