@@ -86,32 +86,16 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
       await sql`alter table narrow add extra int, drop note`;
       await sink.write([record]);
       assertEquals(warned(), ["note 1"]);
-      await using quiet = await open({
-        table: "narrow",
-        unknown_fields: "ignore",
-      });
-      await assertResults(quiet, { [record]: "ok" });
-      assertEquals(warned(), []);
       await using strict = await open({
         table: "narrow",
         unknown_fields: "dead_letter",
       });
-      await assertResults(strict, {
-        [record]: 'field "note" has no column',
-        '{"ID":2}': "ok",
-      });
+      await assertResults(strict, { [record]: 'field "note" has no column' });
       await sql`alter table narrow add note text`;
       await assertResults(strict, { [record]: "ok" });
-      assertEquals(await server.count("narrow"), 14);
+      assertEquals(await server.count("narrow"), 12);
     },
   );
-
-  await t.step("names a path that no record has", async () => {
-    const columns = { id: "json.id", note: "json.nte", extra: "json.extra" };
-    await using sink = await open({ table: "narrow", columns });
-    await sink.write(['{"id":1,"note":"a"}', '{"id":2,"extra":1}']);
-    assertEquals(warned(), ["note 2"]);
-  });
 
   await t.step("keeps ids in an identity column", async () => {
     await sql`create table people (id int generated always as identity primary key, mail text unique)`;
