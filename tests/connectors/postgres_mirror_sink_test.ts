@@ -223,7 +223,7 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
     async () => {
       const c = new Changes("lost");
       await using sink = await open("lost");
-      const startOver = "Delete the pipeline and apply it again";
+      const startOver = "Delete the pipeline, apply it again";
       for (const record of [c.announce({ hasCopy: true }), c.put({ id: 1 })]) {
         assertStringIncludes(await stop(sink.write([record])), startOver);
       }
@@ -239,6 +239,8 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
         await stop(restarted.write([c.put({ id: 2 })])),
         startOver,
       );
+      await restarted.write([...c.start(), c.copied({ id: 3 }), c.end()]);
+      assertEquals(await rows("lost"), ["(3,,)"]);
     },
   );
 

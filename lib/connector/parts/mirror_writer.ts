@@ -23,9 +23,9 @@ export interface MirrorSession {
   close(): void | Promise<void>;
 }
 
-/** The way out if a copy has missed changes. */
+/** The way out if a copy has missed changes. A request to copy again would wait behind the stopped record. */
 export const startOver =
-  "Delete the pipeline and apply it again, which copies all tables anew";
+  'Delete the pipeline, apply it again, and run "conveyor recopy" for it';
 
 /** `server` names the server in errors. */
 export function mirrorWriter(

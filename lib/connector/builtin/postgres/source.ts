@@ -42,6 +42,7 @@ import {
   withDatabase,
 } from "./database.ts";
 import { awaitKept, publishNewTables } from "./kept_changes.ts";
+import { mirroredTables } from "./mirrored_tables.ts";
 import { ReplicationSocket } from "./replication_socket.ts";
 import {
   commitLsnOf,
@@ -91,6 +92,7 @@ export const driver: SourceDriver<SourceOptions> = {
   update: publishNewTables,
   kept: awaitKept,
   recopy: requestCopy,
+  tables: mirroredTables,
   remove: removeSlot,
 };
 

@@ -8,7 +8,7 @@ import {
   postgresCatalogCheckMs,
   postgresTablesCheckShare,
 } from "../../../limits.ts";
-import type { Sql } from "../database.ts";
+import { databaseIdOf, type Sql } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
 import {
   type CatalogTable,
@@ -51,11 +51,7 @@ export class Catalog {
   async refresh(): Promise<void> {
     const sql = this.#sql, options = this.#options;
     const startMs = systemClock.monotonicMs();
-    this.database ||= (await sql`
-      select extract(epoch from pg_postmaster_start_time()) || '/' || current_database() as name`)[
-      0
-    ]!
-      .name;
+    this.database ||= await databaseIdOf(sql);
     this.#labelSum = await this.#readLabelSum();
     this.#published = await publishedTables(
       sql,

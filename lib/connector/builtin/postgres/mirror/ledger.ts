@@ -6,7 +6,6 @@
 import { finished } from "node:stream/promises";
 import postgres from "postgres";
 import { postgresLockTimeoutMs } from "../../../limits.ts";
-import { mirrorStop, startOver } from "../../../parts/mirror_writer.ts";
 import { type Sql, textParameter, textsParameter } from "../database.ts";
 import type { Copy, Statement } from "./table_statements.ts";
 
@@ -22,6 +21,8 @@ export interface Claim {
   readonly since: string | null;
   /** The columns of `conveyor.old_keys_ID`, as JSON. Null if that table does not exist. */
   readonly old_key: string | null;
+  /** True after the target has lost confirmed changes, until the source announces a new copy. */
+  readonly lost_changes: boolean;
 }
 
 export interface Progress {
@@ -46,12 +47,13 @@ export class Overtaken extends Error {}
 const tablesSql = `
   create table conveyor.mirrors (
     mirror text, origin text, position text not null default '',
-    writes bigint not null default 0, lost_changes boolean not null default false,
+    writes bigint not null default 0,
     primary key (mirror, origin)
   );
   create table conveyor.mirror_tables (
     target text primary key, source text not null, mirror text not null,
-    id integer generated always as identity, origin text, since text, old_key text
+    id integer generated always as identity, origin text, since text, old_key text,
+    lost_changes boolean not null default false
   );
   create function conveyor.set_sequences(out sequence regclass, out value bigint)
   returns setof record language plpgsql as $$
@@ -113,7 +115,7 @@ export class Ledger {
     this.origin = origin;
   }
 
-  /** `committed` is the last position that this router has written. */
+  /** `committed` is the last position that this router has written. A restored target has a lower one. */
   static async open(
     sql: Sql,
     mirror: string,
@@ -127,17 +129,11 @@ export class Ledger {
         `${schema ? "" : "create schema conveyor;"}${tablesSql}`,
       ).simple();
     }
-    const least = committed?.origin === origin ? committed.position : "";
     const [row] = await sql`
-      insert into conveyor.mirrors as m (mirror, origin, lost_changes)
-      values (${mirror}, ${origin}, ${least} <> '')
-      on conflict (mirror, origin) do update
-      set lost_changes = m.lost_changes or m.position < ${least} collate "C"
-      returning position, writes, lost_changes`;
-    if (row!.lost_changes) {
-      throw mirrorStop(
-        `The target has lost changes that it had confirmed, as after a restore or a failover. ${startOver}`,
-      );
+      insert into conveyor.mirrors as m (mirror, origin) values (${mirror}, ${origin})
+      on conflict (mirror, origin) do update set writes = m.writes returning position, writes`;
+    if (committed?.origin === origin && row!.position < committed.position) {
+      await sql`update conveyor.mirror_tables set lost_changes = true where mirror = ${mirror}`;
     }
     const ledger = new Ledger(sql, mirror, origin);
     ledger.position = row!.position;

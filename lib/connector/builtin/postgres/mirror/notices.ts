@@ -10,7 +10,13 @@ import {
   startOver,
   tableLabel,
 } from "../../../parts/mirror_writer.ts";
-import { identifier, isTemporary, type Sql, wordsOf } from "../database.ts";
+import {
+  databaseIdOf,
+  identifier,
+  isTemporary,
+  type Sql,
+  wordsOf,
+} from "../database.ts";
 import {
   type Claim,
   claimOf,
@@ -19,12 +25,7 @@ import {
   type Work,
 } from "./ledger.ts";
 import { migrationsFor, requireKeyIndex } from "./migrations.ts";
-import {
-  databaseIdOf,
-  loopStop,
-  type Mirror,
-  requireOwnable,
-} from "./table_checks.ts";
+import { loopStop, type Mirror, requireOwnable } from "./table_checks.ts";
 import { sameKey } from "./table_statements.ts";
 import {
   alone,
@@ -72,7 +73,9 @@ export async function ownedTable(
   const sqlName = sqlNameOf(targetOf(mirror.template, source));
   const table = await readTarget(sql, sqlName);
   const claim = await claimOf(sql, sqlName);
-  if (!table || !claim) throw missedCopy(source, sqlName);
+  if (!table || !claim || claim.lost_changes) {
+    throw missedCopy(source, sqlName, claim);
+  }
   await requireOwnable(sql, mirror, source, table, claim);
   return { table, claim };
 }
@@ -94,19 +97,18 @@ async function fitTable(
     throw loopStop(source, target);
   }
   await requireOwnable(sql, mirror, source, found, claim);
-  if (hasCopy && !(found && claim?.origin === source.origin)) {
-    throw missedCopy(source, sqlName);
-  }
+  const isIntact = found && claim?.origin === source.origin &&
+    !claim.lost_changes;
+  if (hasCopy && !isIntact) throw missedCopy(source, sqlName, claim);
   const isOld = position < ledger.position;
   const wanted = { source, target, types, serials, isOld };
   const migrations = await migrationsFor(sql, wanted, found);
-  if (claim && migrations.length === 0) return;
+  if (claim && !claim.lost_changes && migrations.length === 0) return;
   const statements = [
     ...migrations.map((text) => ({ text })),
-    ...claim ? [] : [
-      sql`insert into conveyor.mirror_tables (target, source, mirror)
-        values (${sqlName}, ${sourceName}, ${mirror.name})`,
-    ],
+    sql`insert into conveyor.mirror_tables as t (target, source, mirror)
+      values (${sqlName}, ${sourceName}, ${mirror.name})
+      on conflict (target) do update set lost_changes = false`,
   ];
   await ledger.commit({ statements, timeoutMs: 0 }).catch((error) => {
     if (!(error instanceof postgres.PostgresError) || isTemporary(error)) {
@@ -174,10 +176,15 @@ export function tracksKey({ old_key }: Claim, { key }: SourceTable): boolean {
   return old_key === JSON.stringify(key);
 }
 
-function missedCopy(source: SourceTable, sqlName: string): Error {
+function missedCopy(
+  source: SourceTable,
+  sqlName: string,
+  claim?: Claim,
+): Error {
+  const reason = claim?.lost_changes
+    ? "the target has lost changes that it had confirmed, as after a restore or a failover"
+    : `${sqlName} is missing at the target, or has not got the rows that the source has copied`;
   return mirrorStop(
-    `The mirror stops at table ${
-      tableLabel(source)
-    }: ${sqlName} is missing at the target, or has not got the rows that the source has copied. ${startOver}`,
+    `The mirror stops at table ${tableLabel(source)}: ${reason}. ${startOver}`,
   );
 }

@@ -128,6 +128,7 @@ export class PostgresMirror implements MirrorSession {
         origin,
         this.#memory.committed,
       );
+      this.#memory.committed = { origin, position: this.#ledger.position };
     }
     if (notice) {
       this.#tables.delete(sqlNameOf(table));

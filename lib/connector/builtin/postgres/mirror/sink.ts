@@ -10,12 +10,12 @@ import {
   mirrorWriter,
   tableLabel,
 } from "../../../parts/mirror_writer.ts";
-import { serverOf, type Sql, withDatabase } from "../database.ts";
+import { databaseIdOf, serverOf, type Sql, withDatabase } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
+import { matcherOf } from "../table_patterns.ts";
 import { claimOf, hasLedger, mayBeReplica } from "./ledger.ts";
 import { type Memory, PostgresMirror } from "./session.ts";
 import {
-  databaseIdOf,
   loopStop,
   type Mirror,
   requireOwnable,
@@ -80,10 +80,11 @@ async function check(
 }
 
 function wouldRead(
-  { tables }: SourceTables,
+  { tables, patterns, excluded }: SourceTables,
   { schema, name }: TableName,
 ): boolean {
-  return tables.some((each) => each.schema === schema && each.name === name);
+  return tables.some((each) => each.schema === schema && each.name === name) ||
+    matcherOf(patterns)(schema, name) && !matcherOf(excluded)(schema, name);
 }
 
 async function requireLedgerRights(sql: Sql): Promise<void> {

@@ -63,10 +63,3 @@ export function loopStop(source: TableName, target: TableName): Error {
       'Choose another database, or a "table" that the source does not read',
   );
 }
-
-/** Tells one running database from all others, also from a physical copy of it. */
-export async function databaseIdOf(sql: Sql): Promise<string> {
-  const [row] = await sql`
-    select extract(epoch from pg_postmaster_start_time()) || '/' || current_database() as id`;
-  return row!.id;
-}

@@ -1,0 +1,78 @@
+/** The targets of the random test. A new mirror needs one more entry in `targets`. */
+import type postgres from "postgres";
+import { identifier } from "../../../lib/connector/builtin/postgres/database.ts";
+import { PostgresServer } from "../servers/postgres.ts";
+import { constrainedTables } from "./workload.ts";
+
+/** A table of the source's schema `public`, as it is now. */
+export interface Table {
+  readonly name: string;
+  readonly columns: readonly string[];
+}
+
+export interface Target extends AsyncDisposable {
+  /** The value of `connector` in the stage. */
+  readonly connector: object;
+  /** Ends the server without a warning, and starts it again. */
+  crash(): Promise<void>;
+  /** The rows in any order, each as in `rowsOf`. It may reject while the table is missing. */
+  rows(table: Table): Promise<readonly string[]>;
+}
+
+/** `version` is that of the source. */
+export const targets: Record<string, (version?: 18) => Promise<Target>> = {
+  postgres: async (version) => {
+    const server = await PostgresServer.start(version);
+    // The keys sort differently here.
+    await server.sql.unsafe(constrainedTables.replace("und-x-icu", "C"));
+    return {
+      connector: { postgres: { url: server.url, mirror: true } },
+      crash: () => server.restart(),
+      rows: (table) => rowsOf(server.sql, table),
+      [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
+    };
+  },
+};
+
+export async function tablesOf(sql: postgres.Sql): Promise<readonly Table[]> {
+  return await sql<Table[]>`
+    select relname as name, json_agg(attname order by attnum) as columns
+    from pg_class c join pg_attribute on attrelid = c.oid and attnum > 0 and not attisdropped
+    where relnamespace = 'public'::regnamespace and relkind in ('r', 'p') and not relispartition
+    group by relname`;
+}
+
+/** Each row is a JSON array with the server's text of each column, or null. */
+export async function rowsOf(
+  sql: postgres.Sql,
+  { name, columns }: Table,
+): Promise<readonly string[]> {
+  const texts = columns.map((column) => `${identifier(column)}::text`);
+  const rows = await sql.unsafe(`select ${texts} from ${identifier(name)}`)
+    .values();
+  return rows.map((row) => JSON.stringify(row));
+}
+
+/** Describes the first table that differs. Undefined if the target equals the source. */
+export async function difference(
+  sql: postgres.Sql,
+  target: Pick<Target, "rows">,
+): Promise<string | undefined> {
+  for (const table of await tablesOf(sql)) {
+    const wanted = new Set(await rowsOf(sql, table));
+    const rows = await target.rows(table).catch((error: Error) => error);
+    if (rows instanceof Error) return `${table.name}: ${rows.message}`;
+    const found = new Set(rows);
+    const missing = wanted.difference(found), extra = found.difference(wanted);
+    if (missing.size + extra.size === 0 && rows.length === wanted.size) {
+      continue;
+    }
+    const some = (set: Set<string>) =>
+      [set.size, ...set.values().take(3).map((row) => row.slice(0, 300))].join(
+        "\n  ",
+      );
+    return `${table.name} has ${rows.length} of ${wanted.size} rows\nmissing: ${
+      some(missing)
+    }\nextra: ${some(extra)}`;
+  }
+}

@@ -1,0 +1,310 @@
+/** PostgreSQL to PostgreSQL through a router, with the pipeline file that a user writes. */
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import postgres from "postgres";
+import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { until } from "../fixtures/until.ts";
+import { createEveryType, insertEveryValue } from "./mirror/all_types.ts";
+import { difference, rowsOf, type Table } from "./mirror/targets.ts";
+import {
+  postgres18Missing,
+  postgresMissing,
+  PostgresServer,
+} from "./servers/postgres.ts";
+
+interface Settings {
+  readonly source?: object;
+  readonly sink?: object;
+  readonly code?: string;
+}
+
+/** A pipeline between two new databases of the server. */
+class Trial implements AsyncDisposable {
+  readonly source: postgres.Sql;
+  readonly target: postgres.Sql;
+  readonly urls: readonly [string, string];
+  readonly #router: HostedRouter;
+  readonly #id: string;
+
+  private constructor(
+    server: PostgresServer,
+    router: HostedRouter,
+    id: string,
+  ) {
+    const urlOf = (end: string) => server.url.replace(/postgres$/, id + end);
+    this.urls = [urlOf(""), urlOf("_copy")];
+    const connection = {
+      DateStyle: "ISO",
+      IntervalStyle: "postgres",
+      TimeZone: "UTC",
+    };
+    const options = { onnotice: () => {}, connection };
+    this.source = postgres(this.urls[0], options);
+    this.target = postgres(this.urls[1], options);
+    this.#router = router;
+    this.#id = id;
+  }
+
+  static async start(
+    server: PostgresServer,
+    router: HostedRouter,
+    id: string,
+  ): Promise<Trial> {
+    for (const name of [id, `${id}_copy`]) {
+      await server.sql.unsafe(`create database ${name}`);
+    }
+    return new Trial(server, router, id);
+  }
+
+  apply(settings: Settings = {}): Promise<string> {
+    return this.#router.apply(this.#file(settings));
+  }
+
+  async refusal(settings: Settings = {}): Promise<string> {
+    const { code, stderr } = await this.#router.tryApply(this.#file(settings));
+    assert(code !== 0, "apply has accepted the file");
+    return stderr;
+  }
+
+  async delete(): Promise<void> {
+    const { code, stderr } = await this.#router.ctl(
+      "delete",
+      this.#id,
+      "--force",
+    );
+    assertEquals(code, 0, stderr);
+  }
+
+  async equal(): Promise<void> {
+    const target = { rows: (table: Table) => rowsOf(this.target, table) };
+    let differs: string | undefined;
+    await until(async () => !(differs = await difference(this.source, target)))
+      .catch(async () => {
+        throw new Error(
+          `${differs}\n${(await this.#router.ctl("status")).stdout}`,
+        );
+      });
+    assertEquals(
+      (await this.#router.ctl("letters", "list", "-o", "json")).stdout.trim(),
+      "[]",
+    );
+  }
+
+  /** Waits until the status of the stage has this text, and returns the reason. */
+  async stopped(stage: string, text: string): Promise<string> {
+    let reason = "";
+    await until(async () => {
+      reason = (await this.#router.stage(this.#id, stage))?.trouble ?? "";
+      return reason.includes(text);
+    });
+    return reason;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.delete();
+    await Promise.all([this.source.end(), this.target.end()]);
+  }
+
+  #file({ source, sink, code }: Settings): string {
+    const [from, to] = this.urls;
+    const read = {
+      url: from,
+      tables: ["public.*"],
+      existing_rows: true,
+      ...source,
+    };
+    return JSON.stringify({
+      id: this.#id,
+      enabled: true,
+      stages: [
+        { id: "read", connector: { postgres: read } },
+        ...code ? [{ id: "mask", function: `export default ${code}` }] : [],
+        {
+          id: "copy",
+          connector: { postgres: { url: to, mirror: true, ...sink } },
+        },
+      ],
+      edges: [code ? "read -> mask -> copy" : "read -> copy"],
+    });
+  }
+}
+
+const shapeOf = async (sql: postgres.Sql, table: string) => [
+  ...await sql`
+    select attname, format_type(atttypid, atttypmod), (
+      select pg_get_constraintdef(oid) from pg_constraint where conrelid = attrelid and contype = 'p'
+    ) from pg_attribute where attrelid = ${table}::regclass and attnum > 0 order by attnum`
+    .values(),
+];
+
+async function everyType(
+  server: PostgresServer,
+  router: HostedRouter,
+): Promise<void> {
+  await using trial = await Trial.start(server, router, "types");
+  const { source, target } = trial;
+  for (const name of ["types", "types_copy"]) {
+    await source.unsafe(`
+      alter database ${name} set DateStyle = 'SQL, DMY'; alter database ${name} set TimeZone = 'Asia/Kolkata';
+      alter database ${name} set IntervalStyle = sql_standard; alter database ${name} set array_nulls = off`);
+  }
+  await createEveryType(source);
+  await insertEveryValue(source);
+  // With this many rows the sink uses COPY.
+  await source`insert into every_type (id) select -generate_series(1, 500)`;
+  await trial.apply();
+  await trial.equal();
+  await insertEveryValue(source);
+  await source`update every_type set id = id + 1000 where id > 0`;
+  await trial.equal();
+  assertEquals(
+    await shapeOf(target, "every_type"),
+    await shapeOf(source, "every_type"),
+  );
+}
+
+testOrSkip(
+  postgres18Missing,
+  "a mirror of PostgreSQL 18 has every type exactly",
+  async () => {
+    await using server = await PostgresServer.start(18);
+    await using router = await HostedRouter.start();
+    await everyType(server, router);
+  },
+);
+
+testOrSkip(postgresMissing, "a mirror of PostgreSQL", async (t) => {
+  await using server = await PostgresServer.start();
+  await using router = await HostedRouter.start();
+  const start = (id: string) => Trial.start(server, router, id);
+  const items = `create table items (id int primary key, name text);
+    insert into items select n, 'name ' || n from generate_series(1, 5) n`;
+
+  await t.step("has every type exactly", () => everyType(server, router));
+
+  await t.step(
+    "follows migrations, and names the statement for one that it cannot follow",
+    async () => {
+      await using trial = await start("migrations");
+      const { source, target } = trial;
+      await source.unsafe(
+        `create type mood as enum ('a', 'z'); create domain kind as mood;
+      create table "t;"" {{table}}$&" ("k'""" mood, "%s" kind, n int, gone int, primary key ("k'"""));
+      insert into "t;"" {{table}}$&" values ('a', 'a', 1, 1); ${items}`,
+      );
+      await trial.apply();
+      await trial.equal();
+      await source`alter type mood add value 'm' before 'z'`;
+      await source.unsafe(
+        `alter table "t;"" {{table}}$&" alter n type bigint, drop gone, add r float8 default random();
+      insert into "t;"" {{table}}$&" values ('m', 'm', 1e15)`,
+      );
+      await trial.equal();
+      const [{ labels, kept }] = await target.unsafe(
+        `select enum_range(null::mood)::text as labels, sum(gone)::int as kept from "t;"" {{table}}$&"`,
+      ) as [postgres.Row];
+      assertEquals([labels, kept], ["{a,m,z}", 1]);
+      await source`alter table items alter id type text using 'id ' || id`;
+      const reason = await trial.stopped(
+        "copy",
+        '"id" is text at the source and integer at the target',
+      );
+      await target.unsafe(/alter table .*/.exec(reason)![0]);
+      await trial.equal();
+    },
+  );
+
+  await t.step(
+    "stops at a function that throws and at a refused change, and loses neither",
+    async () => {
+      await using trial = await start("stops");
+      const { source, target } = trial;
+      await source.unsafe(items);
+      await target`create table items (id int primary key, name text constraint picky check (id <> 4))`;
+      await trial.apply({
+        code:
+          '(r) => { if (r.json.after?.id === 2) throw new Error("two"); return r; }',
+      });
+      assertStringIncludes(await trial.stopped("mask", "two"), '{"id":2}');
+      await source`update items set name = 'later'`;
+      await trial.apply({ code: "(r) => r" });
+      assertStringIncludes(
+        await trial.stopped("copy", "picky"),
+        '"public.items" with the key {"id":4}',
+      );
+      await target`alter table items drop constraint picky`;
+      await trial.equal();
+    },
+  );
+
+  await t.step(
+    "is refused if it would write its source, or remove rows unasked",
+    async () => {
+      await using trial = await start("refusals");
+      const { source, target, urls: [url] } = trial;
+      await source.unsafe(`${items}; create table others (id int primary key)`);
+      for (const table of [undefined, "public.{{table}}_copy"]) {
+        const sink = {
+          url: url.replace("127.0.0.1", "localhost"),
+          table,
+          replace_rows: true,
+        };
+        assertStringIncludes(
+          await trial.refusal({ sink }),
+          "would come back without end",
+        );
+      }
+      assertStringIncludes(
+        await trial.refusal({ sink: { table: "a.b" } }),
+        "both have the target",
+      );
+      await target.unsafe(`${items}; insert into items values (99)`);
+      assertStringIncludes(await trial.refusal(), "replace_rows: true");
+      await trial.apply({ sink: { replace_rows: true } });
+      await trial.equal();
+      await trial.delete();
+      await source`delete from items where id < 3`;
+      await trial.apply();
+      // If the first pipeline has stored a cursor, the source waits at a gap.
+      await until(async () => {
+        await router.ctl("gaps", "accept", "refusals");
+        return (await target`table items`).length === 3;
+      });
+      await trial.equal();
+    },
+  );
+
+  await t.step(
+    "needs few rights for tables with foreign keys, and sets their sequences",
+    async () => {
+      await using trial = await start("rights");
+      const { source, target, urls: [, url] } = trial;
+      const tables = `create table b (id serial primary key);
+      create table a (id int generated always as identity primary key, b int references b)`;
+      await source.unsafe(
+        `${tables}; create table made (id bigserial primary key);
+      insert into b values (7); insert into a (b) values (7), (7); insert into made values (40)`,
+      );
+      await target.unsafe(`create role writer login password 'secret';
+      grant create on database rights_copy to writer; grant create on schema public to writer;
+      set local role writer; ${tables}`);
+      const sink = { url: url.replace("postgres:elephant", "writer:secret") };
+      await target.unsafe(
+        /grant set .*"/.exec(await trial.refusal({ sink }))![0],
+      );
+      await trial.apply({ sink });
+      await trial.equal();
+      await source.unsafe(
+        "truncate b cascade; insert into b values (9); insert into a (b) values (9)",
+      );
+      await trial.equal();
+      await target`select * from conveyor.set_sequences()`;
+      for (const [table, id] of [["a", 4], ["b", 10], ["made", 41]]) {
+        const [row] = await target.unsafe(
+          `insert into ${table} default values returning id::int`,
+        );
+        assertEquals(row!.id, id);
+      }
+    },
+  );
+});

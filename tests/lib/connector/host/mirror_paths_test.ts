@@ -1,0 +1,60 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
+import {
+  checkPipeline,
+  runnableConfig,
+} from "../../../../lib/connector/host/hosted_config.ts";
+import { withMirrorStops } from "../../../../lib/connector/host/mirror_paths.ts";
+import { validPipeline } from "../../../fixtures/pipelines.ts";
+
+const url = 'url: "postgres://127.0.0.1/a"';
+const source = `{ postgres: { ${url}, tables: [a], existing_rows: true } }`;
+const buffer = (more: string) =>
+  `buffer: { jetstream: { servers: ["127.0.0.1:4222"], stream: a, ${more} } },`;
+const usual = {
+  top: "",
+  source,
+  mask: "",
+  sink: "",
+  edges: "in -> mask -> out",
+};
+
+function read(changes: Partial<typeof usual>) {
+  const { top, source, mask, sink, edges } = { ...usual, ...changes };
+  return readPipelines(
+    "a.yaml",
+    `{ id: a, ${top} edges: [${edges}, in -> log], stages: [
+      { id: in, connector: ${source} },
+      { id: mask, function: "(record) => record", ${mask} },
+      { id: out, connector: { postgres: { ${url}, mirror: true, ${sink} } } },
+      { id: log, connector: { log: {} }, parallelism: 2 }] }`,
+  )[0]!.config;
+}
+
+Deno.test("a mirror is refused unless it gets every change of one source in order", () => {
+  const condition =
+    "{ from_stage: in, to_stage: mask, condition: { record_type: a } }";
+  for (
+    const [changes, fault] of [
+      [{ source: "{ generate: {} }" }, "existing_rows: true"],
+      [{ source: source.replace("true", "false") }, "existing_rows: true"],
+      [{ mask: "parallelism: 2" }, "parallelism must be 1"],
+      [{ mask: "on_unavailable: drop" }, "must be block"],
+      [{ edges: "in -> mask -> out, in -> out" }, "one chain of edges"],
+      [{ edges: `${condition}, mask -> out` }, "drop rows in a function"],
+      [{ top: buffer("") }, "partitions must be 1"],
+      [{ sink: 'table: "{schema}.a"' }, "the only placeholders"],
+      [{ sink: 'table: "{{table}}"' }, "without a schema"],
+      [{ sink: "on_conflict: update" }, "a mirror does not use"],
+    ] as const
+  ) assertThrows(() => read(changes), Error, fault);
+});
+
+Deno.test("withMirrorStops() marks only the stages that lead to a mirror, also through a buffer", () => {
+  const { config } = checkPipeline(read({ top: buffer("partitions: 1") }));
+  const { stages } = withMirrorStops(validPipeline(runnableConfig(config)));
+  assertEquals(
+    stages.filter((stage) => stage.stopsAtFailure).map(({ id }) => id),
+    ["in", "in.to-buffer", "in.from-buffer", "mask", "out"],
+  );
+});
