@@ -54,8 +54,8 @@ export class PostgresServer implements AsyncDisposable {
     return server;
   }
 
-  /** Starts a standby that reads the physical slot "standby", and copies this server's failover slots. */
-  async startStandby(...settings: readonly string[]): Promise<PostgresServer> {
+  /** Starts a standby that reads the physical slot "standby". */
+  async startStandby(): Promise<PostgresServer> {
     await using unlessStarted = new AsyncDisposableStack();
     const standby = unlessStarted.use(new PostgresServer());
     standby.#programs = this.#programs;
@@ -63,11 +63,7 @@ export class PostgresServer implements AsyncDisposable {
       ...[`--dbname=${this.url}`, "--write-recovery-conf", "--no-sync"],
       ...["--create-slot", "--slot=standby", "--checkpoint=fast"],
     ]);
-    await standby.restart(
-      "hot_standby_feedback=on",
-      "sync_replication_slots=on",
-      ...settings,
-    );
+    await standby.restart("hot_standby_feedback=on");
     unlessStarted.move();
     return standby;
   }

@@ -39,6 +39,7 @@ const refused: Requests = {
   enablePipeline: { pipelineId },
   disablePipeline: { pipelineId },
   acceptGaps: { pipelineId },
+  recopy: { pipelineId },
   streamSnapshot: { snapshotId },
   restoreSnapshot: { snapshotId },
 };
