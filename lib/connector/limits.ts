@@ -223,8 +223,10 @@ export const fileAwayMs = 1_500;
 export const linksInPathMax = 64;
 /** Time between checks for new files and lines. It grows with the files, as the work does. */
 export const filePollMs = 250;
-export const pollMsPerFile = 0.45;
-export const pollMsPerName = 0.05;
+export const pollMsPerFile = 0.4;
+export const pollMsPerName = 0.1;
+/** The coarsest clock of a file system. A folder that has changed within this time is always listed. */
+export const folderClockMs = 2_000;
 /** Time between checks for new files under backpressure. A file that is there for less can be missed. */
 export const fileHoldPollMs = 1_000;
 /** The newest gzip files that are compared with a file that is gone. Older ones are not read. */

@@ -23,6 +23,7 @@ import {
   type FoundFile,
   inTurns,
   type Listing,
+  folderVersion,
   matchingFiles,
   openFound,
   patternOf,
@@ -49,6 +50,8 @@ export class FileFinder implements Disposable {
   matching: Listing["files"] = new Map();
   /** The same files by their paths without links. */
   #byReal = new Map<string, FoundFile>();
+  /** The version of the folder whose new files are all held. */
+  #heldVersion: string | undefined;
   #isFirstScan = true;
   /** After an edit of `path`, the files of the old path must not count as rotated or lost. */
   readonly #isSamePath: boolean;
@@ -134,7 +137,11 @@ export class FileFinder implements Disposable {
 
   /** Opens new files for a later scan, as long as `mayHold` is true. */
   async hold(mayHold: () => boolean): Promise<void> {
-    const { files } = await matchingFiles(this.#options.path, this.#stage);
+    const { path } = this.#options;
+    const version = folderVersion(path);
+    // To list a very large folder each few seconds would slow the read.
+    if (this.isCrowded && version !== undefined && version === this.#heldVersion) return;
+    const { files, targets } = await matchingFiles(path, this.#stage);
     for await (const [id, found] of inTurns(files)) {
       if (!mayHold()) return;
       if (this.#isNamed(id) || this.waiting.has(id) || this.#held.has(id)) {
@@ -147,6 +154,7 @@ export class FileFinder implements Disposable {
       const file = this.#tryOpen(found);
       if (file) this.#held.set(id, { found, file });
     }
+    this.#heldVersion = targets.length === 0 ? version : undefined;
   }
 
   [Symbol.dispose](): void {

@@ -1,9 +1,10 @@
 /** Finds and opens the files of a `file` source. No link leads out of the granted folders. */
 import { basename, dirname, join } from "node:path";
+import { systemClock } from "../../../base/clock.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { nextTurn } from "../../../base/pause.ts";
 import type { StageContext } from "../../contract.ts";
-import { filesPerTurn } from "../../limits.ts";
+import { filesPerTurn, folderClockMs } from "../../limits.ts";
 import { grantedPath, realPath } from "../../parts/granted_path.ts";
 import { ifFound } from "./disk.ts";
 import { identityOf } from "./file_cursor.ts";
@@ -29,12 +30,14 @@ export interface Listing {
 export async function matchingFiles(
   path: string,
   stage: StageContext,
+  countMax = Infinity,
 ): Promise<Listing> {
   if (ifFound(() => Deno.statSync(path))?.isDirectory) {
     throw new Error(`it is a folder; to read its files, write "${path}/*"`);
   }
   const pattern = patternOf(path);
-  return await filesIn(dirname(path), (name) => pattern.test(name), stage);
+  const matches = (name: string) => pattern.test(name) && countMax-- > 0;
+  return await filesIn(dirname(path), matches, stage);
 }
 
 /** As in a shell, `*` does not match the dot of a hidden file. */
@@ -59,6 +62,15 @@ export async function filesAround(
     if (listing) listings.push(listing);
   }
   return listings.flatMap(({ files }) => [...files.values()]);
+}
+
+/** A text that changes with the names in the folder of `path`. Undefined just after a change. */
+export function folderVersion(path: string): string | undefined {
+  const info = Deno.statSync(dirname(path));
+  const changedMs = info.ctime?.getTime() ?? Infinity;
+  return systemClock.nowMs() - changedMs > folderClockMs
+    ? `${identityOf(info)} ${changedMs}`
+    : undefined;
 }
 
 /** Returns undefined if the name is gone, or belongs to another file by now. */
@@ -99,12 +111,15 @@ async function filesIn(
     .sort((a, b) => a.name < b.name ? -1 : 1);
   const files: FoundFile[] = [], targets: string[] = [];
   const faults = new Map<string, string>();
-  for await (const { name, isSymlink } of inTurns(entries)) {
-    const path = join(folder, name);
+  const [start, realStart] = [folder, realFolder]
+    .map((each) => join(each, "x").slice(0, -1));
+  for (const [at, { name, isSymlink }] of entries.entries()) {
+    if ((at + 1) % filesPerTurn === 0) await nextTurn();
+    const path = start + name;
     try {
       const real = isSymlink
         ? realPath(grantedPath(path, stage))
-        : join(realFolder, name);
+        : realStart + name;
       if (isSymlink) targets.push(real);
       // `real` has no link. If it has become one, it is no file.
       const info = ifFound(() => Deno.lstatSync(real));

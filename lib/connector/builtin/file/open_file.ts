@@ -275,7 +275,9 @@ export class OpenFile {
     do {
       const { reader, records } = this.#pass;
       const start = this.handle.seekSync(reader.nextByte, Deno.SeekMode.Start);
-      const length = await this.handle.read(buffer);
+      const length = size - start <= readChunkBytes
+        ? this.handle.readSync(buffer)
+        : await this.handle.read(buffer);
       // The check follows the read, so it notices a chunk that belongs to new content.
       if (!this.#hasSameContent()) {
         this.isOverwritten = true;

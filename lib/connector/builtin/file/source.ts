@@ -41,10 +41,10 @@ async function warningsOf(
   { path, follow }: FileSourceOptions,
   stage: StageContext,
 ): Promise<readonly string[]> {
-  const { files, faults: ofNames } = await matchingFiles(path, stage);
+  const { files, faults: ofNames } = await matchingFiles(path, stage, openFilesMax);
   if (files.size + ofNames.size === 0) return [`No file matches "${path}" yet`];
   const faults = new Map(ofNames);
-  for await (const file of inTurns(files.values().take(openFilesMax))) {
+  for await (const file of inTurns(files.values())) {
     try {
       openFound(file, stage)?.close();
     } catch (error) {
