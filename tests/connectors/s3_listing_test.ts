@@ -2,7 +2,10 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
 import { Bucket } from "../../lib/connector/builtin/s3/bucket.ts";
-import { s3Source } from "../../lib/connector/builtin/s3/definition.ts";
+import {
+  s3Source,
+  type S3SourceOptions,
+} from "../../lib/connector/builtin/s3/definition.ts";
 import { driver } from "../../lib/connector/builtin/s3/source.ts";
 import type { Reader } from "../../lib/connector/contract.ts";
 import {
@@ -94,13 +97,7 @@ Deno.test("s3 source skips an object at which the server keeps failing", async (
         ),
   );
   const stage = stageOf();
-  const options = optionsOf(s3Source, {
-    endpoint: `http://127.0.0.1:${server.addr.port}`,
-    bucket: "shop",
-    access_key_id: "a",
-    secret_access_key: "b",
-  });
-  const reader = await driver.open(options, stage) as Reader;
+  const reader = await driver.open(mockOptions(server), stage) as Reader;
   for (let count = 1; count < objectFailuresMax; count++) {
     await using failing = new Reading(reader);
     await rejection(failing.take(1), Code.Unavailable);
@@ -109,3 +106,24 @@ Deno.test("s3 source skips an object at which the server keeps failing", async (
   assertEquals(await texts(source, 1), ["b"]);
   assertMatch(stage.logged.join(), /skipped.*"a".*InternalError/s);
 });
+
+Deno.test("s3 source takes no part of a listing for the whole", async () => {
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    () => new Response("<IsTruncated>true</IsTruncated></ListBucketResult>"),
+  );
+  await using source = new Reading(
+    await driver.open(mockOptions(server), stageOf()) as Reader,
+  );
+  const error = await rejection(source.next(), Code.FailedPrecondition);
+  assertMatch(error.message, /ListObjectsV2/);
+});
+
+function mockOptions({ addr }: Deno.HttpServer<Deno.NetAddr>): S3SourceOptions {
+  return optionsOf(s3Source, {
+    endpoint: `http://127.0.0.1:${addr.port}`,
+    bucket: "shop",
+    access_key_id: "a",
+    secret_access_key: "b",
+  });
+}

@@ -59,6 +59,13 @@ export class Bucket implements Disposable {
         };
       });
       token = element(xml, "NextContinuationToken");
+      if (token === "" && element(xml, "IsTruncated") === "true") {
+        throw answerError(
+          answer,
+          Code.FailedPrecondition,
+          'a part of the listing, without a token for the rest; use a server that has ListObjectsV2, or a longer "prefix"',
+        );
+      }
     } while (token !== "");
   }
 
