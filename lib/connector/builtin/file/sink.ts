@@ -104,6 +104,18 @@ function nameWarnings(
   if (/\.json$/i.test(path) && format === "jsonl") {
     return [`"${path}" gets JSON lines, not one document; name it ".jsonl"`];
   }
+  const named = sinkFormat({ format: undefined, path });
+  const isMisnamed =
+    /\.(avro|bz2|lz4|orc|parquet|xlsx?|xz|zip|zst)$/i.test(path) ||
+    options.format !== undefined && named !== format && named !== "text" &&
+      format !== "text";
+  if (isMisnamed) {
+    return [
+      `"${path}" gets the format ${format}; name it "${
+        extensionOf(format, false)
+      }"`,
+    ];
+  }
   return format === sinkFormat(options)
     ? []
     : [`"${path}" has commas, and keeps them; to get tabs, move it away first`];

@@ -211,3 +211,21 @@ Deno.test("file sink follows no link out of the granted folders", () =>
     }
     assertEquals([...Deno.readDirSync(outside)], []);
   }));
+
+Deno.test("file sink warns if a file will not be what its name says", () =>
+  inFolder(async (folder) => {
+    const warnings = async (name: string, format?: string) => {
+      const given = { path: `${folder}/${name}`, ...format && { format } };
+      return (await driver.check!(optionsOf(fileSink, given), stageOf()))
+        .join();
+    };
+    assertMatch(
+      await warnings("a.parquet"),
+      /gets the format text; name it ".txt"/,
+    );
+    assertMatch(await warnings("a.csv", "jsonl"), /name it ".jsonl"/);
+    assertEquals([
+      await warnings("a.csv", "text"),
+      await warnings("a.log", "jsonl"),
+    ], ["", ""]);
+  }));
