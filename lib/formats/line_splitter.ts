@@ -61,6 +61,7 @@ export class LineSplitter {
   /** Passes on the lines that `chunk` completes. If `isLast`, the last one needs no line end. */
   push(chunk: Uint8Array, isLast: boolean): void {
     const held = this.#undecided;
+    if (!this.#decoder && held.length === 0) chunk = this.#afterHole(chunk);
     const bytes = held.length > 0 ? Buffer.concat([held, chunk]) : chunk;
     if (!this.#decoder && bytes.length < (isLast ? 1 : 2)) {
       this.#undecided = new Uint8Array(bytes);
@@ -72,6 +73,15 @@ export class LineSplitter {
     this.#undecided = this.#split(bytes, this.#decoder.encoding, isLast);
     this.#decoded = undefined;
     this.#line.clear();
+  }
+
+  /** A log that was truncated under its writer begins with zeros. No encoding begins with four. */
+  #afterHole(chunk: Uint8Array): Uint8Array {
+    let zeros = 0;
+    while (chunk[zeros] === 0) zeros++;
+    if (this.#line.byte + zeros < 4) return chunk;
+    this.#line.byte += zeros;
+    return chunk.subarray(zeros);
   }
 
   /** Returns the undecided bytes. */

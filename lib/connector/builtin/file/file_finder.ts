@@ -20,10 +20,10 @@ import {
 import {
   failOn,
   filesAround,
+  folderVersion,
   type FoundFile,
   inTurns,
   type Listing,
-  folderVersion,
   matchingFiles,
   openFound,
   patternOf,
@@ -140,7 +140,9 @@ export class FileFinder implements Disposable {
     const { path } = this.#options;
     const version = folderVersion(path);
     // To list a very large folder each few seconds would slow the read.
-    if (this.isCrowded && version !== undefined && version === this.#heldVersion) return;
+    if (
+      this.isCrowded && version !== undefined && version === this.#heldVersion
+    ) return;
     const { files, targets } = await matchingFiles(path, this.#stage);
     for await (const [id, found] of inTurns(files)) {
       if (!mayHold()) return;

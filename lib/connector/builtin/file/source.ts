@@ -41,7 +41,11 @@ async function warningsOf(
   { path, follow }: FileSourceOptions,
   stage: StageContext,
 ): Promise<readonly string[]> {
-  const { files, faults: ofNames } = await matchingFiles(path, stage, openFilesMax);
+  const { files, faults: ofNames } = await matchingFiles(
+    path,
+    stage,
+    openFilesMax,
+  );
   if (files.size + ofNames.size === 0) return [`No file matches "${path}" yet`];
   const faults = new Map(ofNames);
   for await (const file of inTurns(files.values())) {

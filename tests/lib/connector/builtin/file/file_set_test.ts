@@ -274,3 +274,20 @@ Deno.test("FileSet gives JSON lines in a .json file the keys and cursors of json
       assertEquals(await named.read(), ["{}", "{}"]);
     }
   }));
+
+Deno.test("FileSet skips the zeros that copytruncate leaves under a writer", () =>
+  inFolder(async (folder) => {
+    for (
+      const [name, zeros] of [["a.log", 20], ["b.jsonl", 200_000]] as const
+    ) {
+      const path = `${folder}/${name}`;
+      append(path, `${"\0".repeat(zeros)}1\n2\n`);
+      using first = new Follower(path);
+      assertEquals(await first.read(), ["1", "2"]);
+      using next = new Follower(path, first.records[0]!.cursor);
+      assertEquals([await next.read(), next.keys], [
+        ["2"],
+        first.keys.slice(1),
+      ]);
+    }
+  }));
