@@ -213,6 +213,9 @@ export const fileLockPollMsMax = 8;
 export const openFilesMax = 4_000;
 /** Files that such a source opens at a time, and read files that it keeps open. Others wait or are closed. */
 export const filesPerStep = 500;
+/** The records of a file with at most so many bytes join those of the next files, up to the maximum. */
+export const smallEventBytes = 16 * 1024;
+export const joinedBytesMax = 256 * 1024;
 /** Unreadable files that the log and `apply` name. More are only counted. */
 export const fileFaultsLoggedMax = 20;
 /** Comparisons of lost files with new files in one scan. Then the rest count as lost and as new. */

@@ -69,6 +69,19 @@ export class BatchBuilder {
     this.end();
   }
 
+  /** Adds all records of another batch. */
+  append(other: BatchBuilder): void {
+    const borders = other.#borders;
+    const names = ["idempotencyKey", "key", "payload", "fields"] as const;
+    for (let at = 0; at < 4 * other.count; at += 4) {
+      for (let column = 0; column < 4; column++) {
+        const name = names[column]!, start = borders[at + column]!;
+        this[name].range(other[name].view, start, borders[at + column + 4]!);
+      }
+      this.end();
+    }
+  }
+
   eventTime(seconds: number | bigint, nanos: number): void {
     writeEventTime(this.fields, seconds, nanos);
   }

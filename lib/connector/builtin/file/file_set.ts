@@ -3,7 +3,7 @@
  * are bounded: with too many files, the source opens them in steps and closes those that are read.
  */
 import { messageOf } from "../../../base/errors.ts";
-import type { ReadEvent, StageContext } from "../../contract.ts";
+import type { ReadEvent, ReadRecords, StageContext } from "../../contract.ts";
 import {
   fileAwayMs,
   fileFaultsLoggedMax,
@@ -16,6 +16,7 @@ import {
 import type { FileSourceOptions } from "./definition.ts";
 import { bookmarkText, cursorStart } from "./file_cursor.ts";
 import { FileFinder } from "./file_finder.ts";
+import { joinSmall } from "./joined_records.ts";
 import { failOn, inTurns } from "./listing.ts";
 import type { OpenFile } from "./open_file.ts";
 
@@ -81,10 +82,8 @@ export class FileSet implements Disposable {
     if (files.isCrowded) this.#closeOldest(nowMs);
     await this.#openNext();
     this.#isReading = true;
-    for await (const event of this.#readOpen(nowMs)) {
-      if (event.kind === "records") {
-        this.#lastCursor = event.cursorAfter(event.batch.count - 1);
-      }
+    for await (const event of joinSmall(this.#readOpen(nowMs))) {
+      this.#lastCursor = event.cursorAfter(event.batch.count - 1);
       yield event;
     }
     const cursor = this.#cursorStart() + this.#bookmarkTexts().join("");
@@ -113,7 +112,7 @@ export class FileSet implements Disposable {
       (this.#options.follow || waiting.size + faults.size > 0);
   }
 
-  async *#readOpen(nowMs: number): AsyncGenerator<ReadEvent> {
+  async *#readOpen(nowMs: number): AsyncGenerator<ReadRecords> {
     const { follow } = this.#options;
     const { open, matching, faults } = this.#files;
     // A cursor names all files. Sliced and added texts share their memory.
