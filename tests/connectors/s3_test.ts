@@ -125,6 +125,7 @@ testOrSkip(pythonMissing, "s3", async ({ step }) => {
         "content-encoding": "gzip",
       });
       await put("in/c.gz", gzipSync("lost\n").subarray(0, 12));
+      await put("in/c0.gz", new Uint8Array(0));
       await put("in/d", bytesOf("5\n"));
       await using first = await reading("in/", "generate:1");
       const all = await first.take(7);
