@@ -224,6 +224,8 @@ export interface ReadGap {
   readonly wayOut?: string;
   /** Replaces the `onGap` of the spec for this gap. The user's `on_gap` wins over both. */
   readonly onGap?: OnGap;
+  /** True if `remove` has the same effect. Then it is no gap if the cursor is from a deleted pipeline. */
+  readonly isLikeRemoval?: boolean;
 }
 
 export interface ReadRecords {

@@ -110,6 +110,8 @@ test(
     );
     const results = await writer.write(texts);
     assertMatch(results[2]!, /"max_payload" of the NATS server is 100000/);
+    assertEquals(results[3], "not tried");
+    await writer.write(texts.slice(3));
     await using reader = await openReader(readerDriver, options);
     assertEquals(
       payloadsOf(await readAfter(reader, undefined, 3)),
@@ -261,6 +263,7 @@ test(
       (await writer.write(texts))[1]!,
       /"max_msg_size" of the stream/,
     );
+    await writer.write(texts.slice(2));
     await assertRead(reader, undefined, "no gap", texts.toSpliced(1, 1));
   },
 );
@@ -354,6 +357,23 @@ test(
     const [settled] = await readAfter(reader, undefined, 1);
     assertEquals(payloadsOf(await readAfter(reader, settled, 1)), ["open"]);
     await until(async () => (await server.state("orders")).messages === 1);
+  },
+);
+
+test(
+  "buffer reports a purge of unsettled records, if it gets the same cursor twice",
+  async (server, options) => {
+    await using writer = await openSink(writerDriver, options);
+    await writer.write(["a", "b"]);
+    await using reader = await openReader(readerDriver, options);
+    await using reading = new Reading(reader);
+    await reading.next();
+    const before = await reading.next();
+    await assertRead(reader, before, "no gap", ["a", "b"]);
+    await server.use(({ manager }) => manager.streams.purge("orders"));
+    await writer.write(["c"]);
+    await assertRejects(() => readAfter(reader, before, 1), Error, "has ended");
+    await assertRead(reader, before, /was purged/, ["c"]);
   },
 );
 

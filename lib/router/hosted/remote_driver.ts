@@ -108,9 +108,12 @@ export class RemoteDriver implements Tenant {
       loadCursor: (partition) => cursors.load(name, partition),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),
-      keepGap: ({ partition, id, what, wayOut = "", onGap }) =>
+      keepGap: (
+        { partition, id, what, wayOut = "", onGap, isLikeRemoval = false },
+      ) =>
         gaps.keep(stage, partition, {
           id,
+          isLikeRemoval,
           what: hide(what),
           wayOut: hide(wayOut),
           onGap: onGap ?? specOf(stage)!.onGap ?? "continue",

@@ -3,7 +3,12 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
-import type { CopyReport, StageName } from "../../connector/contract.ts";
+import type {
+  CopyReport,
+  ReadGap,
+  StageName,
+} from "../../connector/contract.ts";
+import { cursorKey } from "../../connector/cursor/cursor_store.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import { digest } from "../../connector/parts/digest.ts";
 import { chosenOnGap } from "../../connector/parts/gap_option.ts";
@@ -34,11 +39,16 @@ export class ReplicatedGaps {
   async keep(
     { pipelineId, stageId }: StageName,
     partition: number,
-    { id, ...gap }: Omit<StoredGap, "foundAtMs"> & { readonly id: string },
+    { id, isLikeRemoval, ...gap }:
+      & Omit<StoredGap, "foundAtMs">
+      & Pick<ReadGap, "id" | "isLikeRemoval">,
   ): Promise<void> {
     const signal = AbortSignal.timeout(cursorTimeoutMs);
-    const { pipelines } = await this.#replicated.upToDate(signal);
+    const { pipelines, checkpoints } = await this.#replicated.upToDate(signal);
     const { createdAtMs } = pipelines.get(pipelineId) ?? noPipeline(pipelineId);
+    const stage = hostedName(pipelineId, stageId);
+    const cursor = checkpoints.get(cursorKey(stage, partition));
+    if (isLikeRemoval && cursor && cursor.createdAtMs < createdAtMs) return;
     const key = gapKey({ pipelineId, stageId }, partition);
     const gaps = withGap(
       this.#entry<FoundEntry>(key)?.gaps ?? noGaps,
@@ -46,7 +56,6 @@ export class ReplicatedGaps {
       { ...gap, foundAtMs: Math.round(systemClock.nowMs()) },
     );
     if (gaps === undefined) return;
-    const stage = hostedName(pipelineId, stageId);
     // The log comes first, because a write can be committed although it times out.
     log.error(`Gap found: ${gap.what}`, { stage, partition });
     const entry = { pipelineId, stageId, createdAtMs, partition, gaps };

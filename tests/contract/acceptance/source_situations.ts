@@ -152,6 +152,27 @@ export const sourceSituations = {
     await assertGapsReported(trial, await open({ rows: 10 }));
   },
 
+  /** `delete` removes what the source has created, and keeps its cursor. That is no gap. */
+  async "applied again"(trial, open): Promise<void> {
+    const { admin, receiver, id } = trial;
+    const origin = await open({ rows: 2 });
+    for (const row of rowsTo(2)) {
+      if (await admin.getPipeline(id)) {
+        await admin.drainPipeline(id);
+        await trial.until(async () =>
+          (await admin.metrics()).conveyor_pulls === 0
+        );
+        await admin.deletePipeline(id, true);
+      }
+      await trial.apply(origin.options);
+      await origin.put([row]);
+      await trial.until(() => receiver.rows.includes(row));
+      await trial.until(async () =>
+        origin.listens || await trial.storedCursor() !== undefined
+      );
+    }
+  },
+
   /** A cut row is a dead letter at the source, with its place and its bytes. The others arrive. */
   async "unreadable input"(trial, open): Promise<void> {
     const rows = rowsTo(5);

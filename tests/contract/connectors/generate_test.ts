@@ -7,6 +7,7 @@ accept({
   source: {
     exempt: {
       "gap": "the source has no server",
+      "applied again": "the source has no server",
       "unreadable input": "the source has no input",
       "outage": "the source has no server",
       "busy partition": "the source has one partition",

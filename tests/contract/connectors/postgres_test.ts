@@ -29,7 +29,10 @@ function placeOf(server: PostgresServer, options: object): Place {
 const subject: Subject<PostgresServer> = {
   connector: "postgres",
   source: {
-    exempt: { "unreadable input": "the server sends typed values" },
+    exempt: {
+      "unreadable input": "the server sends typed values",
+      "applied again": "no slot keeps the changes in between, which is a gap",
+    },
     async open(trial, server, { partitions: length = 1 }) {
       const { sql } = server;
       const { name, id: slot } = trial;

@@ -1,6 +1,6 @@
 /** The cursor of a buffer's partition, and the losses that it shows. */
 import type { StreamInfo } from "@nats-io/jetstream";
-import type { ReadEvent } from "../../contract.ts";
+import type { ReadGap } from "../../contract.ts";
 import { digest } from "../../parts/digest.ts";
 import { nanosOf, type Position } from "../nats/position.ts";
 import type { BufferOptions } from "./definition.ts";
@@ -27,6 +27,11 @@ export function startCursor(createdNs: bigint): Cursor {
 /** The start of the cursors of a message. */
 export function prefixOf(createdNs: bigint, message: Position): string {
   return `buffer ${createdNs} ${message.sequence} ${message.timeNs} `;
+}
+
+/** The text of a cursor. */
+export function cursorText(cursor: Cursor, place: string): string {
+  return cursorsOf(prefixOf(cursor.createdNs, cursor), [cursor.left], place)(0);
 }
 
 /** A closure inside `read` could keep the message in memory. */
@@ -58,9 +63,9 @@ export function gapOf(
   cursor: Cursor | undefined,
   info: StreamInfo | undefined,
   timeNs: bigint | undefined,
-): ReadEvent | undefined {
+): ReadGap | undefined {
   if (!cursor) return;
-  const gap = (id: string, event: string): ReadEvent => ({
+  const gap = (id: string, event: string): ReadGap => ({
     kind: "gap",
     id: `buffer ${cursor.createdNs} ${id}`,
     what:
@@ -70,14 +75,23 @@ export function gapOf(
     const places = placeOf(options).split(",");
     return cursor.place?.split(",").every((each) => !places.includes(each))
       ? undefined
-      : gap("deleted", "was deleted, or NATS has lost its disk");
+      : {
+        ...gap("deleted", "was deleted, or NATS has lost its disk"),
+        isLikeRemoval: true,
+      };
   }
   // Without a leader, a replica that lags can answer.
   const isShorter = info.state.last_seq < cursor.sequence &&
     (!info.cluster || info.cluster.leader);
-  if (!isShorter && (timeNs ?? cursor.timeNs) === cursor.timeNs) return;
-  return gap(
-    `set back ${cursor.sequence} ${cursor.timeNs}`,
-    "has lost its latest messages, as after a crash or a restore",
-  );
+  const message = `${cursor.sequence} ${cursor.timeNs}`;
+  if (isShorter || (timeNs ?? cursor.timeNs) !== cursor.timeNs) {
+    return gap(
+      `set back ${message}`,
+      "has lost its latest messages, as after a crash or a restore",
+    );
+  }
+  // The router deletes no message that has unsettled records.
+  if (cursor.left > 0 && timeNs === undefined) {
+    return gap(`purged ${message}`, "was purged, or has a damaged file");
+  }
 }

@@ -27,6 +27,7 @@ import type { Redialer } from "../../parts/redialer.ts";
 import {
   type Cursor,
   cursorsOf,
+  cursorText,
   gapOf,
   parseCursor,
   placeOf,
@@ -64,6 +65,8 @@ class BufferReader implements Reader {
   readonly #connection: Redialer<Nats>;
   /** The stored cursors whose messages are not deleted yet, by partition. */
   readonly #untrimmed = new Map<number, Cursor>();
+  /** By partition, the cursor whose message the previous read did not find. */
+  readonly #doubted = new Map<number, string | undefined>();
   readonly #closing = new AbortController();
   readonly #trimming: Promise<void>;
 
@@ -78,33 +81,19 @@ class BufferReader implements Reader {
     return this.#options.partitions;
   }
 
-  async *read(
-    { partition, cursor, signal }: ReadStart,
-  ): AsyncGenerator<ReadEvent> {
+  async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
+    const { partition, signal } = start;
     const { stream, partitions } = this.#options;
-    const info = await this.#connection.use((nats) =>
-      ownStream(nats, this.#options, this.#stage)
-    );
-    let last = parseCursor(cursor);
-    const foundNs = info &&
-      await this.#connection.use((nats) =>
-        timeOfMessage(nats, stream, last?.sequence ?? 0)
-      );
-    const gap = gapOf(this.#options, last, info, foundNs);
-    if (gap) yield gap;
-    // The pipeline was deleted, or the next write creates the stream again.
-    if (info === undefined) return;
-    const createdNs = nanosOf(info.created);
+    const first = yield* this.#begin(start);
+    if (first === undefined) return;
+    const { createdNs } = first;
     const place = placeOf(this.#options);
-    if (last?.createdNs !== createdNs) last = undefined;
     // Without a cursor, a restart would not notice that the stream was lost.
-    const start = last ?? startCursor(createdNs);
-    const current = cursorsOf(prefixOf(createdNs, start), [start.left], place)(
-      0,
-    );
-    if (current !== cursor) yield { kind: "progress", cursor: current };
+    const text = cursorText(first, place);
+    if (text !== start.cursor) yield { kind: "progress", cursor: text };
     // A router can be killed after it has stored the cursor, and before it has deleted the messages.
-    if (last) this.#untrimmed.set(partition, last);
+    this.#untrimmed.set(partition, first);
+    let last: Cursor | undefined = first;
     const recent = new RecentKeys(bufferRepeatKeys / partitions);
     const subject = subjectOf(stream, this.#stage.stageId, partition);
     const selection = { stream, subject, firstSequence: 1 };
@@ -134,11 +123,12 @@ class BufferReader implements Reader {
           ? this.#addNew(batch, records, { unread, recent, atMs })
           : [];
         if (batch.count === 0) batch.release();
-        else {yield {
-            kind: "records",
-            batch,
-            cursorAfter: cursorsOf(prefix, lefts, place),
-          };}
+        else {
+          // With this cursor, a restart notices if the message is gone.
+          yield { kind: "progress", cursor: prefix + (lefts[0]! + 1) };
+          const cursorAfter = cursorsOf(prefix, lefts, place);
+          yield { kind: "records", batch, cursorAfter };
+        }
         if (unread > 0 && lefts.at(-1) !== 0) {
           yield { kind: "progress", cursor: cursorsOf(prefix, [0], place)(0) };
         }
@@ -155,6 +145,35 @@ class BufferReader implements Reader {
     this.#closing.abort();
     await this.#trimming;
     await this.#connection.close();
+  }
+
+  /** Reports a gap, and returns the cursor to start from. Undefined if the read must start again. */
+  async *#begin(
+    { partition, cursor }: ReadStart,
+  ): AsyncGenerator<ReadEvent, Cursor | undefined> {
+    const options = this.#options;
+    const saved = parseCursor(cursor);
+    const info = await this.#connection.use((nats) =>
+      ownStream(nats, options, this.#stage)
+    );
+    const foundNs = info &&
+      await this.#connection.use((nats) =>
+        timeOfMessage(nats, options.stream, saved?.sequence ?? 0)
+      );
+    const isSame = info && nanosOf(info.created) === saved?.createdNs;
+    const gap = gapOf(options, saved, info, foundNs);
+    if (
+      gap && isSame && saved.left > 0 && this.#doubted.get(partition) !== cursor
+    ) {
+      // The previous reader may just have stored a later cursor, and deleted the message.
+      this.#doubted.set(partition, cursor);
+      return;
+    }
+    if (gap) yield gap;
+    // The pipeline was deleted, or the next write creates the stream again.
+    if (info === undefined) return;
+    if (!isSame) return startCursor(nanosOf(info.created));
+    return gap ? { ...saved, left: 0 } : saved;
   }
 
   /** Adds the unread records of a message, without repeats. Returns `left` of each one's cursor. */

@@ -88,6 +88,7 @@ async function* read(
       yield {
         kind: "gap",
         id: `redis ${saved.mark} deleted`,
+        isLikeRemoval: true,
         what: `Redis stream ${
           quote(stream)
         } was deleted or created again. Its entries after ${saved.after} are lost, if it had any`,
