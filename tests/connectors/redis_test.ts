@@ -15,6 +15,7 @@ import { freePort } from "../fixtures/free_ports.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { TcpProxy } from "../fixtures/tcp_proxy.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { until } from "../fixtures/until.ts";
 import {
   bytesOf,
   openSink,
@@ -244,6 +245,28 @@ test("redis sink leaves a batch above a limit of the server to the stage's inqui
   await rejection(sink.write(["x".repeat(5_000_000)]), Code.Aborted);
   assertEquals(await sink.write(["a"]), ["ok"]);
 });
+
+testOrSkip(
+  redisMissing,
+  "redis check refuses a sink on Redis Cluster",
+  async () => {
+    await using server = await RedisServer.start(
+      "cluster-enabled yes",
+      `cluster-port ${freePort()}`,
+    );
+    await server.use(async (redis) => {
+      await redis.call("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+      await until(async () =>
+        (await redis.cluster("INFO")).includes("state:ok")
+      );
+    });
+    const check = sinkDriver.check!(sinkOptions(server), stageOf());
+    assertMatch(
+      (await rejection(check, Code.FailedPrecondition)).message,
+      /Redis Cluster is not supported/,
+    );
+  },
+);
 
 test("redis source warns if an entry repeats a name", async (server) => {
   await server.use((redis) => redis.xadd("orders", "1", "a", "1", "a", "2"));

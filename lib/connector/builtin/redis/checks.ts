@@ -77,10 +77,12 @@ async function requireRights(
   if (refusal) throw refusal;
 }
 
-/** The error of Redis if the login may not run the command, or if the server lacks it. */
+/** The error of Redis if the login may not run the command, or if the server cannot run it. */
 function refusalOf(redis: Redis, [name, ...args]: Command): Promise<unknown> {
   return redis.call(name, args).then(() => undefined, (error) => {
     if (!isReply(error)) throw error;
-    return /^(NOPERM|ERR unknown command)/.test(messageOf(error)) && error;
+    return /^(NOPERM|CROSSSLOT|MOVED|ERR unknown command)/.test(
+      messageOf(error),
+    ) && error;
   });
 }
