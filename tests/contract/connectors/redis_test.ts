@@ -21,7 +21,11 @@ const tooManyFields = Object.fromEntries(
 accept({
   connector: "redis",
   missing: redisMissing,
-  start: () => RedisServer.start(`user ada on >${password} ~* +@all`),
+  start: () =>
+    RedisServer.start(
+      `user ada on >${password} ~* +@all`,
+      "proto-max-bulk-len 1mb",
+    ),
   source: {
     exempt: {
       "unreadable input": "the source does not read the payloads",
@@ -45,8 +49,6 @@ accept({
     }),
   },
   sink: {
-    exempt: { "unknown failure": "Redis does not look at the values" },
-
     open: ({ name }, server) => ({
       ...placeOf(server, name),
       read: async () =>
@@ -54,6 +56,10 @@ accept({
           fields[fields.indexOf("payload") + 1]!
         ),
       repeats: "dropped",
+      unexplained: {
+        row: "x".repeat(1_100_000),
+        reason: /did not take a batch/,
+      },
       bad: {
         record: { payload: bytesOf("wide"), metadata: tooManyFields },
         reason: /fields/,
