@@ -10,7 +10,7 @@ import type { Bookmark } from "./file_cursor.ts";
 export class ContentCheck {
   readonly #file: Deno.FsFile;
   /** The first bytes of the file. */
-  #head: Uint8Array = new Uint8Array(0);
+  #head: Uint8Array;
   #headChecksum = 0;
   /** As in a bookmark. */
   summed: number;
@@ -18,6 +18,8 @@ export class ContentCheck {
 
   constructor(file: Deno.FsFile, { summed, sum }: Bookmark) {
     this.#file = file;
+    // A file can be cut while it waits for its first read.
+    this.#head = readAt(file, 0, fileCheckBytes);
     this.summed = summed;
     this.sum = sum;
   }

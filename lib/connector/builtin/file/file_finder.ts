@@ -236,8 +236,11 @@ export class FileFinder implements Disposable {
     const missed = follow
       ? missedRotations(traces, candidates, isFollowed)
       : [];
-    const losses = lost.filter(({ bookmark: { id, isOwed }, file }) => {
-      if (copies.has(id)) return false;
+    const losses = lost.filter(({ bookmark: { id, byte, isOwed }, file }) => {
+      // An unread file has no checksum, so its rotation counts as its copy.
+      const isRotated = byte === 0 &&
+        missed.some(({ real }) => stemOf(real) === file?.real);
+      if (copies.has(id) || isRotated) return false;
       const open = this.open.get(id);
       return open
         ? open.hasUnreadBytes || isOwed && wasAway

@@ -202,3 +202,18 @@ Deno.test("FileFinder names a link that it cannot or may not follow, and reads i
     Deno.symlinkSync(".inside", `${granted}/a`);
     assertEquals(await files.read(), ["1"]);
   }));
+
+Deno.test("FileFinder notices a file that is cut while a read waits at an earlier file", () =>
+  inFolder(async (folder) => {
+    append(`${folder}/a.log`, "1\n".repeat(10_000));
+    Deno.utimeSync(`${folder}/a.log`, 1, 1);
+    for (const name of "bc") append(`${folder}/${name}.log`, `${name}\n`);
+    using source = new Follower(`${folder}/*.log`);
+    const waiting = source.files.read(0);
+    await waiting.next();
+    copyTruncate(`${folder}/b.log`, `${folder}/b.log.1`);
+    Deno.truncateSync(`${folder}/c.log`);
+    await Array.fromAsync(waiting);
+    assertEquals([await source.read(), source.gaps.length], [["b"], 1]);
+    assertMatch(source.gaps[0]!.what, /c.log" was .* missing$/);
+  }));
