@@ -211,8 +211,8 @@ function isSame(
   size: number,
 ): boolean {
   let i = 0;
-  for (; i + 4 <= size; i += 4) {
-    if (a.getInt32(aStart + i, true) !== b.getInt32(bStart + i, true)) {
+  for (; i + 8 <= size; i += 8) {
+    if (a.getBigInt64(aStart + i, true) !== b.getBigInt64(bStart + i, true)) {
       return false;
     }
   }

@@ -16,8 +16,6 @@ export enum RowState {
   Deleted,
   /** All values are known. The target may have the key. */
   Whole,
-  /** As `Whole`, but the row was read from the table, so the target probably lacks it. */
-  Copied,
   /** Some values are omitted. They are in the target's row. Without that row nothing is written. */
   Partial,
 }
@@ -43,19 +41,18 @@ export class NetRows {
    * Adds the change that the reader has just read. Returns false and adds nothing if it moves a row to
    * a new key, and only the target has some of its values.
    */
-  add(op: Exclude<Operation, "truncate">, isCopied: boolean): boolean {
+  add(op: Exclude<Operation, "truncate">): boolean {
     const { before, after, hasNewKey, hasOmitted } = this.#reader;
     if (op === "delete") {
       this.#put(before, RowState.Deleted);
       return true;
     }
-    let state = isCopied ? RowState.Copied : RowState.Whole;
+    let state = RowState.Whole;
     if (hasOmitted) {
       const known = this.#slots[this.#slotOf(hasNewKey ? before : after, 0)]! -
         1;
       const old = this.states[known];
-      const isWhole = old === RowState.Whole || old === RowState.Copied;
-      if (hasNewKey && !isWhole) return false;
+      if (hasNewKey && old !== RowState.Whole) return false;
       if (old === RowState.Deleted) return true;
       state = old === undefined ? RowState.Partial : this.#fill(after, known);
     }
@@ -90,9 +87,8 @@ export class NetRows {
     const { width, states } = this;
     if (2 * states.length === this.#slots.length) this.#grow();
     const slot = this.#slotOf(row, 0);
-    const isNew = this.#slots[slot] === 0;
     const r = (this.#slots[slot] ||= states.length + 1) - 1;
-    states[r] = state === RowState.Copied && !isNew ? RowState.Whole : state;
+    states[r] = state;
     const { cells } = this;
     for (let at = 0; at < width; at++) cells[r * width + at] = row[at]!;
   }

@@ -262,8 +262,10 @@ function isText(
   const size = end - start;
   if (size !== text.byteLength) return false;
   let i = 0;
-  for (; i + 4 <= size; i += 4) {
-    if (view.getInt32(start + i, true) !== text.getInt32(i, true)) return false;
+  for (; i + 8 <= size; i += 8) {
+    if (view.getBigInt64(start + i, true) !== text.getBigInt64(i, true)) {
+      return false;
+    }
   }
   for (; i < size; i++) {
     if (view.getUint8(start + i) !== text.getUint8(i)) return false;

@@ -16,9 +16,7 @@ const partial = (id: number, old = id) => ({
 function netOf(...changes: readonly object[]) {
   const { batch, reader, texts } = rowsOf(...changes);
   const net = new NetRows(batch.view, reader);
-  const taken = changes.map((_, i) =>
-    net.add(reader.read(i) as "insert", false)
-  );
+  const taken = changes.map((_, i) => net.add(reader.read(i) as "insert"));
   const rows = net.states.map((state, r) => {
     const [id, , doc] = texts(net.cells, r * net.width);
     return `${RowState[state]} ${id} ${doc}`;

@@ -61,17 +61,16 @@ export function writeArray(
   out.byte(0x7d);
 }
 
-/** Writes these columns of row `r` as a line of COPY. */
+/** Writes these columns of a row as a line of COPY. */
 export function writeCopyLine(
   out: ByteWriter,
   source: JsonSource,
-  { cells, width }: CellRows,
-  r: number,
+  cells: Cells,
   columns: readonly number[],
   isJson: readonly boolean[],
 ): void {
   for (let k = 0; k < columns.length; k++) {
-    const n = columns[k]!, at = r * width + 2 * n;
+    const n = columns[k]!, at = 2 * n;
     if (cells[at] === sqlNull) out.byte(backslash).byte(0x4e);
     else {writeValue(
         out,

@@ -30,12 +30,12 @@ export interface Progress {
   readonly position: string;
 }
 
+type Query = postgres.PendingQuery<postgres.Row[]>;
+
 export interface Work {
   /** Without it, the position stays. */
   readonly position?: string;
-  readonly statements:
-    readonly (Statement | postgres.PendingQuery<postgres.Row[]>)[];
-  readonly copies?: readonly Copy[];
+  readonly statements: readonly (Statement | Query)[];
   /** 0 for a step whose time grows with a table. */
   readonly timeoutMs: number;
 }
@@ -142,50 +142,83 @@ export class Ledger {
     return ledger;
   }
 
-  /** Runs the work in one transaction. Without COPY, that takes one round trip. */
-  async commit(work: Work): Promise<void> {
-    const { statements, copies = [], timeoutMs } = work;
-    const position = work.position && work.position > this.position
-      ? work.position
-      : this.position;
+  /** Runs the work in one transaction, with one round trip. */
+  async commit({ position = "", statements, timeoutMs }: Work): Promise<void> {
     const sql = this.#sql;
-    const query = (text: string, ...values: readonly unknown[]) =>
-      sql.unsafe(text, values.map((each) => textParameter(sql, `${each}`)));
-    const advance = query(
-      advanceSql,
-      position,
-      this.mirror,
-      this.origin,
-      this.#writes,
+    const queries = statements.map((each) =>
+      each instanceof Promise ? each : sql.unsafe<postgres.Row[]>(
+        each.text,
+        each.arrays?.map((array) => textsParameter(sql, array)),
+      )
     );
-    const queries = [
-      ...copies.length > 0 ? [sql`begin`] : [],
-      query(
-        this.isReplica ? `${openingSql}, ${roleSql}` : openingSql,
-        timeoutMs,
-        // A migration that waits for its lock makes all readers of the table wait.
-        timeoutMs === 0 ? postgresLockTimeoutMs : 0,
-      ),
-      advance,
-      ...statements.map((each) =>
-        each instanceof Promise ? each : sql.unsafe(
-          each.text,
-          each.arrays?.map((array) => textsParameter(sql, array)),
-        )
-      ),
-    ];
+    await this.#advance(sql, position, [this.#opening(timeoutMs)], queries);
+  }
+
+  /** Runs a COPY in one transaction. `reached` gives the position after the last piece. */
+  async commitCopy(
+    { text, pieces }: Copy,
+    reached: () => string,
+    timeoutMs: number,
+  ): Promise<void> {
+    // A client that is not reserved could reconnect, and then commit nothing without an error.
+    using sql = await this.#sql.reserve();
     try {
-      if (copies.length === 0) await sql.batch(queries);
-      else await commitWithCopies(sql, queries, copies);
-    } catch (error) {
-      const { code, index } = error as { code?: string; index?: number };
-      if (code === "22012" && queries[index!] === advance) {
-        throw new Overtaken();
+      await sql.batch([sql`begin`, this.#opening(timeoutMs)]);
+      const stream = await sql.unsafe(text).writable();
+      const ended = finished(stream);
+      for (const piece of pieces) {
+        const sent = new Promise((resolve) => stream.write(piece, resolve));
+        await Promise.race([sent, ended]);
       }
+      stream.end();
+      await ended;
+      await this.#advance(sql, reached(), [], [sql`commit`]);
+    } catch (error) {
+      await sql`rollback`.catch(() => {});
       throw error;
     }
+  }
+
+  #opening(timeoutMs: number): Query {
+    return this.#query(
+      this.isReplica ? `${openingSql}, ${roleSql}` : openingSql,
+      timeoutMs,
+      // A migration that waits for its lock makes all readers of the table wait.
+      timeoutMs === 0 ? postgresLockTimeoutMs : 0,
+    );
+  }
+
+  /** Sends the update of the position between other queries. */
+  async #advance(
+    sql: Pick<Sql, "batch">,
+    reached: string,
+    before: readonly Query[],
+    after: readonly Query[],
+  ): Promise<void> {
+    const { mirror, origin } = this;
+    const position = reached > this.position ? reached : this.position;
+    const update = this.#query(
+      advanceSql,
+      position,
+      mirror,
+      origin,
+      this.#writes,
+    );
+    await sql.batch([...before, update, ...after]).catch((error) => {
+      const isOvertaken = error.code === "22012" &&
+        error.index === before.length;
+      throw isOvertaken ? new Overtaken() : error;
+    });
     this.position = position;
     this.#writes++;
+  }
+
+  #query(text: string, ...values: readonly unknown[]): Query {
+    const sql = this.#sql;
+    return sql.unsafe(
+      text,
+      values.map((each) => textParameter(sql, `${each}`)),
+    );
   }
 }
 
@@ -216,27 +249,4 @@ export function mayBeReplica(sql: Sql): Promise<boolean> {
     }
     throw error;
   });
-}
-
-async function commitWithCopies(
-  client: Sql,
-  queries: Parameters<Sql["batch"]>[0],
-  copies: readonly Copy[],
-): Promise<void> {
-  // A client that is not reserved could reconnect, and then commit nothing without an error.
-  using sql = await client.reserve();
-  try {
-    await sql.batch(queries);
-    for (const { text, pieces } of copies) {
-      const stream = await sql.unsafe(text).writable();
-      const ended = finished(stream);
-      for (const piece of pieces) stream.write(piece.slice());
-      stream.end();
-      await ended;
-    }
-  } catch (error) {
-    await sql`rollback`.catch(() => {});
-    throw error;
-  }
-  await sql`commit`;
 }

@@ -7,10 +7,12 @@ import postgres from "postgres";
 import type { BatchView } from "../../../../data/batch_view.ts";
 import {
   ChangeReader,
-  type SourceColumn,
   type SourceTable,
 } from "../../../../data/table_change.ts";
-import { postgresCopyPauseBatches } from "../../../limits.ts";
+import {
+  postgresCopyPauseBatches,
+  postgresCopyRowsMin,
+} from "../../../limits.ts";
 import { MalformedChange } from "../../../parts/mirror_rows.ts";
 import {
   type MirrorSession,
@@ -28,27 +30,16 @@ import {
   wordsOf,
 } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
+import { KnownTables } from "./known_tables.ts";
 import { Ledger, oldKeysOf, Overtaken, type Progress } from "./ledger.ts";
-import { requireKeyIndex, typeSql } from "./migrations.ts";
-import {
-  followNotice,
-  type OwnedTable,
-  ownedTable,
-  type Target,
-  tracksKey,
-} from "./notices.ts";
-import { type Mirror, requireRole } from "./table_checks.ts";
-import { TableStatements } from "./table_statements.ts";
+import { followNotice, type Target } from "./notices.ts";
+import type { Mirror } from "./table_checks.ts";
+import type { TableStatements } from "./table_statements.ts";
 import { alone, sqlNameOf } from "./target_table.ts";
 
 /** What outlives the sessions of a stage. */
 export interface Memory {
   committed?: Progress;
-}
-
-interface KnownTable extends OwnedTable {
-  /** The columns of the target that a function fills. */
-  readonly added: SourceColumn[];
 }
 
 /** The state of one `write`. */
@@ -71,8 +62,7 @@ export class PostgresMirror implements MirrorSession {
   readonly #memory: Memory;
   readonly #sql: Sql;
   #ledger: Ledger | undefined;
-  /** By the quoted name of the source. */
-  readonly #tables = new Map<string, KnownTable>();
+  #tables!: KnownTables;
   /** The batches that do without COPY, because the last one met an existing row. */
   #copyPause = 0;
 
@@ -121,7 +111,6 @@ export class PostgresMirror implements MirrorSession {
     const { table, notice, position } = changes;
     const { origin } = table;
     if (this.#ledger?.origin !== origin) {
-      this.#tables.clear();
       this.#ledger = await Ledger.open(
         this.#sql,
         this.#mirror.name,
@@ -129,9 +118,10 @@ export class PostgresMirror implements MirrorSession {
         this.#memory.committed,
       );
       this.#memory.committed = { origin, position: this.#ledger.position };
+      this.#tables = new KnownTables(this.#target);
     }
     if (notice) {
-      this.#tables.delete(sqlNameOf(table));
+      this.#tables.forget(table);
       const doing = {
         table: "migrating",
         copy: "noting the old rows of",
@@ -142,8 +132,57 @@ export class PostgresMirror implements MirrorSession {
         followNotice(this.#target, table, notice, position),
       );
       writing.from++;
-    } else await this.#applyChanges(writing);
+    } else if (!await this.#copyRows(writing)) {
+      await this.#applyChanges(writing);
+    }
     this.#memory.committed = { origin, position: this.#ledger.position };
+  }
+
+  /** True if many rows of a chunk start at record `i`, and the target probably lacks them. */
+  #startsCopy({ batch, changes, hasFailed }: Writing, i: number): boolean {
+    const last = i + postgresCopyRowsMin - 1, { table } = changes;
+    if (hasFailed || this.#copyPause > 0 || last >= batch.count) return false;
+    if (this.#tables.hasOldRows(table)) return false;
+    const isLong = changes.read(last) && changes.isCopied &&
+      changes.table === table;
+    return changes.read(i) && changes.isCopied && isLong;
+  }
+
+  /** Sends rows with COPY while it reads them, so the server works meanwhile. False if none is written. */
+  async #copyRows(writing: Writing): Promise<boolean> {
+    const { batch, changes, from, timeoutMs } = writing;
+    const source = changes.table, ledger = this.#ledger!;
+    if (!changes.isCopied || changes.isBefore(ledger.position)) return false;
+    const table = await this.#tables.statements(batch, from, source, false);
+    if (!this.#startsCopy(writing, from)) return false;
+    let i = from, lastPositionAt = changes.positionAt;
+    const readNext = (): boolean => {
+      if (
+        i === batch.count || !changes.read(i) || changes.table !== source ||
+        !changes.isCopied || changes.notice ||
+        isBefore(batch.view, changes.positionAt, lastPositionAt) ||
+        operationOf(table, i) !== "insert" || table.reader.hasOmitted ||
+        table.reader.unknownField !== undefined
+      ) return false;
+      lastPositionAt = changes.positionAt;
+      i++;
+      return true;
+    };
+    const reached = (): string => {
+      changes.read(i - 1);
+      return changes.position;
+    };
+    if (!readNext()) return false;
+    i = from;
+    try {
+      await ledger.commitCopy(table.copy(readNext), reached, timeoutMs);
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      this.#copyPause = postgresCopyPauseBatches;
+      return false;
+    }
+    writing.from = i;
+    return true;
   }
 
   /** Applies some changes, or prepares `writing` for another attempt. */
@@ -154,8 +193,11 @@ export class PostgresMirror implements MirrorSession {
     const tables = new Map<SourceTable, TableStatements>();
     const names = new Set<string>();
     let first = -1, last = -1, lastPositionAt = 0, i = from;
+    let wasCopied = true;
     for (; i < end; i++) {
       if (!changes.read(i) || changes.notice) break;
+      if (changes.isCopied && !wasCopied && this.#startsCopy(writing, i)) break;
+      wasCopied = changes.isCopied;
       const source = changes.table;
       let table = tables.get(source);
       if (!table && source.origin !== ledger.origin) break;
@@ -168,7 +210,7 @@ export class PostgresMirror implements MirrorSession {
         // The statements of a table know one list of columns.
         if (names.has(sqlNameOf(source))) break;
         names.add(sqlNameOf(source));
-        table = await this.#statementsOf(writing, i, source);
+        table = await this.#tables.statements(batch, i, source, hasFailed);
         tables.set(source, table);
       }
       const op = operationOf(table, i);
@@ -182,22 +224,19 @@ export class PostgresMirror implements MirrorSession {
             `${op.message}. Mend the function or service that made it`;
           throw refusedChange(batch, i, source, reason);
         }
-        return await this.#addField(writing, field!);
+        return await this.#tables.addField(batch, i, source, field!);
       }
-      table.add(op, changes.isCopied);
+      table.add(op);
       if (first < 0) first = i;
       last = i;
       lastPositionAt = changes.positionAt;
     }
     if (last < 0) return void (writing.from = i);
     changes.read(last);
-    const mayCopy = !hasFailed && this.#copyPause <= 0;
-    const parts = Array.from(tables.values(), (each) => each.finish(mayCopy));
-    const copies = parts.flatMap(({ copy }) => copy ?? []);
-    const statements = parts.flatMap(({ statements }) => statements);
+    const statements = [...tables.values()].flatMap((each) => each.finish());
     try {
       const { position } = changes;
-      await ledger.commit({ position, statements, copies, timeoutMs });
+      await ledger.commit({ position, statements, timeoutMs });
       writing.from = i;
       writing.size = Math.min(batch.count, 2 * writing.size);
     } catch (error) {
@@ -209,70 +248,13 @@ export class PostgresMirror implements MirrorSession {
       writing.hasFailed = true;
       if (hasFailed) writing.size = last - first + 1 >> 1;
       // The target may have been migrated.
-      else if (error.code !== uniqueViolation) this.#tables.clear();
-      else if (copies.length > 0) this.#copyPause = postgresCopyPauseBatches;
+      else if (error.code !== uniqueViolation) this.#tables.forget();
     }
-  }
-
-  async #known(source: SourceTable): Promise<KnownTable> {
-    let known = this.#tables.get(sqlNameOf(source));
-    if (known) return known;
-    known = { ...await ownedTable(this.#target, source), added: [] };
-    await requireRole(this.#sql, known.table, this.#ledger!.isReplica);
-    this.#tables.set(sqlNameOf(source), known);
-    return known;
-  }
-
-  async #statementsOf(
-    { batch, hasFailed }: Writing,
-    i: number,
-    source: SourceTable,
-  ): Promise<TableStatements> {
-    const { table, claim, added } = await this.#known(source);
-    const names = new Set(table.columns.map(({ name }) => name));
-    const [name, type] = source.columns.find(([name]) => !names.has(name)) ??
-      [];
-    if (name !== undefined) {
-      throw refusedChange(
-        batch,
-        i,
-        source,
-        `the target has lost a column. Run there: alter table ${table.sqlName} add ${
-          identifier(name)
-        } ${typeSql(type!)}. Then copy the table again with "conveyor recopy"`,
-      );
-    }
-    return new TableStatements(batch, {
-      columns: [...source.columns, ...added],
-      key: source.key,
-      target: table,
-      keyIndex: requireKeyIndex(source, table),
-      oldKeys: tracksKey(claim, source) ? oldKeysOf(claim) : undefined,
-    }, hasFailed);
-  }
-
-  /** The source does not know the type of a field that a function adds, so the target needs its column. */
-  async #addField(
-    { batch, changes, from }: Writing,
-    field: string,
-  ): Promise<void> {
-    const { table, added } = await this.#known(changes.table);
-    const column = table.columns.find(({ name }) => name === field);
-    if (column) return void added.push([field, column.plainType]);
-    throw refusedChange(
-      batch,
-      from,
-      changes.table,
-      `the field ${
-        JSON.stringify(field)
-      } has no column. Run at the target, with the type that it needs: ` +
-        `alter table ${table.sqlName} add ${identifier(field)} text`,
-    );
   }
 
   async #truncate(writing: Writing): Promise<void> {
     const { batch, changes: { table: source, position }, from } = writing;
-    const { table, claim } = await this.#known(source);
+    const { table, claim } = await this.#tables.get(source);
     const verb = table.isReferenced ? "delete from" : "truncate";
     const statements = [{ text: `${verb} ${alone(table)}` }];
     if (claim.old_key) {

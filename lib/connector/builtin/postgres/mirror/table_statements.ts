@@ -5,10 +5,7 @@
 import type { BatchView } from "../../../../data/batch_view.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type { SourceColumn } from "../../../../data/table_change.ts";
-import {
-  postgresCopyPieceBytes,
-  postgresCopyRowsMin,
-} from "../../../limits.ts";
+import { postgresCopyPieceBytes } from "../../../limits.ts";
 import { NetRows, RowState } from "../../../parts/mirror_net_rows.ts";
 import {
   omitted,
@@ -73,49 +70,50 @@ export class TableStatements {
   }
 
   /** Adds the change that the reader has just read. */
-  add(op: Exclude<Operation, "truncate">, isCopied: boolean): void {
-    if (this.#net.add(op, isCopied)) return;
-    this.#flush(RowState.Whole, RowState.Copied);
+  add(op: Exclude<Operation, "truncate">): void {
+    if (this.#net.add(op)) return;
+    this.#flush();
     this.#net = new NetRows(this.#batch.view, this.reader);
     this.#move();
   }
 
-  /** COPY is faster, but fails if the target has one of the keys. It runs after the statements. */
-  finish(mayCopy: boolean): { statements: Statement[]; copy?: Copy } {
-    const statements = this.#statements;
-    const rows = mayCopy && !this.#pair.oldKeys
-      ? this.#net.rowsWith(RowState.Copied)
-      : [];
-    if (rows.length < postgresCopyRowsMin) {
-      this.#flush(RowState.Whole, RowState.Copied);
-      return { statements };
-    }
-    this.#flush(RowState.Whole);
+  finish(): readonly Statement[] {
+    this.#flush();
+    return this.#statements;
+  }
+
+  /** Inserts the reader's row for as long as `readNext` returns true. Fails if the target has one of the keys. */
+  copy(readNext: () => boolean): Copy {
     const text = `copy ${this.#pair.target.sqlName} (${
       this.#names(this.#written)
     }) from stdin`;
-    return { statements, copy: { text, pieces: this.#lines(rows) } };
+    return { text, pieces: this.#pieces(readNext) };
   }
 
-  *#lines(rows: readonly number[]): Generator<Uint8Array> {
+  *#pieces(readNext: () => boolean): Generator<Uint8Array> {
     const out = new ByteWriter(new Uint8Array(2 * postgresCopyPieceBytes));
-    const { isJson } = this.reader;
-    for (let k = 0; k < rows.length; out.length = 0) {
-      while (k < rows.length && out.length < postgresCopyPieceBytes) {
-        const r = rows[k++]!;
-        writeCopyLine(out, this.#batch, this.#net, r, this.#written, isJson);
-      }
-      yield out.written;
+    for (; this.#fill(out, readNext); out.length = 0) yield out.written;
+  }
+
+  #fill(out: ByteWriter, readNext: () => boolean): boolean {
+    const { after, isJson } = this.reader;
+    while (out.length < postgresCopyPieceBytes && readNext()) {
+      writeCopyLine(out, this.#batch, after, this.#written, isJson);
     }
+    return out.length > 0;
   }
 
   /** Deletes come first, because they free unique values. */
-  #flush(...inserted: readonly RowState[]): void {
+  #flush(): void {
     const net = this.#net;
     const { target, oldKeys } = this.#pair;
     this.#delete(alone(target), net, net.rowsWith(RowState.Deleted));
     if (oldKeys) {
-      this.#delete(oldKeys, net, net.rowsWith(RowState.Deleted, ...inserted));
+      this.#delete(
+        oldKeys,
+        net,
+        net.rowsWith(RowState.Deleted, RowState.Whole),
+      );
     }
     const partial = Map.groupBy(
       net.rowsWith(RowState.Partial),
@@ -133,7 +131,7 @@ export class TableStatements {
         arrays,
       });
     }
-    this.#upsert(net.rowsWith(...inserted));
+    this.#upsert(net.rowsWith(RowState.Whole));
   }
 
   #delete(table: string, from: CellRows, rows: readonly number[]): void {

@@ -25,7 +25,7 @@ Deno.test("writeArray() and writeCopyLine() escape a value as the server reads i
     );
     reader.read(0);
     const rows = { cells: reader.after, width: 0 }, out = new ByteWriter();
-    writeCopyLine(out, batch, rows, 0, [1, 2], reader.isJson);
+    writeCopyLine(out, batch, reader.after, [1, 2], reader.isJson);
     for (const n of [1, 2]) writeArray(out, batch, rows, [0], n, n === 2);
     assertEquals(new TextDecoder().decode(out.written), line! + arrays);
   }
