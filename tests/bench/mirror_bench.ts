@@ -1,0 +1,208 @@
+/**
+ * `deno task bench:mirror [--scale N] [--transactions N] [--rounds N]`: a mirror between two servers of
+ * PostgreSQL 18, in turn with its baselines. The first copy of pgbench's accounts runs beside `COPY TO`
+ * piped into `COPY FROM`, and a backlog of pgbench's changes beside a subscription. A time starts with
+ * the first row at the target, so it has no start of a process. Exits with 1 below a bar.
+ */
+import { parseArgs } from "node:util";
+import { assert, assertEquals } from "@std/assert";
+import postgres from "postgres";
+import { pause } from "../../lib/base/pause.ts";
+import { print } from "../../lib/base/platform.ts";
+import { PostgresServer } from "../connectors/servers/postgres.ts";
+import { serversFolder } from "../connectors/servers/server_program.ts";
+import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { until } from "../fixtures/until.ts";
+import { cpuMsOf, rssMaxOf } from "./process_usage.ts";
+
+const { values: flags } = parseArgs({
+  options: {
+    scale: { type: "string", default: "20" },
+    transactions: { type: "string", default: "200000" },
+    rounds: { type: "string", default: "3" },
+  },
+});
+const programs = `${serversFolder}/postgres18/bin`;
+const accounts = 100_000 * Number(flags.scale);
+const tables = ["accounts", "branches", "tellers"].map((name) =>
+  `pgbench_${name}`
+);
+const settings = [
+  "fsync=on",
+  "ssl=off",
+  "max_wal_size=8GB",
+  "shared_buffers=512MB",
+];
+
+await using source = await PostgresServer.start(18);
+await using target = await PostgresServer.start(18);
+for (const server of [source, target]) await server.restart(...settings);
+await using router = await HostedRouter.start();
+await shell(`pgbench -i -q -s ${flags.scale} ${source.url}`);
+await source.sql.unsafe(`create publication bench for table ${tables}`);
+
+const ratios = { copy: [] as number[], backlog: [] as number[] };
+for (let round = 0; round < Number(flags.rounds); round++) await measure(round);
+for (const [name, bar] of [["copy", 0.4], ["backlog", 0.7]] as const) {
+  const median = ratios[name].toSorted((a, b) =>
+    a - b
+  )[ratios[name].length >> 1]!;
+  print(
+    "stdout",
+    `${name}: ${median.toFixed(2)} × the baseline, the bar is ${bar}\n`,
+  );
+  if (median < bar) Deno.exitCode = 1;
+}
+print(
+  "stdout",
+  `peak memory of the router: ${rssMaxOf(router.process.pid) >> 20} MiB\n`,
+);
+
+async function measure(round: number): Promise<void> {
+  await using native = await database("native");
+  await using mirror = await database("mirror");
+  const copy = (table: string) =>
+    shell(
+      `psql ${source.url} -c 'copy ${table} to stdout' | psql ${native.url} -c 'copy ${table} from stdin'`,
+    );
+  const startMs = performance.now();
+  await copy(tables[0]!);
+  const pipeRate = 1_000 * accounts / (performance.now() - startMs);
+  for (const table of tables.slice(1)) await copy(table);
+
+  const id = `bench${round}`;
+  const file = (enabled: boolean) =>
+    JSON.stringify({
+      id,
+      enabled,
+      stages: [
+        {
+          id: "read",
+          connector: {
+            postgres: { url: source.url, tables, existing_rows: true },
+          },
+        },
+        {
+          id: "copy",
+          connector: { postgres: { url: mirror.url, mirror: true } },
+        },
+      ],
+      edges: ["read -> copy"],
+    });
+  const copied = "select coalesce(max(aid), 0) from pgbench_accounts";
+  const cpuMs = cpuMsOf(router.process.pid);
+  const copyRate = await rateOf(
+    mirror.sql,
+    copied,
+    accounts,
+    router.apply(file(true)),
+  );
+  const cpuUs = 1_000 * (cpuMsOf(router.process.pid) - cpuMs) / accounts;
+  report(
+    "copy",
+    copyRate,
+    pipeRate,
+    `rows/s, ${cpuUs.toFixed(1)} µs of the router for each`,
+  );
+
+  await until(() => isEqual(mirror.sql));
+  await router.apply(file(false));
+  await native.sql.unsafe(
+    `create subscription bench connection '${source.url}' publication bench
+    with (copy_data = false, enabled = false)`,
+  );
+  // Each transaction counts itself in a column of few rows, which is quick to ask for.
+  const script = `${router.folder}/script.sql`;
+  await Deno.writeTextFile(
+    script,
+    (await shell("pgbench --show-script=tpcb-like 2>&1"))
+      .replace("bbalance + :delta", "bbalance + 1"),
+  );
+  const counted = "select sum(bbalance) from pgbench_branches";
+  await shell(
+    `PGOPTIONS='-c synchronous_commit=off' pgbench -n -M prepared -s ${flags.scale} -f ${script} -t ${flags.transactions} ${source.url}`,
+  );
+  const total = await numberOf(source.sql, counted);
+  const nativeRate = await rateOf(
+    native.sql,
+    counted,
+    total,
+    native.sql`alter subscription bench enable`.execute(),
+  );
+  await native.sql`drop subscription bench`;
+  const mirrorRate = await rateOf(
+    mirror.sql,
+    counted,
+    total,
+    router.apply(file(true)),
+  );
+  report("backlog", mirrorRate, nativeRate, "transactions/s");
+  assert(await isEqual(mirror.sql), "the mirror differs from its source");
+  assertEquals((await router.ctl("delete", id, "--force")).code, 0);
+}
+
+/** An empty database of the target with pgbench's tables and their primary keys. */
+async function database(name: string) {
+  await target.sql.unsafe(`create database ${name}`);
+  const url = target.url.replace(/postgres$/, name),
+    sql = postgres(url, { onnotice: () => {} });
+  await shell(`pgbench -i -I tp ${url}`);
+  const drop = async (): Promise<void> => {
+    await sql.end();
+    await target.sql.unsafe(`drop database ${name} with (force)`);
+  };
+  return { url, sql, [Symbol.asyncDispose]: drop };
+}
+
+/** The growth of a number in a second, from its first change until it reaches `end`. */
+async function rateOf(
+  sql: postgres.Sql,
+  query: string,
+  end: number,
+  starting: Promise<unknown>,
+): Promise<number> {
+  const before = await numberOf(sql, query);
+  let first = before;
+  await until(async () => (first = await numberOf(sql, query)) > before);
+  const startMs = performance.now();
+  while (await numberOf(sql, query) < end) await pause(25);
+  const rate = 1_000 * (end - first) / (performance.now() - startMs);
+  await starting;
+  return rate;
+}
+
+async function numberOf(sql: postgres.Sql, query: string): Promise<number> {
+  return Number((await sql.unsafe(query).values())[0]![0]);
+}
+
+async function isEqual(sql: postgres.Sql): Promise<boolean> {
+  for (const table of tables) {
+    const query = `select sum(hashtext(t::text)) from ${table} t`;
+    if (await numberOf(sql, query) !== await numberOf(source.sql, query)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+function report(
+  name: keyof typeof ratios,
+  rate: number,
+  baseline: number,
+  unit: string,
+): void {
+  ratios[name].push(rate / baseline);
+  print(
+    "stdout",
+    `${name}: ${rate.toFixed(0)} beside ${baseline.toFixed(0)} ${unit}\n`,
+  );
+}
+
+async function shell(command: string): Promise<string> {
+  const { success, stdout, stderr } = await new Deno.Command("bash", {
+    args: ["-o", "pipefail", "-c", command],
+    env: { PATH: `${programs}:${Deno.env.get("PATH")}` },
+  }).output();
+  assert(success, new TextDecoder().decode(stderr));
+  return new TextDecoder().decode(stdout);
+}
