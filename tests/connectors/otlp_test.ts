@@ -155,7 +155,7 @@ stages:
   - { id: make, connector: { generate: { count: 1, template: "x1" } } }
   - { id: send, connector: { otlp: { url: "http://localhost:${server.port}", signal: logs } } }
 edges: [make -> send]`);
-  assertEquals(warnings, "");
+  assertMatch(warnings, /^Warning: .* needs OTLP requests .*\n$/);
   await until(() => requests === 1);
 });
 
