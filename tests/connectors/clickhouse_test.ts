@@ -52,6 +52,8 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
         /ORDER BY/,
       );
       assertMatch((await check("plain"))[0]!, /ReplacingMergeTree/);
+      await sql("CREATE TABLE pairs (p Tuple(Int8, String)) ENGINE Memory");
+      assertMatch((await check("pairs")).join(), /the Tuple "p"/);
       await rejection(check("none"), Code.FailedPrecondition);
       await rejection(
         check("plain", { settings: { nonsense: 1 } }),

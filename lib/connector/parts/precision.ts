@@ -40,6 +40,21 @@ export const float32: Precision = {
   },
 };
 
+/** A binary number of 64 bits. Only integers are checked, as most long fractions come from such numbers. */
+export const float64: Precision = {
+  exactBytes: 15,
+  rounds(bytes, start, end) {
+    const quotes = bytes[start] === char.quote ? 1 : 0;
+    const from = start + quotes +
+      (bytes[start + quotes] === char.minus ? 1 : 0);
+    for (let at = from; at < end - quotes; at++) {
+      if (!isDigit(bytes[at]!)) return false;
+    }
+    const digits = textIn(bytes, from, end - quotes), stored = Number(digits);
+    return stored < Infinity && BigInt(stored) !== BigInt(digits);
+  },
+};
+
 /** A time with `digits` digits of a second. `plainBytes` is its shortest JSON without them. */
 export function seconds(digits: number, plainBytes: number): Precision {
   return {

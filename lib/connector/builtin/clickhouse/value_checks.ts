@@ -110,6 +110,8 @@ export function roundingOfType(type: string): ValueCheck | undefined {
       return checkOf(precision.decimals(Number(lastArgument)));
     case "Float32":
       return checkOf(precision.float32);
+    case "Float64":
+      return checkOf(precision.float64);
     case "Date":
     case "Date32":
       return checkOf(precision.days);

@@ -6,6 +6,7 @@ import {
   days,
   decimals,
   float32,
+  float64,
   type Precision,
   seconds,
 } from "../../parts/precision.ts";
@@ -228,6 +229,7 @@ function precisionOf(type: string): Precision {
     /^(time|timestamp)(?:\((\d)\))? with(?:out)? time zone$/.exec(type) ?? [];
   const plain = time === "time" ? '"13:45:00"' : '"2026-01-31 13:45:00"';
   if (time) return seconds(Number(digits), plain.length);
+  if (type === "double precision") return float64;
   return type === "real" ? float32 : type === "date" ? days : exact;
 }
 

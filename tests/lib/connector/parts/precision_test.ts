@@ -3,6 +3,7 @@ import {
   days,
   decimals,
   float32,
+  float64,
   type Precision,
   seconds,
 } from "../../../../lib/connector/parts/precision.ts";
@@ -24,6 +25,10 @@ Deno.test("Precision finds the values with more digits than their column", () =>
       "16777217",
       '"3.141592653"',
       "52.5200066",
+    ]],
+    [float64, ["9007199254740992", "0.30000000000000004"], [
+      "-9007199254740993",
+      '"9007199254740993"',
     ]],
     [seconds(3, 10), [time("Z"), time(".123000+02:00"), "1718000000.123"], [
       time(".1234Z"),
