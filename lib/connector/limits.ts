@@ -17,6 +17,17 @@ export const bulkBatchBytes = 16 * 1024 * 1024;
 /** Records and bytes of a batch for a mirror. More go into the next batch. */
 export const mirrorBatchRecords = 10_000;
 export const mirrorBatchBytes = 4 * 1024 * 1024;
+/** A mirror reads at most these keys and bytes of its target at once. It splits a batch that needs more. */
+export const mirrorReadKeysMax = 2_000;
+export const mirrorReadBytesMax = 8 * 1024 * 1024;
+/** Old documents that a mirror finds and deletes with one request. More need another one. */
+export const mirrorRemovedDocumentsMax = 10_000;
+/** After this time, a mirror checks again that a target is its own and has all columns. */
+export const mirrorTargetAgeMs = 10_000;
+/** Ends a request of a mirror whose time grows with a table. The stage's timeout ends the others. */
+export const mirrorRequestMs = 3_600_000;
+/** The versions of a new origin start this much WAL above the old ones, so that a late write loses. */
+export const mirrorOriginGapBytes = 2 ** 38;
 /** Copied rows of a table from which a mirror uses COPY. Fewer are inserted. */
 export const postgresCopyRowsMin = 200;
 /** A mirror sends the data of COPY in pieces of this size, so the server works while it encodes. */

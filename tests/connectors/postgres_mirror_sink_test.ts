@@ -2,78 +2,11 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { postgresSink } from "../../lib/connector/builtin/postgres/definition.ts";
 import { driver } from "../../lib/connector/builtin/postgres/mirror/sink.ts";
-import {
-  changeEntry,
-  type Notice,
-  positionText,
-  type SourceTable,
-  tableText,
-} from "../../lib/data/table_change.ts";
-import type { Record } from "../../proto/messages/common.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
-import { bytesOf, openSink, optionsOf, stageOf } from "./direct_stage.ts";
+import { openSink, optionsOf, stageOf } from "./direct_stage.ts";
+import { Changes } from "./mirror/changes.ts";
 import { postgresMissing, PostgresServer } from "./servers/postgres.ts";
-
-type Row = { readonly [column: string]: unknown };
-
-/** Makes the records of one table, each at the next position. */
-class Changes {
-  table: SourceTable;
-  #lsn = 0n;
-  #since = "";
-
-  constructor(name: string, origin = "first") {
-    const columns = [["id", "integer"], ["email", "text"], [
-      "big",
-      "text",
-    ]] as const;
-    this.table = { origin, schema: "public", name, key: ["id"], columns };
-  }
-
-  announce(more: object = {}): Partial<Record> {
-    return this.#notice({ kind: "table", types: [], ...more });
-  }
-
-  start(): Partial<Record>[] {
-    const records = [this.announce(), this.#notice({ kind: "copy" })];
-    this.#since = positionText(this.#lsn, 0);
-    return records;
-  }
-
-  end(): Partial<Record> {
-    return this.#notice({ kind: "copied", since: this.#since });
-  }
-
-  copied(after: Row): Partial<Record> {
-    return this.#record({ op: "insert", after }, {
-      [changeEntry.copied]: "true",
-    });
-  }
-
-  put(after: Row, more: object = {}): Partial<Record> {
-    return this.#record({ op: "update", after, ...more });
-  }
-
-  #notice(notice: Notice): Partial<Record> {
-    return this.#record({}, { [changeEntry.notice]: JSON.stringify(notice) });
-  }
-
-  #record(
-    change: { op?: string; after?: Row },
-    metadata = {},
-  ): Partial<Record> {
-    return {
-      key: bytesOf(JSON.stringify({ id: change.after?.id })),
-      payload: bytesOf(JSON.stringify(change)),
-      metadata: {
-        [changeEntry.position]: positionText(++this.#lsn, 0),
-        [changeEntry.table]: tableText(this.table),
-        ...metadata,
-      },
-    };
-  }
-}
 
 testOrSkip(postgresMissing, "postgres mirror", async (t) => {
   await using server = await PostgresServer.start();

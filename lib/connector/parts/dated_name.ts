@@ -6,13 +6,17 @@ import { type Option, text } from "../option.ts";
 
 export const timePlaceholder = /\{\{(date|hour)\}\}/g;
 
-/** `holds` gets the name with a digit for each placeholder. */
+/** `holds` gets the name with a digit for each placeholder. The caller fills in the `other` ones. */
 export function datedName(
   rule: string,
   holds: (name: string) => boolean,
+  other: readonly string[] = [],
 ): Option<string> {
   return text(`${rule}; the placeholders are {{date}} and {{hour}}`, (text) => {
-    const name = text.replace(timePlaceholder, "0");
+    const name = other.reduce(
+      (name, each) => name.replaceAll(`{{${each}}}`, "0"),
+      text.replace(timePlaceholder, "0"),
+    );
     return !name.includes("{{") && holds(name);
   });
 }

@@ -21,6 +21,8 @@ export interface HttpRequest {
   readonly body?: Uint8Array;
   /** If true, a 2xx answer counts even if its body is cut. */
   readonly needsOnlyStatus?: boolean;
+  /** The answer is cut once it has this size. @default 32 MiB */
+  readonly answerBytesMax?: number;
   readonly signal?: AbortSignal;
   /** On the monotonic clock. @default 30 s from now */
   readonly deadlineMs?: number;
@@ -101,10 +103,12 @@ export class HttpClient implements Disposable {
         signal: over.signal,
         client,
       });
-      const bytes = await firstBytes(body).catch((error) => {
-        if (ok && request.needsOnlyStatus) return new Uint8Array(0);
-        throw error;
-      });
+      const bytes = await firstBytes(body, request.answerBytesMax).catch(
+        (error) => {
+          if (ok && request.needsOnlyStatus) return new Uint8Array(0);
+          throw error;
+        },
+      );
       return { origin, ok, status, headers, body: bytes };
     } catch (error) {
       // A half-open HTTP/2 connection would stay in the pool.
@@ -143,12 +147,15 @@ function newPool(tls: Deno.CreateHttpClientOptions): Deno.HttpClient {
   }
 }
 
-async function firstBytes(body: Response["body"]): Promise<Uint8Array> {
+async function firstBytes(
+  body: Response["body"],
+  bytesMax = httpAnswerBytesMax,
+): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of body ?? []) {
     chunks.push(chunk);
-    if ((length += chunk.length) >= httpAnswerBytesMax) break;
+    if ((length += chunk.length) >= bytesMax) break;
   }
   return joined(chunks);
 }

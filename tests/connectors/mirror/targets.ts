@@ -2,6 +2,7 @@
 import type postgres from "postgres";
 import { identifier } from "../../../lib/connector/builtin/postgres/database.ts";
 import { PostgresServer } from "../servers/postgres.ts";
+import { clickHouseTarget, openSearchTarget } from "./stores.ts";
 import { constrainedTables } from "./workload.ts";
 
 /** A table of the source's schema `public`, as it is now. */
@@ -16,7 +17,7 @@ export interface Target extends AsyncDisposable {
   /** Ends the server without a warning, and starts it again. */
   crash(): Promise<void>;
   /** The rows in any order, each as in `rowsOf`. It may reject while the table is missing. */
-  rows(table: Table): Promise<readonly string[]>;
+  rows(table: Table, source: postgres.Sql): Promise<readonly string[]>;
 }
 
 /** `version` is that of the source. */
@@ -32,6 +33,8 @@ export const targets: Record<string, (version?: 18) => Promise<Target>> = {
       [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
     };
   },
+  clickhouse: clickHouseTarget,
+  opensearch: openSearchTarget,
 };
 
 export async function tablesOf(sql: postgres.Sql): Promise<readonly Table[]> {
@@ -60,7 +63,7 @@ export async function difference(
 ): Promise<string | undefined> {
   for (const table of await tablesOf(sql)) {
     const wanted = new Set(await rowsOf(sql, table));
-    const rows = await target.rows(table).catch((error: Error) => error);
+    const rows = await target.rows(table, sql).catch((error: Error) => error);
     if (rows instanceof Error) return `${table.name}: ${rows.message}`;
     const found = new Set(rows);
     const missing = wanted.difference(found), extra = found.difference(wanted);

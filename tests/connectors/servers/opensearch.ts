@@ -7,6 +7,7 @@ import { serversFolder } from "./server_program.ts";
 
 const home = `${serversFolder}/opensearch`;
 const nobody = 65_534;
+const isRoot = Deno.uid() === 0;
 
 export const openSearchMissing: string | undefined =
   existsSync(`${home}/installed`)
@@ -17,18 +18,30 @@ export class OpenSearch implements AsyncDisposable {
   readonly port: number = freePort();
   readonly url: string = `http://127.0.0.1:${this.port}`;
   readonly #folder = Deno.makeTempDirSync({ prefix: "conveyor-opensearch-" });
-  readonly #process: Deno.ChildProcess;
+  #process: Deno.ChildProcess;
 
   constructor() {
     const folder = this.#folder;
     // OpenSearch must run as an ordinary user, who needs a copy outside the home of root.
-    const isRoot = Deno.uid() === 0;
     cpSync(home, folder, { recursive: true });
     if (isRoot) {
       new Deno.Command("chown", { args: ["-R", `${nobody}`, folder] })
         .outputSync();
     }
-    this.#process = new Deno.Command("java", {
+    this.#process = this.#spawn();
+  }
+
+  /** Kills the node, and starts it with the same data. */
+  async restart(): Promise<void> {
+    signalled(this.#process, "SIGKILL");
+    await this.#process.status;
+    this.#process = this.#spawn();
+    await this.ready();
+  }
+
+  #spawn(): Deno.ChildProcess {
+    const folder = this.#folder;
+    return new Deno.Command("java", {
       args: [
         ...["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"],
         "-Djava.security.manager=allow",
@@ -54,7 +67,7 @@ export class OpenSearch implements AsyncDisposable {
   ready(): Promise<void> {
     return until(() =>
       this.ask("GET", "_cluster/health").then(
-        (text) => text.includes("green"),
+        (text) => /"(green|yellow)"/.test(text),
         () => false,
       )
     );

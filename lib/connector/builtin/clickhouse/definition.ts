@@ -7,7 +7,6 @@ import {
   mapping,
   optional,
   parsed,
-  required,
   text,
   type ValueOf,
 } from "../../option.ts";
@@ -18,6 +17,7 @@ import {
   clientFields,
 } from "../../parts/http_options.ts";
 import { recordFields } from "../../parts/field_option.ts";
+import { mirrorConflict, mirrorFields } from "../../parts/mirror_options.ts";
 
 const setting = parsed(
   "must be a text, a number, true or false",
@@ -34,7 +34,12 @@ const options = group({
   database: optional(text(), "The database of the table.", {
     default: "default",
   }),
-  table: required(text(), "An existing table."),
+  table: optional(
+    text(),
+    "An existing table. For a mirror, a template for the name of each copy.",
+    { unset: "required; for a mirror `{{schema}}_{{table}}`", readAs: "" },
+  ),
+  ...mirrorFields,
   columns: optional(
     recordFields,
     "The value of each column: `{ total: json.order.total, at: event_time, body: text }`.",
@@ -54,7 +59,13 @@ const options = group({
     "Settings of the queries: `{ insert_quorum: 2 }`.",
     { readAs: new Map() },
   ),
-}, (options) => clientConflict(options));
+}, (options) => {
+  const { mirror, table, columns, id_column, unknown_fields } = options;
+  const plain = { columns, id_column, unknown_fields };
+  return clientConflict(options) ??
+    mirrorConflict(options, ["table", table], plain) ??
+    (mirror || table ? undefined : 'must have "table", or mirror: true');
+});
 
 export type ClickHouseOptions = ValueOf<typeof options>;
 
@@ -73,10 +84,12 @@ export function isOn({ settings }: ClickHouseOptions, name: string): boolean {
 export const clickHouseSink: Spec<ClickHouseOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
+  loadMirror: driverAt(new URL("./mirror/store.ts", import.meta.url)),
   uses: ({ url }) => ({ hosts: [hostOf(url)] }),
   // Each insert makes a part on the server's disk, so inserts must be few and large.
   batch: () => bulkBatch(1_000),
-  keyScope: ({ table }) => `the ClickHouse table "${table}"`,
+  keyScope: ({ table, mirror }) =>
+    mirror ? undefined : `the ClickHouse table "${table}"`,
 };
 
 export const clickhouse: Connector = {

@@ -157,7 +157,7 @@ export class ClickHouse implements Disposable {
 }
 
 /** The status does not tell who is at fault, but the name of the error does. */
-function codeOfError(text: string): Code | undefined {
+export function codeOfError(text: string): Code | undefined {
   // The text quotes the bad row before the name.
   const name = [...text.matchAll(/\(([A-Z][A-Z\d_]+)\)/g)].at(-1)?.[1] ?? "";
   if (aboutOptions.has(name)) return Code.FailedPrecondition;

@@ -58,7 +58,7 @@ export function bulkFailures(
   return failures;
 }
 
-function itemsOf(answer: Answer, count: number): readonly Item[] {
+export function itemsOf(answer: Answer, count: number): readonly Item[] {
   try {
     const items: { [action: string]: Item }[] =
       JSON.parse(textOf(answer)).items;
@@ -86,6 +86,6 @@ function errorOf(
   return answerError({ ...answer, status }, code, words);
 }
 
-function wordsOf({ type, reason, caused_by: cause }: ItemError): string {
+export function wordsOf({ type, reason, caused_by: cause }: ItemError): string {
   return `${type}: ${reason}${cause ? `; ${wordsOf(cause)}` : ""}`;
 }

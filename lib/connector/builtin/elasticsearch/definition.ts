@@ -5,7 +5,6 @@ import {
   group,
   hostOf,
   optional,
-  required,
   text,
   type ValueOf,
 } from "../../option.ts";
@@ -16,6 +15,7 @@ import {
   clientFields,
 } from "../../parts/http_options.ts";
 import { recordField } from "../../parts/field_option.ts";
+import { mirrorConflict, mirrorFields } from "../../parts/mirror_options.ts";
 
 const options = group({
   ...clientFields({
@@ -23,13 +23,16 @@ const options = group({
     headers: 'Such as `{ Authorization: "ApiKey ${env:ES_KEY}" }`.',
   }),
   ...basicLoginFields,
-  index: required(
+  index: optional(
     datedName(
       'must be the name of an index in lower case, such as "orders"',
       (name) => /^(?![-_+]|\.+$)[^\sA-Z\\/*?"<>|,#:]+$/.test(name),
+      ["schema", "table"],
     ),
-    "An index, alias or data stream. `{{date}}` and `{{hour}}` are the record's event time in UTC, or else its time of ingestion.",
+    "An index, alias or data stream. `{{date}}` and `{{hour}}` are the record's event time in UTC, or else its time of ingestion. For a mirror, a template for the name of each index.",
+    { unset: "required; for a mirror `{{schema}}.{{table}}`", readAs: "" },
   ),
+  ...mirrorFields,
   id: optional(
     recordField,
     "The document's id, such as `json.id`, `key` or `metadata.order`.",
@@ -41,19 +44,30 @@ const options = group({
     { unset: "`replace` with `id`, else `nothing`" },
   ),
   pipeline: optional(text(), "An ingest pipeline."),
-}, (options) => clientConflict(options));
+}, (options) => {
+  const { mirror, index, id, on_conflict, pipeline } = options;
+  const conflict = clientConflict(options) ??
+    mirrorConflict(options, ["index", index], { id, on_conflict, pipeline });
+  if (conflict || mirror) return conflict;
+  if (index === "") return 'must have "index", or mirror: true';
+  return /\{\{(schema|table)\}\}/.test(index)
+    ? 'has {{schema}} or {{table}} in "index", which needs mirror: true'
+    : undefined;
+});
 
 export type ElasticsearchOptions = ValueOf<typeof options>;
 
 export const elasticsearchSink: Spec<ElasticsearchOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
+  loadMirror: driverAt(new URL("./mirror/store.ts", import.meta.url)),
   uses: ({ url }) => ({ hosts: [hostOf(url)] }),
   replayWarning: ({ id, on_conflict }) =>
     id && on_conflict !== "nothing"
       ? 'replaces documents by "id", so a replayed record may overwrite a newer document'
       : undefined,
-  keyScope: ({ id, index }) => id ? undefined : `the index "${index}"`,
+  keyScope: ({ id, index, mirror }) =>
+    id || mirror ? undefined : `the index "${index}"`,
 };
 
 export const elasticsearch: Connector = {

@@ -1,0 +1,146 @@
+/**
+ * The tables of a ClickHouse mirror. The server wraps or rounds a value that its column cannot hold, so
+ * the mirror checks each one. A `String` holds every value, with the text that the narrower type has too.
+ */
+import type {
+  SourceColumn,
+  SourceTable,
+} from "../../../../data/table_change.ts";
+import type { TableName } from "../../../contract.ts";
+import { targetName } from "../../../parts/mirror_options.ts";
+import { booleanText, plainType } from "../../../parts/mirror_store.ts";
+
+export const versionColumn = "_conveyor_version";
+export const deletedColumn = "_conveyor_deleted";
+
+const timeType = "DateTime64(6, 'UTC')";
+const types = new Map([
+  ["boolean", "Bool"],
+  ["smallint", "Int16"],
+  ["integer", "Int32"],
+  ["bigint", "Int64"],
+  ["real", "Float32"],
+  ["double precision", "Float64"],
+  ["uuid", "UUID"],
+  ["date", "Date32"],
+  ["timestamp without time zone", timeType],
+  ["timestamp with time zone", timeType],
+]);
+const decimalDigitsMax = 76;
+
+export function targetOf(
+  options: { readonly table: string },
+  table: TableName,
+): string {
+  return targetName(options.table || "{{schema}}_{{table}}", table);
+}
+
+/** The type without `Nullable`. The type of a key cannot change later, so it is wide from the start. */
+export function typeOf(column: SourceColumn, isKey: boolean): string {
+  const type = types.get(plainType(column)) ?? decimalOf(column) ?? "String";
+  if (!isKey || type === "UUID") return type;
+  return type.startsWith("Int") ? "Int64" : "String";
+}
+
+/** The text that `toString` gives for the value. A float can have other digits for the same number. */
+export function storedText(column: SourceColumn, text: string): string {
+  const type = types.get(plainType(column));
+  if (type === "Bool") return booleanText(text);
+  if (type === timeType) {
+    const [, day, time, fraction = ""] =
+      /^(\d{4}-\d\d-\d\d)[T ]([\d:]{8})(?:\.(\d{1,6}))?(?:Z|\+00)?$/.exec(
+        text,
+      ) ?? [];
+    return day ? `${day} ${time}.${fraction.padEnd(6, "0")}` : text;
+  }
+  return !type && decimalOf(column) && /^-?\d+\.\d+$/.test(text)
+    ? text.replace(/\.?0*$/, "")
+    : text;
+}
+
+export function createStatement(
+  table: string,
+  { columns, key }: SourceTable,
+): string {
+  const lines = columns.map((column) => {
+    const isKey = key.includes(column[0]), type = typeOf(column, isKey);
+    return `${identifier(column[0])} ${isKey ? type : `Nullable(${type})`}`;
+  });
+  return `CREATE TABLE IF NOT EXISTS ${table} (${
+    lines.join(", ")
+  }, ${versionColumn} UInt128, ${deletedColumn} UInt8) ` +
+    `ENGINE = ReplacingMergeTree(${versionColumn}, ${deletedColumn}) ORDER BY (${
+      key.map(identifier).join(", ")
+    })`;
+}
+
+/** A type without the wrappers that leave its values as they are. */
+export function innerType(type: string): string {
+  return type.replace(/^LowCardinality\((.*)\)$/, "$1")
+    .replace(/^Nullable\((.*)\)$/, "$1");
+}
+
+/** The narrowest type that holds the values of both. */
+export function commonType(found: string, wanted: string): string {
+  const [a, b] = [digitsOf(found), digitsOf(wanted)];
+  if (found === wanted) return found;
+  if (found.startsWith("Float") && wanted.startsWith("Float")) return "Float64";
+  if (!a || !b) return "String";
+  if (found.startsWith("Int") && wanted.startsWith("Int")) {
+    return a[0] > b[0] ? found : wanted;
+  }
+  const scale = Math.max(a[1], b[1]), size = Math.max(a[0], b[0]) + scale;
+  return size > decimalDigitsMax ? "String" : `Decimal(${size}, ${scale})`;
+}
+
+/** Returns a test for the stored texts that a type holds. Undefined for a type that no mirror creates. */
+export function holderOf(
+  type: string,
+): ((text: string) => boolean) | undefined {
+  const bits = /^Int(16|32|64)$/.exec(type)?.[1];
+  if (bits) {
+    return (text) =>
+      /^-?\d+$/.test(text) &&
+      BigInt.asIntN(+bits, BigInt(text)) === BigInt(text);
+  }
+  const [whole, scale] = digitsOf(type) ?? [];
+  const pattern = whole === undefined ? patterns.get(type) : new RegExp(
+    `^-?0?\\d{0,${whole}}(?<=\\d)${scale ? `(\\.\\d{1,${scale}})?` : ""}$`,
+  );
+  return pattern && ((text) => pattern.test(text));
+}
+
+const day = String.raw`(19|2[0-2])\d\d-\d\d-\d\d`;
+const float = /^(-?\d+(\.\d+)?(e[-+]?\d+)?|NaN|nan|-?Infinity|-?inf)$/;
+const patterns = new Map([
+  ["String", /^/],
+  ["Bool", /^(true|false)$/],
+  ["Float32", float],
+  ["Float64", float],
+  ["UUID", /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/],
+  ["Date32", new RegExp(`^${day}$`)],
+  [timeType, new RegExp(`^${day} [\\d:]{8}\\.\\d{6}$`)],
+]);
+
+export function identifier(name: string): string {
+  return `\`${name.replace(/[`\\]/g, "\\$&")}\``;
+}
+
+export function literal(text: string): string {
+  return `'${text.replace(/['\\]/g, "\\$&")}'`;
+}
+
+function decimalOf([, type, base = type]: SourceColumn): string | undefined {
+  const [, size, scale] = /^numeric\((\d+),(\d+)\)$/.exec(base) ?? [];
+  return Number(scale) <= Number(size) && Number(size) <= decimalDigitsMax
+    ? `Decimal(${size}, ${scale})`
+    : undefined;
+}
+
+/** The digits before and after the point. */
+function digitsOf(type: string): readonly [number, number] | undefined {
+  const whole = { Int16: 5, Int32: 10, Int64: 19 }[type];
+  if (whole) return [whole, 0];
+  const [, size, scale] = /^Decimal\((\d+), (\d+)\)$/.exec(type) ?? [];
+  return size ? [Number(size) - Number(scale), Number(scale)] : undefined;
+}

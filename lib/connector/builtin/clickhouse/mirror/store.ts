@@ -1,0 +1,342 @@
+/**
+ * The tables of `clickhouse` with `mirror: true`. A delete is a row with a mark, which `FINAL` hides. The
+ * comment of the version's column holds the claim.
+ */
+import { Code, ConveyorError } from "../../../../base/errors.ts";
+import type { Log } from "../../../../base/log.ts";
+import type { SourceTable } from "../../../../data/table_change.ts";
+import type { TableName } from "../../../contract.ts";
+import type {
+  Claim,
+  Key,
+  MirrorStore,
+  Refusal,
+  StoredRow,
+} from "../../../parts/mirror_store.ts";
+import { storeDriver } from "../../../parts/mirror_store_driver.ts";
+import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
+import type { ClickHouseOptions } from "../definition.ts";
+import {
+  commonType,
+  createStatement,
+  deletedColumn,
+  holderOf,
+  identifier,
+  innerType,
+  literal,
+  storedText,
+  targetOf,
+  typeOf,
+  versionColumn,
+} from "./layout.ts";
+import { MirrorServer } from "./server.ts";
+
+export const driver = storeDriver<ClickHouseOptions>((options, log) =>
+  new ClickHouseStore(options, log)
+);
+
+interface Column {
+  readonly type: string;
+  readonly comment: string;
+  readonly isKey: boolean;
+  /** True if the server computes the value. */
+  readonly hasDefault: boolean;
+}
+
+type Columns = ReadonlyMap<string, Column>;
+
+export class ClickHouseStore implements MirrorStore {
+  readonly noun = "table";
+  readonly storedText = storedText;
+  readonly server: MirrorServer;
+  readonly #options: ClickHouseOptions;
+  readonly #log: Log | undefined;
+  /** The columns of each table, as they were read last. */
+  readonly #tables = new Map<string, Columns>();
+
+  constructor(options: ClickHouseOptions, log?: Log) {
+    this.#options = options;
+    this.#log = log;
+    this.server = new MirrorServer(options);
+  }
+
+  targetOf(table: TableName): string {
+    return targetOf(this.#options, table);
+  }
+
+  /** The name of a table in a statement. */
+  sqlNameOf(target: string): string {
+    return `${identifier(this.#options.database)}.${identifier(target)}`;
+  }
+
+  async check(): Promise<void> {
+    const { database } = this.#options;
+    const found = await this.server.rows(
+      `SELECT name FROM system.databases WHERE name = ${literal(database)}`,
+    );
+    if (found!.length > 0) return;
+    throw mirrorStop(
+      `The database ${JSON.stringify(database)} does not exist, or the user ` +
+        `may not see it. Run: CREATE DATABASE ${identifier(database)}`,
+    );
+  }
+
+  async claimOf(target: string): Promise<Claim | undefined> {
+    const { comment } = (await this.#describe(target)).get(versionColumn) ?? {};
+    return comment?.startsWith('{"mirror":') ? JSON.parse(comment) : undefined;
+  }
+
+  async highestVersion(target: string): Promise<bigint | undefined> {
+    const columns = await this.#describe(target);
+    if (columns.size === 0) return undefined;
+    const version = columns.has(versionColumn) ? versionColumn : "0";
+    const rows = await this.server.rows<[string]>(
+      `SELECT toString(max(${version})) FROM ${
+        this.sqlNameOf(target)
+      } HAVING count() > 0`,
+    );
+    return rows![0] && BigInt(rows![0][0]);
+  }
+
+  async fit(
+    target: string,
+    source: SourceTable,
+    claim: Claim,
+  ): Promise<string[]> {
+    const table = this.sqlNameOf(target);
+    let found = await this.#describe(target);
+    if (found.size === 0) {
+      await this.#migrate(source, createStatement(table, source));
+      found = await this.#describe(target);
+    }
+    await this.#requireEngine(target, source, found);
+    const changes = source.columns.flatMap((column) => {
+      const [name] = column, { type } = found.get(name) ?? {};
+      const wanted = typeOf(column, source.key.includes(name));
+      if (type === undefined) {
+        return `ADD COLUMN IF NOT EXISTS ${
+          identifier(name)
+        } Nullable(${wanted})`;
+      }
+      const inner = innerType(type);
+      if (!holderOf(inner)) {
+        throw mirrorStop(
+          `The mirror stops at table ${tableLabel(source)}: the type ${type} ` +
+            `of the target may change values. Run: ALTER TABLE ${table} ${
+              modification(name, type, wanted)
+            }`,
+        );
+      }
+      // A key cannot change its type. A value that does not fit stops the mirror.
+      const common = found.get(name)!.isKey ? inner : commonType(inner, wanted);
+      return common === inner ? [] : modification(name, type, common);
+    });
+    const comment = JSON.stringify(claim);
+    if (found.get(versionColumn)!.comment !== comment) {
+      changes.push(`COMMENT COLUMN ${versionColumn} ${literal(comment)}`);
+    }
+    await this.#alter(target, source, changes);
+    const known = [versionColumn, deletedColumn];
+    known.push(...source.columns.map(([name]) => name));
+    return [...found].flatMap(([name, { type, hasDefault }]) =>
+      known.includes(name) || hasDefault || !type.startsWith("Nullable")
+        ? []
+        : name
+    );
+  }
+
+  async read(
+    target: string,
+    { key }: SourceTable,
+    columns: readonly string[],
+    keys: readonly Key[],
+    bytesMax: number,
+  ): Promise<StoredRow[] | undefined> {
+    const texts = [versionColumn, ...key, ...columns].map((name) =>
+      `toString(${identifier(name)})`
+    );
+    const rows = await this.server.rows<string[]>(
+      `SELECT ${texts} FROM ${this.sqlNameOf(target)} FINAL WHERE (${
+        key.map(identifier)
+      }) IN (${keys.map((each) => `(${each.map(literal)})`)})`,
+      bytesMax,
+    );
+    return rows?.map((row) => ({
+      version: BigInt(row[0]!),
+      key: row.slice(1, 1 + key.length),
+      values: row.slice(1 + key.length),
+    }));
+  }
+
+  async write(
+    target: string,
+    source: SourceTable,
+    columns: readonly string[],
+    rows: readonly StoredRow[],
+  ): Promise<Refusal | undefined> {
+    const inKey = columns.map((name) => source.key.indexOf(name));
+    const lines = rows.map(({ key, values }) =>
+      values ?? inKey.map((k) => key[k] ?? null)
+    );
+    const changes: string[] = [];
+    for (const [n, name] of columns.entries()) {
+      const { type, isKey } = this.#tables.get(target)!.get(name)!;
+      const holds = holderOf(innerType(type)) ?? (() => true);
+      const at = lines.findIndex((line) =>
+        line[n] !== null && !holds(line[n]!)
+      );
+      if (at < 0) continue;
+      if (isKey) {
+        const reason = `the key column ${
+          JSON.stringify(name)
+        } has the type ${type}, which cannot hold this key, and needs the type String`;
+        return { row: rows[at]!, reason };
+      }
+      changes.push(modification(name, type, "String"));
+    }
+    await this.#alter(target, source, changes);
+    return await this.#insert(target, columns, rows, lines);
+  }
+
+  async removeBelow(
+    target: string,
+    { key }: SourceTable,
+    version: bigint,
+  ): Promise<void> {
+    const table = this.sqlNameOf(target), names = key.map(identifier);
+    const limit = `toUInt128('${version}')`;
+    await this.server.run(
+      `INSERT INTO ${table} (${names}, ${versionColumn}, ${deletedColumn}) ` +
+        `SELECT ${names}, ${limit}, 1 FROM ${table} FINAL WHERE ${versionColumn} < ${limit}`,
+    );
+  }
+
+  [Symbol.dispose](): void {
+    this.server[Symbol.dispose]();
+  }
+
+  /** Halves the rows until it has found one that the server refuses. */
+  async #insert(
+    target: string,
+    columns: readonly string[],
+    rows: readonly StoredRow[],
+    lines: readonly (readonly (string | null)[])[],
+  ): Promise<Refusal | undefined> {
+    const found = this.#tables.get(target)!;
+    const names = [...columns, versionColumn, deletedColumn];
+    // The server reads a float exactly only in a cast.
+    const casts = names.map((name, n) => {
+      const { type } = found.get(name)!;
+      const cast = `CAST(c${n}, ${literal(`Nullable(${innerType(type)})`)})`;
+      return type.includes("Nullable(")
+        ? cast
+        : `if(c${names.length - 1} = '1', assumeNotNull(${cast}), ${cast})`;
+    });
+    const input = names.map((_, n) => `c${n} Nullable(String)`).join();
+    const data = rows.map(({ version, values }, r) =>
+      JSON.stringify([...lines[r]!, `${version}`, values ? "0" : "1"])
+    );
+    try {
+      await this.server.run(
+        `INSERT INTO ${this.sqlNameOf(target)} (${names.map(identifier)}) ` +
+          `SELECT ${casts} FROM format(JSONCompactEachRow, '${input}', ${
+            literal(data.join("\n"))
+          })`,
+      );
+      return undefined;
+    } catch (error) {
+      const isRefusal = error instanceof ConveyorError &&
+        error.code === Code.InvalidArgument;
+      if (!isRefusal) throw error;
+      if (rows.length === 1) return { row: rows[0]!, reason: error.message };
+    }
+    const part = (from: number, to?: number) =>
+      this.#insert(
+        target,
+        columns,
+        rows.slice(from, to),
+        lines.slice(from, to),
+      );
+    return await part(0, rows.length >> 1) ?? await part(rows.length >> 1);
+  }
+
+  async #alter(
+    target: string,
+    source: SourceTable,
+    changes: readonly string[],
+  ): Promise<void> {
+    if (changes.length === 0) return;
+    const table = this.sqlNameOf(target);
+    await this.#migrate(source, `ALTER TABLE ${table} ${changes.join(", ")}`);
+    for (const change of changes) {
+      if (!/^MODIFY.*String\)*$/s.test(change)) continue;
+      this.#log?.warn(
+        "Column of a mirror became text, to keep its values exact",
+        {
+          table,
+          change,
+        },
+      );
+    }
+    await this.#describe(target);
+  }
+
+  async #migrate(source: SourceTable, statement: string): Promise<void> {
+    await this.server.run(statement).catch((error: ConveyorError) => {
+      if (error.code === Code.Unavailable) throw error;
+      throw mirrorStop(
+        `The mirror stops at table ${tableLabel(source)}: ${error.message}. ` +
+          `Mend that, or run at the target: ${statement}`,
+      );
+    });
+  }
+
+  async #requireEngine(
+    target: string,
+    source: SourceTable,
+    found: Columns,
+  ): Promise<void> {
+    const [[engine = ""] = []] = (await this.server.rows<string[]>(
+      `SELECT engine_full FROM system.tables WHERE database = ${
+        literal(this.#options.database)
+      } AND name = ${literal(target)}`,
+    ))!;
+    const sorted = [...found].filter(([, { isKey }]) => isKey);
+    const fits = /^\w*ReplacingMergeTree\(/.test(engine) &&
+      engine.includes(`${versionColumn}, ${deletedColumn})`) &&
+      found.get(versionColumn)?.type === "UInt128" &&
+      sorted.length === source.key.length &&
+      sorted.every(([name]) => source.key.includes(name));
+    if (fits) return;
+    const table = this.sqlNameOf(target);
+    throw mirrorStop(
+      `The mirror stops at table ${tableLabel(source)}: ${table} has another ` +
+        `key, engine or version than a copy needs. Rename or drop it, and the mirror runs: ${
+          createStatement(table, source)
+        }`,
+    );
+  }
+
+  /** Empty if the table is missing. */
+  async #describe(target: string): Promise<Columns> {
+    const rows = await this.server.rows<
+      [string, string, string, string, string]
+    >(
+      "SELECT name, type, comment, toString(is_in_sorting_key), default_kind " +
+        `FROM system.columns WHERE database = ${
+          literal(this.#options.database)
+        } AND table = ${literal(target)} ORDER BY position`,
+    );
+    const columns = new Map(rows!.map(([name, type, comment, key, kind]) => [
+      name,
+      { type, comment, isKey: key === "1", hasDefault: kind !== "" },
+    ]));
+    this.#tables.set(target, columns);
+    return columns;
+  }
+}
+
+function modification(name: string, found: string, inner: string): string {
+  const type = found.includes("Nullable(") ? `Nullable(${inner})` : inner;
+  return `MODIFY COLUMN ${identifier(name)} ${type}`;
+}

@@ -1,0 +1,108 @@
+/**
+ * The indexes and documents of an Elasticsearch mirror. `_source` has each value exactly. If the type of
+ * a field cannot hold a value, such as the date `infinity`, only searches by that field miss it.
+ */
+import type { SourceColumn } from "../../../../data/table_change.ts";
+import type { TableName } from "../../../contract.ts";
+import { documentIdBytesMax } from "../../../limits.ts";
+import { digest } from "../../../parts/digest.ts";
+import { targetName } from "../../../parts/mirror_options.ts";
+import {
+  booleanText,
+  type Key,
+  plainType,
+} from "../../../parts/mirror_store.ts";
+
+/** The document's version as 24 hex digits. No column has this field. */
+export const positionField = "_position";
+
+export interface FieldMapping {
+  readonly type?: string;
+  readonly fields?: Readonly<Record<string, FieldMapping>>;
+  readonly [setting: string]: unknown;
+}
+
+const types = new Map([
+  ["boolean", "boolean"],
+  ["smallint", "long"],
+  ["integer", "long"],
+  ["bigint", "long"],
+  ["real", "double"],
+  ["double precision", "double"],
+  ["numeric", "double"],
+  ["date", "date"],
+  ["timestamp without time zone", "date"],
+  ["timestamp with time zone", "date"],
+]);
+const keyword = { type: "keyword", ignore_above: 256 };
+const digestMark = "digest:";
+
+/** The server takes only lower case, and refuses some characters. */
+export function targetOf(
+  options: { readonly index: string },
+  table: TableName,
+): string {
+  return targetName(options.index || "{{schema}}.{{table}}", table)
+    .toLowerCase().replace(/[\s\\/*?"<>|,#:]/g, "_").replace(/^[-_+.]+/, "");
+}
+
+/** The text of a single column, a JSON array for several, or a digest if the server would refuse that. */
+export function documentId(key: Key): string {
+  const id = key.length === 1 ? key[0]! : JSON.stringify(key);
+  const fits = id !== "" && !id.startsWith(digestMark) &&
+    (3 * id.length <= documentIdBytesMax ||
+      new TextEncoder().encode(id).length <= documentIdBytesMax);
+  return fits ? id : digestMark + digest([id]);
+}
+
+/** A dot would make an object, and the server's own fields begin with `_`. They are escaped as in a URL. */
+export function fieldOf(column: string): string {
+  return column.replace(
+    /^[_ ]|[.%]/g,
+    (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`,
+  );
+}
+
+/** The text of the value in `_source`. A timestamp has the form of ISO 8601. */
+export function storedText(column: SourceColumn, text: string): string {
+  const type = types.get(plainType(column));
+  if (type === "boolean") return booleanText(text);
+  if (type !== "date") return text;
+  const [, day, time, zone] = /^(\d{4}-\S+) ([\d:.]+)(\+00)?$/.exec(text) ?? [];
+  return day ? `${day}T${time}${zone ? "Z" : ""}` : text;
+}
+
+/** Returns what writes a stored text as JSON. A `numeric` stays a string, which no reader rounds. */
+export function jsonWriter(
+  column: SourceColumn,
+): (text: string) => string {
+  const plain = plainType(column), type = types.get(plain);
+  if (!type || type === "date" || plain === "numeric") return JSON.stringify;
+  return (text) =>
+    /^(true|false|-?(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?)$/.test(text)
+      ? text
+      : JSON.stringify(text);
+}
+
+/**
+ * The new mapping of a column's field, or undefined if `found` can stay. The type of a field cannot
+ * change, so a new type becomes a subfield with the name of that type.
+ */
+export function mappingOf(
+  column: SourceColumn,
+  found: FieldMapping | undefined,
+): FieldMapping | undefined {
+  const type = types.get(plainType(column)) ?? "text";
+  const own: FieldMapping = type === "text" || type === "boolean"
+    ? { type }
+    : { type, ignore_malformed: true };
+  if (!found) {
+    if (plainType(column) === "uuid") return keyword;
+    return type === "text" ? { type, fields: { keyword } } : own;
+  }
+  const stays = !found.ignore_malformed || found.type === type ||
+    found.type === "double" && type === "long" || found.fields?.[type];
+  return stays
+    ? undefined
+    : { ...found, fields: { ...found.fields, [type]: own } };
+}

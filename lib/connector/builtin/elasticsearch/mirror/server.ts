@@ -1,0 +1,107 @@
+/** Sends the requests of an Elasticsearch mirror. */
+import { systemClock } from "../../../../base/clock.ts";
+import { Code, type ConveyorError } from "../../../../base/errors.ts";
+import { mediaTypes } from "../../../../formats/format.ts";
+import { mirrorRequestMs } from "../../../limits.ts";
+import {
+  type Answer,
+  answerError,
+  blamelessCode,
+  isTemporary,
+  textOf,
+} from "../../../parts/http_answer.ts";
+import { HttpClient, urlBelow } from "../../../parts/http_client.ts";
+import { itemsOf, wordsOf } from "../bulk_answer.ts";
+import type { ElasticsearchOptions } from "../definition.ts";
+
+export class MirrorServer implements Disposable {
+  readonly #url: string;
+  readonly #client: HttpClient;
+  readonly #closed = new AbortController();
+
+  constructor(options: ElasticsearchOptions) {
+    this.#url = options.url;
+    this.#client = new HttpClient(options);
+  }
+
+  /** The JSON of the answer. Undefined if the index or the document is missing. */
+  async ask<Result>(
+    method: string,
+    path: string,
+    body?: object,
+  ): Promise<Result | undefined> {
+    const answer = await this.send(method, path, body && JSON.stringify(body));
+    const text = textOf(answer);
+    if (answer.status === 404 && /index_not_found|"found":false/.test(text)) {
+      return undefined;
+    }
+    if (!answer.ok || !text.startsWith("{")) throw errorOf(answer);
+    const result = JSON.parse(text);
+    // The answer lacks the documents of a shard that is down.
+    if (result.timed_out || result._shards?.failed > 0) {
+      throw answerError(answer, Code.Unavailable);
+    }
+    return result;
+  }
+
+  /**
+   * Sends actions with external versions, each with its lines. A conflict with a newer version counts as
+   * done. Returns the first action that the server refuses.
+   */
+  async bulk(
+    index: string,
+    actions: readonly string[],
+  ): Promise<{ readonly at: number; readonly reason: string } | undefined> {
+    const answer = await this.send(
+      "POST",
+      `${
+        encodeURIComponent(index)
+      }/_bulk?filter_path=error,items.*.status,items.*.error`,
+      actions.join(""),
+    );
+    if (!answer.ok) throw errorOf(answer);
+    for (const [at, item] of itemsOf(answer, actions.length).entries()) {
+      const { status, error } = item;
+      if (!error || error.type === "version_conflict_engine_exception") {
+        continue;
+      }
+      const reason = wordsOf(error);
+      if (!isTemporary(status)) return { at, reason };
+      throw answerError({ ...answer, status }, Code.Unavailable, reason);
+    }
+    return undefined;
+  }
+
+  send(
+    method: string,
+    path: string,
+    body: string | undefined,
+    answerBytesMax = Infinity,
+  ): Promise<Answer> {
+    const [name, query] = path.split("?");
+    const url = urlBelow(this.#url, name!);
+    for (const pair of new URLSearchParams(query)) {
+      url.searchParams.set(...pair);
+    }
+    const type = name!.endsWith("/_bulk")
+      ? mediaTypes.jsonl
+      : "application/json";
+    return this.#client.send(url, {
+      method,
+      headers: { "content-type": type },
+      ...body && { body: new TextEncoder().encode(body) },
+      signal: this.#closed.signal,
+      deadlineMs: systemClock.monotonicMs() + mirrorRequestMs,
+      answerBytesMax,
+    });
+  }
+
+  [Symbol.dispose](): void {
+    this.#closed.abort();
+    this.#client.close();
+  }
+}
+
+export function errorOf(answer: Answer): ConveyorError {
+  return answerError(answer, blamelessCode(answer.status));
+}

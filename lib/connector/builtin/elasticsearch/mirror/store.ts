@@ -1,0 +1,324 @@
+/**
+ * The indexes of `elasticsearch` with `mirror: true`. The `_meta` of an index holds the claim. The server
+ * forgets the version of a delete after a minute, so one more index keeps the position of the last one.
+ */
+import { Code, ConveyorError } from "../../../../base/errors.ts";
+import {
+  type SourceColumn,
+  type SourceTable,
+  versionOf,
+} from "../../../../data/table_change.ts";
+import type { TableName } from "../../../contract.ts";
+import { mirrorRemovedDocumentsMax } from "../../../limits.ts";
+import { digest } from "../../../parts/digest.ts";
+import { textOf } from "../../../parts/http_answer.ts";
+import type {
+  Claim,
+  DeleteLog,
+  Key,
+  MirrorStore,
+  Refusal,
+  StoredRow,
+} from "../../../parts/mirror_store.ts";
+import { storeDriver } from "../../../parts/mirror_store_driver.ts";
+import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
+import type { ElasticsearchOptions } from "../definition.ts";
+import {
+  documentId,
+  type FieldMapping,
+  fieldOf,
+  jsonWriter,
+  mappingOf,
+  positionField,
+  storedText,
+  targetOf,
+} from "./layout.ts";
+import { errorOf, MirrorServer } from "./server.ts";
+
+export const driver = storeDriver<ElasticsearchOptions>((options) =>
+  new ElasticsearchStore(options)
+);
+
+const logIndex = "conveyor-mirrors";
+
+interface Mappings {
+  readonly _meta?: {
+    /** The claim as text, because the server changes the order of fields. */
+    readonly conveyor?: string;
+    /** The columns that the source has or had, as JSON. */
+    readonly conveyor_columns?: string;
+  };
+  readonly properties?: Readonly<Record<string, FieldMapping>>;
+}
+
+interface Hits {
+  readonly hits: {
+    readonly hits: readonly { _id: string; sort?: (string | null)[] }[];
+  };
+}
+
+type Fields = Readonly<Record<string, string | null | undefined>>;
+
+export class ElasticsearchStore implements MirrorStore {
+  readonly noun = "index";
+  readonly storedText = storedText;
+  readonly server: MirrorServer;
+  readonly #options: ElasticsearchOptions;
+  /** The columns of each index, by name. */
+  readonly #columns = new Map<string, ReadonlyMap<string, SourceColumn>>();
+  #hasLog = false;
+
+  readonly deletes: DeleteLog = {
+    position: async (mirror, origin) => {
+      const found = await this.server.ask<{ _source: { position: string } }>(
+        "GET",
+        `${logIndex}/_doc/${digest([mirror, origin])}`,
+      );
+      this.#hasLog ||= found !== undefined;
+      return found?._source.position ?? "";
+    },
+    advance: async (mirror, origin, position) => {
+      if (!this.#hasLog && !await this.#mappingsOf(logIndex)) {
+        await this.server.ask("PUT", logIndex, {
+          settings: { auto_expand_replicas: "0-1" },
+        });
+      }
+      const id = digest([mirror, origin]), version = BigInt(`0x${position}`);
+      const refusal = await this.server.bulk(logIndex, [
+        `${action("index", id, version)}${
+          JSON.stringify({ mirror, position })
+        }\n`,
+      ]);
+      if (!refusal) return;
+      throw mirrorStop(
+        `Cannot store the position in the index "${logIndex}": ${refusal.reason}`,
+      );
+    },
+  };
+
+  constructor(options: ElasticsearchOptions) {
+    this.#options = options;
+    this.server = new MirrorServer(options);
+  }
+
+  targetOf(table: TableName): string {
+    return targetOf(this.#options, table);
+  }
+
+  async check(): Promise<void> {
+    await this.deletes.position("", "");
+  }
+
+  async claimOf(target: string): Promise<Claim | undefined> {
+    const text = (await this.#mappingsOf(target))?._meta?.conveyor;
+    return text === undefined ? undefined : JSON.parse(text);
+  }
+
+  async highestVersion(target: string): Promise<bigint | undefined> {
+    const [hit] = await this.#search(target, {
+      size: 1,
+      sort: { [positionField]: { order: "desc", unmapped_type: "keyword" } },
+    });
+    return hit && BigInt(`0x${hit.sort![0] ?? 0}`);
+  }
+
+  async fit(
+    target: string,
+    source: SourceTable,
+    claim: Claim,
+  ): Promise<string[]> {
+    const found = await this.#mappingsOf(target);
+    const known = new Map(Object.entries(found?.properties ?? {}));
+    const fields = source.columns.map(([name]) => fieldOf(name));
+    const changed = source.columns.flatMap((column, n) => {
+      const mapping = mappingOf(column, known.get(fields[n]!));
+      return mapping ? [[fields[n]!, mapping] as const] : [];
+    });
+    const dropped =
+      (JSON.parse(found?._meta?.conveyor_columns ?? "[]") as SourceColumn[])
+        .filter(([name]) => !fields.includes(fieldOf(name)));
+    const columns = [...source.columns, ...dropped];
+    this.#columns.set(target, new Map(columns.map((each) => [each[0], each])));
+    const own = {
+      conveyor: JSON.stringify(claim),
+      conveyor_columns: JSON.stringify(columns),
+    };
+    const mappings = {
+      _meta: { ...found?._meta, ...own },
+      properties: {
+        ...Object.fromEntries(changed),
+        [positionField]: { type: "keyword" },
+      },
+    };
+    const index = encodeURIComponent(target);
+    const isFit = changed.length === 0 &&
+      found?._meta?.conveyor === own.conveyor &&
+      found._meta.conveyor_columns === own.conveyor_columns;
+    if (!isFit) {
+      await (found
+        ? this.server.ask("PUT", `${index}/_mapping`, mappings)
+        : this.server.ask("PUT", index, {
+          mappings,
+          // A table can have 1,600 columns, and a text has two fields.
+          settings: { "mapping.total_fields.limit": 5_000 },
+        })).catch((error: ConveyorError) => {
+          if (error.code === Code.Unavailable) throw error;
+          throw mirrorStop(
+            `The mirror stops at table ${
+              tableLabel(source)
+            }: ${error.message}. ` +
+              `Mend the index ${
+                JSON.stringify(target)
+              }, and the mirror goes on`,
+          );
+        });
+    }
+    return dropped.map(([name]) => name);
+  }
+
+  async read(
+    target: string,
+    _source: SourceTable,
+    columns: readonly string[],
+    keys: readonly Key[],
+    bytesMax: number,
+  ): Promise<StoredRow[] | undefined> {
+    const answer = await this.server.send(
+      "POST",
+      `${encodeURIComponent(target)}/_mget`,
+      JSON.stringify({ ids: keys.map(documentId) }),
+      bytesMax,
+    );
+    if (!answer.ok) throw errorOf(answer);
+    if (answer.body.length >= bytesMax) return undefined;
+    const { docs } = JSON.parse(textOf(answer), keepingDigits) as {
+      docs: { _source?: Fields; found?: string; error?: object }[];
+    };
+    const fields = columns.map(fieldOf);
+    return docs.flatMap(({ _source: document, found, error }, at) => {
+      if (found === "false") return [];
+      if (!document) {
+        throw new ConveyorError(
+          error ? Code.Unavailable : Code.FailedPrecondition,
+          `Cannot read a document of the index ${JSON.stringify(target)}: ${
+            error ? JSON.stringify(error) : "a mirror needs its _source"
+          }`,
+        );
+      }
+      return {
+        key: keys[at]!,
+        version: BigInt(`0x${document[positionField] ?? 0}`),
+        values: fields.map((field) =>
+          Object.hasOwn(document, field) ? document[field]! : null
+        ),
+      };
+    });
+  }
+
+  async write(
+    target: string,
+    source: SourceTable,
+    columns: readonly string[],
+    rows: readonly StoredRow[],
+  ): Promise<Refusal | undefined> {
+    const labels = columns.map((name) => `${JSON.stringify(fieldOf(name))}:`);
+    const writers = columns.map((name) =>
+      jsonWriter(this.#columns.get(target)!.get(name)!)
+    );
+    const actions = rows.map(({ key, version, values }) => {
+      const id = documentId(key);
+      if (!values) return action("delete", id, version);
+      let lines = `${action("index", id, version)}{`;
+      values.forEach((text, n) => {
+        if (text === null && n >= source.columns.length) return;
+        lines += `${labels[n]}${text === null ? text : writers[n]!(text)},`;
+      });
+      return `${lines}"${positionField}":"${hexOf(version)}"}\n`;
+    });
+    const refusal = await this.server.bulk(target, actions);
+    return refusal && { row: rows[refusal.at]!, reason: refusal.reason };
+  }
+
+  /** Deletes by id and with a version, which `_delete_by_query` cannot do. */
+  async removeBelow(
+    target: string,
+    source: SourceTable,
+    version: bigint,
+  ): Promise<void> {
+    const newer = { range: { [positionField]: { gte: hexOf(version) } } };
+    for (let previous = "";;) {
+      const ids = (await this.#search(target, {
+        size: mirrorRemovedDocumentsMax,
+        query: { bool: { must_not: newer } },
+        sort: "_doc",
+      })).map(({ _id }) => _id);
+      if (ids.length === 0) return;
+      const reason = ids.join() === previous
+        ? `the document ${
+          JSON.stringify(ids[0])
+        } has a routing or a higher version from another writer`
+        : (await this.server.bulk(
+          target,
+          ids.map((id) => action("delete", id, version)),
+        ))?.reason;
+      previous = ids.join();
+      if (reason === undefined) continue;
+      throw mirrorStop(
+        `The mirror cannot remove old rows of table ${tableLabel(source)}: ` +
+          `${reason}. Mend the index ${
+            JSON.stringify(target)
+          }, and the mirror goes on`,
+      );
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.server[Symbol.dispose]();
+  }
+
+  /** Sees all earlier writes. Empty if the index is missing. */
+  async #search(target: string, body: object): Promise<Hits["hits"]["hits"]> {
+    const index = encodeURIComponent(target);
+    await this.server.ask("POST", `${index}/_refresh`);
+    const found = await this.server.ask<Hits>(
+      "POST",
+      `${index}/_search?allow_partial_search_results=false`,
+      { ...body, _source: false },
+    );
+    return found?.hits.hits ?? [];
+  }
+
+  async #mappingsOf(target: string): Promise<Mappings | undefined> {
+    const found = await this.server.ask<Record<string, { mappings: Mappings }>>(
+      "GET",
+      `${encodeURIComponent(target)}/_mapping`,
+    );
+    const [first, second] = Object.values(found ?? {});
+    if (!second) return first?.mappings;
+    throw mirrorStop(
+      `${JSON.stringify(target)} stands for several indexes, but a mirror ` +
+        'needs one for each table. Change the option "index"',
+    );
+  }
+}
+
+function action(kind: "index" | "delete", id: string, version: bigint): string {
+  return `{"${kind}":{"_id":${JSON.stringify(id)},"version":${
+    versionOf(hexOf(version))
+  },"version_type":"external_gte"}}\n`;
+}
+
+function hexOf(version: bigint): string {
+  return version.toString(16).padStart(24, "0");
+}
+
+/** Turns numbers and booleans into their text, so that no digit is lost. */
+function keepingDigits(
+  _name: string,
+  value: unknown,
+  context?: { readonly source?: string },
+): unknown {
+  return typeof value === "object" || typeof value === "string"
+    ? value
+    : context!.source;
+}

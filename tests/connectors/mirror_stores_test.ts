@@ -1,0 +1,366 @@
+/**
+ * The mirrors in ClickHouse and OpenSearch. The first steps make their own records, for repeats and races
+ * that a source rarely shows. The last ones run a pipeline from PostgreSQL.
+ */
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { clickHouseSink } from "../../lib/connector/builtin/clickhouse/definition.ts";
+import { elasticsearchSink } from "../../lib/connector/builtin/elasticsearch/definition.ts";
+import type { Spec } from "../../lib/connector/definition.ts";
+import type { SinkDriver } from "../../lib/connector/contract.ts";
+import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { until } from "../fixtures/until.ts";
+import { openSink, optionsOf, stageOf } from "./direct_stage.ts";
+import { createEveryType, insertEveryValue } from "./mirror/all_types.ts";
+import { Changes } from "./mirror/changes.ts";
+import {
+  clickHouseTarget,
+  openSearchTarget,
+  type StoreTarget,
+} from "./mirror/stores.ts";
+import { difference } from "./mirror/targets.ts";
+import { openSearchMissing } from "./servers/opensearch.ts";
+import { postgresMissing, PostgresServer } from "./servers/postgres.ts";
+import { pythonMissing } from "./servers/python_server.ts";
+
+const unchanged = ["big"];
+const move = (c: Changes, from: number, id: number) =>
+  c.put({ id }, { before: { id: from }, unchanged });
+const remove = (c: Changes, id: number) =>
+  c.put({ id }, { op: "delete", before: { id }, after: null });
+const stop = async (writing: Promise<unknown>): Promise<string> =>
+  (await assertRejects(() => writing, Error)).message;
+
+async function trialOf<T>(spec: Spec<T>, target: StoreTarget) {
+  const { driver } = await spec.loadMirror!() as { driver: SinkDriver<T> };
+  const options = (more: object) =>
+    optionsOf(spec, { url: target.url, mirror: true, ...more });
+  return {
+    open: (id: string, more = {}) =>
+      openSink(driver, options(more), stageOf(id)),
+    check: (id: string, names: string[], more = {}) =>
+      driver.check!(options(more), stageOf(id), {
+        database: "",
+        tables: names.map((name) => ({ schema: "public", name })),
+        patterns: [],
+        excluded: [],
+      }),
+    rows: async (name: string, columns = ["id", "email", "big"]) =>
+      (await target.texts({ name, columns })).map((row) => row.join()).sort(),
+  };
+}
+
+type Trial = Awaited<ReturnType<typeof trialOf>>;
+
+async function sharedSteps(t: Deno.TestContext, { open, check, rows }: Trial) {
+  await t.step("a repeat from any record on ends the same", async () => {
+    const c = new Changes("repeats");
+    const records = [
+      ...c.start(),
+      ...[1, 2, 3].map((id) => c.copied({ id, big: `b${id}` })),
+      c.end(),
+      c.put({ id: 1, email: "a" }, { unchanged }),
+      c.put({ id: 9, email: "never inserted" }, { unchanged }),
+      move(c, 1, 4),
+      move(c, 2, 1),
+      c.put({ id: 2, big: "new" }),
+      c.put({ id: 4, email: "d" }, { unchanged }),
+      remove(c, 3),
+    ];
+    await using sink = await open("repeats");
+    await sink.write(records.slice(0, 6));
+    for (let from = 6; from >= 0; from -= 3) {
+      await sink.write(records.slice(from));
+      assertEquals(await rows("repeats"), ["1,,b2", "2,,new", "4,d,b1"]);
+    }
+    await using late = await open("repeats");
+    for (const record of records) {
+      await late.write([record]);
+      assertEquals(await rows("repeats"), ["1,,b2", "2,,new", "4,d,b1"]);
+    }
+  });
+
+  await t.step("a truncate and a copy remove only older rows", async () => {
+    const c = new Changes("sweeps");
+    await using sink = await open("sweeps");
+    await sink.write([...c.start(), c.end(), c.put({ id: 1 })]);
+    const old = [c.put({ id: 2 }), c.put({}, { op: "truncate" })];
+    await sink.write([...old, ...[3, 4, 5].map((id) => c.put({ id }))]);
+    await sink.write(old);
+    assertEquals(await rows("sweeps", ["id"]), ["3", "4", "5"]);
+    await sink.write([...c.start(), c.put({ id: 3 }), c.copied({ id: 4 })]);
+    assertEquals(await rows("sweeps", ["id"]), ["3", "4", "5"]);
+    await sink.write([c.end()]);
+    assertEquals(await rows("sweeps", ["id"]), ["3", "4"]);
+  });
+
+  await t.step("a new origin wins with lower positions", async () => {
+    const c = new Changes("origins"), next = new Changes("origins", "next");
+    await using sink = await open("origins");
+    for (let n = 0; n < 50; n++) c.announce();
+    const rest = [1, 2, 3].map((id) => c.put({ id, email: "old" }));
+    await sink.write([...c.start(), ...rest, remove(c, 3)]);
+    assertMatch(
+      await stop(sink.write([next.announce({ hasCopy: true })])),
+      /has not got the rows that the source has copied/,
+    );
+    const start = next.start();
+    const copied = [1, 3].map((id) => next.copied({ id, email: "new" }));
+    await sink.write([...start, ...copied, next.end()]);
+    assertEquals(await rows("origins"), ["1,new,", "3,new,"]);
+  });
+
+  await t.step("keeps a dropped column, and a function's field", async () => {
+    const c = new Changes("columns");
+    await using sink = await open("columns");
+    await sink.write([...c.start(), c.copied({ id: 1, email: "a" }), c.end()]);
+    c.table = { ...c.table, columns: [["id", "bigint"], ["n", "integer"]] };
+    await sink.write([
+      ...c.start(),
+      c.copied({ id: 1, n: 7 }),
+      c.copied({ id: 2 ** 40, n: 8, extra: "x" }),
+      c.end(),
+    ]);
+    assertEquals(await rows("columns", ["id", "email", "n", "extra"]), [
+      "1,a,7,",
+      `${2 ** 40},,8,x`,
+    ]);
+  });
+
+  await t.step("reads omitted values that exceed one answer", async () => {
+    const c = new Changes("large"), ids = [1, 2, 3, 4, 5];
+    await using sink = await open("large");
+    const big = (id: number) => `${id}`.repeat(2_000_000);
+    await sink.write([
+      ...c.start(),
+      ...ids.map((id) => c.put({ id, big: big(id) })),
+    ]);
+    await sink.write(ids.map((id) => move(c, id, id - 1)));
+    const wanted = ids.map((id) => `${id - 1},,${big(id)}`);
+    assertEquals((await rows("large")).join() === wanted.join(), true);
+  });
+
+  await t.step("apply refuses the copy of another mirror", async () => {
+    assertEquals(await check("repeats", ["repeats", "new"]), []);
+    assertMatch(
+      await stop(check("other", ["repeats"], { replace_rows: true })),
+      /stage repeats\/stage keeps the copy of "public.repeats" there/,
+    );
+  });
+}
+
+/** `prepare` makes the target of the table "foreign" with the row 9. */
+async function foreignStep(
+  t: Deno.TestContext,
+  { open, check, rows }: Trial,
+  prepare: () => Promise<unknown>,
+) {
+  await t.step("takes over rows only with replace_rows", async () => {
+    await prepare();
+    const c = new Changes("foreign");
+    const records = [...c.start(), c.copied({ id: 1 }), c.end()];
+    await using careful = await open("foreign");
+    assertMatch(await stop(check("foreign", ["foreign"])), /replace_rows/);
+    assertMatch(await stop(careful.write(records)), /replace_rows/);
+    assertEquals(await rows("foreign", ["id"]), ["9"]);
+    await using sink = await open("foreign", { replace_rows: true });
+    await sink.write(records);
+    assertEquals(await rows("foreign", ["id"]), ["1"]);
+  });
+}
+
+/** `afterCopy` runs while the odd table has only ordinary values. */
+async function pipelineSteps(
+  t: Deno.TestContext,
+  target: StoreTarget,
+  afterCopy?: () => Promise<void>,
+) {
+  await using source = await PostgresServer.start();
+  await using router = await HostedRouter.start();
+  const { sql, url } = source;
+  const equal = async (): Promise<void> => {
+    let differs: string | undefined;
+    let trouble = "";
+    await until(async () => {
+      trouble = (await router.stage("shop", "copy"))?.trouble ?? "";
+      differs = await difference(sql, target);
+      return !differs || trouble.includes("FAILED_PRECONDITION");
+    }).catch(() => {});
+    assertEquals(differs, undefined, trouble);
+  };
+  const odd = '"It\'s `a` \\ ""x"""';
+  await createEveryType(sql);
+  await sql.unsafe(`
+    create table ${odd} (
+      "a'b" text, "_id" timestamptz, "c.d\`\\" numeric(5,2), f4 real, f8 float8, at timestamptz, day date,
+      n int, primary key ("a'b", "_id")
+    );
+    insert into ${odd} select repeat('''); \\', n), '2026-01-01'::date + n, n / 7.0, random(),
+      random() * 10 ^ (n * 3 - 300), now() - n * interval '4.1 days', current_date + n, n
+    from generate_series(0, 200) n`);
+
+  await t.step("copies and follows every type and odd names", async () => {
+    await insertEveryValue(sql);
+    const postgres = { url, tables: ["public.*"], existing_rows: true };
+    await router.apply(JSON.stringify({
+      id: "shop",
+      enabled: true,
+      stages: [
+        { id: "read", connector: { postgres } },
+        { id: "copy", connector: target.connector },
+      ],
+      edges: ["read -> copy"],
+    }));
+    await equal();
+    await afterCopy?.();
+    await insertEveryValue(sql);
+    await sql`update every_type set id = -id`;
+    await equal();
+  });
+
+  await t.step("follows late extreme values and migrations", async () => {
+    await sql.unsafe(`
+      update ${odd} set at = 'infinity', day = '0001-01-01', "c.d\`\\" = 'NaN' where n = 1;
+      delete from ${odd} where n > 190`);
+    await equal();
+    await sql.unsafe(
+      `alter table ${odd} add r float8 default random(), alter f4 type float8, alter n type text using n || 'x'`,
+    );
+    await equal();
+  });
+}
+
+testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
+  await using target = await clickHouseTarget();
+  const trial = await trialOf(clickHouseSink, target), { sql } = target;
+  const { open, check, rows } = trial;
+  await sharedSteps(t, trial);
+  await foreignStep(t, trial, async () => {
+    await sql(
+      `CREATE TABLE public_foreign (id Int32, _conveyor_version UInt128, _conveyor_deleted UInt8)
+      ENGINE ReplacingMergeTree(_conveyor_version, _conveyor_deleted) ORDER BY id`,
+    );
+    await sql("INSERT INTO public_foreign VALUES (9, 1000000000000000, 0)");
+  });
+
+  await t.step("stops at a refused change, and goes on", async () => {
+    const c = new Changes("refused");
+    await using sink = await open("refused");
+    await sink.write(c.start());
+    await sql("ALTER TABLE public_refused ADD CONSTRAINT lucky CHECK id != 13");
+    const records = [12, 13, 14].map((id) => c.put({ id }));
+    assertMatch(
+      await stop(sink.write(records)),
+      /"public.refused" with the key {"id":13}.*lucky/,
+    );
+    await sql("ALTER TABLE public_refused DROP CONSTRAINT lucky");
+    await sink.write(records);
+    assertEquals(await rows("refused", ["id"]), ["12", "13", "14"]);
+  });
+
+  await t.step("refuses a table that cannot be a copy", async () => {
+    await sql(
+      "CREATE TABLE public_plain (id Int64) ENGINE MergeTree ORDER BY id",
+    );
+    await using sink = await open("plain");
+    assertMatch(
+      await stop(sink.write(new Changes("plain").start())),
+      /another key, engine or version.*CREATE TABLE/,
+    );
+    assertMatch(
+      await stop(check("a", [], { database: "no" })),
+      /CREATE DATABASE/,
+    );
+    assertMatch(
+      await stop(check("a", ["a", "b"], { table: "c" })),
+      /both have/,
+    );
+  });
+
+  const hasTypes = async (types: string): Promise<void> =>
+    assertEquals(
+      (await sql(
+        "SELECT type FROM system.columns WHERE table LIKE 'public_It%' ORDER BY position FORMAT TSVRaw",
+      )).replace(/Nullable\((.*)\)/g, "$1").replaceAll("\n", " "),
+      types,
+    );
+  await pipelineSteps(t, target, () =>
+    hasTypes(
+      "String String Decimal(5, 2) Float32 Float64 DateTime64(6, 'UTC') Date32 Int32 UInt128 UInt8",
+    ));
+  await t.step("only the columns that need it become text", () =>
+    hasTypes(
+      "String String String Float64 Float64 String String String UInt128 UInt8 Float64",
+    ));
+});
+
+testOrSkip(
+  openSearchMissing ?? postgresMissing,
+  "opensearch mirror",
+  async (t) => {
+    await using target = await openSearchTarget();
+    const trial = await trialOf(elasticsearchSink, target), { server } = target;
+    const { open, rows } = trial;
+    await sharedSteps(t, trial);
+    await foreignStep(
+      t,
+      trial,
+      () => server.ask("PUT", "public.foreign/_doc/9", { id: 9 }),
+    );
+
+    await t.step("a refused move keeps the old key's values", async () => {
+      const c = new Changes("refused");
+      await server.ask("PUT", "public.refused", {
+        mappings: { properties: { email: { type: "ip" } } },
+      });
+      await using sink = await open("refused");
+      await sink.write([...c.start(), c.put({ id: 1, big: "kept" })]);
+      const records = [
+        c.put({ id: 2, email: "a" }, { before: { id: 1 }, unchanged }),
+      ];
+      assertMatch(
+        await stop(sink.write(records)),
+        /"public.refused" with the key {"id":2}.*not an IP/,
+      );
+      await server.ask("PUT", "public.refused/_mapping", {
+        properties: { email: { type: "ip", ignore_malformed: true } },
+      });
+      await sink.write(records);
+      assertEquals(await rows("refused"), ["2,a,kept"]);
+    });
+
+    await t.step(
+      "a delete holds after the server has forgotten it",
+      async () => {
+        const c = new Changes("forgets");
+        await server.ask("PUT", "public.forgets", {
+          settings: { gc_deletes: "0s" },
+        });
+        await using sink = await open("forgets");
+        const old = [...c.start(), c.put({ id: 1 })];
+        await sink.write(old);
+        await sink.write([remove(c, 1)]);
+        await server.restart();
+        await using other = await open("forgets");
+        await other.write(old);
+        assertEquals(await rows("forgets"), []);
+      },
+    );
+
+    await pipelineSteps(t, target);
+    await t.step(
+      "numbers, times and a changed type can be searched",
+      async () => {
+        const count = async (query: object) =>
+          JSON.parse(await server.ask("POST", "public.it*/_count", { query }))
+            .count;
+        assertEquals(await count({ range: { at: { gt: "2000-01-01" } } }), 190);
+        assertEquals(
+          await count({ range: { "%5Fid": { lt: "2026-01-03" } } }),
+          2,
+        );
+        assertEquals(await count({ match: { "n.text": "7x" } }), 1);
+      },
+    );
+  },
+);
