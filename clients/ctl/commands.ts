@@ -17,6 +17,7 @@ import { status } from "./status.ts";
 import { trace } from "./trace.ts";
 import { createToken } from "./tokens.ts";
 import { tailCommand } from "./tail.ts";
+import { verifyCommand } from "./verify.ts";
 
 /** Flags that select dead letters. */
 const letterFlags: readonly Flag[] = [
@@ -152,6 +153,7 @@ export const commands: readonly Command[] = [
   },
   ...gapCommands,
   recopyCommand,
+  verifyCommand,
   {
     name: "services",
     help: "list registered services",

@@ -11,6 +11,7 @@ import type { DeadLetterClient } from "../dead_letter_client.ts";
 import type { RegistryClient } from "../registry_client.ts";
 import type { SourceClient } from "../source_client.ts";
 import type { TailClient } from "../tail_client.ts";
+import type { VerifyClient } from "../verify_client.ts";
 import { dialUrl } from "../../lib/base/address_forms.ts";
 import {
   asConveyorError,
@@ -99,6 +100,13 @@ export class Session {
     return this.#connected(async (options) => {
       const { TailClient } = await import("../tail_client.ts");
       return await TailClient.connect(this.routers, options);
+    });
+  }
+
+  verifier(): Promise<VerifyClient> {
+    return this.#connected(async (options) => {
+      const { VerifyClient } = await import("../verify_client.ts");
+      return await VerifyClient.connect(this.routers, options);
     });
   }
 

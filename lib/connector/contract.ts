@@ -19,6 +19,7 @@ import type { Record } from "../../proto/messages/common.ts";
 import type { Log } from "../base/log.ts";
 import type { BatchBuilder } from "../data/batch_builder.ts";
 import type { BatchView } from "../data/batch_view.ts";
+import type { Inspector, StoredCursor } from "./inspection.ts";
 
 export type Role = "source" | "sink";
 
@@ -127,6 +128,12 @@ export interface Lifecycle<Options> {
     stage: StageContext,
     wanted: Recopy,
   ): Promise<readonly string[]>;
+  /** Opens what `verify` needs of a mirror, its source or its buffer. The host closes it. */
+  inspect?(
+    options: Options,
+    stage: StageContext,
+    storedCursor: StoredCursor,
+  ): Promise<Inspector>;
   /** Describes the records that `remove` would destroy. `delete` then needs `--force`. */
   holds?(options: Options, stage: StageContext): Promise<string | undefined>;
   /**

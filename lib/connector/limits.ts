@@ -308,3 +308,10 @@ export const documentIdBytesMax = 512;
  * router stops waiting.
  */
 export const otlpDrainMs = 1_000;
+
+/** Rows of a source that `verify` compares at once. A page also has the size of a chunk at most. */
+export const inspectionPageRows = 5_000;
+/** Keys of a target that `verify` looks up at the source at once. */
+export const inspectionKeys = 1_000;
+/** Time that `verify` waits for the lock of a table. Then it fails. */
+export const inspectionLockMs = 60_000;

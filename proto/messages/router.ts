@@ -71,6 +71,15 @@ export interface RouterAdminMethods {
     response: RecopyResponse;
     kind: "unary";
   };
+  /**
+   * Compares every row of a pipeline's mirrors with its source. It ends when
+   * the caller goes away.
+   */
+  verify: {
+    request: VerifyRequest;
+    response: VerifyResponse;
+    kind: "server_stream";
+  };
   /** The cluster as the answering router sees it. */
   getClusterStatus: {
     request: GetClusterStatusRequest;
@@ -602,6 +611,58 @@ export interface RecopyRequest {
 export interface RecopyResponse {
   /** The tables that will be copied. Empty if no source has existing_rows. */
   tables: string[];
+}
+
+/** The mirrors to compare. */
+export interface VerifyRequest {
+  /** Id of the pipeline. */
+  pipelineId: string;
+  /** Id of one mirror; empty: all of them. */
+  stageId: string;
+  /** Lets the source send the wrong rows again, and compares them once more. */
+  repair: boolean;
+}
+
+/** News of the comparison of one mirror. */
+export interface VerifyResponse {
+  /** Id of the mirror. */
+  stageId: string;
+  /** What the router does now, for people. Can be empty. */
+  activity: string;
+  /** More rows that are wrong or busy, as they were before a repair. */
+  rows: VerifiedRow[];
+  /** The result. Only the last response for a mirror has it. */
+  tables: VerifiedTable[];
+}
+
+/** A row that was not found equal. */
+export interface VerifiedRow {
+  /** Schema and name at the source, without quotes. */
+  table: string;
+  /** The key as JSON. */
+  key: string;
+  /** "missing", "extra", "different", or "busy" if the row kept changing. */
+  verdict: string;
+  /** The columns that are different. */
+  columns: string[];
+}
+
+/** The result for one table. */
+export interface VerifiedTable {
+  /** Schema and name at the source, without quotes. */
+  name: string;
+  /** Rows of the source that were compared. */
+  rows: bigint;
+  /** Rows that the target lacked. */
+  missing: bigint;
+  /** Rows that the target should not have had. */
+  extra: bigint;
+  /** Rows that had other values. */
+  different: bigint;
+  /** Rows that kept changing. */
+  busy: bigint;
+  /** Rows that are wrong at the end, after a repair. */
+  wrong: bigint;
 }
 
 /** The gaps of one source stage. */

@@ -1,6 +1,6 @@
 /** Runs the driver of one stage inside a Worker, and answers the calls of the router. */
 import { systemClock } from "../../base/clock.ts";
-import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import type { Log, LogFields } from "../../base/log.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import type {
@@ -17,6 +17,7 @@ import type {
   Writer,
 } from "../contract.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
+import type { Inspector } from "../inspection.ts";
 import { writeTimeoutShare } from "../limits.ts";
 import { isMirror } from "../parts/mirror_options.ts";
 import { resolvedOptions, specOf } from "./connector_options.ts";
@@ -27,6 +28,7 @@ import type {
   CheckRequest,
   DriverCalls,
   DriverSetup,
+  InspectRequest,
   LogLine,
   OfRead,
   RouterCalls,
@@ -50,6 +52,7 @@ export class DriverHost implements DriverCalls {
   #loaded!: Loaded;
   #opening: Promise<Writer | SourceReads> | undefined;
   #reads: SourceReads | undefined;
+  #inspector: Promise<Inspector> | undefined;
   #isClosed = false;
 
   constructor(port: LinkPort) {
@@ -112,6 +115,28 @@ export class DriverHost implements DriverCalls {
   async recopy(wanted: Recopy): Promise<readonly string[]> {
     const { driver, options, stage } = this.#loaded;
     return await driver.recopy?.(options, stage, wanted) ?? [];
+  }
+
+  async inspect({ name, request }: InspectRequest): Promise<unknown> {
+    const { driver, options, setup, stage } = this.#loaded;
+    if (this.#isClosed) throw stopped();
+    if (!driver.inspect) {
+      throw new ConveyorError(
+        Code.FailedPrecondition,
+        `Cannot compare stage ${
+          quote(stage.stageId)
+        }: the connector ${setup.name} cannot read its rows back. Choose another mirror with --stage`,
+      );
+    }
+    const stored = async () =>
+      (await this.#router.call("loadCursor", 0))?.cursor;
+    const inspector =
+      await (this.#inspector ??= driver.inspect(options, stage, stored));
+    if (name === "open") return undefined;
+    return await Reflect.get(inspector, name).call(
+      inspector,
+      name === "compare" ? new BatchView(request as Uint8Array) : request,
+    );
   }
 
   async holds(): Promise<string | undefined> {
@@ -180,12 +205,11 @@ export class DriverHost implements DriverCalls {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#opening?.then((open) => open.close?.(), () => {});
+    await this.#inspector?.then((open) => open.close(), () => {});
   }
 
   #opened(): Promise<Writer | SourceReads> {
-    if (this.#isClosed) {
-      throw new ConveyorError(Code.Unavailable, "The connector was stopped");
-    }
+    if (this.#isClosed) throw stopped();
     return this.#opening ??= this.#open().catch((error) => {
       this.#opening = undefined;
       // No record is at fault if the driver cannot open.
@@ -212,6 +236,10 @@ export class DriverHost implements DriverCalls {
       admit: (batch) => this.#router.call("admit", batch),
     });
   }
+}
+
+function stopped(): ConveyorError {
+  return new ConveyorError(Code.Unavailable, "The connector was stopped");
 }
 
 function cursorsOf(router: Router): CursorStore {

@@ -128,7 +128,10 @@ function checkStage(
 }
 
 /** For each mirror, the stages that lead to it, from the mirror back to its source. */
-function pathsOf({ stages, sinks }: CompiledPipeline) {
+export function pathsOf({ stages, sinks }: CompiledPipeline): readonly {
+  readonly mirror: CompiledStage;
+  readonly path: readonly CompiledStage[];
+}[] {
   const mirrors = sinks.filter((sink) => isMirror(optionsOf(sink)));
   if (mirrors.length === 0) return [];
   const earlier = reversed(stages.map(({ id, routes }) => {

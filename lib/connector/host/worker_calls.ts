@@ -19,6 +19,11 @@ import type {
   ValueWarningKind,
 } from "../contract.ts";
 import type { SavedCursor } from "../cursor/cursor_store.ts";
+import type {
+  Difference,
+  MirrorInspector,
+  SourceInspector,
+} from "../inspection.ts";
 import type { Secrets } from "./secret_references.ts";
 
 /** The methods of a Worker. */
@@ -63,6 +68,19 @@ export interface CheckRequest {
   readonly sinks: readonly ConnectorConfig[];
 }
 
+/** The methods of all inspectors. A batch crosses as a serialized RecordBatch. */
+export interface InspectorCalls
+  extends Omit<SourceInspector, "close">, Pick<MirrorInspector, "keys"> {
+  /** Fails if the connector has no inspector. */
+  open(): Promise<void>;
+  compare(batch: Uint8Array): Promise<readonly Difference[]>;
+}
+
+export interface InspectRequest {
+  readonly name: keyof InspectorCalls;
+  readonly request: unknown;
+}
+
 /** The methods of a stage in a Worker. */
 export interface DriverCalls {
   /** Loads the driver. It is the first call. */
@@ -74,6 +92,7 @@ export interface DriverCalls {
   update(before: string): Promise<void>;
   kept(waitMs: number): Promise<string | undefined>;
   recopy(wanted: Recopy): Promise<readonly string[]>;
+  inspect(request: InspectRequest): Promise<unknown>;
   holds(): Promise<string | undefined>;
   remove(): Promise<string | undefined>;
   /** Resolves with a serialized WriteBatchResponse, unless all records are written. */

@@ -69,6 +69,8 @@ export const methodRoles: Readonly<
     DisablePipeline: operators,
     AcceptGaps: operators,
     Recopy: operators,
+    // It shows the keys of rows.
+    Verify: operators,
   },
   "conveyor.router.DeadLetters": {
     Stats: viewers,

@@ -2,13 +2,17 @@
  * The steps of connectors and functions when an operator applies, disables or deletes their
  * pipeline. They run on the router that got the command.
  */
+import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   ConnectorConfig,
   PipelineConfig,
+  VerifyRequest,
+  VerifyResponse,
 } from "../../../proto/messages/router.ts";
 import {
   asConveyorError,
   Code,
+  ConveyorError,
   type FieldViolation,
   messageOf,
   quote,
@@ -40,7 +44,12 @@ import type {
   SourceTables,
   StageName,
 } from "../../connector/contract.ts";
-import { applyStepMs, connectorStepMs, keptWaitMs } from "../limits.ts";
+import {
+  applyStepMs,
+  connectorStepMs,
+  keptWaitMs,
+  verifyRunsMax,
+} from "../limits.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 
@@ -64,6 +73,7 @@ const refusals: ReadonlySet<Code> = new Set([
 export class HostedLifecycle {
   readonly gaps: ConnectorHost["gaps"];
   readonly #host: ConnectorHost;
+  #verifyRuns = 0;
 
   constructor(host: ConnectorHost) {
     this.gaps = host.gaps;
@@ -156,6 +166,26 @@ export class HostedLifecycle {
     }
     if (notFound && tables.length === 0) throw notFound;
     return tables;
+  }
+
+  /** Compares the mirrors of a pipeline with their sources, until `signal` aborts. */
+  async *verify(
+    config: PipelineConfig,
+    request: VerifyRequest,
+    signal: AbortSignal,
+  ): AsyncGenerator<MessageInit<VerifyResponse>> {
+    try {
+      if (++this.#verifyRuns > verifyRunsMax) {
+        throw new ConveyorError(
+          Code.ResourceExhausted,
+          `Cannot verify now: the router runs ${verifyRunsMax} comparisons already`,
+        );
+      }
+      const { verifyPipeline } = await import("../verify/verify_pipeline.ts");
+      yield* verifyPipeline(config, request, this.#host, signal);
+    } finally {
+      this.#verifyRuns--;
+    }
   }
 
   /** Describes the records that a deletion would destroy. */

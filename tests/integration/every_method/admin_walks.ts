@@ -28,6 +28,7 @@ export const adminWalks: readonly Walk[] = [
       await here.refuses(Code.NotFound, admin.acceptGaps, of);
       await here.refuses(Code.NotFound, admin.deletePipeline, of);
       await here.refuses(Code.NotFound, admin.recopy, of);
+      await here.refuses(Code.NotFound, admin.verify, of);
       const endless = { ...config, edges: [] };
       await here.refuses(Code.InvalidArgument, admin.createPipeline, {
         config: endless,

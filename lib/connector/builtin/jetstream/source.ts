@@ -41,6 +41,8 @@ import { ownStream, prepareStream } from "./stream.ts";
 import { syncWarning } from "./sync_interval.ts";
 
 export const driver: SourceDriver<BufferOptions> = {
+  inspect: async (...request) =>
+    (await import("./inspector.ts")).bufferInspector(...request),
   open: async (options, stage) => {
     await using connection = natsConnection(options);
     await connection.use((nats) => prepareStream(nats, options, stage));

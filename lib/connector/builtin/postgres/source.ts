@@ -93,6 +93,10 @@ export const driver: SourceDriver<SourceOptions> = {
   kept: awaitKept,
   recopy: requestCopy,
   tables: mirroredTables,
+  inspect: async (...request) => {
+    const { PostgresSourceInspector } = await import("./copy/inspector.ts");
+    return new PostgresSourceInspector(...request, mirrorText);
+  },
   remove: removeSlot,
 };
 

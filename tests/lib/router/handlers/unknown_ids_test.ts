@@ -40,6 +40,7 @@ const refused: Requests = {
   disablePipeline: { pipelineId },
   acceptGaps: { pipelineId },
   recopy: { pipelineId },
+  verify: { pipelineId },
   streamSnapshot: { snapshotId },
   restoreSnapshot: { snapshotId },
 };

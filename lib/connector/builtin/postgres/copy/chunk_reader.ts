@@ -27,20 +27,26 @@ const planning = {
 export class ChunkReader {
   readonly #options: ServerOptions;
   readonly #settings: Settings;
+  readonly #rowsMax: number;
   #connection: RowConnection | undefined;
   #path = "";
   /** The number of rows for the next query of this table. */
   #next = { table: 0, rows: 0 };
 
   /** `settings` are those of the stream, so that a value has the same text in both. */
-  constructor(options: ServerOptions, settings: Settings) {
+  constructor(
+    options: ServerOptions,
+    settings: Settings,
+    rowsMax: number = postgresChunkRowsMax,
+  ) {
+    this.#rowsMax = rowsMax;
     this.#options = options;
     this.#settings = { ...settings, ...planning };
   }
 
   async range(
     table: CatalogTable,
-    { partition, after }: Running,
+    { partition, after }: Pick<Running, "partition" | "after">,
   ): Promise<Rows & { readonly isLast: boolean }> {
     const limit = this.#next.table === table.id
       ? this.#next.rows
@@ -55,7 +61,7 @@ export class ChunkReader {
     );
     const count = answer.starts.length;
     const fitting = Math.ceil(count * postgresChunkBytes / answer.bytes);
-    const rows = Math.min(fitting, 8 * limit, postgresChunkRowsMax);
+    const rows = Math.min(fitting, 8 * limit, this.#rowsMax);
     this.#next = { table: table.id, rows: Math.max(rows, 1) };
     return { ...answer, isLast: !answer.isCut && count < limit };
   }

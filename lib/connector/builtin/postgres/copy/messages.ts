@@ -20,11 +20,16 @@ export type Message =
 
 const prefix = "conveyor";
 
-export async function writeMessage(sql: Sql, message: Message): Promise<void> {
+/** Returns the LSN of the message. */
+export async function writeMessage(
+  sql: Sql,
+  message: Message,
+): Promise<string> {
   const content = textParameter(sql, JSON.stringify(message));
-  await sql`select pg_logical_emit_message(true, ${
+  const [row] = await sql`select pg_logical_emit_message(true, ${
     textParameter(sql, prefix)
-  }, ${content})`;
+  }, ${content})::text as lsn`;
+  return row!.lsn;
 }
 
 /** Reads a message of pgoutput from its flags on. Undefined if it is one of another program. */

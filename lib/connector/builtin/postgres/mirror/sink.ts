@@ -29,6 +29,8 @@ export const driver: SinkDriver<SinkOptions> = {
     await withDatabase(options, (sql) => check(sql, mirror, source));
     return [];
   },
+  inspect: async (options) =>
+    (await import("./inspector.ts")).mirrorInspector(options),
   open: (options, stage) => {
     const mirror = mirrorOf(options, stage), memory: Memory = {};
     return mirrorWriter(

@@ -1,0 +1,31 @@
+/** Compares the mirrors of a pipeline with their sources. */
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import type { MessageInit } from "../proto/codec.ts";
+import type {
+  RouterAdminMethods,
+  VerifyRequest,
+  VerifyResponse,
+} from "../proto/messages/router.ts";
+import { serviceOf } from "../proto/service.ts";
+import { Client } from "./client.ts";
+import { onlyItem } from "./only_item.ts";
+import { RouterChannel } from "./router_channel.ts";
+
+const { methods } = serviceOf<RouterAdminMethods>(
+  "conveyor.router.RouterAdmin",
+);
+
+export class VerifyClient extends Client {
+  /** Connects to the first router that answers. */
+  static async connect(
+    routers: string | readonly string[],
+    options?: ConnectOptions,
+  ): Promise<VerifyClient> {
+    return new VerifyClient(await RouterChannel.connect(routers, options));
+  }
+
+  /** Yields progress and findings. Leaving the loop ends the comparison. */
+  verify(request: MessageInit<VerifyRequest>): AsyncIterable<VerifyResponse> {
+    return this.transport.stream(methods.verify, onlyItem(request));
+  }
+}

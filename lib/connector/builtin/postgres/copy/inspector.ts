@@ -1,0 +1,254 @@
+/** Reads the source's rows for `verify`, as a copy would send them. Each query is a short transaction. */
+import { Buffer } from "node:buffer";
+import postgres from "postgres";
+import { systemClock } from "../../../../base/clock.ts";
+import { Code, ConveyorError } from "../../../../base/errors.ts";
+import { pause } from "../../../../base/pause.ts";
+import { positionText } from "../../../../data/table_change.ts";
+import type { StageContext, TableName } from "../../../contract.ts";
+import type {
+  Backlog,
+  InspectedTable,
+  LackedKeys,
+  PageEnd,
+  PageStart,
+  RowKey,
+  SourceInspector,
+  SourceRows,
+  StoredCursor,
+  TableKeys,
+} from "../../../inspection.ts";
+import {
+  inspectionLockMs,
+  inspectionPageRows,
+  postgresChunkRetryMs,
+  postgresLockTimeoutMs,
+} from "../../../limits.ts";
+import { tableLabel } from "../../../parts/mirror_writer.ts";
+import {
+  connect,
+  disconnect,
+  serverFault,
+  type Settings,
+  type Sql,
+} from "../database.ts";
+import { slotOf, type SourceOptions } from "../definition.ts";
+import { columnOf } from "../pgoutput.ts";
+import { Catalog, type KnownTable } from "./catalog.ts";
+import type { CatalogColumn } from "./catalog_tables.ts";
+import { Chunk, type Rows } from "./chunk.ts";
+import { ChunkReader } from "./chunk_reader.ts";
+import { CopyRecords } from "./copy_records.ts";
+import { type Key, stateOf } from "./copy_state.ts";
+import { type DescribedTable, describeTable } from "./described_table.ts";
+import { backlogAt, writeMark } from "./marks.ts";
+
+/** Follows the other columns of each query. It is NULL for an absent row. */
+const versionColumn = { name: "xmin" } as CatalogColumn;
+const lockTimeout = "55P03";
+/** SQLSTATEs of a text that is no value of its type or domain. */
+const ofValue = /^(22|23|42601)/;
+
+export class PostgresSourceInspector implements SourceInspector {
+  readonly #options: SourceOptions;
+  readonly #stage: StageContext;
+  readonly #storedCursor: StoredCursor;
+  readonly #sql: Sql;
+  readonly #catalog: Catalog;
+  readonly #reader: ChunkReader;
+  readonly #closing = new AbortController();
+  #origin = "";
+
+  /** `settings` decide the text of values. */
+  constructor(
+    options: SourceOptions,
+    stage: StageContext,
+    storedCursor: StoredCursor,
+    settings: Settings,
+  ) {
+    this.#options = options;
+    this.#stage = stage;
+    this.#storedCursor = storedCursor;
+    const sql = this.#sql = connect(options, {
+      search_path: "pg_catalog",
+      lock_timeout: `${postgresLockTimeoutMs}`,
+      synchronous_commit: "local",
+      jit: "off",
+    });
+    // The running source logs the tables that it leaves out.
+    const log = { ...stage.log, error: stage.log.debug };
+    this.#catalog = new Catalog(sql, options, slotOf(options, stage), log);
+    this.#reader = new ChunkReader(options, settings, inspectionPageRows);
+  }
+
+  mark({ writers }: { readonly writers: boolean }): Promise<string> {
+    return this.#answer(writeMark(this.#sql, writers));
+  }
+
+  async backlog(mark: string): Promise<Backlog | undefined> {
+    const cursor = await this.#storedCursor();
+    this.#origin = stateOf(cursor)?.origin ?? "";
+    return await this.#answer(
+      backlogAt(this.#sql, this.#catalog, mark, cursor),
+    );
+  }
+
+  /** `backlog` has read the catalog. */
+  tables(): Promise<readonly InspectedTable[]> {
+    return Promise.resolve(Array.from(this.#catalog.tables.values(), (it) => ({
+      ...JSON.parse(this.#describe(it).text),
+      rowsEstimated: it.rows,
+    })));
+  }
+
+  scan({ table, after }: PageStart): Promise<SourceRows & PageEnd> {
+    return this.#read(table, async (known) => {
+      const rows = await this.#reader.range(queried(known), {
+        after: after ? JSON.parse(after) : undefined,
+      });
+      const described = this.#describe(known);
+      const last = rows.isLast
+        ? undefined
+        : new Chunk(rows, described).lastKey();
+      return {
+        ...this.#records(described, rows),
+        next: last && JSON.stringify(last),
+      };
+    });
+  }
+
+  lookUp({ table, keys }: TableKeys): Promise<SourceRows> {
+    return this.#read(table, async (known) => {
+      const rows = await this.#reader.keys(queried(known), keys.map(bytesOf));
+      return this.#records(this.#describe(known), rows);
+    });
+  }
+
+  lacks({ table, keys }: TableKeys): Promise<LackedKeys> {
+    return this.#read(table, async (known) => {
+      const { key } = known;
+      const columns = known.columns.filter(({ name }) => key.includes(name));
+      const keysOnly = { ...known, columns }, layout = this.#describe(keysOnly);
+      const absent: number[] = [], impossible: number[] = [];
+      const ask = async (indexes: readonly number[]): Promise<void> => {
+        if (indexes.length === 0) return;
+        const rows = await this.#reader
+          .keys(queried(keysOnly), indexes.map((i) => bytesOf(keys[i]!)))
+          .catch((error) => {
+            if (!ofValue.test(error.code)) throw error;
+          });
+        if (!rows) {
+          if (indexes.length === 1) return void impossible.push(indexes[0]!);
+          await ask(indexes.slice(0, indexes.length >> 1));
+          return await ask(indexes.slice(indexes.length >> 1));
+        }
+        versionsOf(new Chunk(rows, layout)).forEach((version, n) => {
+          if (version === 0) absent.push(indexes[n]!);
+        });
+        await ask(indexes.slice(rows.starts.length));
+      };
+      await ask([...keys.keys()]);
+      return { absent, impossible };
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await Promise.all([disconnect(this.#sql), this.#reader.close()]);
+  }
+
+  /** Waits for a lock, and reads the catalog again if the table was altered. */
+  #read<T>(
+    name: TableName,
+    query: (table: KnownTable) => Promise<T>,
+  ): Promise<T> {
+    const { signal } = this.#closing;
+    const endMs = systemClock.monotonicMs() + inspectionLockMs;
+    const attempt = async (): Promise<T> => {
+      signal.throwIfAborted();
+      const known = this.#known(name);
+      try {
+        return await query(known);
+      } catch (error) {
+        if (!(error instanceof postgres.PostgresError)) throw error;
+        if (systemClock.monotonicMs() >= endMs) throw error;
+        await this.#catalog.refresh();
+        if (error.code === lockTimeout) {
+          await pause(postgresChunkRetryMs, signal);
+        } else if (this.#known(name).shape === known.shape) throw error;
+        return await attempt();
+      }
+    };
+    return this.#answer(attempt());
+  }
+
+  #known(table: TableName): KnownTable {
+    const known = this.#catalog.tables.values().find(({ schema, name }) =>
+      schema === table.schema && name === table.name
+    );
+    if (known) return known;
+    throw new ConveyorError(
+      Code.Unavailable,
+      `Table ${tableLabel(table)} has left the source meanwhile: verify again`,
+    );
+  }
+
+  #describe(table: KnownTable): DescribedTable {
+    const columns = table.columns.map((column, i) => columnOf(i, column));
+    return describeTable(
+      { ...table, columns },
+      this.#origin,
+      this.#catalog.types,
+    );
+  }
+
+  #records(table: DescribedTable, rows: Rows): SourceRows {
+    const chunk = new Chunk(rows, table),
+      records = new CopyRecords(this.#stage);
+    const seconds = BigInt(Math.floor(systemClock.nowMs() / 1_000));
+    const eventTime = { seconds, nanos: 0 };
+    const place = { position: positionText(0n, 0), lsn: "0/0", eventTime };
+    const { pipelineId, stageId } = this.#stage;
+    const sourceId = `${pipelineId}/${stageId}`;
+    const first = { sourceId, partition: 0, sequenceNumber: 1n };
+    const parts = [...records.rows(table, chunk, place), records.take()];
+    const batch = Buffer.concat(
+      parts.flatMap((it) => it?.serialize(first) ?? []),
+    );
+    return { batch, versions: versionsOf(chunk) };
+  }
+
+  #answer<T>(work: Promise<T>): Promise<T> {
+    return work.catch((error) => {
+      throw serverFault(this.#options, error);
+    });
+  }
+}
+
+/** Adds the version. The types lose their sizes, because a cast would cut a longer key of the target. */
+function queried(table: KnownTable): KnownTable {
+  const columns = table.columns.map((column) => ({
+    ...column,
+    typeName: column.typeName.replace(
+      /^(character varying|numeric|time|timestamp)\([-\d,]+\)/,
+      "$1",
+    ),
+  }));
+  return { ...table, columns: [...columns, versionColumn] };
+}
+
+function versionsOf(chunk: Chunk): Uint32Array {
+  const versions = new Uint32Array(chunk.count), { row } = chunk;
+  for (let i = 0; i < chunk.count; i++) {
+    const view = chunk.read(i)!, at = row[row.length - 1]!;
+    if (chunk.isAbsent) continue;
+    for (let k = 0; k < view.getInt32(at); k++) {
+      versions[i] = versions[i]! * 10 + view.getUint8(at + 4 + k) - 0x30;
+    }
+  }
+  return versions;
+}
+
+function bytesOf(key: RowKey): Key {
+  return key.map((text) => Buffer.from(text).toString("latin1"));
+}

@@ -1,0 +1,53 @@
+/** Tells `verify` when the pipeline has settled all that the source had at one moment. */
+import type { Backlog } from "../../../inspection.ts";
+import { type Sql, textParameter } from "../database.ts";
+import { lsnOf } from "../position.ts";
+import type { Catalog } from "./catalog.ts";
+import { partsOf } from "./copy_start.ts";
+import { follow, stateOf } from "./copy_state.ts";
+import { writeMessage } from "./messages.ts";
+
+/** The LSN of a marker, and the transactions that must end. */
+type Mark = readonly [lsn: string, writers: readonly string[]];
+
+export async function writeMark(sql: Sql, writers: boolean): Promise<string> {
+  // After this commit, a snapshot lists each transaction that began to write before it.
+  const lsn = await writeMessage(sql, { marker: crypto.randomUUID() });
+  const running = writers
+    ? await sql`select pg_snapshot_xip(pg_current_snapshot())::text as id`
+    : [];
+  return JSON.stringify([lsn, running.map(({ id }) => id)] satisfies Mark);
+}
+
+export async function backlogAt(
+  sql: Sql,
+  catalog: Catalog,
+  mark: string,
+  cursor: string | undefined,
+): Promise<Backlog | undefined> {
+  const [lsn, writers]: Mark = JSON.parse(mark);
+  const state = stateOf(cursor);
+  if (!state || (partsOf(cursor)?.lsn ?? 0n) < lsnOf(lsn)) {
+    const waitsFor = "the pipeline to write the earlier changes";
+    return { waitsFor, progress: cursor ?? "" };
+  }
+  // The source may not have noticed a migration yet.
+  await catalog.refresh();
+  const { running, queue, again } = follow(state, [...catalog.tables.values()]);
+  const job = running ?? queue[0] ?? again[0];
+  if (job) {
+    const table = catalog.tables.get(job.table);
+    const rows = running ? `, which has ${running.rows} rows so far` : "";
+    const waitsFor = `the copy of ${table?.schema}.${table?.name}${rows}`;
+    return { waitsFor, progress: `${waitsFor} ${JSON.stringify(again[0])}` };
+  }
+  // An idle transaction has not begun to commit.
+  const [writer] = await sql`
+    select id::text from pg_snapshot_xip(pg_current_snapshot()) id
+    where id = any(${
+    textParameter(sql, `{${writers}}`)
+  }::xid8[]) and not exists(
+      select from pg_stat_activity where backend_xid = id::xid and state like 'idle%')`;
+  return writer &&
+    { waitsFor: `the end of transaction ${writer.id}`, progress: writer.id };
+}

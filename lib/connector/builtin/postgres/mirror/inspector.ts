@@ -1,0 +1,174 @@
+/**
+ * Reads a mirror's tables for `verify`. The server converts the source's values as for a write, and
+ * compares texts. So `1.0` differs from `1.00`, and types without an operator `=` work too.
+ */
+import type { BatchView } from "../../../../data/batch_view.ts";
+import { ByteWriter } from "../../../../data/byte_writer.ts";
+import type { SourceTable } from "../../../../data/table_change.ts";
+import type {
+  Difference,
+  KeyPage,
+  MirrorInspector,
+} from "../../../inspection.ts";
+import { inspectionKeys, inspectionLockMs } from "../../../limits.ts";
+import { ExpectedRows } from "../../../parts/mirror_expected.ts";
+import { holds } from "../../../parts/mirror_types.ts";
+import { mirrorStop } from "../../../parts/mirror_writer.ts";
+import {
+  connect,
+  disconnect,
+  identifier,
+  serverFault,
+  type Sql,
+  textParameter,
+  textsParameter,
+} from "../database.ts";
+import type { SinkOptions } from "../definition.ts";
+import { writeArray } from "./cell_texts.ts";
+import { sameKey } from "./table_statements.ts";
+import {
+  alone,
+  keyIndexOf,
+  readTarget,
+  sqlNameOf,
+  targetOf,
+  type TargetTable,
+  type UniqueKey,
+} from "./target_table.ts";
+
+interface Target {
+  readonly target: TargetTable;
+  readonly keyIndex: UniqueKey;
+}
+
+/** The settings are local, so they also hold behind a pooler. */
+const settingsSql = `
+  select set_config(name, value, true) from (values
+    ('search_path', $1), ('lock_timeout', '${inspectionLockMs}'), ('row_security', 'off'),
+    ('jit', 'off'), ('enable_sort', 'off'), ('array_nulls', 'on'), ('xmloption', 'content'),
+    ('lc_monetary', 'C'), ('extra_float_digits', '3'), ('DateStyle', 'ISO'),
+    ('IntervalStyle', 'iso_8601'), ('TimeZone', 'UTC')) settings (name, value)`;
+
+export function mirrorInspector(options: SinkOptions): MirrorInspector {
+  const sql = connect(options);
+  const fail = (error: unknown): never => {
+    throw serverFault(options, error);
+  };
+  const find = (table: SourceTable) => findTarget(sql, options.table, table);
+  return {
+    compare: (batch) => {
+      const rows = new ExpectedRows(batch);
+      return find(rows.table).then(async (found) =>
+        found
+          ? await compare(sql, found, batch, rows)
+          : rows.isAbsent.flatMap((_, i) => rows.differences(i))
+      ).catch(fail);
+    },
+    keys: ({ table, after }) =>
+      find(table).then(async (found) =>
+        found
+          ? await keysAfter(sql, found, table, after)
+          : { keys: [], strays: [] }
+      ).catch(fail),
+    close: () => disconnect(sql),
+  };
+}
+
+async function findTarget(
+  sql: Sql,
+  template: string,
+  table: SourceTable,
+): Promise<Target | undefined> {
+  const target = await readTarget(sql, sqlNameOf(targetOf(template, table)));
+  if (!target) return undefined;
+  const keyIndex = keyIndexOf(target, table.key);
+  if (keyIndex) return { target, keyIndex };
+  throw mirrorStop(
+    `Cannot compare table ${target.sqlName}: it has no unique index on (${
+      table.key.join(", ")
+    }). Create one`,
+  );
+}
+
+async function compare(
+  sql: Sql,
+  { target, keyIndex }: Target,
+  batch: BatchView,
+  rows: ExpectedRows,
+): Promise<Difference[]> {
+  const all = [...rows.isAbsent.keys()], { names, isJson } = rows.reader;
+  const arrays: Uint8Array[] = [], values: string[] = [];
+  const checks = rows.table.columns.map(([name, sourceType], n) => {
+    const column = target.columns.find((each) => each.name === name);
+    if (!column) return `${n}`;
+    const { type, plainType, isGenerated } = column, own = identifier(name);
+    const out = new ByteWriter();
+    writeArray(out, batch, rows, all, n, isJson[n]!);
+    values.push(`unnest($${arrays.push(out.written)})::${plainType} as ${own}`);
+    if (isGenerated) return "null::integer";
+    // A wider type adds zeros or spaces. A narrower one would round, and so hide a difference.
+    const stored = holds(type, sourceType) ? `::${type}` : "";
+    return `case when t.${own}::text collate "C" is distinct from v.${own}${stored}::text then ${n} end`;
+  });
+  // No column has the name of a system column. OFFSET keeps the server from reading the whole table.
+  const text = `
+    select * from (
+      select v.cmin as index, t.xmin::text as version, to_json(array_remove(array[${checks}], null)) as columns
+      from (select generate_series(0, ${all.length - 1}) as cmin, ${values}) v
+      join lateral (
+        select xmin, * from ${alone(target)} t where ${
+    sameKey(target, keyIndex, "t", "v")
+  } offset 0
+      ) t on true
+    ) found`;
+  const [, found] = await sql.batch([
+    sql.unsafe(settingsSql, [textParameter(sql, "pg_catalog")]),
+    sql.unsafe(text, arrays.map((array) => textsParameter(sql, array))),
+  ]);
+  const byIndex = new Map(found.map(({ index, version, columns }) => [
+    index,
+    { version, columns: columns.map((n: number) => names[n]!) },
+  ]));
+  return all.flatMap((i) => rows.differences(i, byIndex.get(i)));
+}
+
+async function keysAfter(
+  sql: Sql,
+  { target, keyIndex: { parts } }: Target,
+  { key }: SourceTable,
+  after: string | undefined,
+): Promise<KeyPage> {
+  const last: readonly string[] = after ? JSON.parse(after) : [];
+  const columns = parts.map(({ column }) =>
+    target.columns.find(({ name }) => name === column)!
+  );
+  // A domain over an enum has no operators.
+  const order = columns.map(({ name, plainType }) =>
+    `t.${identifier(name)}::${plainType}`
+  );
+  const bounds = columns.map(({ name, plainType }) =>
+    `$${key.indexOf(name) + 1}::${plainType}`
+  );
+  const path = ["pg_catalog", ...parts.map(({ schema }) => schema)].join();
+  const [, rows] = await sql.batch([
+    sql.unsafe(settingsSql, [textParameter(sql, path)]),
+    sql.unsafe(
+      `select to_json(array[${
+        key.map((name) => `t.${identifier(name)}::text`)
+      }]) as key
+        from ${alone(target)} t ${after ? `where (${order}) > (${bounds})` : ""}
+        order by ${order} limit ${inspectionKeys}`,
+      last.map((text) => textParameter(sql, text)),
+    ),
+  ]);
+  // A unique index allows NULL, which no key of the source has.
+  const all = rows.map(({ key }) => key);
+  const isLast = all.length < inspectionKeys;
+  return {
+    keys: all.filter((key) => !key.includes(null)),
+    strays: all.filter((key) => key.includes(null)).map((key) =>
+      JSON.stringify(key)
+    ),
+    next: isLast ? undefined : JSON.stringify(all.at(-1)),
+  };
+}

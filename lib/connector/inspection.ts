@@ -1,0 +1,97 @@
+/**
+ * What `verify` asks the connectors of a mirror. An inspector has its own connections, and changes no
+ * row. The router makes one call at a time, and decides what the answers mean.
+ */
+import type { BatchView } from "../data/batch_view.ts";
+import type { SourceTable } from "../data/table_change.ts";
+
+export type Inspector = BacklogInspector | SourceInspector | MirrorInspector;
+
+/** Reads the cursor that the cluster has stored for the first partition of the stage. */
+export type StoredCursor = () => Promise<string | undefined>;
+
+/** The text of each column of a key, as the source reads it. */
+export type RowKey = readonly string[];
+
+/** Tells when the pipeline has settled what a source or a buffer had at one moment. */
+export interface BacklogInspector {
+  /** Names this moment. With `writers`, the transactions that may have committed must also end. */
+  mark(wanted: { readonly writers: boolean }): Promise<string>;
+  /** Undefined once the pipeline has passed the mark, and no copy is due. */
+  backlog(mark: string): Promise<Backlog | undefined>;
+  close(): Promise<void>;
+}
+
+export interface Backlog {
+  /** Follows the words "waits for". */
+  readonly waitsFor: string;
+  /** Changes while the wait gets shorter. */
+  readonly progress: string;
+}
+
+export interface SourceInspector extends BacklogInspector {
+  tables(): Promise<readonly InspectedTable[]>;
+  /** The next rows of a table, in the order of the source. */
+  scan(from: PageStart): Promise<SourceRows & PageEnd>;
+  /** Answers at least the first of the keys, each with one record. An absent row is a delete. */
+  lookUp(wanted: TableKeys): Promise<SourceRows>;
+  /** The indexes of the keys that have no row, and of those that the key's types cannot hold. */
+  lacks(wanted: TableKeys): Promise<LackedKeys>;
+}
+
+export interface MirrorInspector {
+  /** Compares the target with the result of these inserts and deletes, which have one table. */
+  compare(batch: BatchView): Promise<readonly Difference[]>;
+  /** The next keys of a table, in any order. A missing table has none. */
+  keys(from: PageStart): Promise<KeyPage>;
+  close(): Promise<void>;
+}
+
+export interface InspectedTable extends SourceTable {
+  /** Zero if it is unknown. */
+  readonly rowsEstimated: number;
+}
+
+export interface PageStart {
+  readonly table: SourceTable;
+  /** The `next` of the previous page. */
+  readonly after?: string | undefined;
+}
+
+export interface PageEnd {
+  /** Undefined on the last page. */
+  readonly next?: string | undefined;
+}
+
+export interface KeyPage extends PageEnd {
+  readonly keys: readonly RowKey[];
+  /** Describes each row that has no key of the table, as JSON. */
+  readonly strays: readonly string[];
+}
+
+export interface TableKeys {
+  readonly table: SourceTable;
+  readonly keys: readonly RowKey[];
+}
+
+export interface SourceRows {
+  /** A serialized RecordBatch, as a copy would send it. */
+  readonly batch: Uint8Array;
+  /** For each record, a number that changes with each write of its row. Zero if the row is absent. */
+  readonly versions: Uint32Array;
+}
+
+export interface LackedKeys {
+  readonly absent: readonly number[];
+  readonly impossible: readonly number[];
+}
+
+export interface Difference {
+  /** Of the record in its batch. */
+  readonly index: number;
+  readonly kind: "missing" | "extra" | "different";
+  /** The columns that differ. */
+  readonly columns: readonly string[];
+  /** Changes with each write of the target's row. Empty if the row is missing. */
+  readonly version: string;
+}

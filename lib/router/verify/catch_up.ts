@@ -1,0 +1,41 @@
+/** Waits until a mirror has all that its source has now: first behind the source, then behind the buffer. */
+import { systemClock } from "../../base/clock.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { pause } from "../../base/pause.ts";
+import type { BacklogInspector } from "../../connector/inspection.ts";
+import { verifyPollMs, verifyStallMs } from "../limits.ts";
+import { type Activity, activity } from "./comparison.ts";
+
+export interface Backlogs {
+  readonly pipelineId: string;
+  /** In the order of the flow. */
+  readonly inspectors: readonly Omit<BacklogInspector, "close">[];
+  readonly signal: AbortSignal;
+  readonly stallMs?: number;
+}
+
+export async function* catchUp(
+  { pipelineId, inspectors, signal, stallMs = verifyStallMs }: Backlogs,
+  writers: boolean,
+): AsyncGenerator<Activity> {
+  for (const inspector of inspectors) {
+    const mark = await inspector.mark({ writers });
+    let progress: string | undefined, movedMs = 0;
+    for (let backlog; (backlog = await inspector.backlog(mark));) {
+      const nowMs = systemClock.monotonicMs();
+      if (backlog.progress !== progress) movedMs = nowMs;
+      progress = backlog.progress;
+      if (nowMs - movedMs >= stallMs) {
+        throw new ConveyorError(
+          Code.Unavailable,
+          `Cannot verify pipeline ${quote(pipelineId)}: ` +
+            `it has waited ${stallMs / 1_000} s without progress for ` +
+            `${backlog.waitsFor}. See: conveyor status ${pipelineId}`,
+        );
+      }
+      yield activity(`waiting for ${backlog.waitsFor}`);
+      await pause(verifyPollMs, signal);
+      signal.throwIfAborted();
+    }
+  }
+}

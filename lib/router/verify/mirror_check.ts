@@ -1,0 +1,103 @@
+/** Verifies one mirror: compares all its tables, and repairs them through the stream if that is wanted. */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type {
+  VerifiedRow,
+  VerifyResponse,
+} from "../../../proto/messages/router.ts";
+import { systemClock } from "../../base/clock.ts";
+import type { Recopy } from "../../connector/contract.ts";
+import type { InspectedTable } from "../../connector/inspection.ts";
+import { verifyProgressMs, verifyResponseRows } from "../limits.ts";
+import {
+  activity,
+  Comparison,
+  type ComparisonEvent,
+  type Sides,
+} from "./comparison.ts";
+import { Tally } from "./tally.ts";
+
+export interface MirrorParts extends Sides {
+  tables(): Promise<readonly InspectedTable[]>;
+  recopy(wanted: Recopy): Promise<unknown>;
+}
+
+type Tallies = Map<InspectedTable, Tally>;
+type Events = AsyncGenerator<ComparisonEvent, void>;
+
+export async function* checkMirror(
+  parts: MirrorParts,
+  repairs: boolean,
+): AsyncGenerator<MessageInit<VerifyResponse>> {
+  const found: Tallies = new Map(), left: Tallies = new Map();
+  yield* responses(compareAll(parts, found), found, true);
+  if (repairs) yield* responses(repair(parts, found, left), left, false);
+  yield {
+    tables: Array.from(found, ([table, { counts, wrong }]) => ({
+      name: nameOf(table),
+      rows: BigInt(counts.rows),
+      missing: BigInt(counts.missing),
+      extra: BigInt(counts.extra),
+      different: BigInt(counts.different),
+      busy: BigInt(counts.busy),
+      wrong: BigInt(left.get(table)?.wrong ?? wrong),
+    })),
+  };
+}
+
+async function* compareAll(parts: MirrorParts, found: Tallies): Events {
+  yield* parts.catchUp(false);
+  const comparison = new Comparison(parts);
+  for (const table of await parts.tables()) {
+    found.set(table, new Tally());
+    yield* comparison.table(table);
+  }
+  yield* comparison.settle();
+}
+
+/** Lets the source send the wrong rows again, and compares them once more. */
+async function* repair(
+  parts: MirrorParts,
+  found: Tallies,
+  left: Tallies,
+): Events {
+  const comparison = new Comparison(parts);
+  for (const [table, { repair }] of found) {
+    if (repair.kind === "none") continue;
+    left.set(table, new Tally());
+    yield activity(`repairing ${nameOf(table)}`);
+    const keys = repair.kind === "keys" ? repair.keys : undefined;
+    const quoted = [table.schema, table.name]
+      .map((name) => `"${name.replaceAll('"', '""')}"`).join(".");
+    await parts.recopy({ tables: [quoted], ...keys && { keys } });
+    yield* parts.catchUp(false);
+    if (keys) await comparison.keys(table, keys);
+    else yield* comparison.table(table);
+    yield* comparison.settle();
+  }
+}
+
+/** Counts the events. Rows are sent together, and progress only now and then. */
+async function* responses(
+  events: Events,
+  tallies: Tallies,
+  namesRows: boolean,
+): AsyncGenerator<MessageInit<VerifyResponse>> {
+  const rows: MessageInit<VerifiedRow>[] = [];
+  let dueMs = systemClock.monotonicMs() + verifyProgressMs;
+  for await (const event of events) {
+    if (event.kind !== "activity") tallies.get(event.table)!.add(event);
+    else if (systemClock.monotonicMs() >= dueMs) {
+      dueMs = systemClock.monotonicMs() + verifyProgressMs;
+      yield { activity: event.text, rows: rows.splice(0) };
+    }
+    if (event.kind !== "finding" || !namesRows) continue;
+    const { table, label: key, verdict, columns } = event;
+    rows.push({ table: nameOf(table), key, verdict, columns });
+    if (rows.length >= verifyResponseRows) yield { rows: rows.splice(0) };
+  }
+  if (rows.length > 0) yield { rows };
+}
+
+function nameOf({ schema, name }: InspectedTable): string {
+  return `${schema}.${name}`;
+}

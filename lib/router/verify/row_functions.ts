@@ -1,0 +1,112 @@
+/**
+ * Runs the functions before a mirror over rows of the source, in processes of their own. Each row gives
+ * one record: the function's output, or a delete if the row is dropped.
+ */
+import { codecOf } from "../../../proto/codec.ts";
+import type { Record, RecordBatch } from "../../../proto/messages/common.ts";
+import type { TransformServiceMethods } from "../../../proto/messages/transform.ts";
+import { schema } from "../../../proto/schema.ts";
+import { serviceOf } from "../../../proto/service.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import type { SourceRows } from "../../connector/inspection.ts";
+import { MalformedChange } from "../../connector/parts/mirror_rows.ts";
+import { tableLabel } from "../../connector/parts/mirror_writer.ts";
+import { BatchView } from "../../data/batch_view.ts";
+import { readAnswer } from "../../data/function_answer.ts";
+import { changeEntry, type SourceTable } from "../../data/table_change.ts";
+import type { TransformPort } from "../../records/flow/ports.ts";
+import type { TransformStage } from "../../records/pipeline/types.ts";
+import { keyReader } from "./record_keys.ts";
+
+export interface RowFunction {
+  readonly stage: TransformStage;
+  readonly port: TransformPort;
+}
+
+const batchCodec = codecOf<RecordBatch>(
+  schema.lookupType("conveyor.common.RecordBatch"),
+);
+const { processBatch } =
+  serviceOf<TransformServiceMethods>("conveyor.transform.TransformService")
+    .methods;
+
+/** Returns a serialized RecordBatch. Throws if a function does not keep the key of each row. */
+export async function expectedRows(
+  functions: readonly RowFunction[],
+  table: SourceTable,
+  { batch, versions }: SourceRows,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
+  if (functions.length === 0) return batch;
+  const given = batchCodec.decode(batch).records, records = [...given];
+  const keyOf = keyReader(new BatchView(batch), table);
+  let live = [...records.keys()].filter((i) => versions[i] !== 0);
+  for (const { stage, port } of functions) {
+    const refuse = (i: number, what: string): never => {
+      throw new ConveyorError(
+        Code.FailedPrecondition,
+        `Cannot compare table ${tableLabel(table)}: for the row ${
+          new TextDecoder().decode(given[i]!.key)
+        }, the function ${quote(stage.id)} ${what}`,
+      );
+    };
+    const kept: number[] = [];
+    for (let done = 0; done < live.length;) {
+      const inputs = live.slice(done, done + stage.batch.recordsMax);
+      const request = processBatch.request.encode({
+        inputBatch: { records: inputs.map((i) => records[i]!) },
+        transformConfig: stage.config,
+      });
+      const limits = { signal, timeoutMs: undefined, records: inputs.length };
+      const { outputs, outcomes } = readAnswer(
+        await port.call(request, limits),
+        inputs.length,
+      );
+      const view = new BatchView(outputs), newKeyOf = keyReader(view, table);
+      let at = 0;
+      for (const outcome of outcomes) {
+        const i = live[done++]!, input = given[i]!;
+        if (outcome === 0) {
+          records[i] = deleteOf(input);
+          continue;
+        }
+        if (typeof outcome === "string") refuse(i, `fails: ${outcome}`);
+        if (outcome !== 1) refuse(i, `returns ${outcome} records`);
+        const output = view.record(at);
+        const fault = tableOf(output) === tableOf(input)
+          ? keyFault(keyOf(i), () => newKeyOf(at++))
+          : "changes the table";
+        if (fault) refuse(i, fault);
+        records[i] = { ...output, id: input.id };
+        kept.push(i);
+      }
+    }
+    live = kept;
+  }
+  return batchCodec.encode({ records });
+}
+
+function keyFault(
+  key: readonly string[],
+  readNew: () => readonly string[],
+): string | undefined {
+  try {
+    const other = readNew();
+    return key.every((text, n) => text === other[n])
+      ? undefined
+      : "changes the key, so a row of the target cannot be found at the source";
+  } catch (error) {
+    if (!(error instanceof MalformedChange)) throw error;
+    return `returns no change: ${error.message}`;
+  }
+}
+
+function tableOf({ metadata }: Record): string | undefined {
+  return metadata[changeEntry.table];
+}
+
+function deleteOf(row: Record): Record {
+  const key = new TextDecoder().decode(row.key);
+  const payload = `{"op":"delete","before":${key},"after":null}`;
+  return { ...row, payload: new TextEncoder().encode(payload) };
+}

@@ -1,0 +1,41 @@
+// Pure: no I/O, no clock, no randomness.
+/** Counts the findings of one table, and decides how to repair it. */
+import type { RowKey } from "../../connector/inspection.ts";
+import { verifyRepairKeysMax } from "../limits.ts";
+import type { ComparisonEvent } from "./comparison.ts";
+
+export type Repair =
+  | { readonly kind: "none" | "copy" }
+  | { readonly kind: "keys"; readonly keys: readonly RowKey[] };
+
+export class Tally {
+  readonly counts = { rows: 0, missing: 0, extra: 0, different: 0, busy: 0 };
+  readonly #keys: RowKey[] = [];
+  #needsCopy = false;
+  #isTargetEmpty = false;
+
+  get wrong(): number {
+    const { missing, extra, different } = this.counts;
+    return missing + extra + different;
+  }
+
+  /** An empty target may have lost its table, which only a copy creates. */
+  get repair(): Repair {
+    if (this.wrong === 0) return { kind: "none" };
+    return this.#needsCopy || this.#isTargetEmpty
+      ? { kind: "copy" }
+      : { kind: "keys", keys: this.#keys };
+  }
+
+  add(event: Exclude<ComparisonEvent, { kind: "activity" }>): void {
+    if (event.kind === "scanned") {
+      this.counts.rows = event.rows;
+      this.#isTargetEmpty = event.targetRows === 0;
+      return;
+    }
+    this.counts[event.verdict]++;
+    if (event.verdict === "busy") return;
+    this.#needsCopy ||= event.needsCopy || this.wrong > verifyRepairKeysMax;
+    if (!this.#needsCopy) this.#keys.push(event.key);
+  }
+}

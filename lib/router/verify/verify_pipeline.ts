@@ -1,0 +1,140 @@
+/**
+ * Runs `verify` on the router, which has the secrets and the grants. It starts drivers and functions of
+ * its own, and stops them when the caller goes away.
+ */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type {
+  PipelineConfig,
+  VerifyRequest,
+  VerifyResponse,
+} from "../../../proto/messages/router.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { runnableConfig } from "../../connector/host/hosted_config.ts";
+import { pathsOf } from "../../connector/host/mirror_paths.ts";
+import type { InspectorCalls } from "../../connector/host/worker_calls.ts";
+import { HostedFunction } from "../../function/hosted_function.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { runnablePipeline } from "../../records/flow/pipelines/runnable_pipeline.ts";
+import type { CompiledStage } from "../../records/pipeline/types.ts";
+import { HostedConnector } from "../hosted/hosted_connector.ts";
+import type { ConnectorHost } from "../hosted/remote_driver.ts";
+import { verifyCallMs } from "../limits.ts";
+import { catchUp } from "./catch_up.ts";
+import { checkMirror, type MirrorParts } from "./mirror_check.ts";
+import { expectedRows, type RowFunction } from "./row_functions.ts";
+
+export async function* verifyPipeline(
+  config: PipelineConfig,
+  { stageId, repair }: VerifyRequest,
+  host: ConnectorHost,
+  signal: AbortSignal,
+): AsyncGenerator<MessageInit<VerifyResponse>> {
+  for (const path of checkedPaths(config, stageId)) {
+    const stops: (() => Promise<void>)[] = [];
+    try {
+      const parts = partsOf(path, { config, host, signal, stops });
+      for await (const response of checkMirror(parts, repair)) {
+        yield { ...response, stageId: path.at(-1)!.id };
+      }
+    } finally {
+      await Promise.all(stops.map((stop) => stop()));
+    }
+  }
+}
+
+/** For each mirror to verify, the stages from its source to itself. */
+function checkedPaths(
+  config: PipelineConfig,
+  stageId: string,
+): readonly (readonly CompiledStage[])[] {
+  const { id } = config;
+  const refusal = (reason: string): ConveyorError =>
+    new ConveyorError(
+      Code.FailedPrecondition,
+      `Cannot verify pipeline ${quote(id)}: ${reason}`,
+    );
+  const pipeline = runnablePipeline(id, () => runnableConfig(config));
+  const paths = (pipeline ? pathsOf(pipeline) : [])
+    .filter(({ mirror }) => !stageId || mirror.id === stageId);
+  if (paths.length === 0) {
+    throw refusal(
+      `it has no stage ${stageId && `${quote(stageId)} `}with mirror: true`,
+    );
+  }
+  if (!config.enabled) {
+    throw refusal(`it is disabled. Run: conveyor enable ${id}`);
+  }
+  return paths.map(({ mirror, path }) => {
+    const service = path.find(({ selector }) => !selector.hosted);
+    if (!service) return path.toReversed();
+    throw refusal(
+      `the rows of the mirror ${quote(mirror.id)} pass the service of stage ${
+        quote(service.id)
+      }, and only functions can run over them again`,
+    );
+  });
+}
+
+interface Run {
+  readonly config: PipelineConfig;
+  readonly host: ConnectorHost;
+  readonly signal: AbortSignal;
+  /** Gets a function for each thing that must be stopped. */
+  readonly stops: (() => Promise<void>)[];
+}
+
+function partsOf(path: readonly CompiledStage[], run: Run): MirrorParts {
+  const { config: { id: pipelineId }, signal, stops } = run;
+  const inspectors = path.filter(({ kind }) => kind === "source")
+    .map((stage) => inspectorOf(stage, run));
+  const source = inspectors[0]!, target = inspectorOf(path.at(-1)!, run);
+  const functions = path.flatMap((stage): RowFunction[] => {
+    const { hosted } = stage.selector;
+    if (stage.kind !== "transform" || hosted?.kind !== "function") return [];
+    const port = new HostedFunction(hostedName(pipelineId, stage.id), hosted);
+    stops.push(() => port.close());
+    return [{ stage, port }];
+  });
+  return {
+    source,
+    target: { keys: target.keys, compare: (it) => target.compare(it.bytes) },
+    tables: async () => {
+      await target.open();
+      return await source.tables();
+    },
+    recopy: source.recopy,
+    expected: (table, rows) => expectedRows(functions, table, rows, signal),
+    catchUp: (writers) => catchUp({ pipelineId, inspectors, signal }, writers),
+  };
+}
+
+/** The inspector of a stage, in a Worker. */
+function inspectorOf(
+  { id: stageId, selector: { hosted } }: CompiledStage,
+  { config, host, signal, stops }: Run,
+): InspectorCalls & Pick<MirrorParts, "recopy"> {
+  const connector = new HostedConnector(
+    {
+      ...hosted as typeof hosted & { kind: "connector" },
+      pipelineId: config.id,
+      stageId,
+    },
+    host,
+  );
+  stops.push(() => connector.close());
+  const limits = { timeoutMs: verifyCallMs, signal };
+  const method = (name: keyof InspectorCalls) => (request?: unknown) =>
+    connector.call("inspect", { name, request }, limits) as Promise<never>;
+  return {
+    open: method("open"),
+    mark: method("mark"),
+    backlog: method("backlog"),
+    tables: method("tables"),
+    scan: method("scan"),
+    lookUp: method("lookUp"),
+    lacks: method("lacks"),
+    compare: method("compare"),
+    keys: method("keys"),
+    recopy: (wanted) => connector.call("recopy", wanted, limits),
+  };
+}

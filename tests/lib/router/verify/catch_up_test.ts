@@ -1,0 +1,30 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { catchUp } from "../../../../lib/router/verify/catch_up.ts";
+
+/** Each inspector has a backlog with these steps, and then none. */
+async function waits(...steps: string[][]): Promise<string[]> {
+  const inspectors = steps.map((left, n) => ({
+    mark: () => Promise.resolve(""),
+    backlog: () => {
+      const progress = left.shift();
+      return Promise.resolve(
+        progress ? { waitsFor: `stage ${n}`, progress } : undefined,
+      );
+    },
+  }));
+  const { signal } = new AbortController();
+  const backlogs = { pipelineId: "shop", inspectors, signal, stallMs: 1 };
+  return await Array.fromAsync(catchUp(backlogs, false), ({ text }) => text);
+}
+
+Deno.test("catchUp() waits while a backlog moves, and fails if it stands still", async () => {
+  assertEquals(
+    await waits([], ["a", "b"]),
+    Array(2).fill("waiting for stage 1"),
+  );
+  await assertRejects(
+    () => waits(["a", "a"]),
+    Error,
+    "without progress for stage 0",
+  );
+});
