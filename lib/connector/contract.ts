@@ -53,6 +53,8 @@ export interface SourceTables {
   /** The source also reads each new table that matches one of `patterns` and none of `excluded`. */
   readonly patterns: readonly string[];
   readonly excluded: readonly string[];
+  /** True if the source has run before, so it may have copied the tables already. */
+  readonly hasRun: boolean;
 }
 
 /** A field has no column, a column has never had a value, or the server rounds or changes a value. */

@@ -44,6 +44,7 @@ async function trialOf<T>(spec: Spec<T>, target: StoreTarget) {
         tables: names.map((name) => ({ schema: "public", name })),
         patterns: [],
         excluded: [],
+        hasRun: false,
       }),
     rows: async (name: string, columns = ["id", "email", "big"]) =>
       (await target.texts({ name, columns })).map((row) => row.join()).sort(),

@@ -115,6 +115,25 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
   );
 
   await t.step(
+    "replaces a very large row, and keeps the values that only the target has",
+    async () => {
+      const c = new Changes("huge");
+      await using sink = await open("huge");
+      const put = (text: string) =>
+        c.put({ id: 1, email: text, big: text.repeat(3e6) });
+      const found = () =>
+        sql`select to_jsonb(huge) - 'big' as row, length(big) from huge`
+          .values();
+      await sink.write([...c.start(), put("a")]);
+      await sink.write([...c.start(), put("\n"), c.end()]);
+      assertEquals([...await found()], [[{ id: 1, email: "\n" }, 3e6]]);
+      await sql`alter table huge add own int; update huge set own = 1`.simple();
+      await sink.write([put("b")]);
+      assertEquals([...await found()], [[{ id: 1, email: "b", own: 1 }, 3e6]]);
+    },
+  );
+
+  await t.step(
     "stops at a refused change, and goes on when the target is mended",
     async () => {
       await sql`create table picky (id int primary key, email varchar(3), big text not null)`;
@@ -228,6 +247,30 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
       await holder`select pg_advisory_unlock(1)`;
       await sink.write(batch);
       assertEquals(await server.count("slow"), 2);
+    },
+  );
+
+  await t.step(
+    "stops at a new foreign key if it may not switch triggers off",
+    async () => {
+      await sql.unsafe(`create role plain login password 'secret';
+      grant all on schema conveyor, public to plain;
+      grant all on all tables in schema conveyor to plain`);
+      const c = new Changes("parents");
+      await using sink = await open("parents", {
+        url: url.replace("postgres:elephant", "plain:secret"),
+      });
+      await sink.write([...c.start(), c.put({ id: 1 })]);
+      await sql.unsafe(
+        `create table children (id int references parents on delete cascade);
+      insert into children values (1)`,
+      );
+      const move = c.put({ id: 2 }, { before: { id: 1 } });
+      assertStringIncludes(
+        await stop(sink.write([move])),
+        "grant set on parameter",
+      );
+      assertEquals(await rows("children"), ["(1)"]);
     },
   );
 

@@ -4,6 +4,7 @@ import postgres from "postgres";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
+import { natsMissing, NatsServer } from "./servers/nats.ts";
 import { createEveryType, insertEveryValue } from "./mirror/all_types.ts";
 import { difference, rowsOf, type Table } from "./mirror/targets.ts";
 import {
@@ -16,6 +17,7 @@ interface Settings {
   readonly source?: object;
   readonly sink?: object;
   readonly code?: string;
+  readonly buffer?: object;
 }
 
 /** A pipeline between two new databases of the server. */
@@ -105,7 +107,7 @@ class Trial implements AsyncDisposable {
     await Promise.all([this.source.end(), this.target.end()]);
   }
 
-  #file({ source, sink, code }: Settings): string {
+  #file({ source, sink, code, buffer }: Settings): string {
     const [from, to] = this.urls;
     const read = {
       url: from,
@@ -116,6 +118,7 @@ class Trial implements AsyncDisposable {
     return JSON.stringify({
       id: this.#id,
       enabled: true,
+      buffer,
       stages: [
         { id: "read", connector: { postgres: read } },
         ...code ? [{ id: "mask", function: `export default ${code}` }] : [],
@@ -307,4 +310,70 @@ testOrSkip(postgresMissing, "a mirror of PostgreSQL", async (t) => {
       }
     },
   );
+
+  await t.step(
+    "says that a new target has missed the copy, and the way out works",
+    async () => {
+      await using trial = await start("late");
+      const { source, target } = trial;
+      await source.unsafe(items);
+      await trial.apply({ sink: { table: "first.{{table}}" } });
+      await until(async () =>
+        (await router.ctl("status")).stdout.includes("1 of 1 tables copied")
+      );
+      assertStringIncludes(
+        await trial.apply(),
+        "The target has none of the tables",
+      );
+      await source`delete from items where id = 1`;
+      await trial.stopped("copy", "Delete the pipeline, apply it again");
+      await trial.delete();
+      await trial.apply();
+      await until(async () => (await router.ctl("recopy", "late")).code === 0);
+      await trial.equal();
+      assertEquals((await target`table first.items`).length, 5);
+    },
+  );
 });
+
+testOrSkip(
+  postgresMissing ?? natsMissing,
+  "a mirror stops at a row that is too large for its buffer or its router",
+  async () => {
+    await using server = await PostgresServer.start();
+    await using nats = await NatsServer.start("max_payload: 4MB");
+    await using router = await HostedRouter.start({
+      args: [
+        "--max-message-bytes",
+        `${2 ** 21}`,
+        "--buffer-total-bytes",
+        `${2 ** 23}`,
+      ],
+    });
+    await using trial = await Trial.start(server, router, "large");
+    const { source, target } = trial;
+    const insert = (id: number, bytes: number) =>
+      source`insert into items values (${id}, repeat('x', ${bytes})), (${
+        id + 1
+      }, '')`;
+    const buffer = (max_bytes: number) => ({
+      jetstream: {
+        servers: [nats.address],
+        stream: "large",
+        partitions: 1,
+        max_bytes,
+      },
+    });
+    await source`create table items (id int primary key, name text)`;
+    await insert(1, 1);
+    await trial.apply({ buffer: buffer(2 ** 21) });
+    await trial.equal();
+    await insert(3, 2_500_000);
+    await trial.stopped("read.to-buffer", '{"id":3}');
+    await trial.apply({ buffer: buffer(2 ** 23) });
+    await trial.equal();
+    await insert(5, 2 ** 23);
+    await trial.stopped("read", "raise --buffer-total-bytes");
+    assertEquals((await target`table items`).length, 4);
+  },
+);

@@ -3,7 +3,12 @@ import type { SourceTable, TableNotice } from "../../data/table_change.ts";
 import type { SourceTables, TableName } from "../contract.ts";
 import { mirrorOriginGapBytes } from "../limits.ts";
 import type { Claim, MirrorStore } from "./mirror_store.ts";
-import { mirrorStop, startOver, tableLabel } from "./mirror_writer.ts";
+import {
+  mirrorStop,
+  missedCopyWarning,
+  startOver,
+  tableLabel,
+} from "./mirror_writer.ts";
 
 export interface StoreMirror {
   /** `pipeline/stage`. */
@@ -15,9 +20,10 @@ export interface StoreMirror {
 export async function checkTargets(
   mirror: StoreMirror,
   source: SourceTables | undefined,
-): Promise<void> {
+): Promise<readonly string[]> {
   const { store } = mirror;
   await store.check();
+  let hasClaim = false;
   const taken = new Map<string, TableName>();
   for (const table of source?.tables ?? []) {
     const target = store.targetOf(table), other = taken.get(target);
@@ -30,8 +36,12 @@ export async function checkTargets(
       );
     }
     taken.set(target, table);
-    if (!await ownClaim(mirror, table)) await requireTakeable(mirror, target);
+    if (await ownClaim(mirror, table)) hasClaim = true;
+    else await requireTakeable(mirror, target);
   }
+  return source?.hasRun && taken.size > 0 && !hasClaim
+    ? [missedCopyWarning]
+    : [];
 }
 
 /** The claim after a notice that announces the table at `position`. */

@@ -59,8 +59,7 @@ export function storeDriver<Options extends MirrorOptions & { url: string }>(
     check: async (options, stage, source) => {
       const mirror = mirrorOf(options, stage);
       using _ = mirror.store;
-      await checkTargets(mirror, source);
-      return [];
+      return await checkTargets(mirror, source);
     },
     open: (options, stage) =>
       mirrorWriter(

@@ -27,6 +27,10 @@ export interface MirrorSession {
 export const startOver =
   'Delete the pipeline, apply it again, and run "conveyor recopy" for it';
 
+/** For `apply`, if the source has run and the target has none of its tables. */
+export const missedCopyWarning: string =
+  `The target has none of the tables, and the source does not repeat a copy that it has made. ${startOver}`;
+
 /** `server` names the server in errors. */
 export function mirrorWriter(
   server: string,

@@ -10,7 +10,7 @@ export function mirroredTables(
   stage: StageName,
 ): Promise<SourceTables> {
   return withDatabase(options, async (sql) => {
-    const { plan } = await inspect(sql, options, stage);
+    const { plan, slot } = await inspect(sql, options, stage);
     const tables = await sql<TableName[]>`
       select nspname as schema, relname as name
       from json_array_elements_text(${
@@ -23,6 +23,7 @@ export function mirroredTables(
       tables: [...tables],
       patterns: options.tables?.filter(hasWildcard) ?? [],
       excluded: options.exclude ?? [],
+      hasRun: Boolean(slot),
     };
   });
 }

@@ -83,6 +83,7 @@ export class KnownTables {
       target: table,
       keyIndex: requireKeyIndex(source, table),
       oldKeys: tracksKey(claim, source) ? oldKeysOf(claim) : undefined,
+      isReplica: this.#target.ledger.isReplica,
     }, makesRoom);
   }
 

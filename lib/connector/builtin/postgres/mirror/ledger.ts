@@ -7,7 +7,7 @@ import { finished } from "node:stream/promises";
 import postgres from "postgres";
 import { postgresLockTimeoutMs } from "../../../limits.ts";
 import { type Sql, textParameter, textsParameter } from "../database.ts";
-import type { Copy, Statement } from "./table_statements.ts";
+import { type Copy, free, type Statement } from "./table_statements.ts";
 
 /** A row of `conveyor.mirror_tables`. */
 export interface Claim {
@@ -19,7 +19,7 @@ export interface Claim {
   /** The origin and the position of the start of the last copy. */
   readonly origin: string | null;
   readonly since: string | null;
-  /** The columns of `conveyor.old_keys_ID`, as JSON. Null if that table does not exist. */
+  /** The names and types of the columns of `conveyor.old_keys_ID`, as JSON. Null if that table does not exist. */
   readonly old_key: string | null;
   /** True after the target has lost confirmed changes, until the source announces a new copy. */
   readonly lost_changes: boolean;
@@ -144,26 +144,32 @@ export class Ledger {
 
   /** Runs the work in one transaction, with one round trip. */
   async commit({ position = "", statements, timeoutMs }: Work): Promise<void> {
-    const sql = this.#sql;
-    const queries = statements.map((each) =>
-      each instanceof Promise ? each : sql.unsafe<postgres.Row[]>(
-        each.text,
-        each.arrays?.map((array) => textsParameter(sql, array)),
-      )
+    const queries = this.#queries(statements);
+    await this.#advance(
+      this.#sql,
+      position,
+      [this.#opening(timeoutMs)],
+      queries,
     );
-    await this.#advance(sql, position, [this.#opening(timeoutMs)], queries);
+    for (const each of statements) {
+      if ("arrays" in each) each.arrays.forEach(free);
+    }
   }
 
   /** Runs a COPY in one transaction. `reached` gives the position after the last piece. */
   async commitCopy(
-    { text, pieces }: Copy,
+    { text, pieces, statements }: Copy,
     reached: () => string,
     timeoutMs: number,
   ): Promise<void> {
     // A client that is not reserved could reconnect, and then commit nothing without an error.
     using sql = await this.#sql.reserve();
     try {
-      await sql.batch([sql`begin`, this.#opening(timeoutMs)]);
+      await sql.batch([
+        sql`begin`,
+        this.#opening(timeoutMs),
+        ...this.#queries(statements),
+      ]);
       const stream = await sql.unsafe(text).writable();
       const ended = finished(stream);
       for (const piece of pieces) {
@@ -172,11 +178,26 @@ export class Ledger {
       }
       stream.end();
       await ended;
-      await this.#advance(sql, reached(), [], [sql`commit`]);
+      await this.#advance(
+        sql,
+        reached(),
+        [],
+        [sql`commit`],
+      );
     } catch (error) {
       await sql`rollback`.catch(() => {});
       throw error;
     }
+  }
+
+  #queries(statements: Work["statements"]): Query[] {
+    const sql = this.#sql;
+    return statements.map((each) =>
+      each instanceof Promise ? each : sql.unsafe<postgres.Row[]>(
+        each.text,
+        each.arrays?.map((array) => textsParameter(sql, array)),
+      )
+    );
   }
 
   #opening(timeoutMs: number): Query {

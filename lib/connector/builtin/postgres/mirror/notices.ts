@@ -145,7 +145,7 @@ async function startCopy(
     ...texts.map((text) => ({ text })),
     sql`update conveyor.mirror_tables
       set origin = ${source.origin}, since = ${position},
-        old_key = ${hasOld ? JSON.stringify(source.key) : null}
+        old_key = ${hasOld ? keyText(source) : null}
       where id = ${claim.id}`,
   ];
 }
@@ -172,8 +172,13 @@ function endCopy(
 }
 
 /** True if the table of old keys exists, and has the columns of the source's present key. */
-export function tracksKey({ old_key }: Claim, { key }: SourceTable): boolean {
-  return old_key === JSON.stringify(key);
+export function tracksKey({ old_key }: Claim, source: SourceTable): boolean {
+  return old_key === keyText(source);
+}
+
+/** If this text changes, the source copies the table again. */
+function keyText({ key, columns }: SourceTable): string {
+  return JSON.stringify(columns.filter(([name]) => key.includes(name)));
 }
 
 function missedCopy(

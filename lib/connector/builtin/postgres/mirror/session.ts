@@ -12,6 +12,7 @@ import {
 import {
   postgresCopyPauseBatches,
   postgresCopyRowsMin,
+  postgresKeptBytesMax,
 } from "../../../limits.ts";
 import { MalformedChange } from "../../../parts/mirror_rows.ts";
 import {
@@ -132,7 +133,9 @@ export class PostgresMirror implements MirrorSession {
         followNotice(this.#target, table, notice, position),
       );
       writing.from++;
-    } else if (!await this.#copyRows(writing)) {
+    } else if (
+      !await this.#replaceLarge(writing) && !await this.#copyRows(writing)
+    ) {
       await this.#applyChanges(writing);
     }
     this.#memory.committed = { origin, position: this.#ledger.position };
@@ -146,6 +149,28 @@ export class PostgresMirror implements MirrorSession {
     const isLong = changes.read(last) && changes.isCopied &&
       changes.table === table;
     return changes.read(i) && changes.isCopied && isLong;
+  }
+
+  /** Writes a large row with little memory. False if it is not written. */
+  async #replaceLarge(writing: Writing): Promise<boolean> {
+    const { batch, changes, from, hasFailed, timeoutMs } = writing;
+    const { table: source, position } = changes, ledger = this.#ledger!;
+    const isLarge = batch.payload(from).length > postgresKeptBytesMax;
+    if (!isLarge || hasFailed || position < ledger.position) return false;
+    // The target may have got a column of its own.
+    this.#tables.forget(source);
+    const table = await this.#tables.statements(batch, from, source, false);
+    const op = operationOf(table, from);
+    const copy = (op === "insert" || op === "update") && table.replacement();
+    if (!copy) return false;
+    try {
+      await ledger.commitCopy(copy, () => position, timeoutMs);
+    } catch (error) {
+      if (isRefusal(error)) return false;
+      throw error;
+    }
+    writing.from++;
+    return true;
   }
 
   /** Sends rows with COPY while it reads them, so the server works meanwhile. False if none is written. */

@@ -8,6 +8,7 @@ import type {
 import {
   mirrorStop,
   mirrorWriter,
+  missedCopyWarning,
   tableLabel,
 } from "../../../parts/mirror_writer.ts";
 import { databaseIdOf, serverOf, type Sql, withDatabase } from "../database.ts";
@@ -24,11 +25,11 @@ import {
 import { readTarget, sqlNameOf, targetOf } from "./target_table.ts";
 
 export const driver: SinkDriver<SinkOptions> = {
-  check: async (options, stage, source) => {
-    const mirror = mirrorOf(options, stage);
-    await withDatabase(options, (sql) => check(sql, mirror, source));
-    return [];
-  },
+  check: (options, stage, source) =>
+    withDatabase(
+      options,
+      (sql) => check(sql, mirrorOf(options, stage), source),
+    ),
   inspect: async (options) =>
     (await import("./inspector.ts")).mirrorInspector(options),
   open: (options, stage) => {
@@ -52,13 +53,14 @@ async function check(
   sql: Sql,
   mirror: Mirror,
   source: SourceTables | undefined,
-): Promise<void> {
+): Promise<readonly string[]> {
   const isUsed = await hasLedger(sql);
   if (!isUsed) await requireLedgerRights(sql);
-  if (!source) return;
+  if (!source) return [];
   const isSameDatabase = source.database === await databaseIdOf(sql);
   const isReplica = await mayBeReplica(sql);
   const taken = new Map<string, TableName>();
+  let isNew = source.tables.length > 0;
   for (const table of source.tables) {
     const target = targetOf(mirror.template, table);
     const sqlName = sqlNameOf(target);
@@ -78,7 +80,9 @@ async function check(
     const claim = isUsed ? await claimOf(sql, sqlName) : undefined;
     await requireOwnable(sql, mirror, table, found, claim);
     if (found) await requireRole(sql, found, isReplica);
+    if (claim && found) isNew = false;
   }
+  return isNew && source.hasRun ? [missedCopyWarning] : [];
 }
 
 function wouldRead(

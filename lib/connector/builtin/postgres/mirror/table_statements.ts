@@ -5,7 +5,10 @@
 import type { BatchView } from "../../../../data/batch_view.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type { SourceColumn } from "../../../../data/table_change.ts";
-import { postgresCopyPieceBytes } from "../../../limits.ts";
+import {
+  postgresCopyPieceBytes,
+  postgresKeptBytesMax,
+} from "../../../limits.ts";
 import { NetRows, RowState } from "../../../parts/mirror_net_rows.ts";
 import {
   omitted,
@@ -31,6 +34,8 @@ export interface Copy {
   readonly text: string;
   /** Each piece is valid until the next one is taken. */
   readonly pieces: Iterable<Uint8Array>;
+  /** They run before the COPY. */
+  readonly statements: readonly Statement[];
 }
 
 /** A table of the source with its target, which has all the columns and an index for the key. */
@@ -41,6 +46,8 @@ export interface TablePair {
   readonly keyIndex: UniqueKey;
   /** During a copy, the table with the keys of the rows that are older than the copy. */
   readonly oldKeys: string | undefined;
+  /** True if the mirror's writes fire no triggers. */
+  readonly isReplica: boolean;
 }
 
 export class TableStatements {
@@ -79,7 +86,7 @@ export class TableStatements {
 
   finish(): readonly Statement[] {
     this.#flush();
-    return this.#statements;
+    return [...this.#statements, ...this.#guard()];
   }
 
   /** Inserts the reader's row for as long as `readNext` returns true. Fails if the target has one of the keys. */
@@ -87,12 +94,54 @@ export class TableStatements {
     const text = `copy ${this.#pair.target.sqlName} (${
       this.#names(this.#written)
     }) from stdin`;
-    return { text, pieces: this.#pieces(readNext) };
+    return {
+      text,
+      pieces: this.#pieces(readNext),
+      statements: [...this.#guard(), ...this.#statements],
+    };
+  }
+
+  /**
+   * Replaces the row that the reader has just read. COPY takes it in pieces, while the library would copy
+   * a parameter twice. Undefined if that would lose a value of the target's row.
+   */
+  replacement(): Copy | undefined {
+    const { after, hasOmitted, hasNewKey, unknownField } = this.reader;
+    const { target, oldKeys } = this.#pair;
+    if (
+      hasOmitted || hasNewKey || unknownField !== undefined ||
+      target.columns.length > this.#columns.length
+    ) return undefined;
+    for (const table of oldKeys ? [alone(target), oldKeys] : [alone(target)]) {
+      this.#delete(table, { cells: after, width: 0 }, [0]);
+    }
+    let rows = 1;
+    return this.copy(() => rows-- > 0);
+  }
+
+  /** Fails if the table has got a trigger or a foreign key since it was read. */
+  #guard(): Statement[] {
+    const { isReplica, target: { id } } = this.#pair;
+    return isReplica ? [] : [{
+      text:
+        `select 1 / (count(*) = 0)::int as "fails if the table has a trigger"
+        from pg_trigger where tgrelid = ${id} and tgenabled = 'O'`,
+    }];
   }
 
   *#pieces(readNext: () => boolean): Generator<Uint8Array> {
     const out = new ByteWriter(new Uint8Array(2 * postgresCopyPieceBytes));
-    for (; this.#fill(out, readNext); out.length = 0) yield out.written;
+    for (; this.#fill(out, readNext); out.length = 0) {
+      // The library copies each piece, so a large row goes in several.
+      for (
+        let at = 0, size = 2 * postgresCopyPieceBytes;
+        at < out.length;
+        at += size
+      ) {
+        yield out.written.subarray(at, at + size);
+      }
+    }
+    free(out.bytes);
   }
 
   #fill(out: ByteWriter, readNext: () => boolean): boolean {
@@ -255,6 +304,12 @@ export class TableStatements {
   #sameKey(a: string, b: string): string {
     return sameKey(this.#pair.target, this.#pair.keyIndex, a, b);
   }
+}
+
+/** Frees the memory at once. A sink makes little other garbage, so collections are rare. */
+export function free({ buffer }: Uint8Array): void {
+  const bytes = buffer as ArrayBuffer;
+  if (bytes.byteLength > postgresKeptBytesMax) bytes.transfer(0);
 }
 
 /** The condition that the rows `a` and `b` have the same key, in a form that the index can answer. */

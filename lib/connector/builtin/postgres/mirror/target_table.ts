@@ -5,6 +5,7 @@ import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
 import { identifier, type Sql } from "../database.ts";
 
 export interface TargetTable {
+  readonly id: number;
   readonly sqlName: string;
   readonly isPartitioned: boolean;
   /** True if a foreign key points to the table, which forbids TRUNCATE. */
@@ -84,13 +85,13 @@ export async function readTarget(
   const [, [table]] = await sql.batch([
     sql`select set_config('search_path', '', true)`,
     sql<TargetTable[]>`
-      with family(id) as (
+      with family(member) as (
         select to_regclass(${sqlName}) union select relid from pg_partition_tree(to_regclass(${sqlName}))
       )
-      select relkind = 'p' as "isPartitioned",
-        exists(select from pg_constraint, family where confrelid = id) as "isReferenced",
+      select c.oid::bigint::float8 as id, relkind = 'p' as "isPartitioned",
+        exists(select from pg_constraint, family where confrelid = member) as "isReferenced",
         relhasrules or exists(
-          select from pg_trigger, family where tgrelid = id and tgenabled = 'O'
+          select from pg_trigger, family where tgrelid = member and tgenabled = 'O'
         ) as "hasTriggers",
         to_json(array(
           select json_build_object(
