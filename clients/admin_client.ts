@@ -12,6 +12,7 @@ import type {
   PipelineConfig,
   PipelineStatus,
   RouterAdminMethods,
+  SourceAdminMethods,
   StageGaps,
 } from "../proto/messages/router.ts";
 import { schema } from "../proto/schema.ts";
@@ -27,6 +28,9 @@ import type {
 
 const { methods }: Service<RouterAdminMethods> = serviceOf(
   "conveyor.router.RouterAdmin",
+);
+const sources: Service<SourceAdminMethods> = serviceOf(
+  "conveyor.router.SourceAdmin",
 );
 const traces: Service<RecordTracesMethods> = serviceOf(
   "conveyor.trace.RecordTraces",
@@ -322,7 +326,7 @@ export class AdminClient extends Client {
     options?: CallOptions,
   ): Promise<{ readonly [stageId: string]: StageGaps }> {
     const { accepted } = await this.call(
-      methods.acceptGaps,
+      sources.methods.acceptGaps,
       { pipelineId: requiredString("pipelineId", pipelineId), stageId },
       options,
     );
@@ -335,7 +339,11 @@ export class AdminClient extends Client {
     tables: readonly string[] = [],
     options?: CallOptions,
   ): Promise<readonly string[]> {
-    return (await this.call(methods.recopy, { pipelineId, tables }, options))
+    return (await this.call(
+      sources.methods.recopy,
+      { pipelineId, tables },
+      options,
+    ))
       .tables;
   }
 

@@ -2,7 +2,7 @@
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
-  RouterAdminMethods,
+  SourceAdminMethods,
   VerifyRequest,
   VerifyResponse,
 } from "../proto/messages/router.ts";
@@ -11,8 +11,8 @@ import { Client } from "./client.ts";
 import { onlyItem } from "./only_item.ts";
 import { RouterChannel } from "./router_channel.ts";
 
-const { methods } = serviceOf<RouterAdminMethods>(
-  "conveyor.router.RouterAdmin",
+const { methods } = serviceOf<SourceAdminMethods>(
+  "conveyor.router.SourceAdmin",
 );
 
 export class VerifyClient extends Client {

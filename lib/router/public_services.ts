@@ -5,6 +5,10 @@ import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts"
 import type { RaftPeerPort } from "../metadata/consensus/transport.ts";
 import type { BackupStore } from "../metadata/backup/backup_store.ts";
 import { AdminHandler, adminService } from "./handlers/admin_handler.ts";
+import {
+  SourceAdminHandler,
+  sourceAdminService,
+} from "./handlers/source_admin_handler.ts";
 import { BackupHandler, backupService } from "./handlers/backup_handler.ts";
 import type { LeaderStatusPort } from "./handlers/cluster_view.ts";
 import {
@@ -162,6 +166,10 @@ export class PublicServices {
           leader,
         ),
       )
+      .add(
+        sourceAdminService,
+        new SourceAdminHandler(replicated, this.#parts.hosted),
+      )
       .add(registryService, new RegistryHandler(replicated, leases, activity))
       .add(
         checkpointService,
@@ -233,6 +241,7 @@ export class PublicServices {
 const names = [
   ...pushServices,
   adminService,
+  sourceAdminService,
   registryService,
   checkpointService,
   sidecarService,

@@ -53,6 +53,25 @@ export interface RouterAdminMethods {
     response: DisablePipelineResponse;
     kind: "unary";
   };
+  /** The cluster as the answering router sees it. */
+  getClusterStatus: {
+    request: GetClusterStatusRequest;
+    response: GetClusterStatusResponse;
+    kind: "unary";
+  };
+  /** Metrics of the answering router. */
+  getMetrics: {
+    request: GetMetricsRequest;
+    response: GetMetricsResponse;
+    kind: "unary";
+  };
+}
+
+/**
+ * Manages the connectors that are sources: their gaps and their mirrors. Served
+ * by every router.
+ */
+export interface SourceAdminMethods {
   /**
    * Accepts the loss in the present gaps of a pipeline's sources. A source that
    * waits there reads on.
@@ -79,18 +98,6 @@ export interface RouterAdminMethods {
     request: VerifyRequest;
     response: VerifyResponse;
     kind: "server_stream";
-  };
-  /** The cluster as the answering router sees it. */
-  getClusterStatus: {
-    request: GetClusterStatusRequest;
-    response: GetClusterStatusResponse;
-    kind: "unary";
-  };
-  /** Metrics of the answering router. */
-  getMetrics: {
-    request: GetMetricsRequest;
-    response: GetMetricsResponse;
-    kind: "unary";
   };
 }
 

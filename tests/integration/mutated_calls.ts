@@ -41,6 +41,7 @@ const served = [
   "conveyor.source.SourceRouter",
   "conveyor.source.SourceService",
   "conveyor.router.RouterAdmin",
+  "conveyor.router.SourceAdmin",
   "conveyor.router.DeadLetters",
   "conveyor.tail.RecordTail",
   "conveyor.trace.RecordTraces",

@@ -67,6 +67,8 @@ export const methodRoles: Readonly<
     DeletePipeline: operators,
     EnablePipeline: operators,
     DisablePipeline: operators,
+  },
+  "conveyor.router.SourceAdmin": {
     AcceptGaps: operators,
     Recopy: operators,
     // It shows the keys of rows.

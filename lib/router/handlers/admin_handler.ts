@@ -10,8 +10,6 @@ import type {
   PipelineStatus,
   RouterAdminMethods,
   StageStatus,
-  VerifyRequest,
-  VerifyResponse,
 } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
 import { schema } from "../../../proto/schema.ts";
@@ -23,9 +21,8 @@ import { requiredString } from "../../base/options.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../hosted/open_gaps.ts";
 import { mirrorStatuses } from "../hosted/copy_reports.ts";
-import { noPipeline } from "../hosted/replicated_gaps.ts";
 import { checkedConfig, checkHosted } from "./pipeline_checks.ts";
-import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import type { Handlers } from "../../net/rpc/handler.ts";
 import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
 import {
   drained,
@@ -274,38 +271,6 @@ export class AdminHandler implements AdminHandlers {
       pending: pendingMessages(found),
     };
   };
-
-  acceptGaps: AdminHandlers["acceptGaps"] = async (
-    { pipelineId, stageId },
-    { signal },
-  ) => {
-    requiredString("pipeline_id", pipelineId);
-    const open = await this.#hosted.gaps.accept(pipelineId, stageId, signal);
-    return { accepted: gapsByStage(open) };
-  };
-
-  recopy: AdminHandlers["recopy"] = async (
-    { pipelineId, tables },
-    { signal },
-  ) => {
-    requiredString("pipeline_id", pipelineId);
-    const { pipelines } = await this.#replicated.upToDate(signal);
-    const config = configOf(
-      pipelines.get(pipelineId) ?? noPipeline(pipelineId),
-    );
-    return { tables: await this.#hosted.recopy(config, { tables }, signal) };
-  };
-
-  async *verify(
-    request: VerifyRequest,
-    { signal }: CallContext,
-  ): AsyncGenerator<MessageInit<VerifyResponse>> {
-    const { pipelineId } = request;
-    requiredString("pipeline_id", pipelineId);
-    const { pipelines } = await this.#replicated.upToDate(signal);
-    const pipeline = pipelines.get(pipelineId) ?? noPipeline(pipelineId);
-    yield* this.#hosted.verify(configOf(pipeline), request, signal);
-  }
 
   getClusterStatus: AdminHandlers["getClusterStatus"] = (
     _request,

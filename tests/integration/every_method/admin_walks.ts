@@ -1,12 +1,14 @@
 /** RouterAdmin. */
 import { assertEquals } from "@std/assert";
 import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
+import { sourceAdminService } from "../../../lib/router/handlers/source_admin_handler.ts";
 import { Code } from "../../../lib/base/errors.ts";
 import { ClusterHealth } from "../../../proto/messages/router.ts";
 import { line } from "../../fixtures/router_setup.ts";
 import type { Walk } from "./walk.ts";
 
 const admin = adminService.methods;
+const { acceptGaps, recopy, verify } = sourceAdminService.methods;
 
 export const adminWalks: readonly Walk[] = [
   {
@@ -25,10 +27,10 @@ export const adminWalks: readonly Walk[] = [
       await here.refuses(Code.NotFound, admin.updatePipeline, update);
       await here.refuses(Code.NotFound, admin.enablePipeline, of);
       await here.refuses(Code.NotFound, admin.disablePipeline, of);
-      await here.refuses(Code.NotFound, admin.acceptGaps, of);
+      await here.refuses(Code.NotFound, acceptGaps, of);
       await here.refuses(Code.NotFound, admin.deletePipeline, of);
-      await here.refuses(Code.NotFound, admin.recopy, of);
-      await here.refuses(Code.NotFound, admin.verify, of);
+      await here.refuses(Code.NotFound, recopy, of);
+      await here.refuses(Code.NotFound, verify, of);
       const endless = { ...config, edges: [] };
       await here.refuses(Code.InvalidArgument, admin.createPipeline, {
         config: endless,
@@ -53,13 +55,13 @@ export const adminWalks: readonly Walk[] = [
         status: { version: 2n },
       });
       assertEquals(await listed(false), true);
-      await here.answers(admin.acceptGaps, of, { accepted: {} });
+      await here.answers(acceptGaps, of, { accepted: {} });
       await here.answers(admin.disablePipeline, { ...of, drain: true }, {
         pendingRecords: 0n,
       });
       assertEquals([await listed(false), await listed(true)], [false, true]);
       await there.answers(admin.enablePipeline, of, { success: true });
-      await here.answers(admin.recopy, of, { tables: [] });
+      await here.answers(recopy, of, { tables: [] });
       await here.answers(admin.deletePipeline, of, { success: false });
       await here.answers(admin.deletePipeline, { ...of, force: true }, {
         success: true,

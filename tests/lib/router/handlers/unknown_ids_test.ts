@@ -5,6 +5,7 @@
 import { assert, assertEquals, assertObjectMatch } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
+import { sourceAdminService } from "../../../../lib/router/handlers/source_admin_handler.ts";
 import { backupService } from "../../../../lib/router/handlers/backup_handler.ts";
 import { checkpointService } from "../../../../lib/router/handlers/checkpoint_handler.ts";
 import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
@@ -93,6 +94,7 @@ const services = {
   checkpoint: checkpointService,
   sidecar: sidecarService,
   admin: adminService,
+  sourceAdmin: sourceAdminService,
   backup: backupService,
 };
 

@@ -2,6 +2,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { numbers } from "../../../../lib/monitor/exposition.ts";
 import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
+import { sourceAdminService } from "../../../../lib/router/handlers/source_admin_handler.ts";
 import { checkpointService } from "../../../../lib/router/handlers/checkpoint_handler.ts";
 import {
   gapKey,
@@ -14,6 +15,7 @@ import { rejection } from "../../../fixtures/rejection.ts";
 import { StateCluster } from "../../../fixtures/state_cluster.ts";
 
 const { methods } = adminService;
+const { acceptGaps } = sourceAdminService.methods;
 const pipelineId = "orders";
 const stage = { pipelineId, stageId: "in", options: "{}" };
 const gapOf = (id: string) =>
@@ -39,9 +41,9 @@ Deno.test("A gap that one router has found is shown and accepted on another", as
   const { signal } = new AbortController();
   const waiting = new ReplicatedGaps(replicated).pass(stage, 7, signal);
   await finder.pass(stage, 1, signal);
-  await calls.unary(methods.acceptGaps, { pipelineId, stageId: "other" });
+  await calls.unary(acceptGaps, { pipelineId, stageId: "other" });
   assertEquals((await status()).in!.count, 2n);
-  await calls.unary(methods.acceptGaps, { pipelineId });
+  await calls.unary(acceptGaps, { pipelineId });
   await waiting;
   await finder.keep(stage, 7, gapOf("a"));
   assertEquals(await status(), {});
