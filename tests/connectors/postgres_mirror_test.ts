@@ -5,6 +5,7 @@ import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
 import { natsMissing, NatsServer } from "./servers/nats.ts";
+import { serversFolder } from "./servers/server_program.ts";
 import { createEveryType, insertEveryValue } from "./mirror/all_types.ts";
 import { difference, rowsOf, type Table } from "./mirror/targets.ts";
 import {
@@ -375,5 +376,33 @@ testOrSkip(
     await insert(5, 2 ** 23);
     await trial.stopped("read", "raise --buffer-total-bytes");
     assertEquals((await target`table items`).length, 4);
+  },
+);
+
+testOrSkip(
+  postgres18Missing,
+  "pgbench's tables are mirrored while it runs",
+  async () => {
+    await using server = await PostgresServer.start(18);
+    await using router = await HostedRouter.start();
+    await using trial = await Trial.start(server, router, "bank");
+    const pgbench = (...args: string[]) =>
+      new Deno.Command(`${serversFolder}/postgres18/bin/pgbench`, {
+        args: [...args, trial.urls[0]],
+        stdout: "null",
+        stderr: "null",
+      }).spawn();
+    assert((await pgbench("--initialize").status).success);
+    {
+      await using _load = pgbench("--time=600", "--client=2", "--rate=500");
+      assertStringIncludes(await trial.apply(), "pgbench_history");
+      await until(async () =>
+        (await router.ctl("status")).stdout.includes("3 of 3 tables copied")
+      );
+    }
+    // This table has no key, so it is left out.
+    assert((await trial.source`table pgbench_history limit 1`).length > 0);
+    await trial.source`drop table pgbench_history`;
+    await trial.equal();
   },
 );
