@@ -49,7 +49,8 @@ export interface TableName {
 export interface SourceTables {
   /** Differs for each running database. */
   readonly database: string;
-  readonly tables: readonly TableName[];
+  /** With `mayOmit`, the table has large values that an update leaves out if it does not change them. */
+  readonly tables: readonly (TableName & { readonly mayOmit?: boolean })[];
   /** The source also reads each new table that matches one of `patterns` and none of `excluded`. */
   readonly patterns: readonly string[];
   readonly excluded: readonly string[];

@@ -143,6 +143,14 @@ export const kafkaSpareBytesMax = 4 * 1024 * 1024;
 export const kafkaCutsMax = 3;
 /** Pause before the sink sends messages again that a broker has not confirmed. */
 export const kafkaRetryMs = 200;
+/** Bytes that a mirror sends to a Kafka partition in one request. A larger message goes alone. */
+export const kafkaMirrorChunkBytes = 1_000_000;
+/** Bytes of a mirror's messages that wait for Kafka, or that it has read back. Then it sends or drops them. */
+export const kafkaMirrorHeldBytesMax = 8 * 1024 * 1024;
+/** Bytes of old keys that a mirror holds while it reads a partition. With more, it reads it several times. */
+export const kafkaMirrorKeyBytesMax = 32 * 1024 * 1024;
+/** Age at which a mirror renews its producer. Kafka forgets an unused transactional id after 7 days. */
+export const kafkaMirrorProducerAgeMs = 3_600_000;
 
 /** Time to connect to a NATS server, and for its answer to a request. Then records wait. */
 export const natsConnectMs = 3_000;

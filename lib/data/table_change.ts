@@ -19,6 +19,7 @@ export const changeEntry = {
 export interface SourceTable {
   /** Positions are comparable if their origin is the same. It outlives a failover. */
   readonly origin: string;
+  readonly database?: string | undefined;
   readonly schema: string;
   readonly name: string;
   /** The columns that identify a row, in the order of their index. */
@@ -90,9 +91,9 @@ export function isNoticePayload(bytes: Uint8Array): boolean {
 }
 
 export function tableText(
-  { origin, schema, name, key, columns }: SourceTable,
+  { origin, database, schema, name, key, columns }: SourceTable,
 ): string {
-  return JSON.stringify({ origin, schema, name, key, columns });
+  return JSON.stringify({ origin, database, schema, name, key, columns });
 }
 
 /** Reads these entries from the records of one batch. A row of a known table allocates nothing. */

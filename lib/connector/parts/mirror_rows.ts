@@ -47,6 +47,8 @@ export class RowReader {
   readonly after: Cells;
   /** Has the old key, after a delete and if `hasNewKey`. */
   readonly before: Cells;
+  /** True if `before` has the old row of an update, or a part of it. */
+  hasBefore = false;
   hasOmitted = false;
   hasNewKey = false;
   /** A field of the new row that is no column. A function has added it. */
@@ -77,7 +79,7 @@ export class RowReader {
     const { view, payloads } = this.#batch;
     const start = payloads.starts[i]!, end = payloads.ends[i]!;
     const head = this.#head;
-    this.hasOmitted = this.hasNewKey = false;
+    this.hasBefore = this.hasOmitted = this.hasNewKey = false;
     this.unknownField = undefined;
     if (head && view.getUint8(end - 1) === 0x7d) {
       const rowAt = start + head.bytes.byteLength;
@@ -108,7 +110,7 @@ export class RowReader {
       );
     }
     if (op === "truncate") return op;
-    const hasBefore = this.#readMember(beforeAt, before);
+    const hasBefore = this.hasBefore = this.#readMember(beforeAt, before);
     this.unknownField = undefined;
     if (op === "delete") {
       // A function can turn an update into a delete.

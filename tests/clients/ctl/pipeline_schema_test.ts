@@ -100,7 +100,7 @@ Deno.test("the schema refuses the names and types that apply refuses", () => {
     ["memory_mib", "memory"],
     ["connector: log", "connector: file"],
     ["kafka:", "kafak:"],
-    ["topic: t,", ""],
+    ['brokers: ["db:1"],', ""],
     ["topic: t", "topic: t, tombstones: skip"],
     ['["db:1"]', '"db:1"'],
     ["json.id", "jsn.id"],

@@ -3,6 +3,7 @@ import type postgres from "postgres";
 import { identifier } from "../../../lib/connector/builtin/postgres/database.ts";
 import { PostgresServer } from "../servers/postgres.ts";
 import { clickHouseTarget, openSearchTarget } from "./stores.ts";
+import { kafkaTarget } from "./kafka.ts";
 import { constrainedTables } from "./workload.ts";
 
 /** A table of the source's schema `public`, as it is now. */
@@ -35,6 +36,7 @@ export const targets: Record<string, (version?: 18) => Promise<Target>> = {
   },
   clickhouse: clickHouseTarget,
   opensearch: openSearchTarget,
+  kafka: kafkaTarget,
 };
 
 export async function tablesOf(sql: postgres.Sql): Promise<readonly Table[]> {

@@ -20,7 +20,15 @@ import {
   type ValueOf,
 } from "../../option.ts";
 import { recordField } from "../../parts/field_option.ts";
+import {
+  mirrorConflict,
+  mirrorFields,
+  targetName,
+} from "../../parts/mirror_options.ts";
 import { tls } from "../../parts/tls_option.ts";
+
+const topicRule = 'must have 1 to 249 letters, digits, ".", "_" and "-"';
+const isTopic = (text: string): boolean => /^[\w.-]{1,249}$/.test(text);
 
 const topic = {
   brokers: required(
@@ -28,10 +36,7 @@ const topic = {
     "The `host:port` of brokers. One of them must answer.",
   ),
   topic: required(
-    text(
-      'must have 1 to 249 letters, digits, ".", "_" and "-"',
-      (text) => /^[\w.-]{1,249}$/.test(text),
-    ),
+    text(topicRule, isTopic),
     "The name of the topic.",
   ),
   tls: optional(tls, "Turns TLS on. `{}` is enough.", { unset: "no TLS" }),
@@ -73,6 +78,14 @@ const sourceOptions = group({
 
 const sinkOptions = group({
   ...topic,
+  topic: optional(
+    text(
+      topicRule,
+      (text) => isTopic(targetName(text, { schema: "s", name: "t" })),
+    ),
+    "The name of the topic. For a mirror, a template for the topic of each table.",
+    { unset: "required; for a mirror `{{schema}}.{{table}}`", readAs: "" },
+  ),
   key: optional(
     recordField,
     "The key of the message, such as `json.customer`.",
@@ -87,6 +100,26 @@ const sinkOptions = group({
     text(),
     "The name of a header for the idempotency key, in hex.",
   ),
+  ...mirrorFields,
+  envelope: optional(
+    choice("none", "debezium", "debezium_with_schema"),
+    "What a mirror's messages have around the row.",
+    { default: "none" },
+  ),
+}, (options) => {
+  const { mirror, topic, key, idempotency_header, envelope } = options;
+  const conflict = mirrorConflict(options, ["topic", topic], {
+    key,
+    idempotency_header,
+  });
+  if (conflict || mirror) return conflict;
+  if (topic === "") return 'must have "topic", or mirror: true';
+  if (topic.includes("{{")) {
+    return 'has a template as "topic", which needs mirror: true';
+  }
+  return envelope === "none"
+    ? undefined
+    : 'has "envelope", which needs mirror: true';
 });
 
 export type SourceOptions = ValueOf<typeof sourceOptions>;
@@ -102,6 +135,7 @@ export const kafkaSource: Spec<SourceOptions> = {
 export const kafkaSink: Spec<SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
+  loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
   uses,
   keyScope: ({ topic, idempotency_header: header }) =>
     header && `the topic "${topic}"`,

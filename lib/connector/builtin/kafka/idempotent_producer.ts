@@ -58,7 +58,7 @@ interface Backlog {
 }
 
 /** Errors that a message causes. The broker has stored nothing of its chunk. */
-const refusals = [
+export const refusals: readonly string[] = [
   "MESSAGE_TOO_LARGE",
   "RECORD_LIST_TOO_LARGE",
   "INVALID_RECORD",

@@ -23,7 +23,7 @@ interface Entry {
 }
 
 /** Sizes are zigzag varints, so a size is doubled. This byte is the size -1. */
-const nullSize = 1;
+export const nullSize = 1;
 /** The distance between two later times would not be exact. */
 const timeMsMax = 2 ** 52;
 const hexDigits = Buffer.from("0123456789abcdef");
@@ -171,7 +171,7 @@ export class OutgoingMessages {
 }
 
 /** MurmurHash2 with Kafka's seed. The library computes it with bigints, which takes microseconds. */
-function murmur2(view: DataView, start: number, end: number): number {
+export function murmur2(view: DataView, start: number, end: number): number {
   const factor = 0x5bd1_e995;
   let hash = 0x9747_b28c ^ end - start;
   let at = start;

@@ -23,9 +23,14 @@ import type { OutgoingMessages } from "./outgoing_messages.ts";
 export interface ProduceRequest {
   readonly options: Pick<SinkOptions, "topic" | "compression">;
   readonly identity: Identity;
-  readonly messages: OutgoingMessages;
+  readonly messages: Messages;
   readonly chunks: readonly Chunk[];
 }
+
+export type Messages = Pick<
+  OutgoingMessages,
+  "out" | "starts" | "ends" | "timesMs"
+>;
 
 export interface Identity {
   readonly producerId: bigint;
@@ -81,7 +86,7 @@ const api = createAPI<[Uint8Array], produceV9.ProduceResponse>(
 /** Returns the latest time of the messages. */
 function writeMessages(
   out: ByteWriter,
-  { out: { view }, starts, ends, timesMs }: OutgoingMessages,
+  { out: { view }, starts, ends, timesMs }: Messages,
   records: readonly number[],
 ): number {
   const firstMs = timesMs[records[0]!]!;

@@ -16,14 +16,7 @@ export async function checkTopic(
   const client = new TopicClient(options);
   try {
     const { leaders, rights } = existing(options, await client.find(true));
-    if (rights & rightBits.Describe && !(rights & rightBits[right])) {
-      throw new ConveyorError(
-        Code.FailedPrecondition,
-        `Cannot use Kafka topic ${
-          quote(options.topic)
-        }: the login lacks the right "${right}"; add it with kafka-acls.sh`,
-      );
-    }
+    requireRight(options.topic, rights, right);
     const addresses = new Set(
       leaders.flatMap((leader) => leader?.address ?? []),
     );
@@ -45,12 +38,40 @@ export async function checkTopic(
   }
 }
 
+export function requireRight(
+  topic: string,
+  rights: number,
+  right: "Read" | "Write",
+): void {
+  if (!(rights & rightBits.Describe) || rights & rightBits[right]) return;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot use Kafka topic ${
+      quote(topic)
+    }: the login lacks the right "${right}"; add it with kafka-acls.sh`,
+  );
+}
+
 /** The age by its own time at which a message expires. Infinity if there is none, or it is unknown. */
 export async function retentionOf(options: TopicOptions): Promise<number> {
   const client = new TopicClient(options);
+  const setting = await settingsOf(client, options.topic).finally(() =>
+    client.close()
+  );
+  const ms = Number(setting("retention.ms"));
+  const expires = ms > 0 && setting("cleanup.policy").includes("delete") &&
+    setting("message.timestamp.type") === "CreateTime";
+  return expires ? ms : Infinity;
+}
+
+/** Reads the settings that make messages expire. A setting is empty if the broker does not tell it. */
+export async function settingsOf(
+  client: TopicClient,
+  topic: string,
+): Promise<(key: string) => string> {
   const resource = {
     resourceType: ConfigResourceTypes.TOPIC,
-    resourceName: options.topic,
+    resourceName: topic,
     configurationKeys: [
       "retention.ms",
       "cleanup.policy",
@@ -59,11 +80,7 @@ export async function retentionOf(options: TopicOptions): Promise<number> {
   };
   const answer = await client.askAny((connection) =>
     withErrorCodes(describeConfigsV4.api.async(connection, [resource]))
-  ).catch(() => undefined).finally(() => client.close());
-  const setting = (key: string): string =>
+  ).catch(() => undefined);
+  return (key) =>
     answer?.results[0]?.configs.find(({ name }) => name === key)?.value ?? "";
-  const ms = Number(setting("retention.ms"));
-  const expires = ms > 0 && setting("cleanup.policy").includes("delete") &&
-    setting("message.timestamp.type") === "CreateTime";
-  return expires ? ms : Infinity;
 }

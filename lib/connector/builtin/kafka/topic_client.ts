@@ -58,8 +58,10 @@ export class TopicClient {
   }
 
   /** As `describe`, but undefined if the topic does not exist. */
-  async find(withRights = false): Promise<Topic | undefined> {
-    const name = this.#options.topic;
+  async find(
+    withRights = false,
+    name = this.#options.topic,
+  ): Promise<Topic | undefined> {
     const { brokers, topics: [topic] } = await this.askAny((connection) =>
       withErrorCodes(
         metadataV12.api.async(connection, [name], false, withRights),
@@ -68,7 +70,8 @@ export class TopicClient {
     const { errorCode, topicId, partitions } = topic!;
     if (errorCode === protocolErrors.UNKNOWN_TOPIC_OR_PARTITION!.code) return;
     if (errorCode !== 0) {
-      throw brokerFault(this.#options, new ProtocolError(errorCode));
+      const options = { ...this.#options, topic: name };
+      throw brokerFault(options, new ProtocolError(errorCode));
     }
     const addresses = new Map(
       brokers.map(({ nodeId, host, port }) => [nodeId, `${host}:${port}`]),

@@ -189,8 +189,8 @@ export class Copier {
 
   describe(table: KnownTable): DescribedTable {
     const columns = table.columns.map((column, i) => columnOf(i, column));
-    const { types } = this.#parts.catalog;
-    return describeTable({ ...table, columns }, this.state.origin, types);
+    const { catalog } = this.#parts;
+    return describeTable({ ...table, columns }, this.state.origin, catalog);
   }
 
   async #read(): Promise<Read | Pause> {

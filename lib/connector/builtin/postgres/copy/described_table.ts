@@ -3,7 +3,7 @@ import { sharedFields } from "../../../../data/batch_builder.ts";
 import { type ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
 import { changeEntry, tableText } from "../../../../data/table_change.ts";
 import { type Column, constant, type Tuple } from "../pgoutput.ts";
-import type { CatalogTypes } from "./catalog_types.ts";
+import type { Catalog } from "./catalog.ts";
 import type { Layout } from "./chunk.ts";
 
 export interface TableShape {
@@ -33,10 +33,11 @@ const jsonNullsLabel = constant(',"json_nulls":[');
 export function describeTable(
   { id, schema, name, columns, key }: TableShape,
   origin: string,
-  types: CatalogTypes,
+  { types, database }: Pick<Catalog, "types" | "database">,
 ): DescribedTable {
   const text = tableText({
     origin,
+    database: database.slice(database.indexOf("/") + 1),
     schema,
     name,
     key,

@@ -154,7 +154,7 @@ export class StreamTables implements ChangeObserver {
     const table = describeTable(
       shape,
       this.#copier.state.origin,
-      catalog.types,
+      catalog,
     );
     this.#tables.set(id, table);
     return {

@@ -1,0 +1,184 @@
+/**
+ * Follows the notices of a source, and keeps the topics and the producer of a mirror. `TableWrite` turns
+ * the changes into messages.
+ */
+import { systemClock } from "../../../../base/clock.ts";
+import { quote } from "../../../../base/errors.ts";
+import type { BatchView } from "../../../../data/batch_view.ts";
+import {
+  ChangeReader,
+  type SourceTable,
+} from "../../../../data/table_change.ts";
+import type { StageContext } from "../../../contract.ts";
+import {
+  kafkaMirrorHeldBytesMax,
+  kafkaMirrorProducerAgeMs,
+} from "../../../limits.ts";
+import {
+  type MirrorSession,
+  mirrorStop,
+  readChange,
+  refusedChange,
+  startOver,
+  tableLabel,
+} from "../../../parts/mirror_writer.ts";
+import type { ValueWarnings } from "../../../parts/value_warnings.ts";
+import { brokerFault } from "../broker_errors.ts";
+import type { SinkOptions } from "../definition.ts";
+import { TopicClient } from "../topic_client.ts";
+import { FencedProducer, RefusedMessage } from "./fenced_producer.ts";
+import { TableWrite } from "./table_write.ts";
+import {
+  createTopic,
+  isUnwritten,
+  type Mirror,
+  type MirrorTopic,
+  openTopic,
+  sharedTopic,
+  topicName,
+} from "./topics.ts";
+
+/** What outlives a session. */
+export interface Reports {
+  readonly stage: StageContext;
+  readonly warnings: ValueWarnings;
+  /** The topics for which the log has said that omitted values are read back. */
+  readonly slowTopics: Set<string>;
+}
+
+export class KafkaMirror implements MirrorSession {
+  longStep: string | undefined;
+  readonly #mirror: Mirror;
+  readonly #reports: Reports;
+  readonly #closing = new AbortController();
+  readonly #topics = new Map<string, MirrorTopic>();
+  #producer: FencedProducer | undefined;
+  #renewalMs = 0;
+
+  constructor(options: SinkOptions, reports: Reports) {
+    this.#mirror = {
+      options,
+      stage: reports.stage,
+      client: new TopicClient(options),
+    };
+    this.#reports = reports;
+  }
+
+  async write(batch: BatchView): Promise<void> {
+    const changes = new ChangeReader(batch);
+    try {
+      await this.#write(batch, changes, await this.#currentProducer());
+    } catch (error) {
+      if (error instanceof RefusedMessage) {
+        changes.read(error.record);
+        throw refusedChange(batch, error.record, changes.table, error.message);
+      }
+      const { options } = this.#mirror;
+      throw brokerFault({
+        ...options,
+        topic: changes.table
+          ? topicName(options, changes.table)
+          : options.topic,
+      }, error);
+    }
+  }
+
+  close(): void {
+    this.#closing.abort();
+    this.#mirror.client.close();
+  }
+
+  async #currentProducer(): Promise<FencedProducer> {
+    const nowMs = systemClock.monotonicMs();
+    if (this.#producer && nowMs < this.#renewalMs) return this.#producer;
+    this.#topics.clear();
+    this.#renewalMs = nowMs + kafkaMirrorProducerAgeMs;
+    return this.#producer = await FencedProducer.start(
+      this.#mirror,
+      this.#closing.signal,
+    );
+  }
+
+  async #write(
+    batch: BatchView,
+    changes: ChangeReader,
+    producer: FencedProducer,
+  ): Promise<void> {
+    const { envelope } = this.#mirror.options;
+    const writes = new Map<SourceTable, TableWrite>();
+    const parts = {
+      batch,
+      changes,
+      producer,
+      envelope,
+      reports: this.#reports,
+      session: this,
+    };
+    for (let i = 0; i < batch.count; i++) {
+      readChange(changes, batch, i);
+      const { table, notice } = changes;
+      let write = writes.get(table);
+      if (!write) {
+        const topic = await this.#topicOf(
+          table,
+          notice?.kind === "table" && !notice.hasCopy,
+        );
+        // Only one description of a table may remember messages of its topic.
+        for (const [other, each] of writes) {
+          if (each.topic === topic) writes.delete(other);
+        }
+        writes.set(table, write = new TableWrite(parts, table, topic));
+      }
+      if (notice?.kind === "table" && notice.hasCopy) {
+        this.#warnIfEmpty(write.topic);
+      }
+      const step = !notice
+        ? write.change(i)
+        : notice.kind === "copied"
+        ? write.sweep(i, notice.since)
+        : undefined;
+      if (step) await step;
+      if (producer.queuedBytes >= kafkaMirrorHeldBytesMax) {
+        await producer.flush();
+      }
+    }
+    await producer.flush();
+  }
+
+  /** The topic may have been created again, or the mirror was added after the copy. */
+  #warnIfEmpty(topic: MirrorTopic): void {
+    if (!isUnwritten(topic)) return;
+    const { name, table } = topic;
+    this.#reports.stage.log.warn(
+      'Topic has no message of a table that the source has copied. If the table has rows, run "conveyor recopy"',
+      { topic: name, table: `${table.schema}.${table.name}` },
+    );
+  }
+
+  async #topicOf(table: SourceTable, mayCreate: boolean): Promise<MirrorTopic> {
+    const mirror = this.#mirror, name = topicName(mirror.options, table);
+    const known = this.#topics.get(name);
+    if (known) {
+      if (
+        known.table.schema === table.schema && known.table.name === table.name
+      ) return known;
+      throw sharedTopic(name, known.table, table);
+    }
+    // A batch can have many new tables. Each request still has its own timeout.
+    this.longStep = `opening the topic ${quote(name)}`;
+    const topic = await openTopic(mirror, table) ??
+      (mayCreate
+        ? await createTopic(mirror, table, this.#closing.signal)
+        : undefined);
+    this.longStep = undefined;
+    if (topic) {
+      this.#topics.set(name, topic);
+      return topic;
+    }
+    throw mirrorStop(
+      `The mirror stops at table ${tableLabel(table)}: the topic ${
+        quote(name)
+      } is missing, and with it the rows that the source has copied. ${startOver}`,
+    );
+  }
+}

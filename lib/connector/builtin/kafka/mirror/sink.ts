@@ -1,0 +1,83 @@
+/** The driver of `kafka` with `mirror: true`. */
+import { quote } from "../../../../base/errors.ts";
+import type { SinkDriver, SourceTables, TableName } from "../../../contract.ts";
+import {
+  mirrorWriter,
+  missedCopyWarning,
+} from "../../../parts/mirror_writer.ts";
+import { ValueWarnings } from "../../../parts/value_warnings.ts";
+import { brokerFault } from "../broker_errors.ts";
+import type { SinkOptions } from "../definition.ts";
+import { settingsOf } from "../topic_checks.ts";
+import { TopicClient } from "../topic_client.ts";
+import { coordinatorOf } from "./fenced_producer.ts";
+import { KafkaMirror } from "./session.ts";
+import {
+  fullIdentity,
+  isUnwritten,
+  type Mirror,
+  openTopic,
+  requestTopic,
+  sharedTopic,
+  topicName,
+  withTemplate,
+} from "./topics.ts";
+
+export const driver: SinkDriver<SinkOptions> = {
+  check: async (given, stage, source) => {
+    const options = withTemplate(given), client = new TopicClient(options);
+    try {
+      return await check({ options, stage, client }, source);
+    } catch (error) {
+      throw brokerFault(options, error);
+    } finally {
+      client.close();
+    }
+  },
+  open: (options, stage) => {
+    const reports = {
+      stage,
+      warnings: new ValueWarnings(stage),
+      slowTopics: new Set<string>(),
+    };
+    return mirrorWriter(
+      `Kafka at ${options.brokers.join(", ")}`,
+      () => new KafkaMirror(withTemplate(options), reports),
+    );
+  },
+};
+
+async function check(
+  mirror: Mirror,
+  source: SourceTables | undefined,
+): Promise<readonly string[]> {
+  await coordinatorOf(mirror);
+  const tables = source?.tables ?? [];
+  let hasMessages = false;
+  const warnings = tables.filter(({ mayOmit }) => mayOmit).map(fullIdentity);
+  const taken = new Map<string, TableName>();
+  for (const table of tables) {
+    const name = topicName(mirror.options, table), other = taken.get(name);
+    if (other) throw sharedTopic(name, other, table);
+    taken.set(name, table);
+    const topic = await openTopic(mirror, table);
+    hasMessages ||= topic !== undefined && !isUnwritten(topic);
+    if (!topic) {
+      await requestTopic(mirror, table, true);
+    } else if (
+      (await settingsOf(mirror.client, name))("cleanup.policy").includes(
+        "delete",
+      )
+    ) {
+      warnings.push(
+        `Kafka deletes old messages of the topic ${
+          quote(name)
+        }, also if their rows still exist. Set its "cleanup.policy" to "compact"`,
+      );
+    }
+  }
+  if (source?.hasRun && tables.length > 0 && !hasMessages) {
+    warnings.push(missedCopyWarning);
+  }
+  return warnings;
+}

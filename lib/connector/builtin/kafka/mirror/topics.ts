@@ -1,0 +1,188 @@
+/** Names, creates and opens the topic of a table, and decides whether a mirror may write it. */
+import { createTopicsV7, ProtocolError } from "@platformatic/kafka";
+import { systemClock } from "../../../../base/clock.ts";
+import { quote } from "../../../../base/errors.ts";
+import { pause } from "../../../../base/pause.ts";
+import type { StageName, TableName } from "../../../contract.ts";
+import { kafkaRequestTimeoutMs, kafkaRetryMs } from "../../../limits.ts";
+import { targetName } from "../../../parts/mirror_options.ts";
+import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
+import { withErrorCodes, wordsOf } from "../broker_errors.ts";
+import type { SinkOptions } from "../definition.ts";
+import { requireRight } from "../topic_checks.ts";
+import type { TopicClient } from "../topic_client.ts";
+import { PartitionLog } from "./partition_log.ts";
+import { checksumOf, type Stamp } from "./stamp.ts";
+
+export interface Mirror {
+  readonly options: SinkOptions;
+  readonly stage: StageName;
+  readonly client: TopicClient;
+}
+
+export interface MirrorTopic {
+  readonly name: string;
+  readonly table: TableName;
+  readonly owner: string;
+  readonly partitions: readonly Partition[];
+  /** The number of partitions that get keys. With another number, a key would have messages in two. */
+  readonly spread: number;
+}
+
+export interface Partition {
+  readonly log: PartitionLog;
+  /** Those of the last message that is stored or queued. */
+  origin: string;
+  position: string;
+}
+
+export function withTemplate(options: SinkOptions): SinkOptions {
+  return { ...options, topic: options.topic || "{{schema}}.{{table}}" };
+}
+
+/** Characters that Kafka refuses become "_". */
+export function topicName({ topic }: SinkOptions, table: TableName): string {
+  return targetName(topic, table).replace(/[^\w.-]/g, "_");
+}
+
+/** Undefined if the topic does not exist. Throws unless the mirror owns it, or may take it. */
+export async function openTopic(
+  { options, stage, client }: Mirror,
+  table: TableName,
+): Promise<MirrorTopic | undefined> {
+  const name = topicName(options, table);
+  const found = await client.find(true, name);
+  if (!found) return undefined;
+  requireRight(name, found.rights, "Write");
+  requireRight(name, found.rights, "Read");
+  const owner = checksumOf(
+    stage.pipelineId,
+    stage.stageId,
+    table.schema,
+    table.name,
+    options.envelope,
+  );
+  const partitions: Partition[] = [];
+  let known: Stamp | undefined;
+  for (const [partition, leader] of found.leaders.entries()) {
+    if (!leader) throw new ProtocolError("LEADER_NOT_AVAILABLE");
+    const log = new PartitionLog(client, {
+      topic: name,
+      topicId: found.id,
+      partition,
+      leader,
+    });
+    const last = await log.last(), stamp = last?.stamp;
+    if (stamp && stamp.owner !== owner) {
+      throw mirrorStop(
+        `Cannot mirror table ${tableLabel(table)} to the topic ${
+          quote(name)
+        }: it has the copy of another stage or table, or another envelope. ` +
+          'Change the option "topic", or delete the topic if that copy has ended',
+      );
+    }
+    if (last && !stamp && !options.replace_rows) {
+      throw mirrorStop(
+        `The topic ${
+          quote(name)
+        } has messages that this mirror did not write, and a copy would remove their keys. ` +
+          'Change the option "topic", or set replace_rows: true',
+      );
+    }
+    known ??= stamp;
+    partitions.push({
+      log,
+      origin: stamp?.origin ?? "",
+      position: stamp?.position ?? "",
+    });
+  }
+  const spread = Math.min(known?.partitions ?? Infinity, partitions.length);
+  return { name, table, owner, partitions, spread };
+}
+
+/** Creates a compacted topic with the broker's numbers of partitions and replicas, and opens it. */
+export async function createTopic(
+  mirror: Mirror,
+  table: TableName,
+  signal: AbortSignal,
+): Promise<MirrorTopic> {
+  await requestTopic(mirror, table, false);
+  // The brokers learn of a new topic a little later.
+  const lastTryMs = systemClock.monotonicMs() + kafkaRequestTimeoutMs;
+  for (let waitMs = 5;; waitMs = Math.min(2 * waitMs, kafkaRetryMs)) {
+    try {
+      const topic = await openTopic(mirror, table);
+      if (topic) return topic;
+      throw new ProtocolError("UNKNOWN_TOPIC_OR_PARTITION");
+    } catch (error) {
+      const isEarly = error instanceof ProtocolError && error.canRetry;
+      if (!isEarly || systemClock.monotonicMs() > lastTryMs) throw error;
+    }
+    await pause(waitMs, signal);
+  }
+}
+
+/** With `isTrial`, the broker only checks the request. */
+export async function requestTopic(
+  { options, client }: Mirror,
+  table: TableName,
+  isTrial: boolean,
+): Promise<void> {
+  const name = topicName(options, table);
+  const topic = {
+    name,
+    numPartitions: -1,
+    replicationFactor: -1,
+    assignments: [],
+    configs: [{ name: "cleanup.policy", value: "compact" }],
+  };
+  const { topics } = await client.askAny((connection) =>
+    withErrorCodes(
+      createTopicsV7.api.async(
+        connection,
+        [topic],
+        kafkaRequestTimeoutMs,
+        isTrial,
+      ),
+    )
+  );
+  const { errorCode, errorMessage } = topics[0]!;
+  if (errorCode === 0) return;
+  const error = new ProtocolError(errorCode, errorMessage);
+  if (error.apiId === "TOPIC_ALREADY_EXISTS") return;
+  if (error.canRetry) throw error;
+  throw mirrorStop(
+    `Cannot create the topic ${quote(name)} for table ${tableLabel(table)}: ${
+      wordsOf(error)
+    }. ` +
+      'Create it with cleanup.policy=compact, or change the option "topic"',
+  );
+}
+
+/** True if the topic has no message of its mirror. */
+export function isUnwritten({ partitions }: MirrorTopic): boolean {
+  return partitions.every(({ position }) => position === "");
+}
+
+export function sharedTopic(
+  name: string,
+  one: TableName,
+  other: TableName,
+): Error {
+  return mirrorStop(
+    `The tables ${tableLabel(one)} and ${
+      tableLabel(other)
+    } both have the topic ${quote(name)}. ` +
+      'Use {{schema}} and {{table}} in the option "topic", or exclude one table',
+  );
+}
+
+export function fullIdentity(table: TableName): string {
+  const sqlName = [table.schema, table.name].map((name) =>
+    `"${name.replaceAll('"', '""')}"`
+  ).join(".");
+  return `Updates of table ${
+    tableLabel(table)
+  } can omit large values. The mirror then reads them from the topic, which is slow. ` +
+    `Run at the source, also for each partition: alter table ${sqlName} replica identity full`;
+}

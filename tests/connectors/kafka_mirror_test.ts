@@ -1,0 +1,450 @@
+/** `kafka` with `mirror: true` against a real broker: first the driver alone, then behind a source. */
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
+import { ByteWriter } from "../../lib/data/byte_writer.ts";
+import { kafkaSink } from "../../lib/connector/builtin/kafka/definition.ts";
+import { FencedProducer } from "../../lib/connector/builtin/kafka/mirror/fenced_producer.ts";
+import { driver } from "../../lib/connector/builtin/kafka/mirror/sink.ts";
+import {
+  openTopic,
+  withTemplate,
+} from "../../lib/connector/builtin/kafka/mirror/topics.ts";
+import { TopicClient } from "../../lib/connector/builtin/kafka/topic_client.ts";
+import { Faults } from "../../lib/records/pipeline/faults.ts";
+import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { until } from "../fixtures/until.ts";
+import { openSink, optionsOf, stageOf } from "./direct_stage.ts";
+import { createEveryType, insertEveryValue } from "./mirror/all_types.ts";
+import { Changes } from "./mirror/changes.ts";
+import { compacted, messagesOf } from "./mirror/kafka.ts";
+import { kafkaMissing, KafkaServer } from "./servers/kafka.ts";
+import { postgresMissing, PostgresServer } from "./servers/postgres.ts";
+
+const compact = { "cleanup.policy": "compact" };
+const ids = (count: number) => Array.from({ length: count }, (_, id) => id);
+
+/** The mirror of one table. Each write is that of a router that has just started. */
+class Trial {
+  readonly changes: Changes;
+  readonly stage = stageOf();
+  readonly topic: string;
+  hasRun = false;
+
+  constructor(
+    readonly server: KafkaServer,
+    name: string,
+    public given: object = {},
+  ) {
+    this.changes = new Changes(name);
+    this.topic = `public.${name}`;
+  }
+
+  get options() {
+    return optionsOf(kafkaSink, {
+      brokers: [this.server.address],
+      mirror: true,
+      ...this.given,
+    });
+  }
+
+  async write(
+    records: Parameters<Awaited<ReturnType<typeof openSink>>["write"]>[0],
+  ): Promise<void> {
+    await using sink = await openSink(driver, this.options, this.stage);
+    await sink.write(records);
+  }
+
+  check(
+    ...tables: { name: string; mayOmit?: boolean }[]
+  ): Promise<readonly string[]> {
+    return driver.check!(this.options, this.stage, {
+      database: "",
+      tables: tables.map((table) => ({ schema: "public", ...table })),
+      patterns: [],
+      excluded: [],
+      hasRun: this.hasRun,
+    });
+  }
+
+  messages() {
+    return messagesOf(this.server, this.topic);
+  }
+
+  /** The values of each row, in the order of the ids. */
+  async rows(): Promise<unknown[][]> {
+    return compacted(await this.messages()).map(({ value }) => {
+      const json = JSON.parse(value!);
+      return Object.values((json.payload ?? json).after ?? json);
+    }).sort(([a], [b]) => Number(a) - Number(b));
+  }
+}
+
+const situations: Record<string, (server: KafkaServer) => Promise<void>> = {
+  "creates a compacted topic, with tombstones for deletes and old keys": async (
+    server,
+  ) => {
+    const trial = new Trial(server, "plain"), { changes } = trial;
+    await trial.write([
+      ...changes.start(),
+      changes.copied({ email: "a", id: 1 }),
+      changes.end(),
+      changes.put({ id: 2, email: "a", more: [1] }, { before: { id: 1 } }),
+      changes.put({ id: 2 }, { op: "delete" }),
+    ]);
+    assertEquals(
+      (await trial.messages()).map(({ key, value }) => [key, value]),
+      [
+        ['{"id":1}', '{"id":1,"email":"a","big":null}'],
+        ['{"id":1}', undefined],
+        ['{"id":2}', '{"id":2,"email":"a","big":null,"more":[1]}'],
+        ['{"id":2}', undefined],
+      ],
+    );
+    assertEquals(await trial.check({ name: "plain" }), []);
+  },
+
+  "skips a repeat, and keeps each key in its partition when the topic grows":
+    async (server) => {
+      const trial = new Trial(server, "repeats"), { changes } = trial;
+      await server.createTopic(trial.topic, 3, compact);
+      const version = (email: string) =>
+        ids(20).map((id) => changes.put({ id, email }));
+      const old = [...changes.start(), ...version("old")];
+      await trial.write([...old, ...version("new"), ...old]);
+      await trial.write(old);
+      assertEquals(await trial.rows(), ids(20).map((id) => [id, "new", null]));
+      await server.admin.createPartitions({
+        topics: [{ name: trial.topic, count: 5, assignments: null }],
+      });
+      await server.leads(trial.topic, 5);
+      await trial.write(version("last"));
+      assertEquals(await trial.rows(), ids(20).map((id) => [id, "last", null]));
+    },
+
+  "refuses a late request of an earlier producer": async (server) => {
+    const trial = new Trial(server, "fenced"), { changes, stage } = trial;
+    await trial.write(changes.start());
+    const options = withTemplate(trial.options),
+      client = new TopicClient(options);
+    using closing = new DisposableStack();
+    closing.defer(() => client.close());
+    const mirror = { options, stage, client };
+    const earlier = await FencedProducer.start(
+      mirror,
+      new AbortController().signal,
+    );
+    const { place } =
+      (await openTopic(mirror, changes.table))!.partitions[0]!.log;
+    earlier.add(place, 0, new ByteWriter().text('{"id":1}'), undefined, "");
+    await trial.write([changes.put({ id: 1 })]);
+    await assertRejects(() => earlier.flush(), Error, "INVALID_PRODUCER_EPOCH");
+    assertEquals(await trial.rows(), [[1, null, null]]);
+  },
+
+  "deletes old keys at a truncate and at the end of a copy": async (server) => {
+    for (const envelope of ["none", "debezium", "debezium_with_schema"]) {
+      const trial = new Trial(server, `swept_${envelope}`, { envelope }),
+        { changes } = trial;
+      await server.createTopic(trial.topic, 2, compact);
+      const first = [
+        ...changes.start(),
+        ...ids(50).map((id) => changes.copied({ id })),
+        changes.end(),
+      ];
+      await trial.write([
+        ...first,
+        ...changes.start(),
+        changes.copied({ id: 7 }),
+      ]);
+      await trial.write([changes.put({ id: 8 }), changes.end()]);
+      assertEquals(await trial.rows(), [[7, null, null], [8, null, null]]);
+      const last = [
+        changes.put({}, { op: "truncate" }),
+        changes.put({ id: 8, email: "new" }),
+      ];
+      await trial.write(last);
+      await trial.write(last.slice(0, 1));
+      assertEquals(await trial.rows(), [[8, "new", null]]);
+      if (envelope === "none") continue;
+      const json = JSON.parse(
+        (await trial.messages()).findLast(({ key, value }) =>
+          value && key.includes('"id":7')
+        )!.value!,
+      );
+      const { op, before, after } = json.payload ?? json;
+      assertEquals([op, before, after], ["d", { id: 7 }, null]);
+    }
+  },
+
+  "finds old keys in several passes if they need too much memory": async (
+    server,
+  ) => {
+    const trial = new Trial(server, "passes"), { changes, stage } = trial;
+    await trial.write([
+      ...changes.start(),
+      ...ids(300).map((id) => changes.copied({ id })),
+    ]);
+    const options = withTemplate(trial.options),
+      client = new TopicClient(options);
+    using closing = new DisposableStack();
+    closing.defer(() => client.close());
+    const { log } =
+      (await openTopic({ options, stage, client }, changes.table))!
+        .partitions[0]!;
+    const passes = await Array.fromAsync(
+      log.oldKeys(() => true, 5_000),
+      (keys) => [...keys],
+    );
+    assert(passes.every(({ length }) => length < 70));
+    assertEquals(
+      passes.flat().sort(),
+      ids(300).map((id) => `{"id":${id}}`).sort(),
+    );
+  },
+
+  "takes omitted values from the topic, also in a repeat": async (server) => {
+    for (const envelope of ["none", "debezium_with_schema"]) {
+      const trial = new Trial(server, `large_${envelope}`, { envelope }),
+        { changes } = trial;
+      await server.createTopic(trial.topic, 3, compact);
+      const unchanged = ["big"];
+      await trial.write([
+        ...changes.start(),
+        ...ids(5_000).map((id) => changes.copied({ id, big: `big ${id}` })),
+      ]);
+      const updates = [
+        changes.put({ id: 0, email: "a" }, { unchanged }),
+        changes.put({ id: 1, big: "new" }),
+        changes.put({ id: 1, email: "b" }, { unchanged }),
+        ...[2, 3, 4].flatMap((id) => [
+          changes.put({ id: -id }, { unchanged, before: { id } }),
+          changes.put({ id, big: "other" }),
+        ]),
+        changes.put({ id: -9 }, { unchanged }),
+      ];
+      for (const from of [0, 3, 5, 7]) {
+        await trial.write(updates.slice(from));
+        assertEquals((await trial.rows()).slice(0, 6), [
+          ...[4, 3, 2].map((id) => [-id, null, `big ${id}`]),
+          [0, "a", "big 0"],
+          [1, "b", "new"],
+          [2, null, "other"],
+        ]);
+      }
+      assertStringIncludes(trial.stage.logged[0]!, "replica identity full");
+    }
+  },
+
+  "stops at a refused message, and goes on when the topic takes it": async (
+    server,
+  ) => {
+    const trial = new Trial(server, "refused"), { changes } = trial;
+    await server.createTopic(trial.topic, 1, {
+      ...compact,
+      "max.message.bytes": "1000",
+    });
+    const records = [
+      ...changes.start(),
+      ...ids(30).map((id) =>
+        changes.copied({ id, big: "x".repeat(id === 20 ? 2_000 : 1) })
+      ),
+    ];
+    const { message } = await assertRejects(() => trial.write(records), Error);
+    assertMatch(
+      message,
+      /table "public.refused" with the key \{"id":20\}: .*MESSAGE_TOO_LARGE.*"max.message.bytes"/,
+    );
+    assertEquals((await trial.rows()).length, 20);
+    await server.admin.alterConfigs({
+      resources: [{
+        resourceType: 2,
+        resourceName: trial.topic,
+        configs: [{ name: "cleanup.policy", value: "compact" }],
+      }],
+    });
+    await until(() => trial.write(records).then(() => true, () => false));
+    assertEquals((await trial.rows()).length, 30);
+  },
+
+  "takes only its own topics": async (server) => {
+    const trial = new Trial(server, "taken"), { changes } = trial;
+    await server.createTopic(trial.topic);
+    await server.produce(trial.topic, ["foreign"]);
+    await assertRejects(
+      () => trial.check({ name: "taken" }),
+      Error,
+      "replace_rows",
+    );
+    await assertRejects(
+      () => trial.write(changes.start()),
+      Error,
+      "replace_rows",
+    );
+    await assertRejects(
+      () => trial.check({ name: "a b" }, { name: "a_b" }),
+      Error,
+      'both have the topic "public.a_b"',
+    );
+    trial.given = { replace_rows: true };
+    assertStringIncludes(
+      `${await trial.check({ name: "taken" })}`,
+      '"cleanup.policy"',
+    );
+    await trial.write([
+      ...changes.start(),
+      changes.copied({ id: 1 }),
+      changes.end(),
+    ]);
+    trial.given = { replace_rows: true, envelope: "debezium" };
+    await assertRejects(
+      () => trial.check({ name: "taken" }),
+      Error,
+      "another envelope",
+    );
+  },
+
+  "tells of a topic that has missed the copy": async (server) => {
+    const trial = new Trial(server, "missed"),
+      records = [trial.changes.announce({ hasCopy: true })];
+    await assertRejects(
+      () => trial.write(records),
+      Error,
+      '"public.missed" is missing',
+    );
+    await server.createTopic(trial.topic, 1, compact);
+    await trial.write(records);
+    assertStringIncludes(trial.stage.logged[0]!, "conveyor recopy");
+    trial.hasRun = true;
+    assertStringIncludes(
+      `${await trial.check({ name: "missed" })}`,
+      "none of the tables",
+    );
+  },
+
+  "mirrors every type from PostgreSQL in Debezium's envelope": async (
+    server,
+  ) => {
+    await using source = await PostgresServer.start();
+    await using router = await HostedRouter.start();
+    const { sql } = source;
+    await createEveryType(sql);
+    await insertEveryValue(sql);
+    await sql.unsafe(`
+      create table orders (id int primary key, price numeric(6,2), big text);
+      alter table orders alter big set storage external;
+      insert into orders values (1, 'NaN', repeat('x', 9000))`);
+    const { stdout, stderr } = await router.tryApply(JSON.stringify({
+      id: "shop",
+      enabled: true,
+      stages: [
+        {
+          id: "read",
+          connector: {
+            postgres: {
+              url: source.url,
+              tables: ["public.*"],
+              existing_rows: true,
+            },
+          },
+        },
+        {
+          id: "copy",
+          connector: {
+            kafka: {
+              brokers: [server.address],
+              mirror: true,
+              topic: "shop.{{table}}",
+              envelope: "debezium",
+            },
+          },
+        },
+      ],
+      edges: ["read -> copy"],
+    }));
+    assertStringIncludes(
+      stdout + stderr,
+      'alter table "public"."orders" replica identity full',
+    );
+    const has = async (topic: string, count: number) => {
+      await until(() =>
+        messagesOf(server, topic).then(
+          ({ length }) => length >= count,
+          () => false,
+        )
+      );
+      return await messagesOf(server, topic);
+    };
+    const types = await has(
+      "shop.every_type",
+      (await sql`select from every_type`).length,
+    );
+    for (const { value } of types) assertEquals(JSON.parse(value!).op, "r");
+    await has("shop.orders", 1);
+    await sql`update orders set price = 1.28`;
+    await sql`alter table orders replica identity full`;
+    await sql`update orders set price = null`;
+    await sql`update orders set id = 2`;
+    const messages = await has("shop.orders", 6), big = "x".repeat(9_000);
+    const row = (id: number, price: string | null = null) => ({
+      id,
+      price,
+      big,
+    });
+    assertEquals(
+      messages.map(({ key, value = "{}", headers }) => {
+        const { op, before, after } = JSON.parse(value);
+        return [key, op, before, after, headers["conveyor.exact"]];
+      }),
+      [
+        ['{"id":1}', "r", null, row(1), '{"price":"NaN"}'],
+        ['{"id":1}', "u", null, row(1, "AIA="), undefined],
+        ['{"id":1}', "u", row(1, "AIA="), row(1), undefined],
+        ['{"id":1}', "d", row(1), null, undefined],
+        ['{"id":1}', undefined, undefined, undefined, undefined],
+        ['{"id":2}', "c", null, row(2), undefined],
+      ],
+    );
+    const { name, db, schema, table, snapshot } =
+      JSON.parse(messages[0]!.value!).source;
+    assertEquals([name, db, schema, table, snapshot], [
+      "shop",
+      "postgres",
+      "public",
+      "orders",
+      "true",
+    ]);
+    assertStringIncludes(
+      router.process.lines.join("\n"),
+      "cannot hold a value exactly",
+    );
+  },
+};
+
+testOrSkip(kafkaMissing ?? postgresMissing, "a Kafka mirror", async (test) => {
+  await using server = await KafkaServer.start();
+  for (const [name, run] of Object.entries(situations)) {
+    await test.step(name, () => run(server));
+  }
+});
+
+Deno.test("kafka refuses options that do not fit a mirror, or need one", () => {
+  for (
+    const [given, words] of [
+      [{}, 'must have "topic"'],
+      [{ topic: "a.{{table}}" }, "needs mirror: true"],
+      [{ topic: "a", envelope: "debezium" }, "needs mirror: true"],
+      [{ mirror: true, key: "json.id" }, "which a mirror does not use"],
+      [{ mirror: true, topic: "{{date}}" }, "must have 1 to 249"],
+    ] as const
+  ) {
+    const faults = new Faults();
+    kafkaSink.options.read({ brokers: ["127.0.0.1:1"], ...given }, "", faults);
+    assertStringIncludes(faults.list()[0]!.description, words);
+  }
+});

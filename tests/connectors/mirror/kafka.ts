@@ -1,0 +1,120 @@
+/** Reads the topics of a mirror with the library's own decoder, and is the target `kafka` of the random test. */
+import { Connection, fetchV13, metadataV12 } from "@platformatic/kafka";
+import { identifier } from "../../../lib/connector/builtin/postgres/database.ts";
+import { KafkaServer } from "../servers/kafka.ts";
+import type { Target } from "./targets.ts";
+
+export interface Message {
+  readonly partition: number;
+  readonly key: string;
+  readonly value: string | undefined;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+/** All messages, one partition after the other. */
+export async function messagesOf(
+  { address }: Pick<KafkaServer, "address">,
+  topic: string,
+): Promise<Message[]> {
+  const connection = new Connection("test").on("error", () => {});
+  const [host, port] = address.split(":");
+  const messages: Message[] = [];
+  try {
+    await connection.connect(host!, Number(port));
+    const { topics } = await metadataV12.api.async(
+      connection,
+      [topic],
+      false,
+      false,
+    );
+    const { topicId, partitions: { length } } = topics[0]!;
+    for (let partition = 0; partition < length; partition++) {
+      for (let fetchOffset = 0n, end = 1n; fetchOffset < end;) {
+        const from = {
+          partition,
+          fetchOffset,
+          currentLeaderEpoch: -1,
+          lastFetchedEpoch: -1,
+          partitionMaxBytes: 1e6,
+        };
+        const { responses } = await fetchV13.api.async(
+          connection,
+          0,
+          1,
+          1e6,
+          0,
+          0,
+          -1,
+          [{ topicId, partitions: [from] }],
+          [],
+          "",
+        );
+        const { records: batches, highWatermark } = responses[0]!
+          .partitions[0]!;
+        end = highWatermark;
+        for (const { firstOffset, lastOffsetDelta, records } of batches ?? []) {
+          fetchOffset = firstOffset + BigInt(lastOffsetDelta + 1);
+          for (const { key, value, headers } of records) {
+            messages.push({
+              partition,
+              key: `${key}`,
+              value: value?.toString(),
+              headers: Object.fromEntries(
+                headers.map((pair) => pair.map(String)),
+              ),
+            });
+          }
+        }
+      }
+    }
+    return messages;
+  } finally {
+    await connection.close();
+  }
+}
+
+/** What compaction leaves, without tombstones. */
+export function compacted(messages: readonly Message[]): Message[] {
+  const last = new Map(
+    messages.map((each) => [`${each.partition} ${each.key}`, each]),
+  );
+  return [...last.values()].filter(({ value }) => value !== undefined);
+}
+
+export async function kafkaTarget(): Promise<Target> {
+  const server = await KafkaServer.start();
+  // The mirror creates the other topics. In these the broker compacts while the test runs.
+  const settings = {
+    "cleanup.policy": "compact",
+    "segment.ms": "500",
+    "min.cleanable.dirty.ratio": "0.01",
+  };
+  await server.createTopic("public.people", 3, settings);
+  await server.createTopic("public.events", 2, settings);
+  return {
+    connector: { kafka: { brokers: [server.address], mirror: true } },
+    crash: () => server.restart(),
+    rows: async ({ name, columns }, source) => {
+      const messages = compacted(
+        await messagesOf(server, `public.${name.replace(/\W/g, "_")}`),
+      );
+      // The source's server turns the JSON into its own texts.
+      const texts = columns.map((column) => `${identifier(column)}::text`);
+      const rows = await source.unsafe(
+        `select ${texts} from json_populate_recordset(null::${
+          identifier(name)
+        }, $1::text::json)`,
+        [`[${messages.map(({ value }) => value)}]`],
+      ).values();
+      return rows.map((row, n) => {
+        const exact = JSON.parse(
+          messages[n]!.headers["conveyor.exact"] ?? "{}",
+        );
+        return JSON.stringify(
+          columns.map((column, at) => exact[column] ?? row[at]),
+        );
+      });
+    },
+    [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
+  };
+}
