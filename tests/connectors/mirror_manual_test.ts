@@ -37,7 +37,8 @@ testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
       TARGET_URL: `postgres://writer:${at}/shop_copy`,
     },
   });
-  const [file, mask] = blocksOf("docs/mirror.md", "yaml");
+  const [file, ...stages] = blocksOf("docs/mirror.md", "yaml");
+  const mask = stages.find((stage) => stage.startsWith("- id: mask"));
   const sums = "select count(*), sum(total) from orders";
   const holds = (query: string, rows: unknown) =>
     until(async () =>
