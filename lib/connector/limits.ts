@@ -323,3 +323,5 @@ export const inspectionPageRows = 5_000;
 export const inspectionKeys = 1_000;
 /** Time that `verify` waits for the lock of a table. Then it fails. */
 export const inspectionLockMs = 60_000;
+/** Time that Elasticsearch keeps a list of ids between two pages. Then `verify` fails. */
+export const inspectionScrollMinutes = 30;

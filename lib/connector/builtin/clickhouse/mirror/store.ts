@@ -5,7 +5,7 @@
 import { Code, ConveyorError } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
-import type { TableName } from "../../../contract.ts";
+import type { SinkDriver, TableName } from "../../../contract.ts";
 import type {
   Claim,
   Key,
@@ -31,9 +31,14 @@ import {
 } from "./layout.ts";
 import { MirrorServer } from "./server.ts";
 
-export const driver = storeDriver<ClickHouseOptions>((options, log) =>
-  new ClickHouseStore(options, log)
-);
+export const driver: SinkDriver<ClickHouseOptions> = {
+  ...storeDriver((options, log) => new ClickHouseStore(options, log)),
+  inspect: async (options) =>
+    (await import("./inspector.ts")).clickHouseInspector(
+      new ClickHouseStore(options),
+      options,
+    ),
+};
 
 interface Column {
   readonly type: string;

@@ -8,7 +8,7 @@ import {
   type SourceTable,
   versionOf,
 } from "../../../../data/table_change.ts";
-import type { TableName } from "../../../contract.ts";
+import type { SinkDriver, TableName } from "../../../contract.ts";
 import { mirrorRemovedDocumentsMax } from "../../../limits.ts";
 import { digest } from "../../../parts/digest.ts";
 import { textOf } from "../../../parts/http_answer.ts";
@@ -35,9 +35,13 @@ import {
 } from "./layout.ts";
 import { errorOf, MirrorServer } from "./server.ts";
 
-export const driver = storeDriver<ElasticsearchOptions>((options) =>
-  new ElasticsearchStore(options)
-);
+export const driver: SinkDriver<ElasticsearchOptions> = {
+  ...storeDriver((options) => new ElasticsearchStore(options)),
+  inspect: async (options) =>
+    (await import("./inspector.ts")).elasticsearchInspector(
+      new ElasticsearchStore(options),
+    ),
+};
 
 const logIndex = "conveyor-mirrors";
 
