@@ -198,7 +198,7 @@ export class PostgresSourceInspector implements SourceInspector {
     return describeTable(
       { ...table, columns },
       this.#origin,
-      this.#catalog.types,
+      this.#catalog,
     );
   }
 
