@@ -222,7 +222,7 @@ test(
     await writerDriver.remove!(options, stageOf());
     await using afterLoss = new Reading(reader, start.cursor);
     await assertRejects(() => afterLoss.next());
-    assertMatch(afterLoss.gaps[0]!.what, /Acked records .* are lost/);
+    assertMatch(afterLoss.gaps[0]!.what, /Acked records .* may be lost/);
   },
 );
 
@@ -374,6 +374,55 @@ test(
     await writer.write(["c"]);
     await assertRejects(() => readAfter(reader, before, 1), Error, "has ended");
     await assertRead(reader, before, /was purged/, ["c"]);
+  },
+);
+
+test(
+  "buffer reports a purge under a read that is held back, but not its own deletions",
+  async (server, base) => {
+    const options = { ...base, partitions: 2 };
+    await using writer = await openSink(writerDriver, options);
+    const write = (key: string, text: string) =>
+      writer.write([{ key: bytesOf(key), payload: bytesOf(text) }]);
+    await using reader = await openReader(readerDriver, options);
+    await using reading = new Reading(reader);
+    await write("a", "settled");
+    await reader.stored!(0, (await reading.take(1))[0]!.cursor);
+    await write("c", "other");
+    await settle(options, (await readAfter(reader, undefined, 1, 1))[0]!, 1);
+    await until(async () => (await server.state("orders")).messages === 0);
+    await reading.idle();
+
+    // One pull takes only a part of these.
+    const large = "x".repeat(90_000);
+    for (const n of numbers(30)) await write("a", n + large);
+    await reading.take(1);
+    assertEquals(reading.gaps, []);
+    await server.use(({ manager }) => manager.streams.purge("orders"));
+    await write("a", "new");
+    while (payloadsOf(await reading.take(1))[0] !== "new");
+    assertEquals(reading.gaps.length, 1);
+    assertMatch(reading.gaps[0]!.what, /was purged/);
+  },
+);
+
+test(
+  "buffer reports no gap if its drained stream was deleted by hand",
+  async (_, options) => {
+    await using writer = await openSink(writerDriver, options);
+    await writer.write(["a"]);
+    await using reader = await openReader(readerDriver, options);
+    const [last] = await readAfter(reader, undefined, 1);
+    const drained = { ...options, drain: true };
+    await using drainer = await openReader(readerDriver, drained);
+    await using reading = new Reading(drainer, last!.cursor);
+    const end = await reading.next();
+    await writerDriver.remove!(options, stageOf());
+
+    await using again = await openSink(writerDriver, options);
+    await again.write(["b"]);
+    await assertRead(reader, end, "no gap", ["b"]);
+    await assertRead(drainer, last, /was deleted/, ["b"]);
   },
 );
 

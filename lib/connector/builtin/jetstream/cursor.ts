@@ -1,4 +1,7 @@
-/** The cursor of a buffer's partition, and the losses that it shows. */
+/**
+ * The cursor of a buffer's partition, and the losses that it shows. Earlier versions ignore a cursor
+ * with a place. They then start at the oldest message, which is settled only if its deletion is due.
+ */
 import type { StreamInfo } from "@nats-io/jetstream";
 import type { ReadGap } from "../../contract.ts";
 import { digest } from "../../parts/digest.ts";
@@ -14,8 +17,12 @@ export interface Cursor extends Position {
   readonly place?: string | undefined;
 }
 
-/** Names the stream on each of its servers. An update that keeps none of these moves the buffer. */
-export function placeOf({ servers, stream }: BufferOptions): string {
+/**
+ * Names the stream on each of its servers. An update that keeps none of these moves the buffer. After
+ * `drain` the stream may be deleted by hand, so that place names no stream.
+ */
+export function placeOf({ servers, stream, drain }: BufferOptions): string {
+  if (drain) return "drained";
   return servers.map((server) => digest([server, stream]).slice(0, 8)).join();
 }
 
@@ -65,14 +72,10 @@ export function gapOf(
   timeNs: bigint | undefined,
 ): ReadGap | undefined {
   if (!cursor) return;
-  const gap = (id: string, event: string): ReadGap => ({
-    kind: "gap",
-    id: `buffer ${cursor.createdNs} ${id}`,
-    what:
-      `The stream "${options.stream}" of the buffer ${event}. Acked records that waited there are lost`,
-  });
+  const gap = (id: string, event: string): ReadGap =>
+    bufferGap(options, cursor.createdNs, id, event);
   if (!info || nanosOf(info.created) !== cursor.createdNs) {
-    const places = placeOf(options).split(",");
+    const places = placeOf({ ...options, drain: false }).split(",");
     return cursor.place?.split(",").every((each) => !places.includes(each))
       ? undefined
       : {
@@ -92,6 +95,30 @@ export function gapOf(
   }
   // The router deletes no message that has unsettled records.
   if (cursor.left > 0 && timeNs === undefined) {
-    return gap(`purged ${message}`, "was purged, or has a damaged file");
+    return purgeGap(options, cursor.createdNs, cursor);
   }
+}
+
+/** The stream no longer has this message, and no router has deleted it. */
+export function purgeGap(
+  options: BufferOptions,
+  createdNs: bigint,
+  { sequence, timeNs }: Position,
+): ReadGap {
+  const id = `purged ${sequence} ${timeNs}`;
+  return bufferGap(options, createdNs, id, "was purged, or has a damaged file");
+}
+
+function bufferGap(
+  { stream }: BufferOptions,
+  createdNs: bigint,
+  id: string,
+  event: string,
+): ReadGap {
+  return {
+    kind: "gap",
+    id: `buffer ${createdNs} ${id}`,
+    what:
+      `The stream "${stream}" of the buffer ${event}. Acked records that waited there may be lost`,
+  };
 }

@@ -22,7 +22,12 @@ import {
   unlessMissing,
 } from "../nats/connection.ts";
 import { orderedMessages } from "../nats/ordered_consumer.ts";
-import { covers, nanosOf, timeOfMessage } from "../nats/position.ts";
+import {
+  covers,
+  nanosOf,
+  type Position,
+  timeOfMessage,
+} from "../nats/position.ts";
 import type { Redialer } from "../../parts/redialer.ts";
 import {
   type Cursor,
@@ -32,6 +37,7 @@ import {
   parseCursor,
   placeOf,
   prefixOf,
+  purgeGap,
   startCursor,
 } from "./cursor.ts";
 import { subjectOf, Unpacked } from "./messages.ts";
@@ -67,6 +73,8 @@ class BufferReader implements Reader {
   readonly #connection: Redialer<Nats>;
   /** The stored cursors whose messages are not deleted yet, by partition. */
   readonly #untrimmed = new Map<number, Cursor>();
+  /** By partition, the last message that this reader has found and then deleted. */
+  readonly #trimmed = new Map<number, Position>();
   /** By partition, the cursor whose message the previous read did not find. */
   readonly #doubted = new Map<number, string | undefined>();
   readonly #closing = new AbortController();
@@ -98,14 +106,22 @@ class BufferReader implements Reader {
     let last: Cursor | undefined = first;
     const recent = new RecentKeys(bufferRepeatKeys / partitions);
     const subject = subjectOf(stream, this.#stage.stageId, partition);
-    const selection = { stream, subject, firstSequence: 1 };
-    for await (
-      const { messages } of orderedMessages(this.#connection, selection, signal)
-    ) {
+    const selection = { stream, subject, firstSequence: 1, watches: true };
+    const pulls = orderedMessages(this.#connection, selection, signal);
+    let taken: Position | undefined;
+    for await (const { messages, firstKept = 0 } of pulls) {
+      if (taken && this.#isPurged(partition, taken, firstKept)) {
+        yield purgeGap(this.#options, createdNs, taken);
+        taken = undefined;
+      }
       if (messages.length === 0) yield { kind: "idle" };
       for (const each of messages) {
         const { message, sequence, timeNs } = each;
         if (last && !covers(last, each)) last = undefined;
+        // The previous reader can still delete settled messages.
+        if (!last || last.sequence === sequence && last.left > 0) {
+          taken = { sequence, timeNs };
+        }
         const prefix = prefixOf(createdNs, each);
         const atMs = Number(timeNs / 1_000_000n);
         const records = Unpacked.of(message.data);
@@ -178,6 +194,13 @@ class BufferReader implements Reader {
     return gap ? { ...saved, left: 0 } : saved;
   }
 
+  /** True if the stream has lost the last message that the read took, and a later one. */
+  #isPurged(partition: number, taken: Position, firstKept: number): boolean {
+    const trimmed = this.#trimmed.get(partition);
+    return firstKept > taken.sequence + 1 &&
+      !(trimmed && covers(trimmed, taken));
+  }
+
   /** Adds the unread records of a message, without repeats. Returns `left` of each one's cursor. */
   #addNew(
     batch: BatchBuilder,
@@ -238,6 +261,7 @@ class BufferReader implements Reader {
       return;
     }
     const filter = subjectOf(stream, this.#stage.stageId, partition);
+    if (cursor.left === 0) this.#trimmed.set(partition, cursor);
     await nats.manager.streams.purge(stream, { filter, seq: firstKept });
   }
 }
