@@ -261,6 +261,10 @@ export const lastRowQuietMs = 60_000;
 export const lastRowOnceQuietMs = 5_000;
 /** Bytes at the start of a file, and of the last line read, that show whether it was overwritten. */
 export const fileCheckBytes = 1_024;
+/** A file that grows is compared whole at this rate, so a file of 1 GB every three hours. */
+export const fileCompareBytesPerMs = 100;
+/** A sink looks this far back for the last member of a gzip file. */
+export const gzipMemberBytesMax: number = 64 * 1024 * 1024;
 /** Timeout of a request to a server, if the stage's timeout does not apply. */
 export const httpRequestMs = 30_000;
 /** The pause of `stdout` before it writes to a full, non-blocking pipe again. */

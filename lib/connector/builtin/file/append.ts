@@ -5,6 +5,8 @@
 import { dirname } from "node:path";
 import { systemClock } from "../../../base/clock.ts";
 import { pause } from "../../../base/pause.ts";
+import { isGzip } from "../../../formats/gzip.ts";
+import { withHead } from "../../../formats/row_writer.ts";
 import type { WriteCall } from "../../contract.ts";
 import { directWriteBytesMax, fileLockPollMsMax } from "../../limits.ts";
 import {
@@ -24,16 +26,24 @@ export async function append(
   call: WriteCall,
   header?: Header,
 ): Promise<void> {
+  const gzip = await gzipFor(path);
+  let member = await gzip?.memberOf(rows);
   // Closing the file releases the lock.
   using file = openToWrite(path, { read: true, append: true });
   if (!file.tryLockSync(true)) await lock(file, call);
-  const { size, isFile } = file.statSync();
-  if (!isFile) throw new Error("it is not a file");
-  const fault = header && headerFault(file, header);
+  const info = file.statSync();
+  if (!info.isFile) throw new Error("it is not a file");
+  const size = gzip?.wholeSize(file, info.size) ?? info.size;
+  if (size < info.size) await file.truncate(size);
+  const fault = header && faultOfHeader(file, header, gzip);
   if (fault) throw new Error(fault);
   // A crash can leave half a line, which must not run into the next record.
   const isTorn = size > 0 && readAt(file, size - 1, 1)[0] !== 10;
-  const start = size === 0 ? head : new Uint8Array(isTorn ? [10] : []);
+  let start = size === 0 ? head : new Uint8Array(isTorn ? [10] : []);
+  if (gzip && !isPlain(file)) {
+    if (size === 0) member = await gzip.memberOf(withHead(head, rows));
+    [start, rows] = [new Uint8Array(0), member!(size)];
+  }
   // Later writers rely on the first writer for the name of the file.
   if (size === 0) await syncFolder(dirname(path));
   try {
@@ -54,6 +64,33 @@ export async function append(
     if (isLast) await file.truncate(size);
     throw error;
   }
+}
+
+type Gzip = typeof import("./gzip_members.ts");
+
+/** Loads zlib only for a name with `.gz`, because it adds to the memory of the Worker. */
+export async function gzipFor(path: string): Promise<Gzip | undefined> {
+  return /\.gz$/i.test(path) ? await import("./gzip_members.ts") : undefined;
+}
+
+/** Earlier versions did not compress a file named `.gz`. Such a file goes on as it is. */
+export function isPlain(file: Deno.FsFile): boolean {
+  const start = readAt(file, 0, 2);
+  return start.length > 0 && !isGzip(start);
+}
+
+export function faultOfHeader(
+  file: Deno.FsFile,
+  header: Header,
+  gzip: Gzip | undefined,
+): string | undefined {
+  return headerFault(
+    (length) =>
+      gzip && isGzip(readAt(file, 0, 2))
+        ? gzip.unpackedStart(file, length)
+        : readAt(file, 0, length),
+    header,
+  );
 }
 
 /** Polls, because a blocking wait cannot be canceled, and takes a thread that flushes need. */

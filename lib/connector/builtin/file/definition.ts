@@ -68,7 +68,9 @@ const sinkOptions = group({
   if ((options.folder === undefined) === (options.path === undefined)) {
     return 'needs either "folder" or "path"';
   }
-  if (options.gzip && options.path) return 'has "gzip", which needs "folder"';
+  if (options.gzip && options.path) {
+    return 'has "gzip", which needs "folder"; a "path" is compressed if it ends with ".gz"';
+  }
   return columnsConflict({ ...options, format: sinkFormat(options) });
 });
 

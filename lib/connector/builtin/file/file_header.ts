@@ -4,7 +4,6 @@ import { sameBytes } from "../../../base/same_bytes.ts";
 import { readChunkBytes } from "../../../formats/limits.ts";
 import { RowList } from "../../../formats/row_list.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
-import { readAt } from "./disk.ts";
 
 export interface Header {
   /** The header as the sink writes it. */
@@ -15,12 +14,12 @@ export interface Header {
 
 /** Says why rows with these columns do not fit the file. Another program may have written its header. */
 export function headerFault(
-  file: Deno.FsFile,
+  startOf: (length: number) => Uint8Array,
   { head, columns, delimiter }: Header,
 ): string | undefined {
-  const start = readAt(file, 0, head.length);
+  const start = startOf(head.length);
   if (start.length === 0 || sameBytes(start, head)) return undefined;
-  const bytes = readAt(file, 0, readChunkBytes);
+  const bytes = startOf(readChunkBytes);
   const rows = new RowList();
   const numbers = columns.map((_, at) => `${at}`);
   const options = { skip_lines: 0, delimiter, columns: numbers };

@@ -9,7 +9,7 @@ import { digest } from "../../parts/digest.ts";
 import { grantedPath } from "../../parts/granted_path.ts";
 import { writeEncoded } from "../../parts/write_encoded.ts";
 import { WriteQueue } from "../../parts/write_queue.ts";
-import { append } from "./append.ts";
+import { append, faultOfHeader, gzipFor, isPlain } from "./append.ts";
 import { type FileSinkOptions, sinkFolder, sinkFormat } from "./definition.ts";
 import {
   diskError,
@@ -18,21 +18,21 @@ import {
   syncFolder,
   writeAll,
 } from "./disk.ts";
-import { type Header, headerFault } from "./file_header.ts";
+import type { Header } from "./file_header.ts";
 
 type WriteRows = (rows: Uint8Array, call: WriteCall) => Promise<void>;
 
 export const driver: SinkDriver<FileSinkOptions> = {
   check: (options) =>
-    writing(options, () => {
+    writing(options, async () => {
       const { folder, path } = options;
       const found = ifFound(() => Deno.statSync(folder ?? path!));
       if (found && !(folder ? found.isDirectory : found.isFile)) {
         throw new Error(`it is not a ${folder ? "folder" : "file"}`);
       }
       if (path === undefined) return [];
-      const format = appendedFormat(options);
-      const fault = faultOfFile(options, format);
+      const format = await appendedFormat(options);
+      const fault = await faultOfFile(options, format);
       if (fault) throw new Error(fault);
       return nameWarnings(path, format, options);
     }),
@@ -73,22 +73,22 @@ function headerOf(
     { head: rowWriter(format, options).head, columns, delimiter };
 }
 
-function faultOfFile(
+async function faultOfFile(
   options: FileSinkOptions,
   format: Format,
-): string | undefined {
+): Promise<string | undefined> {
   const { path } = options;
   const header = headerOf(options, format);
   if (!path || !header || !ifFound(() => Deno.statSync(path))?.isFile) return;
   using file = Deno.openSync(path);
-  return headerFault(file, header);
+  return faultOfHeader(file, header, await gzipFor(path));
 }
 
 /** Earlier versions wrote commas into a file named `.tsv`. Such a file goes on with commas. */
-function appendedFormat(options: FileSinkOptions): Format {
+async function appendedFormat(options: FileSinkOptions): Promise<Format> {
   const format = sinkFormat(options);
   const hasCommas = format === "tsv" && options.format === undefined &&
-    faultOfFile(options, "tsv") && !faultOfFile(options, "csv");
+    await faultOfFile(options, "tsv") && !await faultOfFile(options, "csv");
   return hasCommas ? "csv" : format;
 }
 
@@ -98,10 +98,11 @@ function nameWarnings(
   format: Format,
   options: FileSinkOptions,
 ): readonly string[] {
-  if (/\.gz$/i.test(path)) {
-    return [`"${path}" will not be compressed; set "folder" and "gzip"`];
+  using file = /\.gz$/i.test(path) ? ifFound(() => Deno.openSync(path)) : null;
+  if (file && isPlain(file)) {
+    return [`"${path}" is not compressed, and stays so; move it away first`];
   }
-  if (/\.json$/i.test(path) && format === "jsonl") {
+  if (/\.json(\.gz)?$/i.test(path) && format === "jsonl") {
     return [`"${path}" gets JSON lines, not one document; name it ".jsonl"`];
   }
   const named = sinkFormat({ format: undefined, path });

@@ -1,4 +1,4 @@
-import { gunzipSync } from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../../lib/base/errors.ts";
 import { digest } from "../../../../../lib/connector/parts/digest.ts";
@@ -51,6 +51,37 @@ Deno.test("file sink appends CSV in which text stays text, also after half a lin
       Deno.readTextFileSync(path),
       `a,b.c\n'=1+1,-12345678901234567890\ntorn\n"x,""y""\n",\n`,
     );
+  }));
+
+Deno.test("file sink compresses a path with .gz, and cuts off the batch of a crash", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a.csv.gz`;
+    const options = optionsOf(fileSink, { path, columns: ["a"] });
+    const content = () => textOf(gunzipSync(Deno.readFileSync(path)));
+    await using sink = await openSink(driver, options);
+    await sink.write(['{"a":0}']);
+    Deno.truncateSync(path, 30);
+    await sink.write(['{"a":1}']);
+    const { size } = Deno.statSync(path);
+    const long = crypto.getRandomValues(new Uint8Array(60_000)).toHex();
+    for (const kept of [1, 20, 26, 40, 100_000]) {
+      await sink.write([`{"a":"x${long}"}`, `{"a":"x${long}"}`]);
+      Deno.truncateSync(path, size + kept);
+      await sink.write(['{"a":2}']);
+      assertEquals(content(), "a\n1\n2\n");
+      Deno.truncateSync(path, size);
+    }
+    Deno.writeFileSync(path, gzipSync("other\n"), { append: true });
+    await sink.write(['{"a":3}']);
+    assertEquals(content(), "a\n1\nother\n3\n");
+    assertEquals(await driver.check!(options, stageOf()), []);
+    const renamed = driver.check!({ ...options, columns: ["b"] }, stageOf());
+    await rejection(renamed, Code.FailedPrecondition);
+
+    Deno.writeTextFileSync(path, "a\n1\n");
+    await sink.write(['{"a":2}']);
+    assertEquals(Deno.readTextFileSync(path), "a\n1\n2\n");
+    assertMatch(`${await driver.check!(options, stageOf())}`, /not compressed/);
   }));
 
 Deno.test("file sink blames no record if it cannot write", () =>
