@@ -62,4 +62,8 @@ Deno.test("file notices what happens to files that are not open", () =>
     Deno.utimeSync(`${folder}/0.txt`, 1, 1_000);
     using second = new Follower(`${folder}/*`, first.cursor);
     assertEquals([await readAll(second), second.gaps], [["late"], []]);
+    assertEquals(second.stage.logged, []);
+    append(`${folder}/${names[2]}.txt`, "more\n");
+    assertEquals(await readAll(second), [names[2], "more"]);
+    assertMatch(second.stage.logged.join(), /can repeat lines.*100002/s);
   }));

@@ -4,7 +4,7 @@
  */
 import { digest } from "../../parts/digest.ts";
 import { type Doubts, type Entry, ReadSpans } from "../../parts/read_spans.ts";
-import type { Bookmark } from "./file_cursor.ts";
+import { type Bookmark, createdMsOf } from "./file_cursor.ts";
 import type { FoundFile } from "./listing.ts";
 
 type Content = Pick<FoundFile, "id" | "size" | "modifiedMs">;
@@ -12,6 +12,8 @@ type Content = Pick<FoundFile, "id" | "size" | "modifiedMs">;
 interface Closed extends Entry {
   readonly size: number;
   readonly bookmark: Bookmark | undefined;
+  /** True if a listing has found an earlier content of the file among the spans. */
+  readonly wasRead: boolean;
 }
 
 export class ClosedFiles {
@@ -37,6 +39,13 @@ export class ClosedFiles {
     return this.text !== "" && this.#spans.has(this.#entryOf(file));
   }
 
+  /** True if the file has no bookmark, but is old enough to have been closed before a restart. */
+  mayHaveHad({ id, modifiedMs }: Content): boolean {
+    const { toMs } = this.#spans;
+    return toMs >= 0 && modifiedMs > toMs && !this.bookmarkOf(id) &&
+      (this.#byId.get(id)?.wasRead || createdMsOf(id) <= toMs);
+  }
+
   bookmarkOf(id: string): Bookmark | undefined {
     return this.#byId.get(id)?.bookmark;
   }
@@ -59,6 +68,7 @@ export class ClosedFiles {
     const known = this.#byId.get(id);
     if (known?.size === size && known.ms === ms) return known;
     const hash = parseInt(digest([`${id} ${size} ${ms}`]).slice(-12), 16);
-    return { ms, hash, size, bookmark: known?.bookmark };
+    const wasRead = known !== undefined && this.#spans.has(known);
+    return { ms, hash, size, bookmark: known?.bookmark, wasRead };
   }
 }

@@ -35,6 +35,11 @@ export function identityOf({ ino, birthtime }: Deno.FileInfo): string {
   return `${ino}-${birthtime?.getTime() ?? 0}`;
 }
 
+/** Zero if the file system does not say it. */
+export function createdMsOf(id: string): number {
+  return Number(id.slice(id.indexOf("-") + 1));
+}
+
 export function firstBookmark(id: string, generation = 0): Bookmark {
   return bookmarkOf(`${id}:${generation}`, false);
 }

@@ -110,6 +110,7 @@ export class FileFinder implements Disposable {
         : this.#isFirstScan || this.waiting.has(file.id) ||
           faultsBefore.has(file.path)
     );
+    this.#warnOfRepeats(fresh);
     this.waiting = new Map([...found, ...fresh].map((each) => [each.id, each]));
     for (const [id, { file }] of this.#held) {
       if (this.waiting.has(id)) continue;
@@ -276,6 +277,17 @@ export class FileFinder implements Disposable {
       continued.push(next);
     }
     return continued;
+  }
+
+  #warnOfRepeats(fresh: readonly FoundFile[]): void {
+    const changed = fresh.filter((file) =>
+      !this.waiting.has(file.id) && this.closed.mayHaveHad(file)
+    );
+    if (changed.length === 0) return;
+    this.#stage.log.warn(
+      "Closed files may have changed: reading them from the start, which can repeat lines",
+      { file: changed[0]!.path, count: changed.length },
+    );
   }
 
   #restart(file: OpenFile): FoundFile {

@@ -21,7 +21,7 @@ export function gapOf(losses: readonly Trace[], path: string): ReadGap {
     kind: "gap",
     id: digest(ids.sort()),
     what: `${name} was deleted, truncated or overwritten, ` +
-      `so any lines after byte ${byte} are missing${others}`,
+      `so lines after byte ${byte} may be missing${others}`,
     wayOut:
       'If a backup has the lines, put them into a file that matches "path"',
   };

@@ -26,7 +26,7 @@ import { FileRecords, type RowMark } from "../../parts/file_records.ts";
 import { ContentCheck } from "./content_check.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { readAt } from "./disk.ts";
-import { chunksOf, gzipChecksum, hasBytesOf } from "./file_copy.ts";
+import { gzipChecksum } from "./file_copy.ts";
 import {
   type Bookmark,
   bookmarkText,
@@ -145,19 +145,19 @@ export class OpenFile {
   }
 
   async #hasOtherContent(): Promise<boolean> {
-    const info = this.handle.statSync();
-    if (versionOf(info) === this.#version) return false;
+    const info = this.handle.statSync(), check = this.#check;
+    if (versionOf(info) === this.#version && !check.isDue) return false;
     const { bookmark } = this;
     if (isGzip(readAt(this.handle, 0, 2))) {
       return bookmark.byte > 0 &&
         bookmark.checksum !== gzipChecksum(this.handle);
     }
     if (!this.#hasSameContent()) return true;
-    // To compare all bytes at each append would be too slow.
-    const mayBeEdited = info.mtime?.getTime() !== this.#modifiedMs &&
-      (info.size <= this.#check.summed ||
-        this.#size === undefined && !this.#options.follow);
-    return mayBeEdited && !await hasBytesOf(bookmark, chunksOf(this.handle));
+    const isWritten = info.mtime?.getTime() !== this.#modifiedMs;
+    check.mayBeEdited ||= isWritten;
+    const isUrgent = isWritten && (info.size <= check.summed ||
+      this.#size === undefined && !this.#options.follow);
+    return (isUrgent || check.isDue) && !await check.holdsAll(bookmark);
   }
 
   /** Yields the new records up to the present end, so a busy file does not hold up the others. */

@@ -2,6 +2,7 @@ import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { append, Follower } from "../../../../fixtures/file_follower.ts";
 import { inFolder } from "../../../../fixtures/in_folder.ts";
+import { until } from "../../../../fixtures/until.ts";
 
 function copyTruncate(path: string, copy: string): void {
   Deno.copyFileSync(path, copy);
@@ -216,4 +217,16 @@ Deno.test("FileFinder notices a file that is cut while a read waits at an earlie
     await Array.fromAsync(waiting);
     assertEquals([await source.read(), source.gaps.length], [["b"], 1]);
     assertMatch(source.gaps[0]!.what, /c.log" was .* missing$/);
+  }));
+
+Deno.test("FileFinder notices an edit in the middle of a file that also grows", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a`, first = "x".repeat(2_000);
+    append(path, `${first}\nold\nlast\n`);
+    using files = new Follower(path);
+    await files.read();
+    Deno.writeTextFileSync(path, `${first}\nnew\nlast\nmore\n`);
+    setLater(path, 1);
+    await until(async () => (await files.read()).includes("new"));
+    assertMatch(files.stage.logged.join(), /overwritten/);
   }));
