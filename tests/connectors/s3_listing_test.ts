@@ -3,9 +3,11 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
 import { Bucket } from "../../lib/connector/builtin/s3/bucket.ts";
 import {
+  s3Sink,
   s3Source,
   type S3SourceOptions,
 } from "../../lib/connector/builtin/s3/definition.ts";
+import { driver as sinkDriver } from "../../lib/connector/builtin/s3/sink.ts";
 import { driver } from "../../lib/connector/builtin/s3/source.ts";
 import type { Reader } from "../../lib/connector/contract.ts";
 import {
@@ -16,6 +18,7 @@ import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import {
   bytesOf,
+  openSink,
   optionsOf,
   Reading,
   stageOf,
@@ -119,11 +122,49 @@ Deno.test("s3 source takes no part of a listing for the whole", async () => {
   assertMatch(error.message, /ListObjectsV2/);
 });
 
-function mockOptions({ addr }: Deno.HttpServer<Deno.NetAddr>): S3SourceOptions {
-  return optionsOf(s3Source, {
+Deno.test("s3 sink overwrites no object on a server that ignores If-None-Match", async () => {
+  const objects = new Map<string, { headers: Headers; text: string }>();
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    async (request) => {
+      const { method, url, headers } = request;
+      if (method === "PUT") {
+        const kept = [...headers].filter(([name]) => name.includes("-meta-"));
+        objects.set(url, {
+          headers: new Headers(kept),
+          text: await request.text(),
+        });
+      }
+      const found = objects.get(url);
+      return new Response(
+        null,
+        found ? { headers: found.headers } : { status: 404 },
+      );
+    },
+  );
+  await using sink = await openSink(
+    sinkDriver,
+    optionsOf(s3Sink, mockBucket(server)),
+  );
+  await sink.write(["1", "2"]);
+  await sink.write(["1"]);
+  await sink.write(["1", "2", "3"]);
+  assertEquals([...objects.values()].map(({ text }) => text), [
+    "1\n2\n",
+    "1\n",
+    "3\n",
+  ]);
+});
+
+function mockOptions(server: Deno.HttpServer<Deno.NetAddr>): S3SourceOptions {
+  return optionsOf(s3Source, mockBucket(server));
+}
+
+function mockBucket({ addr }: Deno.HttpServer<Deno.NetAddr>): object {
+  return {
     endpoint: `http://127.0.0.1:${addr.port}`,
     bucket: "shop",
     access_key_id: "a",
     secret_access_key: "b",
-  });
+  };
 }

@@ -116,11 +116,14 @@ async function store(target: Target, entries: readonly Entry[]): Promise<void> {
   for (let rest = entries; rest.length > 0;) {
     const { prefix, id, row } = rest[0]!;
     const name = prefix + digest([pipelineId, stageId, id, row]);
-    if (await create(target, name + extension, rest)) return;
-    const found = await bucket.send(name + extension, {
-      method: "HEAD",
-      ...call,
-    });
+    const look = () =>
+      bucket.send(name + extension, { method: "HEAD", ...call });
+    // Some servers ignore "If-None-Match", and would overwrite an object that has more records.
+    let found = await look();
+    if (!found.ok) {
+      if (await create(target, name + extension, rest)) return;
+      found = await look();
+    }
     if (!found.ok) throw s3Error(found);
     const stored = rest.slice(0, Number(found.headers.get(countHeader)) || 1);
     if (digestOf(stored) !== found.headers.get(digestHeader)) {
