@@ -3,7 +3,7 @@ import type { ReadEvent, StageContext } from "../contract.ts";
 import type { Doubts } from "./read_spans.ts";
 
 export function* reportDoubts(
-  { repeated, unproven, fromMs, toMs, id }: Doubts,
+  { repeated, unproven, trusted, fromMs, toMs, id }: Doubts,
   things: "files" | "objects",
   { log }: StageContext,
 ): Generator<ReadEvent> {
@@ -13,6 +13,12 @@ export function* reportDoubts(
       { count: repeated },
     );
   }
+  if (trusted > 0) {
+    log.warn(
+      `The oldest ${things} count as read: older ones are gone, or an earlier version wrote the cursor`,
+      { count: trusted },
+    );
+  }
   if (unproven === 0) return;
   const [from, to] = [fromMs, toMs].map((ms) => new Date(ms).toJSON());
   yield {
@@ -20,7 +26,7 @@ export function* reportDoubts(
     id: `unproven ${id}`,
     what:
       `The cursor cannot prove that ${unproven} ${things} with times from ${from} to ${to} were read, ` +
-      `because other ${things} of those times are gone, or an earlier version wrote the cursor`,
+      `because other ${things} of those times are gone. One of them may be new and unread`,
     wayOut: "If one of them is new, write it again",
   };
 }

@@ -21,6 +21,11 @@ export interface Doubts {
   readonly repeated: number;
   /** Entries that count as read. Others of their time are gone, so a new one would not show. */
   readonly unproven: number;
+  /**
+   * Entries that count as read, and are the oldest of the listing. The older ones of their span are
+   * gone, as after an expiry. The span of a cursor without sums is such a span too.
+   */
+  readonly trusted: number;
   /** The times of the unproven entries, and a name that is the same after another restart. */
   readonly fromMs: number;
   readonly toMs: number;
@@ -102,16 +107,22 @@ export class ReadSpans {
 
   /** Ends a complete listing. Entries that it did not have are forgotten. */
   endListing(): Doubts {
-    let repeated = 0, unproven = 0;
+    let repeated = 0, unproven = 0, trusted = 0;
     const unsure: Span[] = [];
+    const oldest = this.#spans.find(({ seen }) => seen.length > 0);
     for (const span of this.#spans) {
       const { seen, hashes, count } = span;
       if (hashes === undefined || seen.length !== count) {
         let read = hashes ? seen : provenPart(span);
         if (read === undefined && seen.length >= count) repeated += seen.length;
         else if (read === undefined && seen.length > 0) {
-          unsure.push({ ...span });
-          unproven += (read = seen).length;
+          read = seen;
+          if (span === oldest && !span.seenMs.includes(span.fromMs)) {
+            trusted = seen.length;
+          } else {
+            unsure.push({ ...span });
+            unproven += seen.length;
+          }
         }
         span.hashes = read ??= [];
         span.count = read.length;
@@ -125,7 +136,7 @@ export class ReadSpans {
     this.#spans = this.#spans.filter(({ count }) => count > 0);
     const fromMs = unsure[0]?.fromMs ?? 0, toMs = unsure.at(-1)?.toMs ?? 0;
     const id = unsure[0] ? textOf(unsure[0]).slice(1) : "";
-    return { repeated, unproven, fromMs, toMs, id };
+    return { repeated, unproven, trusted, fromMs, toMs, id };
   }
 
   /** Adds an entry that was read. A listing must have ended before. */

@@ -157,7 +157,7 @@ export class StreamRead {
     const { stream, subject } = this.#options;
     const lost = subject === ">"
       ? "They are lost"
-      : `Those with the subject "${subject}" are lost`;
+      : `Some may have had the subject "${subject}": NATS does not say which it deleted`;
     return {
       kind: "gap",
       id: `${this.#identity} after ${after}`,

@@ -164,7 +164,8 @@ function lostGap(
       new Date(timeOf(version)).toJSON()
     } in "${bucket}/${prefix}"`
     : `The object ${JSON.stringify(key)}`;
-  const what = `${object} was deleted or overwritten before its end was read`;
+  const what =
+    `${object} was deleted or overwritten, and its end may be unread`;
   return { kind: "gap", id: version, what };
 }
 

@@ -69,5 +69,13 @@ Deno.test("ReadSpans repeats a span with new entries, and doubts one with fewer"
     unproven: 0,
   });
   assertEquals(list(restarted(spans), read.slice(16)), sure([]));
-  assertEquals(list(restarted(spans), read.slice(3)).unproven, 13);
+  assertEquals(list(restarted(spans), read.toSpliced(1, 3)).unproven, 13);
+  assertEquals(list(restarted(spans), read.toSpliced(16, 3)).unproven, 13);
+});
+
+Deno.test("ReadSpans has no doubt if only the oldest entries have expired", () => {
+  const read = entries(64), spans = spansOf(read);
+  for (const gone of [3, 20]) {
+    assertEquals(list(restarted(spans), read.slice(gone)), sure([]));
+  }
 });

@@ -51,12 +51,12 @@ Deno.test("ObjectCursor keeps skipped and begun objects unread, and notices thei
   assertEquals(restart(text, objects).lost, [skipped, begun].map(versionOf));
 });
 
-Deno.test("ObjectCursor continues from a cursor without spans, and says what it cannot prove", () => {
+Deno.test("ObjectCursor continues from a cursor without spans, and finds no gap", () => {
   const [scope] = new ObjectCursor(["a"]).text.split(" ");
   const text = `${scope} 1002 ${versionOf(objects[3]!)}`;
   assertEquals(restart(text, objects.slice(0, 5)), {
     unread: [objects[4]!],
     lost: [],
-    unproven: 3,
+    unproven: 0,
   });
 });
