@@ -287,10 +287,35 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
     );
   });
 
+  await step(
+    "sink tries the types and constraints of a view's target",
+    async () => {
+      await sql(
+        "CREATE TABLE loose (s String, n Nullable(Int8)) ENGINE MergeTree ORDER BY s",
+      );
+      await sql(
+        `CREATE TABLE strict (s UInt8, n Int8, more Int8, CONSTRAINT small CHECK s < 9, CONSTRAINT odd CHECK n != 2)
+      ENGINE MergeTree ORDER BY s`,
+      );
+      await sql(
+        "CREATE MATERIALIZED VIEW narrowed TO strict AS SELECT s, ifNull(n, 0) AS n FROM loose",
+      );
+      await using sink = await openSink(driver, options("loose"));
+      for (const bad of ['{"s":"n/a"}', '{"s":"10"}', '{"s":"1","n":2}']) {
+        await rejection(sink.write(['{"s":"1"}', bad]), Code.InvalidArgument);
+      }
+      assertEquals(await sink.write(['{"s":"1"}']), ["ok"]);
+      assertEquals(
+        await sql("SELECT count(), (SELECT count() FROM strict) FROM loose"),
+        "1\t1",
+      );
+    },
+  );
+
   await step("sink asks for no halves that would repeat rows", async () => {
-    // The view's query passes, and its target fails.
+    // The trial passes, because the target fails at a column that it computes.
     await sql(
-      "CREATE TABLE checked (s String, CONSTRAINT known CHECK s != 'n/a') ENGINE MergeTree ORDER BY s",
+      "CREATE TABLE checked (s String, t String MATERIALIZED s, CONSTRAINT known CHECK t != 'n/a') ENGINE MergeTree ORDER BY s",
     );
     const rows = ['{"s":"1"}', '{"s":"n/a"}'];
     for (const engine of ["MergeTree", "ReplacingMergeTree"]) {
