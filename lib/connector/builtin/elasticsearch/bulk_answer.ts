@@ -30,6 +30,7 @@ export function bulkFailures(
   action: Action,
   indexes: readonly number[],
   idOf: (i: number) => string,
+  onOtherId: (reason: string) => void,
 ): readonly Failure[] {
   const failures: Failure[] = [];
   const retriedIds = new Set<string>();
@@ -39,6 +40,8 @@ export function bulkFailures(
     const i = indexes[at]!;
     const error = errorOf(item, action, answer);
     if (error === undefined) {
+      const reason = item.error?.reason;
+      if (reason && !reason.includes(`[${idOf(i)}]`)) onOtherId(reason);
       // The retry of an older version would overwrite this document, so this one follows it again.
       if (retriedIds.size > 0 && retriedIds.has(idOf(i))) {
         failures.push(failureAt(i));
@@ -80,8 +83,16 @@ function errorOf(
   action: Action,
   answer: Answer,
 ): ConveyorError | undefined {
-  if (status < 300 || status === 409 && action === "create") return undefined;
+  if (status < 300) return undefined;
   const words = error ? wordsOf(error) : "";
+  if (status === 409) {
+    // Another conflict, as with a writer of the same document, can pass at a retry.
+    const isRepeat = action === "create" &&
+      (!error || /already exists/.test(words));
+    return isRepeat
+      ? undefined
+      : answerError({ ...answer, status }, unknownFault, words);
+  }
   const code = aboutIndex.test(words) ? unknownFault : codeOfStatus(status);
   return answerError({ ...answer, status }, code, words);
 }

@@ -36,7 +36,7 @@ export const driver: SinkDriver<ElasticsearchOptions> = {
     if (answer.status !== 403) throw error;
     return [`Cannot check the index "${index}": ${error.message}`];
   },
-  open(options) {
+  open(options, { log }) {
     const { id, pipeline } = options;
     const onConflict = options.on_conflict ?? (id ? "replace" : "nothing");
     const action = onConflict === "replace" ? "index" : "create";
@@ -45,6 +45,15 @@ export const driver: SinkDriver<ElasticsearchOptions> = {
     url.searchParams.set("filter_path", "error,items.*.status,items.*.error");
     if (pipeline !== undefined) url.searchParams.set("pipeline", pipeline);
     const encode = documentEncoder(options, action);
+    let hasWarned = false;
+    const onOtherId = (reason: string): void => {
+      if (hasWarned) return;
+      hasWarned = true;
+      log.warn(
+        "Document not stored: the server gave it another id, which exists. If it is no repeat, check the ingest pipeline",
+        { reason },
+      );
+    };
     return {
       write: (batch, call) =>
         writeEncoded(batch, encode, async ({ bytes, indexes }) => {
@@ -59,6 +68,7 @@ export const driver: SinkDriver<ElasticsearchOptions> = {
             action,
             indexes,
             (i) => idOf(batch, i, id),
+            onOtherId,
           );
         }),
       close: () => client.close(),
