@@ -124,6 +124,8 @@ export class BatchBuilder {
   release(): void {
     const columns = [this.idempotencyKey, this.key, this.payload, this.fields];
     const size = columns.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    // A collection would come only after several such payloads.
+    if (size > spareBatchBytesMax) this.payload.free();
     if (spare.length >= spareBatchesMax || size > spareBatchBytesMax) return;
     for (const column of columns) column.length = 0;
     spare.push({ columns, borders: this.#borders });

@@ -27,6 +27,13 @@ export class ByteWriter {
     return this.bytes.subarray(0, this.length);
   }
 
+  /** Frees the memory at once, and starts anew. Earlier views become empty. The buffer must be its own. */
+  free(): void {
+    (this.bytes.buffer as ArrayBuffer).transfer(0);
+    this.view = viewOf(this.bytes = new Uint8Array(256));
+    this.length = 0;
+  }
+
   /** Makes room for `size` more bytes, for code that writes to the buffer itself. */
   reserve(size: number): Uint8Array {
     if (this.length + size > this.bytes.length) this.#grow(size);

@@ -15,6 +15,7 @@ import type { Listener, Reader, ReadEvent, ReadStart } from "../contract.ts";
 import { CursorRead } from "../cursor/cursor_read.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
 import { cutRecord } from "./cut_record.ts";
+import { readAheadBytesMax } from "../limits.ts";
 import { Deliveries, notTaken } from "./deliveries.ts";
 import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
 import type { OfRead, Sharing } from "./worker_calls.ts";
@@ -160,7 +161,8 @@ export class SourceReads {
       }
       const turn = this.#admitted;
       this.#admitted = turn.then(() => this.#admit({ read, bytes, count }));
-      await turn;
+      // The driver would hold several copies of a second large record meanwhile.
+      await (bytes.length > readAheadBytesMax ? this.#admitted : turn);
     }
   }
 

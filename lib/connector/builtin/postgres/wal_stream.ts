@@ -13,6 +13,7 @@ import {
   postgresFloodChanges,
   postgresGatherMs,
   postgresReadAheadBytes,
+  postgresReadBytes,
   postgresReadPauseMs,
   postgresSilenceMs,
   postgresSmallReadBytes,
@@ -140,18 +141,24 @@ export class WalStream {
 
   #receive(bytes: Uint8Array): void {
     this.#silentMs = 0;
-    this.#received.raw(bytes);
+    const received = this.#received.raw(bytes),
+      left = received.length - this.#at;
+    // One allocation for a large change, with room for the start of the next.
+    const size = left >= headBytes ? received.view.getUint32(this.#at + 1) : 0;
+    if (size > postgresReadAheadBytes && size > left) {
+      received.reserve(size - left + postgresReadBytes);
+    }
     if (!this.#isGathering || this.#isFull) this.#forData.end();
   }
 
   #makeRoom(): void {
     const rest = this.#received.written.subarray(this.#at);
     // The memory of a very large change is not kept.
-    if (this.#at > 4 * postgresReadAheadBytes) {
-      this.#received = new ByteWriter();
-    }
+    const large = this.#at > 4 * postgresReadAheadBytes && this.#received;
+    if (large) this.#received = new ByteWriter();
     this.#at = this.#received.length = 0;
     this.#received.raw(rest);
+    if (large) large.free();
     this.#forRoom.end();
   }
 

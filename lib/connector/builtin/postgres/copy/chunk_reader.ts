@@ -86,6 +86,11 @@ export class ChunkReader {
     );
   }
 
+  /** The rows of the last answer are no longer needed. */
+  release(): void {
+    this.#connection?.release();
+  }
+
   async close(): Promise<void> {
     const connection = this.#connection;
     this.#connection = undefined;

@@ -212,6 +212,7 @@ export class MirrorRead {
       await this.#announce([read.table]);
       const batches = this.#records.rows(read.table, read.chunk, nextPlace());
       for (const batch of batches) yield this.#event(batch);
+      this.#reader.release();
       this.#noteRead(read, nextPlace());
     }
     await this.#beginNext(tables, nextPlace);

@@ -41,15 +41,19 @@ export class RowConnection {
   async query(text: string, values: readonly string[] = []): Promise<Answer> {
     if (!this.#isOpen) await this.#open();
     if (this.isClosed) throw closed();
-    if (this.#received.bytes.length > 2 * postgresChunkBytesMax) {
-      this.#received = new ByteWriter();
-    }
+    this.release();
     this.#at = this.#received.length = 0;
     this.#starts = [];
     this.#error = undefined;
     this.#answer = Promise.withResolvers();
     this.#socket.write(requestOf(text, values));
     return await this.#answer.promise;
+  }
+
+  /** Ends the use of the last answer. The memory of a very large row is freed. */
+  release(): void {
+    const received = this.#received;
+    if (received.bytes.length > 2 * postgresChunkBytesMax) received.free();
   }
 
   close(): Promise<void> {
