@@ -121,8 +121,10 @@ testOrSkip(postgresMissing, "postgres copy rules", async (t) => {
     "again: such an update moves a row behind the copy",
     async () => {
       await using copy = await trial();
+      await copy.until(() => hasChunk(copy)?.[0] === "9000");
       afterChunk(() => sql`update items set id = -1 where id = 9500`);
-      await copy.until(() => stateOf(copy.cursor)?.again.length);
+      await copy.until(() => !stateOf(copy.cursor)!.running);
+      // The copy is complete but for this key, and the row moves on.
       await copy.stop();
       await sql`update items set id = -2 where id = -1`;
       await copy.equals("items");
