@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "dd0fe83792e2b0e5ee35fa54ec608f05eaaaa46feaae1f4ee7e3d793191157ef";
+  "407af518d330ec9037676322afdef75376a0816e05dbcdfee8d29deef3541f18";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

@@ -84,7 +84,7 @@ export interface CopyReport {
 
 export interface TableReport {
   readonly name: string;
-  readonly phase: "queued" | "copying" | "following";
+  readonly phase: "left out" | "queued" | "copying" | "following";
   readonly rowsCopied: number;
   /** Zero if it is unknown. */
   readonly rowsEstimated: number;

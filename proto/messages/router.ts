@@ -596,7 +596,10 @@ export interface MirrorStatus {
 export interface TableStatus {
   /** Schema and name, without quotes. */
   name: string;
-  /** "queued", "copying" or "following". Changes flow in each phase. */
+  /**
+   * "queued", "copying" or "following": changes flow in each. "left out": it
+   * cannot be mirrored.
+   */
   phase: string;
   /** Rows of the running copy that are settled. */
   rowsCopied: bigint;

@@ -60,7 +60,7 @@ testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
       await source`delete from orders where id < 10`;
       await isEqual();
       await shows(
-        /2 of 2 tables copied, lag \d+ s .*the slot holds [\d.]+ MiB[^]*public.orders +following +about 3000/,
+        /2 of 3 tables copied, lag \d+ s .*the slot holds [\d.]+ MiB[^]*history +left out +a fix: it has no key[^]*public.orders +following +about 3000/,
       );
       await source`revoke select on orders from app`;
       await router.ctl("recopy", "shop", "orders");
@@ -68,7 +68,7 @@ testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
         /public.orders +copying +0 of about \d+ +the server .*permission denied/,
       );
       await source`grant select on orders to app`;
-      await shows(/2 of 2 tables copied/);
+      await shows(/2 of 3 tables copied/);
     },
   );
 
@@ -103,7 +103,7 @@ testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
       "public.orders",
     );
     await isEqual();
-    await shows(/2 of 2 tables copied/);
+    await shows(/2 of 3 tables copied/);
     assertEquals((await router.ctl("gaps", "-o", "json")).stdout, "[]\n");
   });
 });

@@ -6,6 +6,7 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
+import { driver } from "../../lib/connector/builtin/postgres/source.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { CopyTrial } from "./postgres_copy.ts";
@@ -216,6 +217,31 @@ async function steps(t: Deno.TestContext, version?: 18): Promise<void> {
     });
     await copy.equals("a");
   });
+
+  await t.step(
+    "reads single rows again, and deletes those that are absent",
+    async () => {
+      await using copy = await trial(
+        `create table pairs (at timestamptz, name text, n int, primary key (name, at));
+      insert into pairs select '2026-01-01Z', 'é' || i, i from generate_series(1, 5) i`,
+      );
+      await copy.settle();
+      const { length } = copy.seen;
+      const keys = [["é2", "2026-01-01T01:00:00+01"], [
+        "gone",
+        "2026-01-01T00:00:00Z",
+      ]];
+      await driver.recopy!(copy.options, copy.stage, {
+        tables: ["pairs"],
+        keys,
+      });
+      await copy.settle();
+      assertEquals(copy.seen.slice(length).map(({ payload }) => payload), [
+        '{"op":"insert","table":"public.pairs","before":null,"after":{"at":"2026-01-01T00:00:00Z","name":"é2","n":2}}',
+        '{"op":"delete","table":"public.pairs","before":{"at":"2026-01-01T00:00:00Z","name":"gone"},"after":null}',
+      ]);
+    },
+  );
 
   await t.step("stops at a gap, and then copies all again", async () => {
     await using copy = await trial(`create table a (id int primary key);

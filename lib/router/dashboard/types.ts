@@ -151,7 +151,7 @@ export interface MirrorRow {
   readonly heldBytes: number;
   readonly tables: Rows<{
     readonly name: string;
-    readonly phase: "queued" | "copying" | "following";
+    readonly phase: "left out" | "queued" | "copying" | "following";
     readonly rowsCopied: number;
     readonly rowsEstimated: number;
     readonly waitsFor: string;

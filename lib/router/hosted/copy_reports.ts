@@ -27,7 +27,7 @@ interface Entry {
 }
 
 const checkpointId = "conveyor/copy";
-const phases = ["copying", "queued", "following"];
+const phases = ["copying", "left out", "queued", "following"];
 
 /** Stores a report. One that says the same as the last is stored only now and then. */
 export async function keepReport(

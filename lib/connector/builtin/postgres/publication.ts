@@ -49,6 +49,8 @@ export interface PublicationPlan {
   readonly tables: readonly string[] | undefined;
   /** The tables that the statements add. */
   readonly added: readonly string[];
+  /** Why tables that a pattern matches are not published, by their names. */
+  readonly leftOut?: ReadonlyMap<string, string>;
   /** Why tables of `tables` cannot be published. */
   readonly refusals: readonly string[];
   /** Why the application cannot update tables that are published already. */
@@ -134,7 +136,7 @@ function chooseTables(
   matched: readonly TableTree[],
   published: ReadonlySet<string>,
   { sendsGenerated, copies }: { sendsGenerated: boolean; copies: boolean },
-): Pick<PublicationPlan, "refusals" | "hazards" | "warnings"> & {
+): Pick<PublicationPlan, "leftOut" | "refusals" | "hazards" | "warnings"> & {
   readonly wanted: ReadonlySet<string>;
 } {
   const wanted = new Set<string>();
@@ -174,9 +176,11 @@ function chooseTables(
       );
     }
   }
+  const leftOut = new Map<string, string>();
   for (const table of matched) {
     const reason = !wanted.has(table.name) && choose(table, true);
     if (!reason) continue;
+    leftOut.set(table.name, reason);
     warnings.push(
       `Table ${table.name} is left out: ${reason}. To end this warning, name it in "exclude"`,
     );
@@ -184,7 +188,7 @@ function chooseTables(
   if (named.size + matched.length === 0) {
     warnings.push('No table matches "tables" yet');
   }
-  return { wanted, refusals, hazards, warnings: bounded(warnings) };
+  return { wanted, leftOut, refusals, hazards, warnings: bounded(warnings) };
 }
 
 function hazardOf(table: TableTree): string | undefined {

@@ -34,6 +34,8 @@ import {
 export class PublicationKeeper {
   /** The columns of each primary key, by the id of its table. New tables appear here. */
   readonly primaryKeys: Map<number, readonly string[]> = new Map();
+  /** As in the plan of the last check. */
+  leftOut: PublicationPlan["leftOut"];
   /** Stores a gap, and hands it to the present read. */
   report: (gap: ReadGap) => Promise<void> = () => Promise.resolve();
   readonly #options: SourceOptions;
@@ -80,6 +82,7 @@ export class PublicationKeeper {
     await this.#reportReturned(sql, publication, plan.added);
     if (failures.length === 0) this.#round = crypto.randomUUID();
     this.#tables = plan.tables;
+    this.leftOut = plan.leftOut;
     const faults = [...failures, ...plan.refusals, ...plan.hazards];
     const findings = new Set([...faults, ...plan.warnings]);
     for (const finding of findings.difference(this.#logged)) {

@@ -223,6 +223,7 @@ class SlotReader implements Reader {
           slotStart,
           gaps,
           start: read,
+          unpublished: () => this.#keeper.leftOut,
         });
       }
       for (let progressDueMs = 0, count = 0; !signal.aborted;) {

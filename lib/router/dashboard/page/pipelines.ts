@@ -121,6 +121,7 @@ export function pipelineView(
 }
 
 const phaseTones = {
+  "left out": "bad",
   queued: "calm",
   copying: "warn",
   following: "good",

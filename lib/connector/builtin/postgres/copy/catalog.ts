@@ -27,6 +27,8 @@ const lockTimeout = "55P03";
 export class Catalog {
   /** The tables that can be copied, by id. Each refresh makes a new map. */
   tables: ReadonlyMap<number, KnownTable> = new Map();
+  /** Why published tables cannot be copied, by their names. */
+  leftOut: ReadonlyMap<string, string> = new Map();
   types: CatalogTypes = new CatalogTypes();
   /** Tells this database from a copy of it. */
   database = "";
@@ -35,7 +37,6 @@ export class Catalog {
   readonly #options: SourceOptions;
   readonly #publication: string;
   readonly #log: Log;
-  readonly #logged = new Set<string>();
   /** Types that changes have, and the tables may no longer have. */
   readonly #ofStream: TypeUse[] = [];
   #published: readonly Published[] | undefined;
@@ -61,8 +62,9 @@ export class Catalog {
       if (error.code === lockTimeout && this.#published) return this.#published;
       throw error;
     });
-    const found = (await catalogTables(sql, options, this.#published))
-      .filter((table) => this.#hasKey(table));
+    const found = this.#withKey(
+      await catalogTables(sql, options, this.#published),
+    );
     const used = [...found.flatMap((it) => it.columns), ...this.#ofStream];
     const types = this.types = await CatalogTypes.read(sql, used);
     this.tables = new Map(found.map((table) => [
@@ -107,12 +109,17 @@ export class Catalog {
     return row!.sum;
   }
 
-  #hasKey(table: CatalogTable): boolean {
-    const reason = keyObstacle(table);
-    if (!reason) return true;
-    const text = `Table ${table.schema}.${table.name} is left out: ${reason}`;
-    if (!this.#logged.has(text)) this.#log.error(text);
-    this.#logged.add(text);
-    return false;
+  /** Returns the tables that have a key, and notes the others. */
+  #withKey(tables: readonly CatalogTable[]): CatalogTable[] {
+    const before = this.leftOut, leftOut = this.leftOut = new Map();
+    return tables.filter((table) => {
+      const name = `${table.schema}.${table.name}`, reason = keyObstacle(table);
+      if (!reason) return true;
+      if (!before.has(name)) {
+        this.#log.error(`Table ${name} is left out: ${reason}`);
+      }
+      leftOut.set(name, reason);
+      return false;
+    });
   }
 }

@@ -15,6 +15,9 @@ export interface ReportParts {
   readonly waitsFor: () => string | undefined;
 }
 
+/** Why matching tables are not published, by their names. */
+export type Unpublished = () => ReadonlyMap<string, string> | undefined;
+
 export class CopyReporter {
   /** The last cursor that the cluster has stored. */
   cursor = "";
@@ -29,16 +32,17 @@ export class CopyReporter {
   /** Reports until `signal` aborts. The read itself notices a server that fails. */
   async run(
     report: (report: CopyReport) => Promise<void>,
+    unpublished: Unpublished,
     signal: AbortSignal,
   ): Promise<void> {
     for (let waitMs = postgresReportMs / 4;; waitMs = postgresReportMs) {
       await pause(waitMs, signal);
       if (signal.aborted) return;
-      await this.#read().then(report).catch(() => {});
+      await this.#read(unpublished).then(report).catch(() => {});
     }
   }
 
-  async #read(): Promise<CopyReport> {
+  async #read(unpublished: Unpublished): Promise<CopyReport> {
     const { sql, slot, catalog, waitsFor } = this.#parts;
     const { end, held } = (await sql`
       select (pg_current_wal_flush_lsn() - '0/0')::float8 as end,
@@ -53,15 +57,23 @@ export class CopyReporter {
     const reason = waitsFor() ??
       (lagMs > 2 * postgresReportMs ? "the pipeline" : "");
     return {
-      tables: Array.from(
-        catalog.tables.values(),
-        (table) => tableReport(table, state, reason),
-      ),
+      tables: [
+        ...Array.from(
+          catalog.tables.values(),
+          (table) => tableReport(table, state, reason),
+        ),
+        ...[...unpublished() ?? [], ...catalog.leftOut].map(leftOutReport),
+      ],
       lagBytes: Math.max(0, end - lsn),
       lagMs,
       heldBytes: Math.max(0, held ?? 0),
     };
   }
+}
+
+function leftOutReport([name, reason]: [string, string]): TableReport {
+  const waitsFor = `a fix: ${reason}`;
+  return { name, phase: "left out", rowsCopied: 0, rowsEstimated: 0, waitsFor };
 }
 
 function tableReport(

@@ -33,7 +33,7 @@ import { Catalog } from "./catalog.ts";
 import { ChunkReader } from "./chunk_reader.ts";
 import { Copier, type Read, type Step } from "./copier.ts";
 import { CopyRecords, type Place } from "./copy_records.ts";
-import { CopyReporter } from "./copy_report.ts";
+import { CopyReporter, type Unpublished } from "./copy_report.ts";
 import {
   begin,
   type CopyState,
@@ -51,6 +51,7 @@ export interface Stream {
   /** The gaps that were found beside the stream. */
   readonly gaps: ReadGap[];
   readonly start: ReadStart;
+  readonly unpublished: Unpublished;
 }
 
 export class MirrorRead {
@@ -113,7 +114,7 @@ export class MirrorRead {
       ? cursor
       : "";
     const signal = AbortSignal.any([this.#signal, ended.signal]);
-    if (report) void this.reporter.run(report, signal);
+    if (report) void this.reporter.run(report, stream.unpublished, signal);
     try {
       for await (const event of this.#events(stream)) {
         this.#heldSinceMs = systemClock.monotonicMs();
