@@ -58,13 +58,13 @@ testOrSkip(postgresMissing, "postgres source and its gaps", async (t) => {
   await sql`create table plain (id int primary key)`;
 
   await t.step("changes after apply arrive, or apply says so", async () => {
-    await using router = await HostedRouter.start();
+    await using router = await HostedRouter.start({ env: { PG_URL: url } });
     await using admin = await AdminClient.connect(router.url);
     const apply = (tables: string, enabled = true) =>
       router.apply(`id: kept
 enabled: ${enabled}
 stages:
-  - { id: in, connector: { postgres: { url: "${url}", tables: [${tables}] } } }
+  - { id: in, connector: { postgres: { url: "\${env:PG_URL}", tables: [${tables}] } } }
   - { id: out, connector: log }
 edges: [in -> out]`);
     const arrives = async (table: string, id: number) => {
