@@ -85,6 +85,8 @@ const [found] = await database.sql`
     from orders
   ) as arrivals`;
 assertEquals({ ...found }, { rows: total, numbers: total, overtaken: 0 });
+const { code, stdout } = await routers.ctl("gaps", "-o", "json");
+assertEquals([code, /buffer/.test(stdout)], [0, false], `False gap: ${stdout}`);
 console.log(
   `${total} records are ${total} rows, in the order of their keys, and the stream is empty`,
 );

@@ -58,10 +58,13 @@ export const sinkSituations = {
    * other rows pass.
    */
   async "unknown failure"(trial, target): Promise<void> {
-    const { row, reason } = needed(target, "unexplained");
+    const { row, reason, options } = needed(target, "unexplained");
     const rows = rowsTo(80);
     const [first, ...others] = recordsOf(target, [row, ...rows]);
-    await trial.apply(target.options, { batch, retry: { max_attempts: 2 } });
+    await trial.apply({ ...target.options, ...options }, {
+      batch,
+      retry: { max_attempts: 2 },
+    });
     const isAcked = trial.begin(trial.push([first!]));
     await trial.until(async () => (await trial.stages())["out"]!.errors > 6n);
     assert(!isAcked(), "no dead letter is made without proof");

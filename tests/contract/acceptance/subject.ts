@@ -96,7 +96,12 @@ export interface Target extends Place {
     readonly reason: RegExp;
   };
   /** A row at which the server fails, with an error that does not say who is at fault. */
-  readonly unexplained?: { readonly row: string; readonly reason: RegExp };
+  readonly unexplained?: {
+    readonly row: string;
+    readonly reason: RegExp;
+    /** Further options under which the server fails at that row. */
+    readonly options?: object;
+  };
   /** What the manual promises for a record that comes again. */
   readonly repeats: "dropped" | "kept";
   /** For each row, the key by which a consumer can drop a repeat that was kept. */

@@ -1,4 +1,5 @@
 /** `elasticsearch` against OpenSearch. An outage cuts the network, because the node restarts slowly. */
+import { Buffer } from "node:buffer";
 import { bytesOf } from "../../connectors/direct_stage.ts";
 import {
   OpenSearch,
@@ -23,13 +24,14 @@ accept({
     return server;
   },
   sink: {
-    exempt: {
-      "unknown failure":
-        "without ingest scripts, one index fails for all rows or names the bad row",
-    },
     async open({ name, stack }, server) {
       await server.ask("PUT", name, { mappings: { properties } });
       const proxy = stack.use(new TcpProxy(server.port));
+      // With a line end in a document, the server refuses the whole request.
+      proxy.tamper = (bytes) => {
+        const at = Buffer.from(bytes).indexOf("damage me");
+        if (at >= 0) bytes[at] = 10;
+      };
       return {
         options: { url: proxy.url, index: name },
         outage: proxy,
@@ -51,6 +53,7 @@ accept({
           record: { payload: bytesOf('{"n":"x"}') },
           reason: /mapper_parsing_exception/,
         },
+        unexplained: { row: '{"text":"damage me"}', reason: /answered 400/ },
       };
     },
   },

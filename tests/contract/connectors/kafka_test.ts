@@ -1,4 +1,5 @@
 /** `kafka` against Apache Kafka. An outage cuts the network, because the broker restarts slowly. */
+import { Buffer } from "node:buffer";
 import { Consumer, stringDeserializers } from "@platformatic/kafka";
 import { kafkaMissing, KafkaServer } from "../../connectors/servers/kafka.ts";
 import { tlsFolder } from "../../connectors/servers/server_program.ts";
@@ -48,10 +49,13 @@ accept({
     },
   },
   sink: {
-    exempt: { "unknown failure": "a broker does not look at the payloads" },
-
     async open({ name }, server) {
       await server.createTopic(name, 3, { "max.message.bytes": "200000" });
+      // The broker then finds a wrong checksum.
+      server.proxy.tamper = (bytes) => {
+        const at = Buffer.from(bytes).indexOf("damage me");
+        if (at >= 0) bytes[at] = 0;
+      };
       return {
         ...placeOf(server, name, { idempotency_header: "once" }),
         read: async () =>
@@ -62,6 +66,7 @@ accept({
             headers.get("once")!
           ),
         bad: { record: { payload: new Uint8Array(300_000) }, reason: /large/i },
+        unexplained: { row: "damage me", reason: /CORRUPT_MESSAGE/ },
       };
     },
   },

@@ -7,8 +7,13 @@ import {
   natsUsers,
 } from "../../connectors/servers/nats.ts";
 import { accept } from "../acceptance/accept.ts";
-import { chunksOf } from "../acceptance/rows.ts";
+import { chunksOf, rowOf } from "../acceptance/rows.ts";
 import type { Place } from "../acceptance/subject.ts";
+
+const users = natsUsers.replace(
+  "user: guest }",
+  'user: guest, permissions: { publish: { deny: "*.-7" } } }',
+);
 
 async function placeOf(
   server: NatsServer,
@@ -16,7 +21,11 @@ async function placeOf(
   options: object,
 ): Promise<Place> {
   await server.use(({ manager }) =>
-    manager.streams.add({ name, subjects: [name], max_msg_size: 200_000 })
+    manager.streams.add({
+      name,
+      subjects: [name, `${name}.*`],
+      max_msg_size: 200_000,
+    })
   );
   return {
     options: { servers: [server.address], ...options },
@@ -28,7 +37,7 @@ async function placeOf(
 accept({
   connector: "nats",
   missing: natsMissing,
-  start: () => NatsServer.start(natsUsers, "2m"),
+  start: () => NatsServer.start(users, "2m"),
   source: {
     exempt: {
       "unreadable input": "the source does not read the payloads",
@@ -50,8 +59,6 @@ accept({
     }),
   },
   sink: {
-    exempt: { "unknown failure": "a stream does not look at the payloads" },
-
     open: async ({ name }, server) => ({
       ...await placeOf(server, name, { subject: name }),
       read: () =>
@@ -67,6 +74,11 @@ accept({
       bad: {
         record: { payload: new Uint8Array(300_000) },
         reason: /size exceeds/,
+      },
+      unexplained: {
+        row: rowOf(-7),
+        reason: /may not publish/,
+        options: { subject_suffix: "json.n" },
       },
     }),
   },
