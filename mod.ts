@@ -58,8 +58,8 @@ export type {
   ChangePipelineOptions,
   GetPipelineOptions,
   PipelineDescription,
-  PipelineInit,
 } from "./clients/admin_client.ts";
+export type { PipelineInit } from "./clients/pipeline_init.ts";
 export { RegistryClient } from "./clients/registry_client.ts";
 export type { DeregisterOptions } from "./clients/registry_client.ts";
 export { CoordinatorClient } from "./clients/coordinator_client.ts";

@@ -6,7 +6,6 @@ import { requiredString } from "../lib/base/options.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   DisablePipelineResponse,
-  Edge,
   GetClusterStatusResponse,
   PendingRecords,
   PipelineConfig,
@@ -15,10 +14,9 @@ import type {
   SourceAdminMethods,
   StageGaps,
 } from "../proto/messages/router.ts";
-import { schema } from "../proto/schema.ts";
 import { type Service, serviceOf } from "../proto/service.ts";
-import { refuseUnknownFields } from "../proto/unknown_fields.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { type PipelineInit, pipelineMessage } from "./pipeline_init.ts";
 import { RouterChannel } from "./router_channel.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
 import type {
@@ -36,8 +34,6 @@ const traces: Service<RecordTracesMethods> = serviceOf(
   "conveyor.trace.RecordTraces",
 );
 
-const configType = schema.lookupType("conveyor.router.PipelineConfig");
-
 /** A pipeline with its status. */
 export interface PipelineDescription {
   /** The configuration that the router runs. */
@@ -45,12 +41,6 @@ export interface PipelineDescription {
   /** Its version, and the status of its stages on the router that answered. */
   readonly status: PipelineStatus;
 }
-
-/** A pipeline to create or to update. An edge can be a chain of stages: `"a -> b -> c"`. */
-export type PipelineInit = Omit<MessageInit<PipelineConfig>, "edges"> & {
-  /** Connections between stages. */
-  readonly edges?: readonly (MessageInit<Edge> | string)[] | undefined;
-};
 
 /** Options of the calls that create, update, enable or delete a pipeline. */
 export interface ChangePipelineOptions extends CallOptions {
@@ -147,7 +137,7 @@ export class AdminClient extends Client {
     written: PipelineInit,
     options: CallOptions,
   ): Promise<MessageInit<PipelineConfig>> {
-    const config = messageOf(written);
+    const config = pipelineMessage(written);
     const isHosted = config?.buffer || Array.isArray(config?.stages) &&
         config.stages.some((stage) => stage?.connector || stage?.function);
     if (!isHosted) return config;
@@ -339,12 +329,12 @@ export class AdminClient extends Client {
     tables: readonly string[] = [],
     options?: CallOptions,
   ): Promise<readonly string[]> {
-    return (await this.call(
+    const answer = await this.call(
       sources.methods.recopy,
-      { pipelineId, tables },
+      { pipelineId: requiredString("pipelineId", pipelineId), tables },
       options,
-    ))
-      .tables;
+    );
+    return answer.tables;
   }
 
   /**
@@ -390,17 +380,4 @@ function refuseUnless(
   { success, error }: { readonly success: boolean; readonly error: string },
 ): void {
   if (!success) throw new ConveyorError(Code.FailedPrecondition, error);
-}
-
-function messageOf(config: PipelineInit): MessageInit<PipelineConfig> {
-  const message = Array.isArray(config?.edges)
-    ? {
-      ...config,
-      edges: config.edges.map((edge) =>
-        typeof edge === "string" ? { fromStage: edge } : edge
-      ),
-    }
-    : config as MessageInit<PipelineConfig>;
-  refuseUnknownFields(configType, message, "config");
-  return message;
 }
