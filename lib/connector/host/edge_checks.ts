@@ -1,6 +1,6 @@
 /**
- * Finds pairs of a source and a sink that cannot work. A condition or a stage between them can make
- * such a pair work. So only a plain edge is refused, and other paths get a warning.
+ * Finds pairs of a source and a sink that cannot work. A condition, a routing rule or a stage between
+ * them can make such a pair work. So only a plain edge is refused, and other paths get a warning.
  */
 import {
   type PipelineConfig,
@@ -68,7 +68,8 @@ function findingsOf(config: PipelineConfig): Finding[] {
       const edges = edgesFrom.get(source.id)!.filter(({ toStage }) =>
         toStage === sink.id
       );
-      const isPlain = edges.some(({ condition }) => !condition);
+      const isPlain = config.stages[source.at]!.routingRules.length === 0 &&
+        edges.some(({ condition }) => !condition);
       const name = `"${source.id}"`;
       const found = edges.length > 0 && misfitOf(source.as, sink.as, name) ||
         loopFinding(source.as, sink.as, name, isPlain);

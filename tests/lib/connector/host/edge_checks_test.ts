@@ -136,3 +136,22 @@ Deno.test("a pipeline gets a warning for a password in a URL, which does not sho
     assertEquals(warned(login), "");
   }
 });
+
+Deno.test("a loop behind routing rules gets a warning, as the rules can end it", () => {
+  const redis = 'connector: { redis: { url: "redis://127.0.0.1", stream: a } }';
+  const [file] = readPipelines(
+    "a.yaml",
+    `id: a
+stages:
+  - id: in
+    ${redis}
+    routing_rules:
+      - { name: again, condition: { record_type: retry }, target_stages: [out] }
+  - { id: out, ${redis} }
+edges: [in -> out]`,
+  );
+  assertMatch(
+    connectorWarnings(file!.config as PipelineConfig).join(),
+    /may write into its own source/,
+  );
+});
