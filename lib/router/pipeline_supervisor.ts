@@ -10,6 +10,7 @@ import { offsetLookupTimeoutMs, pipelinesSliceMs } from "./limits.ts";
 import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
 import { runnableConfig } from "../connector/host/hosted_config.ts";
 import { withMirrorStops } from "../connector/host/mirror_paths.ts";
+import { withOverwrites } from "../connector/host/replay_warnings.ts";
 import { hostedCountIn } from "../metadata/state/pipeline_outline.ts";
 import { warnOfCollisions, warnOfDisabled } from "./hosted/hosted_lifecycle.ts";
 import { configOf } from "./handlers/admin_handler.ts";
@@ -232,7 +233,7 @@ export class PipelineSupervisor {
     );
     if (compiled === undefined) return this.#stop(pipelineId);
     this.#running.set(pipelineId, pipeline);
-    this.#pipelines.setPipeline(withMirrorStops(compiled));
+    this.#pipelines.setPipeline(withOverwrites(withMirrorStops(compiled)));
     if (hostedCountIn(pipeline.config) > 0) {
       warnOfCollisions(configOf(pipeline), this.#replicated.state.pipelines);
     }

@@ -1,11 +1,16 @@
-/** Finds the sinks in which a replayed record can overwrite newer data. */
+/** Finds the sinks in which a replayed or late record can overwrite newer data. */
 import {
   type PipelineConfig,
   StageType,
 } from "../../../proto/messages/router.ts";
 import { quote } from "../../base/errors.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
-import { readOptions, specOf } from "./connector_options.ts";
+import type { CompiledPipeline } from "../../records/pipeline/types.ts";
+import {
+  type NamedConnector,
+  readOptions,
+  specOf,
+} from "./connector_options.ts";
 
 /** The warnings for the sinks behind the stages `starts`. */
 export function warningsBehind(
@@ -22,10 +27,7 @@ export function warningsBehind(
     if (!connector || stageType !== StageType.Sink || !reached.has(id)) {
       return [];
     }
-    const sink = { ...connector, role: "sink" } as const;
-    const faults = new Faults();
-    const options = readOptions(sink, "connector", faults);
-    const warning = faults.none && specOf(sink)?.replayWarning?.(options);
+    const warning = warningOf({ ...connector, role: "sink" });
     return warning
       ? [
         `Warning: stage ${quote(id)} of pipeline ${
@@ -34,4 +36,24 @@ export function warningsBehind(
       ]
       : [];
   });
+}
+
+/** Marks these sinks, so that the flow sends them no record after a later one. */
+export function withOverwrites(pipeline: CompiledPipeline): CompiledPipeline {
+  const stages = pipeline.stages.map((stage) => {
+    const { hosted } = stage.selector;
+    return hosted?.kind === "connector" && warningOf(hosted)
+      ? { ...stage, overwrites: true }
+      : stage;
+  });
+  const sinks = stages.filter((stage) => stage.kind === "sink");
+  return { ...pipeline, stages, sinks };
+}
+
+function warningOf(
+  connector: NamedConnector,
+): string | undefined {
+  const faults = new Faults();
+  const options = readOptions(connector, "connector", faults);
+  return faults.none ? specOf(connector)?.replayWarning?.(options) : undefined;
 }

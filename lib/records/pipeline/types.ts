@@ -41,6 +41,8 @@ export interface StageSettings {
   readonly onUnavailable: "block" | "dead_letter" | "drop";
   /** True if a failed record stops the stage until it passes. It is never overtaken, and never a dead letter. */
   readonly stopsAtFailure?: boolean;
+  /** True for a sink that replaces rows by a field. A late record could overwrite a newer one there. */
+  readonly overwrites?: boolean;
   readonly routes: StageRoutes;
 }
 

@@ -3,7 +3,8 @@
  * Finds out whether the failing records of a batch or their service are at fault. The suspects are the records of the
  * next call. Another record is sent before them, alone and to the same instance. If possible it has another key, as
  * records with the same key keep their order. Otherwise it is the record behind the suspect. If that one passes, the
- * suspect is not sent again. Only a connector gets it once more if it has no key, as an outage may just have ended.
+ * suspect is not sent again. An outage may just have ended, so a connector gets it once more if it has no key and
+ * cannot overwrite the other.
  *
  * If the other records fail too, the round ends and all records wait. Most rounds test the same first records, so
  * that the order is kept when the service comes back. Every fourth round tests more records, so that a long row of
@@ -39,6 +40,7 @@ export interface FailedCall {
   readonly waiting: number;
   readonly areReplayed: boolean;
   readonly isConnector: boolean;
+  readonly overwrites: boolean;
   /** Dead letters of the stage without proof since its last success. */
   readonly unproven: number;
 }
@@ -130,7 +132,8 @@ export class Inquiry {
     if (this.#tested !== undefined) return this.#testFailed(call);
     const { instanceId, attemptsMax } = call;
     const attempts = this.#batch.attemptsOf(positions);
-    this.#mayBeLate = call.isConnector && !this.#hasKey(positions[0]!);
+    this.#mayBeLate = call.isConnector && !call.overwrites &&
+      !this.#hasKey(positions[0]!);
     const others = attempts < attemptsMax - 1
       ? "none"
       : this.#lookForOthers(call);

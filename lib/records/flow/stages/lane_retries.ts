@@ -282,6 +282,7 @@ export class LaneRetries<Kind extends ServedKind> {
         run.context.replays.has(this.#batch.slots[position]!)
       ),
       isConnector: this.#isConnector,
+      overwrites: settings.overwrites === true,
       unproven: this.#service.unproven,
     });
     if (step.kind === "wait") this.#service.markAtFault(failure);

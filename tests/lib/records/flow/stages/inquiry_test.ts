@@ -47,6 +47,7 @@ class Scene {
       waiting: this.calls.count,
       areReplayed: false,
       isConnector: false,
+      overwrites: false,
       unproven: 0,
       ...more,
     }).kind;
