@@ -249,6 +249,12 @@ export interface ReadRecords {
   readonly cursorAfter: (i: number) => string;
 }
 
+/** A text that the cluster keeps for a source until its pipeline is deleted. Empty at first. */
+export interface SourceNote {
+  load(): Promise<string>;
+  save(text: string): Promise<void>;
+}
+
 export interface ReadStart {
   readonly partition: number;
   /**
@@ -264,6 +270,8 @@ export interface ReadStart {
    * could not find the gap again. It still yields the gap.
    */
   readonly keepGap?: (gap: ReadGap) => Promise<void>;
+  /** For a gap that the cursor cannot show. Only a source with one partition may use it. */
+  readonly note?: SourceNote | undefined;
   /** Stores a report for the status. */
   readonly report?: ((report: CopyReport) => Promise<void>) | undefined;
 }

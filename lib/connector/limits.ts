@@ -64,6 +64,8 @@ export const postgresTextWarningMs = 600_000;
 export const postgresTablesCheckMs = 5_000;
 /** The share of time that these checks may take. With slower checks, the pause is longer. */
 export const postgresTablesCheckShare = 0.2;
+/** The stored list of a publication's tables, which must fit a checkpoint. A longer one is not stored, with a warning. */
+export const postgresNoteCharsMax = 300_000;
 /** Pause between two looks of `apply` for the slot of a new source. */
 export const postgresKeptLookMs = 50;
 /** Warnings about the tables of a source. More are only counted. */

@@ -91,6 +91,40 @@ edges: [in -> out]`);
     await admin.deletePipeline("kept", true);
   });
 
+  await t.step("edits of a publication while stopped are gaps", async () => {
+    await using router = await HostedRouter.start();
+    await using admin = await AdminClient.connect(router.url);
+    await sql.unsafe(`create table gone (id int primary key);
+      create table back (id int primary key);
+      create publication edited for table plain, gone, back`);
+    await router.apply(`id: own
+enabled: true
+stages:
+  - { id: in, connector: { postgres: { url: "${url}", publication: edited } } }
+  - { id: out, connector: log }
+edges: [in -> out]`);
+    const gapsAfter = async (edit: string, id: number) => {
+      await admin.disablePipeline("own");
+      await until(async () =>
+        (await sql`select from pg_replication_slots where active`).length === 0
+      );
+      await sql.unsafe(`${edit}; insert into plain values (${id})`);
+      await admin.enablePipeline("own");
+      await until(() => router.logged.join().includes(`${id}`));
+      const accepted = await admin.acceptGaps("own");
+      return accepted.in?.latest.map(({ what }) => what).join() ?? "";
+    };
+    assertMatch(
+      await gapsAfter(
+        "alter publication edited drop table gone, back; alter publication edited add table back",
+        7003,
+      ),
+      /left the publication: changes of \S*gone .*came back: changes of back /,
+    );
+    assertEquals(await gapsAfter("select", 7004), "");
+    await admin.deletePipeline("own", true);
+  });
+
   await t.step("reads child tables, and follows migrations", async () => {
     const { check, open } = trialOn(server);
     await sql.unsafe(`create table orders (id int primary key);

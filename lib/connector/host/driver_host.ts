@@ -231,6 +231,10 @@ export class DriverHost implements DriverCalls {
         pass: (partition, signal) =>
           this.#router.call("passGaps", partition, signal),
       },
+      note: {
+        load: () => this.#router.call("loadNote", undefined),
+        save: (text) => this.#router.call("saveNote", text),
+      },
       report: (report) => this.#router.call("keepReport", report),
       log: stage.log,
       admit: (batch) => this.#router.call("admit", batch),

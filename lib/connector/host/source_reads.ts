@@ -23,6 +23,7 @@ import type { OfRead, Sharing } from "./worker_calls.ts";
 export interface SourceParts {
   readonly store: CursorStore;
   readonly gaps: SourceGaps;
+  readonly note?: ReadStart["note"];
   readonly report?: ReadStart["report"];
   readonly log: Log;
   readonly admit: (batch: OfRead<SentBatch>) => Promise<unknown>;
@@ -78,7 +79,7 @@ export class SourceReads {
     request: Request,
     signal: AbortSignal,
   ): Promise<void> {
-    const { store, gaps, log } = this.#parts;
+    const { store, gaps, note, log } = this.#parts;
     const report = (reason: unknown): void =>
       log.warn("Cannot save the cursor of a source", { reason });
     const read = await CursorRead.start({ ...request, source, store, report });
@@ -86,7 +87,7 @@ export class SourceReads {
     this.#reads.set(request.read, read);
     const gated = {
       read: (at: ReadStart) =>
-        gatedEvents(source, { ...at, report: this.#parts.report }, gaps),
+        gatedEvents(source, { ...at, note, report: this.#parts.report }, gaps),
     };
     let isFirst = true;
     let admitted: Promise<unknown> | undefined;

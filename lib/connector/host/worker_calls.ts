@@ -127,6 +127,8 @@ export interface RouterCalls {
   saveCursor(
     cursor: SavedCursor & { readonly partition: number },
   ): Promise<void>;
+  loadNote(): string;
+  saveNote(text: string): Promise<void>;
   keepReport(report: CopyReport): Promise<void>;
   keepGap(gap: ReadGap & { readonly partition: number }): Promise<void>;
   /** Resolves when no gap stops the partition. */

@@ -28,7 +28,12 @@ export interface AcceptedEntry extends Owner {
   readonly accepted: { readonly [partition: number]: number };
 }
 
-export type GapEntry = FoundEntry | AcceptedEntry;
+/** What a source has seen of its server, to find gaps at its next start. */
+export interface NoteEntry extends Owner {
+  readonly note: string;
+}
+
+export type GapEntry = FoundEntry | AcceptedEntry | NoteEntry;
 
 const checkpointId = "conveyor/gaps";
 /** Begins the service id of each such checkpoint. */
@@ -41,7 +46,7 @@ export function gapKeysOf(pipelineId: string): string {
 
 export function gapKey(
   { pipelineId, stageId }: StageName,
-  part: number | "accepted" | "copy",
+  part: number | "accepted" | "copy" | "note",
 ): string {
   return `${gapKeysOf(pipelineId)}${digest([stageId])}/${part}/`;
 }

@@ -2,6 +2,7 @@
 import { codecOf } from "../../../proto/codec.ts";
 import type {
   PipelineConfig,
+  Stage,
   StageGaps,
 } from "../../../proto/messages/router.ts";
 import { schema } from "../../../proto/schema.ts";
@@ -115,13 +116,16 @@ function ofStage(
 }
 
 /** An update may have removed the stage. Its gaps stay, but no read waits at them. */
-function chosenIn(
+function chosenIn(state: GapState, name: StageName): OnGap | undefined {
+  const { connector } = stageIn(state, name) ?? {};
+  return connector ? chosenOnGap(connector.options) : "continue";
+}
+
+/** The pipeline must exist. The stages of its buffer count too. */
+export function stageIn(
   { pipelines }: GapState,
   { pipelineId, stageId }: StageName,
-): OnGap | undefined {
+): Stage | undefined {
   const config = configCodec.decode(pipelines.get(pipelineId)!.config);
-  const stage = withBufferStages(config).stages.find(({ id }) =>
-    id === stageId
-  );
-  return stage?.connector ? chosenOnGap(stage.connector.options) : "continue";
+  return withBufferStages(config).stages.find(({ id }) => id === stageId);
 }

@@ -126,6 +126,8 @@ export class RemoteDriver implements Tenant {
             waitsFor: hide(table.waitsFor),
           })),
         }),
+      loadNote: () => gaps.note(stage),
+      saveNote: (text) => gaps.keepNote(stage, text),
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
       admit: (batch) => this.#reads.get(batch.read)?.(batch),
     });

@@ -1,6 +1,12 @@
 /** Stores, accepts and removes the gaps of hosted sources, in the replicated state. */
 import { systemClock } from "../../base/clock.ts";
-import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
+import {
+  Code,
+  ConveyorError,
+  invalidArgument,
+  messageOf,
+  quote,
+} from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import type {
@@ -24,9 +30,10 @@ import {
   gapEntryIn,
   gapKey,
   gapKeysOf,
+  type NoteEntry,
 } from "./gap_checkpoints.ts";
 import { noGaps, openPart, type StoredGap, withGap } from "./gap_list.ts";
-import { type OpenGaps, openGaps } from "./open_gaps.ts";
+import { type OpenGaps, openGaps, stageIn } from "./open_gaps.ts";
 
 export class ReplicatedGaps {
   readonly #replicated: ReplicatedState;
@@ -60,6 +67,25 @@ export class ReplicatedGaps {
     log.error(`Gap found: ${gap.what}`, { stage, partition });
     const entry = { pipelineId, stageId, createdAtMs, partition, gaps };
     await this.#save(`store a gap of source "${stage}"`, key, entry, signal);
+  }
+
+  /** The state must be as new as the start of the read. */
+  note(stage: StageName): string {
+    return this.#entry<NoteEntry>(gapKey(stage, "note"))?.note ?? "";
+  }
+
+  async keepNote(
+    { pipelineId, stageId }: StageName,
+    note: string,
+  ): Promise<void> {
+    const { pipelines } = this.#replicated.state;
+    const { createdAtMs } = pipelines.get(pipelineId) ?? noPipeline(pipelineId);
+    await this.#save(
+      `store a note of source "${hostedName(pipelineId, stageId)}"`,
+      gapKey({ pipelineId, stageId }, "note"),
+      { pipelineId, stageId, createdAtMs, note },
+      AbortSignal.timeout(cursorTimeoutMs),
+    );
   }
 
   keepReport(stage: StageName, report: CopyReport): Promise<void> {
@@ -99,6 +125,13 @@ export class ReplicatedGaps {
     const open = openGaps(state, pipelineId).filter((each) =>
       stageId === "" || each.stageId === stageId
     );
+    if (
+      stageId !== "" && open.length === 0 &&
+      !stageIn(state, { pipelineId, stageId })
+    ) {
+      const rule = `must be a stage of pipeline ${quote(pipelineId)}`;
+      throw invalidArgument("stage_id", rule, stageId);
+    }
     for (const each of open) {
       const stage = hostedName(pipelineId, each.stageId);
       const action = `accept the gaps of source "${stage}"`;

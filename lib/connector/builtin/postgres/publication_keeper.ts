@@ -9,8 +9,9 @@ import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
-import type { ReadGap } from "../../contract.ts";
+import type { ReadGap, SourceNote } from "../../contract.ts";
 import {
+  postgresNoteCharsMax,
   postgresSetupTimeoutMs,
   postgresStatementTimeoutMs,
   postgresTablesCheckMs,
@@ -31,6 +32,13 @@ import {
   type PublicationPlan,
 } from "./publication.ts";
 
+/** The last check of a user's publication, as the cluster stores it. Later versions must read this form. */
+interface Seen {
+  readonly publication: string;
+  readonly tables: readonly string[];
+  readonly entries: readonly (readonly [table: number, entry: number])[];
+}
+
 export class PublicationKeeper {
   /** The columns of each primary key, by the id of its table. New tables appear here. */
   readonly primaryKeys: Map<number, readonly string[]> = new Map();
@@ -49,11 +57,26 @@ export class PublicationKeeper {
   #entries: ReadonlyMap<number, number> = new Map();
   /** Changes when the publication is complete, so that a table can have a further gap later. */
   #round: string = crypto.randomUUID();
+  #note: SourceNote | undefined;
+  #noted = "";
 
   constructor(options: SourceOptions, slot: string, log: Log) {
     this.#options = options;
     this.#slot = slot;
     this.#log = log;
+  }
+
+  /** Loads the last check of a user's publication, which can change while the source is stopped. */
+  async resume(note: SourceNote | undefined): Promise<void> {
+    if (!note || this.#options.tables) return;
+    this.#note = note;
+    this.#noted = await note.load();
+    const seen: Seen | undefined = this.#noted
+      ? JSON.parse(this.#noted)
+      : undefined;
+    if (!seen || seen.publication !== this.#options.publication) return;
+    this.#tables = seen.tables;
+    this.#entries = new Map(seen.entries);
   }
 
   /** Carries out the plan, and logs what is new in it. */
@@ -83,6 +106,7 @@ export class PublicationKeeper {
     if (failures.length === 0) this.#round = crypto.randomUUID();
     this.#tables = plan.tables;
     this.leftOut = plan.leftOut;
+    await this.#remember(publication);
     const faults = [...failures, ...plan.refusals, ...plan.hazards];
     const findings = new Set([...faults, ...plan.warnings]);
     for (const finding of findings.difference(this.#logged)) {
@@ -127,6 +151,25 @@ export class PublicationKeeper {
     } finally {
       if (sql) await disconnect(sql);
     }
+  }
+
+  async #remember(publication: string): Promise<void> {
+    if (!this.#note) return;
+    const seen: Seen = {
+      publication,
+      tables: this.#tables.toSorted(),
+      entries: [...this.#entries].sort(([a], [b]) => a - b),
+    };
+    const text = JSON.stringify(seen);
+    if (text === this.#noted) return;
+    const fits = text.length <= postgresNoteCharsMax;
+    await this.#note.save(fits ? text : "");
+    this.#noted = text;
+    if (fits) return;
+    this.#log.warn(
+      "Publication has too many tables to remember: a table that leaves it while the source is stopped is not reported",
+      { publication, tables: this.#tables.length },
+    );
   }
 
   /** A table that was only dropped has no further changes. One that a migration replaced has. */

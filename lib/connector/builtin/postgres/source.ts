@@ -174,6 +174,7 @@ class SlotReader implements Reader {
       await keepGap?.(gap);
       if (gaps.at(-1)?.id !== gap.id) gaps.push(gap);
     };
+    await this.#keeper.resume(read.note);
     const { origin, start, slotStart, checksText, copy } = yield* this.#prepare(
       sql,
       cursor,

@@ -41,7 +41,10 @@ Deno.test("A gap that one router has found is shown and accepted on another", as
   const { signal } = new AbortController();
   const waiting = new ReplicatedGaps(replicated).pass(stage, 7, signal);
   await finder.pass(stage, 1, signal);
-  await calls.unary(acceptGaps, { pipelineId, stageId: "other" });
+  await rejection(
+    calls.unary(acceptGaps, { pipelineId, stageId: "other" }),
+    Code.InvalidArgument,
+  );
   assertEquals((await status()).in!.count, 2n);
   await calls.unary(acceptGaps, { pipelineId });
   await waiting;
