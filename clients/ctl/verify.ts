@@ -25,7 +25,14 @@ export const verifyCommand: Command = {
   ],
   run: (call) =>
     verify(call).catch((error) => {
-      if (asConveyorError(error).code !== Code.Unimplemented) throw error;
+      const { code } = asConveyorError(error);
+      if (code === Code.Canceled) {
+        throw new ConveyorError(
+          Code.Unavailable,
+          "Cannot finish the comparison: the router has stopped. Verify again",
+        );
+      }
+      if (code !== Code.Unimplemented) throw error;
       throw new ConveyorError(
         Code.FailedPrecondition,
         "Cannot verify: the version of this router has no verify; update it",

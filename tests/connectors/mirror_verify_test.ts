@@ -1,6 +1,7 @@
 /** `conveyor verify` for a mirror in PostgreSQL. The tests damage the target behind the mirror's back. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { VerifyClient } from "../../clients/verify_client.ts";
+import { freePort } from "../fixtures/free_ports.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
 import { createEveryType, insertEveryValue } from "./mirror/all_types.ts";
@@ -138,11 +139,32 @@ testOrSkip(postgresMissing, "verify of PostgreSQL", async (t) => {
     });
   });
 
+  await t.step("exits with 69 if the router stops meanwhile", async () => {
+    await target.sql.begin(async (locking) => {
+      await locking`lock table orders`;
+      const ended = router.ctl("verify", "shop");
+      await until(async () =>
+        (await target.sql`select from pg_locks where not granted`).length > 0
+      );
+      await router.restart("SIGTERM");
+      const { code, stdout } = await ended;
+      assertEquals([code, stdout], [69, ""]);
+    });
+  });
+
   await t.step("says why it cannot compare", async () => {
     await assertRejects(
       () => mirror.verify("--stage", "read"),
       Error,
       'no stage "read" with mirror',
+    );
+    await mirror.apply({
+      kafka: { brokers: [`127.0.0.1:${freePort()}`], mirror: true },
+    });
+    await assertRejects(
+      () => mirror.verify(),
+      Error,
+      "kafka cannot read its rows back",
     );
     await router.ctl("disable", "shop");
     await assertRejects(

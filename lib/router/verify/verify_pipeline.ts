@@ -29,16 +29,20 @@ export async function* verifyPipeline(
   host: ConnectorHost,
   signal: AbortSignal,
 ): AsyncGenerator<MessageInit<VerifyResponse>> {
-  for (const path of checkedPaths(config, stageId)) {
-    const stops: (() => Promise<void>)[] = [];
-    try {
-      const parts = partsOf(path, { config, host, signal, stops });
-      for await (const response of checkMirror(parts, repair)) {
-        yield { ...response, stageId: path.at(-1)!.id };
-      }
-    } finally {
-      await Promise.all(stops.map((stop) => stop()));
+  const run: Run = { config, host, signal, stops: [] };
+  try {
+    const mirrors = new Map<string, MirrorParts>();
+    // A mirror that cannot be compared is refused before the others take their time.
+    for (const path of checkedPaths(config, stageId)) {
+      mirrors.set(path.at(-1)!.id, await partsOf(path, run));
     }
+    for (const [stageId, parts] of mirrors) {
+      for await (const response of checkMirror(parts, repair)) {
+        yield { ...response, stageId };
+      }
+    }
+  } finally {
+    await Promise.all(run.stops.map((stop) => stop()));
   }
 }
 
@@ -83,11 +87,15 @@ interface Run {
   readonly stops: (() => Promise<void>)[];
 }
 
-function partsOf(path: readonly CompiledStage[], run: Run): MirrorParts {
+async function partsOf(
+  path: readonly CompiledStage[],
+  run: Run,
+): Promise<MirrorParts> {
   const { config: { id: pipelineId }, signal, stops } = run;
   const inspectors = path.filter(({ kind }) => kind === "source")
     .map((stage) => inspectorOf(stage, run));
   const source = inspectors[0]!, target = inspectorOf(path.at(-1)!, run);
+  await target.open();
   const functions = path.flatMap((stage): RowFunction[] => {
     const { hosted } = stage.selector;
     if (stage.kind !== "transform" || hosted?.kind !== "function") return [];
@@ -98,10 +106,7 @@ function partsOf(path: readonly CompiledStage[], run: Run): MirrorParts {
   return {
     source,
     target: { keys: target.keys, compare: (it) => target.compare(it.bytes) },
-    tables: async () => {
-      await target.open();
-      return await source.tables();
-    },
+    tables: source.tables,
     recopy: source.recopy,
     expected: (table, rows) => expectedRows(functions, table, rows, signal),
     catchUp: (writers) => catchUp({ pipelineId, inspectors, signal }, writers),
