@@ -192,6 +192,8 @@ export const bufferStreamBytes = 1024 * 1024 * 1024;
 export const bufferPartitionsMax = 64;
 /** Time between deletions of settled records from a buffer. */
 export const bufferTrimMs = 250;
+/** A read that was held back this long looks for a purge of its partition. */
+export const bufferHeldMs = 500;
 /** A buffer drops a repeat within this time and number of records. A later one reaches the sinks. */
 export const bufferRepeatMs = 60_000;
 export const bufferRepeatKeys = 100_000;

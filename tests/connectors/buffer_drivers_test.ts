@@ -403,6 +403,21 @@ test(
     while (payloadsOf(await reading.take(1))[0] !== "new");
     assertEquals(reading.gaps.length, 1);
     assertMatch(reading.gaps[0]!.what, /was purged/);
+
+    // The other partition keeps the oldest message, and its idle pull holds the read back.
+    await write("c", "kept");
+    for (const n of numbers(30)) await write("a", n + large);
+    await reading.take(2);
+    await using other = new Reading(reader, undefined, 1);
+    await other.take(1);
+    await other.idle();
+    const filter = subjectOf("orders", "stage", 0);
+    await server.use(({ manager }) =>
+      manager.streams.purge("orders", { filter })
+    );
+    await write("a", "last");
+    while (payloadsOf(await reading.take(1))[0] !== "last");
+    assertEquals(reading.gaps.length, 2);
   },
 );
 

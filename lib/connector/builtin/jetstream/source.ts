@@ -4,6 +4,7 @@
  * records that are settled but not deleted yet.
  */
 import type { RecordId } from "../../../../proto/messages/common.ts";
+import { systemClock } from "../../../base/clock.ts";
 import { crc32cIn } from "../../../base/crc32c.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
@@ -15,7 +16,7 @@ import type {
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
-import { bufferRepeatKeys, bufferTrimMs } from "../../limits.ts";
+import { bufferHeldMs, bufferRepeatKeys, bufferTrimMs } from "../../limits.ts";
 import {
   type Nats,
   natsConnection,
@@ -109,11 +110,17 @@ class BufferReader implements Reader {
     const selection = { stream, subject, firstSequence: 1, watches: true };
     const pulls = orderedMessages(this.#connection, selection, signal);
     let taken: Position | undefined;
-    for await (const { messages, firstKept = 0 } of pulls) {
-      if (taken && this.#isPurged(partition, taken, firstKept)) {
-        yield purgeGap(this.#options, createdNs, taken);
-        taken = undefined;
+    let wasHeld = false;
+    for await (const { messages, firstKept } of pulls) {
+      // A message can be lost only between two pulls.
+      if (taken && firstKept !== undefined) {
+        if (await this.#isPurged(partition, taken, firstKept, wasHeld)) {
+          yield purgeGap(this.#options, createdNs, taken);
+          taken = undefined;
+        }
+        wasHeld = false;
       }
+      const startMs = systemClock.monotonicMs();
       if (messages.length === 0) yield { kind: "idle" };
       for (const each of messages) {
         const { message, sequence, timeNs } = each;
@@ -151,6 +158,7 @@ class BufferReader implements Reader {
           yield { kind: "progress", cursor: cursorsOf(prefix, [0], place)(0) };
         }
       }
+      wasHeld ||= systemClock.monotonicMs() - startMs >= bufferHeldMs;
     }
   }
 
@@ -194,11 +202,25 @@ class BufferReader implements Reader {
     return gap ? { ...saved, left: 0 } : saved;
   }
 
-  /** True if the stream has lost the last message that the read took, and a later one. */
-  #isPurged(partition: number, taken: Position, firstKept: number): boolean {
+  /**
+   * True if the stream has lost the last message that the read took. A purge of one subject does not
+   * move `firstKept`. To ask for the message is costly, so only a read that was held back does it.
+   */
+  async #isPurged(
+    partition: number,
+    taken: Position,
+    firstKept: number,
+    wasHeld: boolean,
+  ): Promise<boolean> {
+    const isGone = firstKept > taken.sequence
+      ? firstKept > taken.sequence + 1
+      : wasHeld &&
+        undefined ===
+          await this.#connection.use((nats) =>
+            timeOfMessage(nats, this.#options.stream, taken.sequence)
+          );
     const trimmed = this.#trimmed.get(partition);
-    return firstKept > taken.sequence + 1 &&
-      !(trimmed && covers(trimmed, taken));
+    return isGone && !(trimmed && covers(trimmed, taken));
   }
 
   /** Adds the unread records of a message, without repeats. Returns `left` of each one's cursor. */
