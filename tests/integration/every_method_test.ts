@@ -73,10 +73,11 @@ Deno.test("every method of every service answers through a follower and through 
     const paths = methodPaths(schema);
     const unanswered = paths.filter((path) => !called.get(path));
     assertEquals(paths.filter((path) => !called.has(path)), []);
-    assertEquals(
-      unanswered,
-      Object.values(raft.methods).map(({ path }) => path),
-    );
+    assertEquals(unanswered, [
+      ...Object.values(raft.methods).map(({ path }) => path),
+      // It answers only for a mirror, which needs the servers of the connector tests.
+      "/conveyor.router.SourceAdmin/Verify",
+    ]);
   });
 });
 
