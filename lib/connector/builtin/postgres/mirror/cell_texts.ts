@@ -4,7 +4,7 @@
  * escape much as JSON does, so most strings are copied as they are.
  */
 import { textIn } from "../../../../../proto/text_cache.ts";
-import type { ByteWriter } from "../../../../data/byte_writer.ts";
+import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type { JsonSource } from "../../../../data/json_scan.ts";
 import { type Cells, sqlNull } from "../../../parts/mirror_rows.ts";
 
@@ -61,43 +61,118 @@ export function writeArray(
   out.byte(0x7d);
 }
 
-/** Writes these columns of a row as a line of COPY. */
-export function writeCopyLine(
+/** The row that a reader has read last, and the columns that COPY takes. */
+export interface CopyRow {
+  readonly source: JsonSource;
+  readonly cells: Cells;
+  readonly columns: readonly number[];
+  readonly isJson: readonly boolean[];
+}
+
+/**
+ * The data of COPY for the rows that `readNext` moves to, in pieces of about `size` bytes. A large value
+ * is never held as a whole. Each piece is valid until the next one is taken.
+ */
+export function* copyPieces(
+  row: CopyRow,
+  readNext: () => boolean,
+  size: number,
+): Generator<Uint8Array> {
+  const out = new ByteWriter(new Uint8Array(2 * size));
+  for (;; out.length = 0) {
+    if (!writeLines(out, row, readNext, size)) {
+      yield* longLine(out, row, size);
+    }
+    if (out.length === 0) return;
+    yield out.written;
+  }
+}
+
+/** Fills a piece. Returns false if it stops before a row that has a larger value. */
+function writeLines(
   out: ByteWriter,
-  source: JsonSource,
-  cells: Cells,
-  columns: readonly number[],
-  isJson: readonly boolean[],
-): void {
-  for (let k = 0; k < columns.length; k++) {
-    const n = columns[k]!, at = 2 * n;
-    if (cells[at] === sqlNull) out.byte(backslash).byte(0x4e);
-    else {writeValue(
-        out,
-        source,
-        cells[at]!,
-        cells[at + 1]!,
-        isJson[n]!,
-        inCopy,
-      );}
+  { source, cells, columns, isJson }: CopyRow,
+  readNext: () => boolean,
+  size: number,
+): boolean {
+  while (out.length < size && readNext()) {
+    const lineStart = out.length;
+    for (let k = 0; k < columns.length; k++) {
+      const n = columns[k]!, start = cells[2 * n]!, end = cells[2 * n + 1]!;
+      if (start === sqlNull) out.byte(backslash).byte(0x4e);
+      else if (end - start > size) {
+        out.length = lineStart;
+        return false;
+      } else writeValue(out, source, start, end, isJson[n]!, inCopy);
+      out.byte(k + 1 < columns.length ? 0x09 : 0x0a);
+    }
+  }
+  return true;
+}
+
+/** Writes a line in slices, and leaves its end in `out`. */
+function* longLine(
+  out: ByteWriter,
+  { source, cells, columns, isJson }: CopyRow,
+  size: number,
+): Generator<Uint8Array> {
+  const { bytes } = source;
+  for (const [k, n] of columns.entries()) {
+    const start = cells[2 * n]!;
+    const quotes = !isJson[n] && bytes[start] === quote ? 1 : 0;
+    const end = cells[2 * n + 1]! - quotes;
+    if (start === sqlNull) out.byte(backslash).byte(0x4e);
+    else {
+      for (let at = start + quotes, to; at < end; at = to) {
+        to = Math.min(at + size, end);
+        if (quotes === 0) writeEscaped(out, bytes, at, to, inCopy);
+        else writeString(out, source, at, to = charEnd(bytes, at, to), inCopy);
+        if (out.length < size) continue;
+        yield out.written;
+        out.length = 0;
+      }
+    }
     out.byte(k + 1 < columns.length ? 0x09 : 0x0a);
   }
 }
 
+/** The first border between characters from `least` on, inside a JSON string. `at` is such a border. */
+function charEnd(bytes: Uint8Array, at: number, least: number): number {
+  // UTF-8 and escaped surrogates both mark the later parts of a character.
+  const isInside = (): boolean =>
+    bytes[at] === backslash
+      ? /^\\ud[c-f]/i.test(String.fromCharCode(...bytes.subarray(at, at + 4)))
+      : bytes[at]! >> 6 === 2;
+  while (at < least || isInside()) {
+    at += bytes[at] !== backslash ? 1 : bytes[at + 1] === 0x75 ? 6 : 2;
+  }
+  return at;
+}
+
 function writeValue(
   out: ByteWriter,
-  { bytes, view }: JsonSource,
+  source: JsonSource,
   start: number,
   end: number,
   isJson: boolean,
   form: Form,
 ): void {
-  if (isJson || bytes[start] !== quote) {
-    writeEscaped(out, bytes, start, end, form);
-  } else if (readsAlike(bytes, view, start + 1, end - 1, form)) {
-    out.range(view, start + 1, end - 1);
-  } else {
-    const text = encoder.encode(JSON.parse(textIn(bytes, start, end)));
+  if (isJson || source.bytes[start] !== quote) {
+    writeEscaped(out, source.bytes, start, end, form);
+  } else writeString(out, source, start + 1, end - 1, form);
+}
+
+/** Writes whole characters from the inside of a JSON string. */
+function writeString(
+  out: ByteWriter,
+  { bytes, view }: JsonSource,
+  start: number,
+  end: number,
+  form: Form,
+): void {
+  if (readsAlike(bytes, view, start, end, form)) out.range(view, start, end);
+  else {
+    const text = encoder.encode(JSON.parse(`"${textIn(bytes, start, end)}"`));
     writeEscaped(out, text, 0, text.length, form);
   }
 }

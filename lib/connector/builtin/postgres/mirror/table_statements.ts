@@ -16,7 +16,7 @@ import {
   RowReader,
 } from "../../../parts/mirror_rows.ts";
 import { identifier } from "../database.ts";
-import { type CellRows, writeArray, writeCopyLine } from "./cell_texts.ts";
+import { type CellRows, copyPieces, writeArray } from "./cell_texts.ts";
 import {
   alone,
   type TargetColumn,
@@ -94,9 +94,11 @@ export class TableStatements {
     const text = `copy ${this.#pair.target.sqlName} (${
       this.#names(this.#written)
     }) from stdin`;
+    const { after: cells, isJson } = this.reader;
+    const row = { source: this.#batch, cells, columns: this.#written, isJson };
     return {
       text,
-      pieces: this.#pieces(readNext),
+      pieces: copyPieces(row, readNext, postgresCopyPieceBytes),
       statements: [...this.#guard(), ...this.#statements],
     };
   }
@@ -127,29 +129,6 @@ export class TableStatements {
         `select 1 / (count(*) = 0)::int as "fails if the table has a trigger"
         from pg_trigger where tgrelid = ${id} and tgenabled = 'O'`,
     }];
-  }
-
-  *#pieces(readNext: () => boolean): Generator<Uint8Array> {
-    const out = new ByteWriter(new Uint8Array(2 * postgresCopyPieceBytes));
-    for (; this.#fill(out, readNext); out.length = 0) {
-      // The library copies each piece, so a large row goes in several.
-      for (
-        let at = 0, size = 2 * postgresCopyPieceBytes;
-        at < out.length;
-        at += size
-      ) {
-        yield out.written.subarray(at, at + size);
-      }
-    }
-    free(out.bytes);
-  }
-
-  #fill(out: ByteWriter, readNext: () => boolean): boolean {
-    const { after, isJson } = this.reader;
-    while (out.length < postgresCopyPieceBytes && readNext()) {
-      writeCopyLine(out, this.#batch, after, this.#written, isJson);
-    }
-    return out.length > 0;
   }
 
   /** Deletes come first, because they free unique values. */
