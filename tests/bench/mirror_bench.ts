@@ -13,7 +13,7 @@ import { PostgresServer } from "../connectors/servers/postgres.ts";
 import { serversFolder } from "../connectors/servers/server_program.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { until } from "../fixtures/until.ts";
-import { cpuMsOf, rssMaxOf } from "./process_usage.ts";
+import { cpuMsOf } from "./process_usage.ts";
 
 const { values: flags } = parseArgs({
   options: {
@@ -53,10 +53,6 @@ for (const [name, bar] of [["copy", 0.4], ["backlog", 0.7]] as const) {
   );
   if (median < bar) Deno.exitCode = 1;
 }
-print(
-  "stdout",
-  `peak memory of the router: ${rssMaxOf(router.process.pid) >> 20} MiB\n`,
-);
 
 async function measure(round: number): Promise<void> {
   await using native = await database("native");
@@ -130,13 +126,21 @@ async function measure(round: number): Promise<void> {
     native.sql`alter subscription bench enable`.execute(),
   );
   await native.sql`drop subscription bench`;
+  const backlogCpuMs = cpuMsOf(router.process.pid);
   const mirrorRate = await rateOf(
     mirror.sql,
     counted,
     total,
     router.apply(file(true)),
   );
-  report("backlog", mirrorRate, nativeRate, "transactions/s");
+  const backlogUs = 1_000 * (cpuMsOf(router.process.pid) - backlogCpuMs) /
+    Number(flags.transactions);
+  report(
+    "backlog",
+    mirrorRate,
+    nativeRate,
+    `transactions/s, ${backlogUs.toFixed(1)} µs of the router for each`,
+  );
   assert(await isEqual(mirror.sql), "the mirror differs from its source");
   assertEquals((await router.ctl("delete", id, "--force")).code, 0);
 }
@@ -165,7 +169,11 @@ async function rateOf(
   let first = before;
   await until(async () => (first = await numberOf(sql, query)) > before);
   const startMs = performance.now();
-  while (await numberOf(sql, query) < end) await pause(25);
+  for (let now = first; now < end; now = await numberOf(sql, query)) {
+    // A question takes CPU time from what is measured, so most are asked near the end.
+    const leftMs = (performance.now() - startMs) * (end - now) / (now - first);
+    await pause(Math.max(10, Math.min(leftMs / 4, 500) || 0));
+  }
   const rate = 1_000 * (end - first) / (performance.now() - startMs);
   await starting;
   return rate;
