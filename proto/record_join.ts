@@ -18,7 +18,7 @@ const blockBytes = 32;
 /** Positions in a block copy fit these bits. With that mask, the compiler omits checks for overflow. */
 const positionBits = 0x3fff_ffff;
 /** Longer runs are copied by the built-in copy. */
-const blockCopyBytesMax = 512;
+const blockCopyBytesMax = 1_024;
 /** The field `accepts_not_tried` with the value true. It has the same number in all requests. */
 const acceptsNotTriedField = new WireWriter().uint32(20 << 3).bool(true)
   .finish();

@@ -16,7 +16,7 @@ export const bulkBatchRecords = 10_000;
 export const bulkBatchBytes = 16 * 1024 * 1024;
 /** Records and bytes of a batch for a mirror. More go into the next batch. */
 export const mirrorBatchRecords = 10_000;
-export const mirrorBatchBytes = 4 * 1024 * 1024;
+export const mirrorBatchBytes = 8 * 1024 * 1024;
 /** A mirror reads at most these keys and bytes of its target at once. It splits a batch that needs more. */
 export const mirrorReadKeysMax = 2_000;
 export const mirrorReadBytesMax = 8 * 1024 * 1024;

@@ -147,6 +147,16 @@ export class BatchView {
     }
   }
 
+  /** A quick test: true if the metadata of both records follows their payloads, and all bytes there are equal. */
+  hasSameEnd(i: number, k: number): boolean {
+    const { records, payloads: { ends } } = this;
+    const size = records.ends[i]! - ends[i]!;
+    return ends[i]! > 0 && ends[k]! > 0 &&
+      size === records.ends[k]! - ends[k]! &&
+      this.#reader.sameBytes(ends[i]!, ends[k]!, size) &&
+      !this.#hasEarlyEntry(i) && !this.#hasEarlyEntry(k);
+  }
+
   /** Decodes all parts of record `i`, which costs about a microsecond. */
   record(i: number): Record {
     return {
@@ -158,6 +168,12 @@ export class BatchView {
       eventTime: this.eventTime(i),
       ingestionTime: this.ingestionTime(i),
     };
+  }
+
+  #hasEarlyEntry(i: number): boolean {
+    const reader = this.#open(i);
+    reader.end = this.payloads.ends[i]!;
+    return reader.next(0x2a);
   }
 
   #index(): void {

@@ -108,6 +108,8 @@ export class ChangeReader {
   readonly #tables: KnownTable[] = [];
   #known: KnownTable | undefined;
   #hasTable = false;
+  /** The record whose entries were parsed last, if it is a copied row. The rest of its chunk repeats them. */
+  #copiedRow = -1;
 
   constructor(batch: BatchView) {
     this.#batch = batch;
@@ -115,10 +117,14 @@ export class ChangeReader {
 
   /** Moves to record `i`. Returns false if it lacks a position or a table. Throws for malformed JSON. */
   read(i: number): boolean {
-    this.positionAt = 0;
-    this.isCopied = this.#hasTable = false;
-    this.notice = undefined;
-    this.#batch.eachEntry(i, this.#visit);
+    if (this.#copiedRow < 0 || !this.#batch.hasSameEnd(i, this.#copiedRow)) {
+      this.#copiedRow = -1;
+      this.positionAt = 0;
+      this.isCopied = this.#hasTable = false;
+      this.notice = undefined;
+      this.#batch.eachEntry(i, this.#visit);
+      if (this.isCopied) this.#copiedRow = i;
+    }
     return this.#hasTable && this.positionAt > 0;
   }
 

@@ -1,4 +1,7 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
+import { sharedFields } from "../../../lib/data/batch_builder.ts";
+import { BatchView } from "../../../lib/data/batch_view.ts";
+import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import {
   changeEntry,
   ChangeReader,
@@ -57,4 +60,35 @@ Deno.test("versionOf() stays below the next commit, however large a transaction 
   assert(version(800n, 1) < version(800n, 2));
   assert(version(800n, 2 ** 32 - 1) < version(832n, 0));
   assert(version(2n ** 53n - 32n, 2 ** 32 - 1) < 2n ** 63n);
+});
+
+Deno.test("ChangeReader tells the rows of a chunk from records that only end alike", () => {
+  const payload = Uint8Array.of(1), copied = { [changeEntry.copied]: "true" };
+  const { position, table } = changeEntry;
+  const row = (nth: number) => ({ ...metadataOf("a", nth), ...copied });
+  const chunks = new ChangeReader(batchOf(
+    [row(1), row(1), row(2), metadataOf("a", 2), row(2)]
+      .map((metadata) => ({ payload, metadata })),
+  ));
+  assertEquals(
+    [0, 1, 2, 3, 4, 0].map((i) =>
+      chunks.read(i) && `${chunks.position.at(-1)} ${chunks.isCopied}`
+    ),
+    ["1 true", "1 true", "2 true", "2 false", "2 true", "1 true"],
+  );
+
+  // A service may write an entry before the payload.
+  const out = new ByteWriter();
+  for (const nth of [1, 2]) {
+    const start = out.open(0x12);
+    out.raw(sharedFields({ metadata: { [position]: row(nth)[position] } }))
+      .raw(Uint8Array.of(0x22, 1, 1))
+      .raw(sharedFields({ metadata: { [table]: row(1)[table], ...copied } }))
+      .close(start);
+  }
+  const early = new ChangeReader(new BatchView(out.written));
+  assertEquals(
+    [0, 1].map((i) => early.read(i) && early.position.at(-1)),
+    ["1", "2"],
+  );
 });
