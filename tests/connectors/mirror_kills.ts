@@ -59,7 +59,7 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
   }));
   const crashes = [
     () => router.restart(),
-    () => source.restart(),
+    () => source.crash(),
     () => target.crash(),
   ];
 

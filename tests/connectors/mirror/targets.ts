@@ -29,7 +29,7 @@ export const targets: Record<string, (version?: 18) => Promise<Target>> = {
     await server.sql.unsafe(constrainedTables.replace("und-x-icu", "C"));
     return {
       connector: { postgres: { url: server.url, mirror: true } },
-      crash: () => server.restart(),
+      crash: () => server.crash(),
       rows: (table) => rowsOf(server.sql, table),
       [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
     };

@@ -85,6 +85,25 @@ export class PostgresServer implements AsyncDisposable {
     this.#process = undefined;
   }
 
+  /** Ends all processes of the server with SIGKILL, and starts it again. It needs Linux. */
+  async crash(): Promise<void> {
+    const server = this.#process!, { pid } = server;
+    const stateOf = (pid: number) =>
+      Deno.readTextFile(`/proc/${pid}/stat`)
+        .then((text) => text.split(") ")[1]![0], () => "Z");
+    // A stopped server neither starts nor reaps a child, so the ids stay those of its children.
+    server.kill("SIGSTOP");
+    await until(async () => await stateOf(pid) === "T");
+    const list = await Deno.readTextFile(`/proc/${pid}/task/${pid}/children`);
+    const children = list.split(" ").filter(Boolean).map(Number);
+    for (const child of children) Deno.kill(child, "SIGKILL");
+    for (const child of children) {
+      await until(async () => await stateOf(child) === "Z");
+    }
+    server.kill("SIGKILL");
+    await this.restart();
+  }
+
   /** Kills the server if it runs, and starts it with the same data and port. */
   async restart(...settings: readonly string[]): Promise<void> {
     await this.kill();
