@@ -38,6 +38,18 @@ export interface StageContext extends StageName {
   readonly dirs?: readonly string[] | undefined;
   /** Adds to the router's metric of values that are not stored as their records have them. */
   countValues(kind: ValueWarningKind, count: number): void;
+  /** Absent if no router hosts the stage. */
+  readonly memory?: SinkMemory;
+}
+
+/** What the cluster keeps for a mirror, on all routers and over restarts. */
+export interface SinkMemory {
+  load(): Promise<string | undefined>;
+  save(text: string): Promise<void>;
+  /** Resolves when the gap is stored. A known gap changes nothing. */
+  keepGap(gap: ReadGap): Promise<void>;
+  /** Resolves when an operator has accepted all gaps of the stage. */
+  passGaps(signal: AbortSignal): Promise<void>;
 }
 
 /** Both names are as the server has them, without quotes. */

@@ -28,6 +28,10 @@ export const mirrorTargetAgeMs = 10_000;
 export const mirrorRequestMs = 3_600_000;
 /** The versions of a new origin start this much WAL above the old ones, so that a late write loses. */
 export const mirrorOriginGapBytes = 2 ** 38;
+/** A mirror stores its position in the cluster this long after a write. A restore that loses less can pass unseen. */
+export const mirrorRememberMs = 500;
+/** A write of a mirror waits this long for the acceptance of its gap. Then the stage stops, and tries again. */
+export const mirrorGapWaitMs = 500;
 /** Copied rows of a table from which a mirror uses COPY. Fewer are inserted. */
 export const postgresCopyRowsMin = 200;
 /** A mirror sends the data of COPY in pieces of this size, so the server works while it encodes. */

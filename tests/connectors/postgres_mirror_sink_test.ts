@@ -175,7 +175,7 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
     async () => {
       const c = new Changes("lost");
       await using sink = await open("lost");
-      const startOver = "Delete the pipeline, apply it again";
+      const startOver = "Run: conveyor recopy lost";
       for (const record of [c.announce({ hasCopy: true }), c.put({ id: 1 })]) {
         assertStringIncludes(await stop(sink.write([record])), startOver);
       }

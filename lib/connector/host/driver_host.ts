@@ -12,11 +12,12 @@ import type {
   Listener,
   Reader,
   Recopy,
+  SinkMemory,
   SourceTables,
   StageContext,
   Writer,
 } from "../contract.ts";
-import type { CursorStore } from "../cursor/cursor_store.ts";
+import { type CursorStore, firstNumber } from "../cursor/cursor_store.ts";
 import type { Inspector } from "../inspection.ts";
 import { writeTimeoutShare } from "../limits.ts";
 import { isMirror } from "../parts/mirror_options.ts";
@@ -76,6 +77,7 @@ export class DriverHost implements DriverCalls {
         log: logOf(this.#router),
         countValues: (kind, count) =>
           this.#router.notify("countValues", { kind, count }),
+        memory: memoryOf(this.#router),
       },
       hide: secretHider(secrets),
     };
@@ -252,6 +254,17 @@ function cursorsOf(router: Router): CursorStore {
     epoch: (_sourceId, partition) => router.call("epoch", partition),
     save: (_sourceId, partition, saved) =>
       router.call("saveCursor", { ...saved, partition }),
+  };
+}
+
+/** A sink has no cursor, so its text takes that place. */
+function memoryOf(router: Router): SinkMemory {
+  const first = { partition: 0, reserved: firstNumber, epoch: 0 };
+  return {
+    load: async () => (await router.call("loadCursor", 0))?.cursor,
+    save: (cursor) => router.call("saveCursor", { ...first, cursor }),
+    keepGap: (gap) => router.call("keepGap", { ...gap, partition: 0 }),
+    passGaps: (signal) => router.call("passGaps", 0, signal),
   };
 }
 

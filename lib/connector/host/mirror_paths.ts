@@ -8,6 +8,7 @@ import { Faults } from "../../records/pipeline/faults.ts";
 import { reachable, reversed } from "../../records/pipeline/graph.ts";
 import {
   readerSuffix,
+  withBufferStages,
   writerSuffix,
 } from "../../records/pipeline/buffer_stages.ts";
 import { compilePipeline } from "../../records/pipeline/pipeline.ts";
@@ -43,6 +44,13 @@ export function mirrorSource(
   const compiled = compilePipeline(config, true);
   const paths = compiled.kind === "valid" ? pathsOf(compiled.pipeline) : [];
   return paths.find(({ mirror }) => mirror.id === stageId)?.path.at(-1)?.id;
+}
+
+/** The ids of the mirrors of a valid pipeline and of the stages before them, with those of its buffer. */
+export function mirrorStages(config: PipelineConfig): ReadonlySet<string> {
+  const compiled = compilePipeline(withBufferStages(config), true);
+  const paths = compiled.kind === "valid" ? pathsOf(compiled.pipeline) : [];
+  return new Set(paths.flatMap(({ path }) => path.map(({ id }) => id)));
 }
 
 /** `pipeline` is the compiled form of `config`, without the stages of a buffer. */

@@ -1,6 +1,7 @@
 /** SourceAdmin: an operator accepts the gaps of sources, and copies or verifies their mirrors. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
+  PipelineConfig,
   SourceAdminMethods,
   VerifyRequest,
   VerifyResponse,
@@ -34,8 +35,8 @@ export class SourceAdminHandler implements SourceAdminHandlers {
     { pipelineId, stageId },
     { signal },
   ) => {
-    requiredString("pipeline_id", pipelineId);
-    const open = await this.#hosted.gaps.accept(pipelineId, stageId, signal);
+    const config = await this.#configOf(pipelineId, signal);
+    const open = await this.#hosted.acceptGaps(config, stageId, signal);
     return { accepted: gapsByStage(open) };
   };
 
@@ -43,11 +44,7 @@ export class SourceAdminHandler implements SourceAdminHandlers {
     { pipelineId, tables },
     { signal },
   ) => {
-    requiredString("pipeline_id", pipelineId);
-    const { pipelines } = await this.#replicated.upToDate(signal);
-    const config = configOf(
-      pipelines.get(pipelineId) ?? noPipeline(pipelineId),
-    );
+    const config = await this.#configOf(pipelineId, signal);
     return { tables: await this.#hosted.recopy(config, { tables }, signal) };
   };
 
@@ -55,10 +52,16 @@ export class SourceAdminHandler implements SourceAdminHandlers {
     request: VerifyRequest,
     { signal }: CallContext,
   ): AsyncGenerator<MessageInit<VerifyResponse>> {
-    const { pipelineId } = request;
+    const config = await this.#configOf(request.pipelineId, signal);
+    yield* this.#hosted.verify(config, request, signal);
+  }
+
+  async #configOf(
+    pipelineId: string,
+    signal: AbortSignal,
+  ): Promise<PipelineConfig> {
     requiredString("pipeline_id", pipelineId);
     const { pipelines } = await this.#replicated.upToDate(signal);
-    const pipeline = pipelines.get(pipelineId) ?? noPipeline(pipelineId);
-    yield* this.#hosted.verify(configOf(pipeline), request, signal);
+    return configOf(pipelines.get(pipelineId) ?? noPipeline(pipelineId));
   }
 }

@@ -25,7 +25,10 @@ import {
   specOf,
 } from "../../connector/host/connector_options.ts";
 import { keyWarnings } from "../../connector/host/key_collisions.ts";
-import { mirrorSource } from "../../connector/host/mirror_paths.ts";
+import {
+  mirrorSource,
+  mirrorStages,
+} from "../../connector/host/mirror_paths.ts";
 import {
   connectorWarnings,
   runnableConfig,
@@ -52,6 +55,7 @@ import {
 } from "../limits.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
+import type { OpenGaps } from "./open_gaps.ts";
 
 type HostedStage = ConnectorStage | StageName & FunctionSettings;
 
@@ -136,28 +140,17 @@ export class HostedLifecycle {
     return found.flat();
   }
 
-  /** Asks the sources of a mirror to send rows again, and lets them pass their gaps. Returns the tables. */
+  /** Asks the sources of a mirror to send rows again, and accepts the gaps that this mends. Returns the tables. */
   async recopy(
     config: PipelineConfig,
     wanted: Recopy,
     signal: AbortSignal,
   ): Promise<readonly string[]> {
-    const sources = sourcesThatCreate(config).filter((stage) =>
-      specOf(stage)?.feedsMirror?.(resolvedOptions(stage))
-    );
     const tables: string[] = [];
     let notFound: unknown;
-    for (const stage of sources) {
+    for (const stage of mirrorSources(config)) {
       try {
-        let names = await this.#step(stage, "recopy", wanted);
-        // A source copies all its tables when it passes a gap.
-        if (
-          !wanted.keys &&
-          (await this.gaps.accept(config.id, stage.stageId, signal)).length > 0
-        ) {
-          names = await this.#step(stage, "recopy", { tables: [] });
-        }
-        tables.push(...names);
+        tables.push(...await this.#step(stage, "recopy", wanted));
       } catch (error) {
         // Another source may have the table.
         if (asConveyorError(error).code !== Code.NotFound) throw error;
@@ -165,7 +158,45 @@ export class HostedLifecycle {
       }
     }
     if (notFound && tables.length === 0) throw notFound;
-    return tables;
+    if (wanted.keys) return tables;
+    const mended = new Set([
+      ...mirrorStages(config),
+      ...mirrorSources(config).map(({ stageId }) => stageId),
+    ]);
+    const open = (await this.gaps.open(config.id, "", signal))
+      .filter(({ stageId }) => mended.has(stageId));
+    if (open.length === 0) return tables;
+    // A gap can concern any table.
+    const all = await this.#recopyAll(config);
+    await this.gaps.accept(open, signal);
+    return all;
+  }
+
+  /** Accepts the gaps of one stage, or of all if `stageId` is empty. Returns them. */
+  async acceptGaps(
+    config: PipelineConfig,
+    stageId: string,
+    signal: AbortSignal,
+  ): Promise<readonly OpenGaps[]> {
+    const open = await this.gaps.open(config.id, stageId, signal);
+    // A source copies its tables by itself when it passes a gap. A buffer or a mirror cannot.
+    const behind = mirrorStages(config).difference(
+      new Set(mirrorSources(config).map(({ stageId }) => stageId)),
+    );
+    if (open.some(({ stageId }) => behind.has(stageId))) {
+      await this.#recopyAll(config);
+    }
+    await this.gaps.accept(open, signal);
+    return open;
+  }
+
+  async #recopyAll(config: PipelineConfig): Promise<readonly string[]> {
+    const names = await Promise.all(
+      mirrorSources(config).map((stage) =>
+        this.#step(stage, "recopy", { tables: [] })
+      ),
+    );
+    return names.flat();
   }
 
   /** Compares the mirrors of a pipeline with their sources, until `signal` aborts. */
@@ -352,6 +383,12 @@ function creatorsOf(
 function sourcesThatCreate(config: PipelineConfig): readonly ConnectorStage[] {
   return creatorsOf(config).map(([stage]) => stage).filter(({ role }) =>
     role === "source"
+  );
+}
+
+function mirrorSources(config: PipelineConfig): readonly ConnectorStage[] {
+  return sourcesThatCreate(config).filter((stage) =>
+    specOf(stage)?.feedsMirror?.(resolvedOptions(stage))
   );
 }
 

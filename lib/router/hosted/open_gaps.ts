@@ -1,5 +1,5 @@
 /** The gaps that no operator has accepted yet, as the status, the log, the metric and the dashboard show them. */
-import { codecOf } from "../../../proto/codec.ts";
+import { type Codec, codecOf } from "../../../proto/codec.ts";
 import type {
   PipelineConfig,
   Stage,
@@ -28,7 +28,7 @@ export interface OpenGaps extends StageName {
   readonly acceptance: AcceptedEntry;
 }
 
-const configCodec = codecOf<PipelineConfig>(
+export const configCodec: Codec<PipelineConfig> = codecOf<PipelineConfig>(
   schema.lookupType("conveyor.router.PipelineConfig"),
 );
 

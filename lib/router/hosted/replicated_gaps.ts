@@ -16,6 +16,7 @@ import type {
 } from "../../connector/contract.ts";
 import { cursorKey } from "../../connector/cursor/cursor_store.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
+import { mirrorStages } from "../../connector/host/mirror_paths.ts";
 import { digest } from "../../connector/parts/digest.ts";
 import { chosenOnGap } from "../../connector/parts/gap_option.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
@@ -33,7 +34,7 @@ import {
   type NoteEntry,
 } from "./gap_checkpoints.ts";
 import { noGaps, openPart, type StoredGap, withGap } from "./gap_list.ts";
-import { type OpenGaps, openGaps, stageIn } from "./open_gaps.ts";
+import { configCodec, type OpenGaps, openGaps, stageIn } from "./open_gaps.ts";
 
 export class ReplicatedGaps {
   readonly #replicated: ReplicatedState;
@@ -52,15 +53,21 @@ export class ReplicatedGaps {
   ): Promise<void> {
     const signal = AbortSignal.timeout(cursorTimeoutMs);
     const { pipelines, checkpoints } = await this.#replicated.upToDate(signal);
-    const { createdAtMs } = pipelines.get(pipelineId) ?? noPipeline(pipelineId);
+    const { createdAtMs, config } = pipelines.get(pipelineId) ??
+      noPipeline(pipelineId);
     const stage = hostedName(pipelineId, stageId);
     const cursor = checkpoints.get(cursorKey(stage, partition));
     if (isLikeRemoval && cursor && cursor.createdAtMs < createdAtMs) return;
     const key = gapKey({ pipelineId, stageId }, partition);
+    // A mirror that went on would look healthy and be wrong.
+    const ofMirror = mirrorStages(configCodec.decode(config)).has(stageId) && {
+      onGap: "stop" as const,
+      wayOut: `To copy the tables again, run: conveyor recopy ${pipelineId}`,
+    };
     const gaps = withGap(
       this.#entry<FoundEntry>(key)?.gaps ?? noGaps,
       digest([id]).slice(0, 16),
-      { ...gap, foundAtMs: Math.round(systemClock.nowMs()) },
+      { ...gap, ...ofMirror, foundAtMs: Math.round(systemClock.nowMs()) },
     );
     if (gaps === undefined) return;
     // The log comes first, because a write can be committed although it times out.
@@ -114,8 +121,8 @@ export class ReplicatedGaps {
     }
   }
 
-  /** Accepts the gaps of one stage, or of all if `stageId` is empty. Returns them. */
-  async accept(
+  /** The open gaps of one stage, or of all if `stageId` is empty. */
+  async open(
     pipelineId: string,
     stageId: string,
     signal: AbortSignal,
@@ -132,8 +139,13 @@ export class ReplicatedGaps {
       const rule = `must be a stage of pipeline ${quote(pipelineId)}`;
       throw invalidArgument("stage_id", rule, stageId);
     }
+    return open;
+  }
+
+  /** Accepts these gaps, and no later ones. */
+  async accept(open: readonly OpenGaps[], signal: AbortSignal): Promise<void> {
     for (const each of open) {
-      const stage = hostedName(pipelineId, each.stageId);
+      const stage = hostedName(each.pipelineId, each.stageId);
       const action = `accept the gaps of source "${stage}"`;
       await this.#save(
         action,
@@ -143,7 +155,6 @@ export class ReplicatedGaps {
       );
       log.info("Gaps accepted", { stage, gaps: Number(each.gaps.count) });
     }
-    return open;
   }
 
   /** Frees the bytes of a deleted pipeline's gaps. They stopped counting with the deletion itself. */

@@ -77,6 +77,10 @@ export class Replayer {
     const stage = replay.stageId === undefined
       ? startOf(run, view.ids.firstSourceId)
       : stageOf(run, replay.stageId);
+    if (stage !== undefined && run.pipeline.stages[stage]!.stopsAtFailure) {
+      context.views.records.give(view);
+      return beforeMirror(run.pipeline.stages[stage]!.id);
+    }
     if (stage === undefined || !this.#entry.hasRoom(this.#account, 1, bytes)) {
       context.views.records.give(view);
       return stage === undefined ? gone(replay) : full();
@@ -154,6 +158,18 @@ function gone({ pipelineId, stageId }: Replay): Promise<never> {
     new ConveyorError(
       Code.NotFound,
       `Cannot replay dead letter: no ${what} is enabled`,
+    ),
+  );
+}
+
+/** The mirror would stop at the record for good, or would take it for a new change. */
+function beforeMirror(stageId: string): Promise<never> {
+  return Promise.reject(
+    new ConveyorError(
+      Code.FailedPrecondition,
+      `Cannot replay dead letter: the record would reach a mirror from stage ${
+        quote(stageId)
+      }, and a mirror takes only the changes of its source, in order. Discard the dead letter, and run "conveyor recopy" if the mirror lacks its row`,
     ),
   );
 }

@@ -39,6 +39,7 @@ import {
   type CopyState,
   cursorWith,
   hasCopy,
+  type Job,
   stateOf,
 } from "./copy_state.ts";
 import type { DescribedTable } from "./described_table.ts";
@@ -68,6 +69,7 @@ export class MirrorRead {
   /** What the last notice of each table said. */
   readonly #announced = new Map<number, string>();
   #announcedTables: Step["tables"] | undefined;
+  readonly #announcedJobs = new WeakSet<Job>();
   /** The cursor of the last event. Records that are not in the WAL repeat it. */
   #cursor = "";
   #place!: Place;
@@ -201,7 +203,15 @@ export class MirrorRead {
         position: this.observer.position(++later),
       };
     nextPlace();
-    if (tables !== this.#announcedTables) {
+    const jobs = copier.state.queue.filter((job) =>
+      !job.partition && !this.#announcedJobs.has(job)
+    );
+    // A target that lacks rows must learn of each queued copy before the first one begins.
+    for (const job of jobs) {
+      this.#announcedJobs.add(job);
+      this.#announced.delete(job.table);
+    }
+    if (tables !== this.#announcedTables || jobs.length > 0) {
       this.#announcedTables = tables;
       // A table that was altered meanwhile is announced at the next marker.
       const same = [...this.#catalog.tables.values()].filter(({ id, shape }) =>

@@ -25,11 +25,6 @@ export interface Claim {
   readonly lost_changes: boolean;
 }
 
-export interface Progress {
-  readonly origin: string;
-  readonly position: string;
-}
-
 type Query = postgres.PendingQuery<postgres.Row[]>;
 
 export interface Work {
@@ -115,12 +110,12 @@ export class Ledger {
     this.origin = origin;
   }
 
-  /** `committed` is the last position that this router has written. A restored target has a lower one. */
+  /** `committed` is the last position that the mirror is known to have written. A restored target has a lower one. */
   static async open(
     sql: Sql,
     mirror: string,
     origin: string,
-    committed: Progress | undefined,
+    committed: string,
   ): Promise<Ledger> {
     if (!await hasLedger(sql)) {
       const [schema] =
@@ -132,7 +127,7 @@ export class Ledger {
     const [row] = await sql`
       insert into conveyor.mirrors as m (mirror, origin) values (${mirror}, ${origin})
       on conflict (mirror, origin) do update set writes = m.writes returning position, writes`;
-    if (committed?.origin === origin && row!.position < committed.position) {
+    if (row!.position < committed) {
       await sql`update conveyor.mirror_tables set lost_changes = true where mirror = ${mirror}`;
     }
     const ledger = new Ledger(sql, mirror, origin);

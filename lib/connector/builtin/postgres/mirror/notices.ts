@@ -5,11 +5,7 @@
  */
 import postgres from "postgres";
 import type { Notice, SourceTable } from "../../../../data/table_change.ts";
-import {
-  mirrorStop,
-  startOver,
-  tableLabel,
-} from "../../../parts/mirror_writer.ts";
+import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
 import {
   databaseIdOf,
   identifier,
@@ -47,6 +43,20 @@ export interface OwnedTable {
   readonly claim: Claim;
 }
 
+/** The target lacks rows of the table, and only a new copy can bring them. */
+export class MissedCopy extends Error {
+  readonly source: SourceTable;
+
+  constructor(source: SourceTable, sqlName: string, claim: Claim | undefined) {
+    super(
+      claim?.lost_changes
+        ? `The target has lost changes of ${sqlName}, as after a restore or a failover`
+        : `Table ${sqlName} is missing at the target, or has not got the rows that the source has copied`,
+    );
+    this.source = source;
+  }
+}
+
 /** Notices can be repeated, and can be older than the position of the target. */
 export async function followNotice(
   target: Target,
@@ -74,7 +84,7 @@ export async function ownedTable(
   const table = await readTarget(sql, sqlName);
   const claim = await claimOf(sql, sqlName);
   if (!table || !claim || claim.lost_changes) {
-    throw missedCopy(source, sqlName, claim);
+    throw new MissedCopy(source, sqlName, claim);
   }
   await requireOwnable(sql, mirror, source, table, claim);
   return { table, claim };
@@ -99,7 +109,7 @@ async function fitTable(
   await requireOwnable(sql, mirror, source, found, claim);
   const isIntact = found && claim?.origin === source.origin &&
     !claim.lost_changes;
-  if (hasCopy && !isIntact) throw missedCopy(source, sqlName, claim);
+  if (hasCopy && !isIntact) throw new MissedCopy(source, sqlName, claim);
   const isOld = position < ledger.position;
   const wanted = { source, target, types, serials, isOld };
   const migrations = await migrationsFor(sql, wanted, found);
@@ -147,6 +157,9 @@ async function startCopy(
       set origin = ${source.origin}, since = ${position},
         old_key = ${hasOld ? keyText(source) : null}
       where id = ${claim.id}`,
+    // An earlier target of this table gets no more changes, also if the option "table" names it again.
+    sql`update conveyor.mirror_tables set lost_changes = true
+      where mirror = ${claim.mirror} and source = ${claim.source} and id <> ${claim.id}`,
   ];
 }
 
@@ -179,17 +192,4 @@ export function tracksKey({ old_key }: Claim, source: SourceTable): boolean {
 /** If this text changes, the source copies the table again. */
 function keyText({ key, columns }: SourceTable): string {
   return JSON.stringify(columns.filter(([name]) => key.includes(name)));
-}
-
-function missedCopy(
-  source: SourceTable,
-  sqlName: string,
-  claim?: Claim,
-): Error {
-  const reason = claim?.lost_changes
-    ? "the target has lost changes that it had confirmed, as after a restore or a failover"
-    : `${sqlName} is missing at the target, or has not got the rows that the source has copied`;
-  return mirrorStop(
-    `The mirror stops at table ${tableLabel(source)}: ${reason}. ${startOver}`,
-  );
 }

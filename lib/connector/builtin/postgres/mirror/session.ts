@@ -17,6 +17,7 @@ import {
 import { MalformedChange } from "../../../parts/mirror_rows.ts";
 import {
   type MirrorSession,
+  mirrorStop,
   readChange,
   refusedChange,
   tableLabel,
@@ -31,17 +32,13 @@ import {
   wordsOf,
 } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
+import type { History } from "./history.ts";
 import { KnownTables } from "./known_tables.ts";
-import { Ledger, oldKeysOf, Overtaken, type Progress } from "./ledger.ts";
-import { followNotice, type Target } from "./notices.ts";
+import { Ledger, oldKeysOf, Overtaken } from "./ledger.ts";
+import { followNotice, MissedCopy, type Target } from "./notices.ts";
 import type { Mirror } from "./table_checks.ts";
 import type { TableStatements } from "./table_statements.ts";
 import { alone, sqlNameOf } from "./target_table.ts";
-
-/** What outlives the sessions of a stage. */
-export interface Memory {
-  committed?: Progress;
-}
 
 /** The state of one `write`. */
 interface Writing {
@@ -52,6 +49,8 @@ interface Writing {
   from: number;
   size: number;
   hasFailed: boolean;
+  /** The tables that wait for a new copy, by their quoted names. Their records are skipped. */
+  readonly skipped: Set<string>;
 }
 
 const uniqueViolation = "23505";
@@ -60,17 +59,17 @@ export class PostgresMirror implements MirrorSession {
   longStep: string | undefined;
   readonly #options: ServerOptions;
   readonly #mirror: Mirror;
-  readonly #memory: Memory;
+  readonly #history: History;
   readonly #sql: Sql;
   #ledger: Ledger | undefined;
   #tables!: KnownTables;
   /** The batches that do without COPY, because the last one met an existing row. */
   #copyPause = 0;
 
-  constructor(options: ServerOptions, mirror: Mirror, memory: Memory) {
+  constructor(options: ServerOptions, mirror: Mirror, history: History) {
     this.#options = options;
     this.#mirror = mirror;
-    this.#memory = memory;
+    this.#history = history;
     this.#sql = connect(options);
   }
 
@@ -84,16 +83,16 @@ export class PostgresMirror implements MirrorSession {
       from: 0,
       size,
       hasFailed: false,
+      skipped: new Set<string>(),
     };
     this.#copyPause--;
     while (writing.from < batch.count) {
       try {
         await this.#step(writing);
       } catch (error) {
-        if (!(error instanceof Overtaken)) {
-          throw serverFault(this.#options, error);
-        }
-        this.#ledger = undefined;
+        if (error instanceof Overtaken) this.#ledger = undefined;
+        else if (error instanceof MissedCopy) await this.#skip(writing, error);
+        else throw serverFault(this.#options, error);
       }
     }
   }
@@ -116,12 +115,15 @@ export class PostgresMirror implements MirrorSession {
         this.#sql,
         this.#mirror.name,
         origin,
-        this.#memory.committed,
+        await this.#history.load(origin),
       );
-      this.#memory.committed = { origin, position: this.#ledger.position };
       this.#tables = new KnownTables(this.#target);
     }
-    if (notice) {
+    if (notice?.kind === "table" && !notice.hasCopy) {
+      writing.skipped.delete(sqlNameOf(table));
+    }
+    if (isSkipped(writing)) writing.from++;
+    else if (notice) {
       this.#tables.forget(table);
       const doing = {
         table: "migrating",
@@ -132,13 +134,29 @@ export class PostgresMirror implements MirrorSession {
         `${doing} table ${tableLabel(table)}`,
         followNotice(this.#target, table, notice, position),
       );
+      if (notice.kind === "copy") await this.#history.beganCopy(position);
       writing.from++;
     } else if (
       !await this.#replaceLarge(writing) && !await this.#copyRows(writing)
     ) {
       await this.#applyChanges(writing);
     }
-    this.#memory.committed = { origin, position: this.#ledger.position };
+    this.#history.wrote(this.#ledger.position);
+  }
+
+  /** The request of `recopy` is behind the table's records, so they must pass once it is made. */
+  async #skip(
+    { skipped }: Writing,
+    { source, message }: MissedCopy,
+  ): Promise<void> {
+    if (await this.#history.mayPass(message)) {
+      return void skipped.add(sqlNameOf(source));
+    }
+    throw mirrorStop(
+      `The mirror stops at table ${
+        tableLabel(source)
+      }. ${message}. Run: ${this.#mirror.recopy}`,
+    );
   }
 
   /** True if many rows of a chunk start at record `i`, and the target probably lacks them. */
@@ -226,6 +244,7 @@ export class PostgresMirror implements MirrorSession {
       const source = changes.table;
       let table = tables.get(source);
       if (!table && source.origin !== ledger.origin) break;
+      if (!table && isSkipped(writing)) continue;
       if (
         last < 0
           ? changes.isBefore(ledger.position)
@@ -299,6 +318,10 @@ export class PostgresMirror implements MirrorSession {
     this.longStep = step;
     return work.finally(() => this.longStep = undefined);
   }
+}
+
+function isSkipped({ skipped, changes }: Writing): boolean {
+  return skipped.size > 0 && skipped.has(sqlNameOf(changes.table));
 }
 
 function operationOf({ reader }: TableStatements, i: number) {

@@ -8,14 +8,14 @@ import type {
 import {
   mirrorStop,
   mirrorWriter,
-  missedCopyWarning,
   tableLabel,
 } from "../../../parts/mirror_writer.ts";
 import { databaseIdOf, serverOf, type Sql, withDatabase } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { matcherOf } from "../table_patterns.ts";
+import { History } from "./history.ts";
 import { claimOf, hasLedger, mayBeReplica } from "./ledger.ts";
-import { type Memory, PostgresMirror } from "./session.ts";
+import { PostgresMirror } from "./session.ts";
 import {
   loopStop,
   type Mirror,
@@ -33,11 +33,16 @@ export const driver: SinkDriver<SinkOptions> = {
   inspect: async (options) =>
     (await import("./inspector.ts")).mirrorInspector(options),
   open: (options, stage) => {
-    const mirror = mirrorOf(options, stage), memory: Memory = {};
-    return mirrorWriter(
+    const mirror = mirrorOf(options, stage),
+      history = new History(stage.memory);
+    const { write, close } = mirrorWriter(
       serverOf(options),
-      () => new PostgresMirror(options, mirror, memory),
+      () => new PostgresMirror(options, mirror, history),
     );
+    return {
+      write,
+      close: async () => void await Promise.all([close?.(), history.close()]),
+    };
   },
 };
 
@@ -46,7 +51,8 @@ function mirrorOf(
   { pipelineId, stageId }: StageName,
 ): Mirror {
   const name = `${pipelineId}/${stageId}`;
-  return { name, template: table, replacesRows: replace_rows };
+  const recopy = `conveyor recopy ${pipelineId}`;
+  return { name, recopy, template: table, replacesRows: replace_rows };
 }
 
 async function check(
@@ -82,7 +88,11 @@ async function check(
     if (found) await requireRole(sql, found, isReplica);
     if (claim && found) isNew = false;
   }
-  return isNew && source.hasRun ? [missedCopyWarning] : [];
+  return isNew && source.hasRun
+    ? [
+      `The target has none of the tables, and the source does not repeat a copy that it has made. Run: ${mirror.recopy}`,
+    ]
+    : [];
 }
 
 function wouldRead(

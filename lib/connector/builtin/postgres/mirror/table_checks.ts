@@ -8,6 +8,8 @@ import { hasRows, sqlNameOf, type TargetTable } from "./target_table.ts";
 export interface Mirror {
   /** `pipeline/stage`. It stays if the pipeline is deleted and applied again. */
   readonly name: string;
+  /** The command that copies its tables again. */
+  readonly recopy: string;
   readonly template: string;
   readonly replacesRows: boolean;
 }

@@ -1,0 +1,126 @@
+/** A mirror from PostgreSQL to PostgreSQL in a router, with the pipeline file that a user writes. */
+import { assert, assertEquals } from "@std/assert";
+import postgres from "postgres";
+import type { HostedRouter } from "../../fixtures/hosted_router.ts";
+import { until } from "../../fixtures/until.ts";
+import type { PostgresServer } from "../servers/postgres.ts";
+import { difference, rowsOf, type Table } from "./targets.ts";
+
+interface Settings {
+  readonly source?: object;
+  readonly sink?: object;
+  readonly code?: string;
+  readonly buffer?: object;
+}
+
+/** A pipeline between two new databases of the server. */
+export class Trial implements AsyncDisposable {
+  readonly source: postgres.Sql;
+  readonly target: postgres.Sql;
+  readonly urls: readonly [string, string];
+  readonly #router: HostedRouter;
+  readonly #id: string;
+
+  private constructor(
+    server: PostgresServer,
+    router: HostedRouter,
+    id: string,
+  ) {
+    const urlOf = (end: string) => server.url.replace(/postgres$/, id + end);
+    this.urls = [urlOf(""), urlOf("_copy")];
+    const connection = {
+      DateStyle: "ISO",
+      IntervalStyle: "postgres",
+      TimeZone: "UTC",
+    };
+    const options = { onnotice: () => {}, connection };
+    this.source = postgres(this.urls[0], options);
+    this.target = postgres(this.urls[1], options);
+    this.#router = router;
+    this.#id = id;
+  }
+
+  static async start(
+    server: PostgresServer,
+    router: HostedRouter,
+    id: string,
+  ): Promise<Trial> {
+    for (const name of [id, `${id}_copy`]) {
+      await server.sql.unsafe(`create database ${name}`);
+    }
+    return new Trial(server, router, id);
+  }
+
+  apply(settings: Settings = {}): Promise<string> {
+    return this.#router.apply(this.#file(settings));
+  }
+
+  async refusal(settings: Settings = {}): Promise<string> {
+    const { code, stderr } = await this.#router.tryApply(this.#file(settings));
+    assert(code !== 0, "apply has accepted the file");
+    return stderr;
+  }
+
+  async delete(): Promise<void> {
+    const { code, stderr } = await this.#router.ctl(
+      "delete",
+      this.#id,
+      "--force",
+    );
+    assertEquals(code, 0, stderr);
+  }
+
+  async equal(): Promise<void> {
+    const target = { rows: (table: Table) => rowsOf(this.target, table) };
+    let differs: string | undefined;
+    await until(async () => !(differs = await difference(this.source, target)))
+      .catch(async () => {
+        throw new Error(
+          `${differs}\n${(await this.#router.ctl("status")).stdout}`,
+        );
+      });
+    assertEquals(
+      (await this.#router.ctl("letters", "list", "-o", "json")).stdout.trim(),
+      "[]",
+    );
+  }
+
+  /** Waits until the status of the stage has this text, and returns the reason. */
+  async stopped(stage: string, text: string): Promise<string> {
+    let reason = "";
+    await until(async () => {
+      reason = (await this.#router.stage(this.#id, stage))?.trouble ?? "";
+      return reason.includes(text);
+    });
+    return reason;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.delete();
+    await Promise.all([this.source.end(), this.target.end()]);
+  }
+
+  #file({ source, sink, code, buffer }: Settings): string {
+    const [from, to] = this.urls;
+    const read = {
+      url: from,
+      tables: ["public.*"],
+      existing_rows: true,
+      ...source,
+    };
+    return JSON.stringify({
+      id: this.#id,
+      enabled: true,
+      buffer,
+      stages: [
+        { id: "read", connector: { postgres: read } },
+        ...code ? [{ id: "mask", function: `export default ${code}` }] : [],
+        {
+          id: "copy",
+          connector: { postgres: { url: to, mirror: true, ...sink } },
+        },
+      ],
+      edges: [code ? "read -> mask -> copy" : "read -> copy"],
+    });
+  }
+}
