@@ -74,6 +74,30 @@ testOrSkip(postgresMissing, "a mirror that lacks rows", async (t) => {
       await trial.equal();
     },
   );
+
+  await t.step(
+    "reports the changes that it has missed while it was no mirror",
+    async () => {
+      await using trial = await start("back");
+      await trial.source.unsafe(items);
+      await trial.apply();
+      await trial.equal();
+      await trial.target`create table ops (op text)`;
+      await trial.apply({ sink: { mirror: false, table: "ops" } });
+      await trial.source`delete from items where id = 1`;
+      await until(async () =>
+        (await trial.target`select from ops where op = 'delete'`).length > 0
+      );
+      await trial.apply();
+      assertStringIncludes(
+        (await router.ctl("status")).stdout,
+        "lacks its earlier changes",
+      );
+      await router.ctl("recopy", "back");
+      await trial.equal();
+      assertEquals((await router.ctl("gaps", "-o", "json")).stdout, "[]\n");
+    },
+  );
 });
 
 testOrSkip(

@@ -31,6 +31,11 @@ export function isMirror(options: unknown): boolean {
   return (options as Partial<MirrorOptions> | undefined)?.mirror === true;
 }
 
+/** What to do at a gap on the way to a mirror. */
+export function recopyWayOut(pipelineId: string): string {
+  return `To copy the tables again, run: conveyor recopy ${pipelineId}`;
+}
+
 /**
  * Describes options that do not fit together. `name` is the option that holds the template, and `plain`
  * has the options that only an ordinary sink uses, each with whether it is set.

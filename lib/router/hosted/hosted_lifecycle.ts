@@ -25,10 +25,8 @@ import {
   specOf,
 } from "../../connector/host/connector_options.ts";
 import { keyWarnings } from "../../connector/host/key_collisions.ts";
-import {
-  mirrorSource,
-  mirrorStages,
-} from "../../connector/host/mirror_paths.ts";
+import { mirrorSource } from "../../connector/host/mirror_paths.ts";
+import { recopyWayOut } from "../../connector/parts/mirror_options.ts";
 import {
   connectorWarnings,
   runnableConfig,
@@ -55,6 +53,7 @@ import {
 } from "../limits.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
+import { acceptGaps, type MirrorCopies, recopy } from "./mirror_copies.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 
 type HostedStage = ConnectorStage | StageName & FunctionSettings;
@@ -113,6 +112,7 @@ export class HostedLifecycle {
 
   /** Lets each source whose options change prepare its server. A failure is left to the running source. */
   async update(config: PipelineConfig, before: PipelineConfig): Promise<void> {
+    await this.#reportAdded(config, before);
     const earlier = sourcesThatCreate(before);
     await Promise.all(
       sourcesThatCreate(config).map(async (stage) => {
@@ -140,63 +140,20 @@ export class HostedLifecycle {
     return found.flat();
   }
 
-  /** Asks the sources of a mirror to send rows again, and accepts the gaps that this mends. Returns the tables. */
-  async recopy(
+  recopy(
     config: PipelineConfig,
     wanted: Recopy,
     signal: AbortSignal,
   ): Promise<readonly string[]> {
-    const tables: string[] = [];
-    let notFound: unknown;
-    for (const stage of mirrorSources(config)) {
-      try {
-        tables.push(...await this.#step(stage, "recopy", wanted));
-      } catch (error) {
-        // Another source may have the table.
-        if (asConveyorError(error).code !== Code.NotFound) throw error;
-        notFound = error;
-      }
-    }
-    if (notFound && tables.length === 0) throw notFound;
-    if (wanted.keys) return tables;
-    const mended = new Set([
-      ...mirrorStages(config),
-      ...mirrorSources(config).map(({ stageId }) => stageId),
-    ]);
-    const open = (await this.gaps.open(config.id, "", signal))
-      .filter(({ stageId }) => mended.has(stageId));
-    if (open.length === 0) return tables;
-    // A gap can concern any table.
-    const all = await this.#recopyAll(config);
-    await this.gaps.accept(open, signal);
-    return all;
+    return recopy(this.#copies(config), wanted, signal);
   }
 
-  /** Accepts the gaps of one stage, or of all if `stageId` is empty. Returns them. */
-  async acceptGaps(
+  acceptGaps(
     config: PipelineConfig,
     stageId: string,
     signal: AbortSignal,
   ): Promise<readonly OpenGaps[]> {
-    const open = await this.gaps.open(config.id, stageId, signal);
-    // A source copies its tables by itself when it passes a gap. A buffer or a mirror cannot.
-    const behind = mirrorStages(config).difference(
-      new Set(mirrorSources(config).map(({ stageId }) => stageId)),
-    );
-    if (open.some(({ stageId }) => behind.has(stageId))) {
-      await this.#recopyAll(config);
-    }
-    await this.gaps.accept(open, signal);
-    return open;
-  }
-
-  async #recopyAll(config: PipelineConfig): Promise<readonly string[]> {
-    const names = await Promise.all(
-      mirrorSources(config).map((stage) =>
-        this.#step(stage, "recopy", { tables: [] })
-      ),
-    );
-    return names.flat();
+    return acceptGaps(this.#copies(config), stageId, signal);
   }
 
   /** Compares the mirrors of a pipeline with their sources, until `signal` aborts. */
@@ -245,6 +202,38 @@ export class HostedLifecycle {
           return `Cannot remove ${created}, so remove it by hand: ${reason}`;
         }),
     );
+  }
+
+  #copies(config: PipelineConfig): MirrorCopies {
+    const sources = mirrorSources(config).map((stage) =>
+      [
+        stage.stageId,
+        (wanted: Recopy) => this.#step(stage, "recopy", wanted),
+      ] as const
+    );
+    return { config, gaps: this.gaps, sources: new Map(sources) };
+  }
+
+  /** A mirror that comes back has its old tables, so nothing else shows what it has missed. */
+  async #reportAdded(
+    config: PipelineConfig,
+    before: PipelineConfig,
+  ): Promise<void> {
+    const feeding = mirrorSources(before).map(({ stageId }) => stageId);
+    for (const stage of feeding.length > 0 ? stagesOf(config) : []) {
+      if (
+        stage.kind !== "connector" || mirrorSource(before, stage.stageId) ||
+        !feeding.includes(mirrorSource(config, stage.stageId)!) ||
+        !(await this.#tablesFor(config, stage))?.hasRun
+      ) continue;
+      await this.gaps.keep(stage, 0, {
+        id: crypto.randomUUID(),
+        what:
+          "The mirror was added to a running source, and lacks its earlier changes",
+        wayOut: recopyWayOut(config.id),
+        onGap: "continue",
+      });
+    }
   }
 
   async #eachCreator(

@@ -19,6 +19,7 @@ import { cursorTimeoutMs } from "../../connector/limits.ts";
 import { mirrorStages } from "../../connector/host/mirror_paths.ts";
 import { digest } from "../../connector/parts/digest.ts";
 import { chosenOnGap } from "../../connector/parts/gap_option.ts";
+import { recopyWayOut } from "../../connector/parts/mirror_options.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { gapAcceptedLookMs, gapRemovalsAtOnce } from "../limits.ts";
@@ -62,7 +63,7 @@ export class ReplicatedGaps {
     // A mirror that went on would look healthy and be wrong.
     const ofMirror = mirrorStages(configCodec.decode(config)).has(stageId) && {
       onGap: "stop" as const,
-      wayOut: `To copy the tables again, run: conveyor recopy ${pipelineId}`,
+      wayOut: recopyWayOut(pipelineId),
     };
     const gaps = withGap(
       this.#entry<FoundEntry>(key)?.gaps ?? noGaps,

@@ -1,6 +1,7 @@
 /** Decides whether a read goes on with the copy of its cursor, or must copy all tables again. */
 import type { ReadGap, StageName } from "../../../contract.ts";
 import { digest } from "../../../parts/digest.ts";
+import { recopyWayOut } from "../../../parts/mirror_options.ts";
 import type { ServerIdentity } from "../cursor_gap.ts";
 import type { Sql } from "../database.ts";
 import { lsnOf } from "../position.ts";
@@ -61,7 +62,7 @@ export function mirrorGap(gap: ReadGap, { pipelineId }: StageName): ReadGap {
   return {
     ...gap,
     onGap: "stop",
-    wayOut: `To copy the tables again, run: conveyor recopy ${pipelineId}`,
+    wayOut: recopyWayOut(pipelineId),
   };
 }
 
