@@ -1,6 +1,6 @@
 /** PostgreSQL to PostgreSQL through a router, with the pipeline file that a user writes. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import postgres from "postgres";
+import type postgres from "postgres";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
