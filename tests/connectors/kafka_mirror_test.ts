@@ -327,6 +327,34 @@ const situations: Record<string, (server: KafkaServer) => Promise<void>> = {
     );
   },
 
+  "stops at a topic that was created again, unless a copy starts": async (
+    server,
+  ) => {
+    const trial = new Trial(server, "again"), { changes, topic } = trial;
+    const replace = async (): Promise<void> => {
+      await server.admin.deleteTopics({ topics: [topic] });
+      await until(() =>
+        server.createTopic(topic, 1, compact).then(() => true, () => false)
+      );
+    };
+    await using sink = await openSink(driver, trial.options, trial.stage);
+    const copy = async (id: number): Promise<void> => {
+      await sink.write(changes.start());
+      await sink.write([changes.copied({ id }), changes.end()]);
+      assertEquals(await trial.rows(), [[id, null, null]]);
+    };
+    await copy(1);
+    await copy(2);
+    await replace();
+    await copy(3);
+    await replace();
+    const records = [changes.put({ id: 4 })];
+    for (const words of ["no longer lists", "created again", "created again"]) {
+      await assertRejects(() => sink.write(records), Error, words);
+    }
+    assertEquals(await trial.rows(), []);
+  },
+
   "mirrors every type from PostgreSQL in Debezium's envelope": async (
     server,
   ) => {

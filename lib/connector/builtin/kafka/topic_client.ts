@@ -93,6 +93,20 @@ export class TopicClient {
     return { id: topicId, leaders, rights: topic!.topicAuthorizedOperations };
   }
 
+  /** The id that each of these topics has now. A topic that does not exist has no entry. */
+  async idsOf(names: readonly string[]): Promise<ReadonlyMap<string, string>> {
+    const { topics } = await this.askAny((connection) =>
+      withErrorCodes(
+        metadataV12.api.async(connection, [...names], false, false),
+      )
+    );
+    const ids = new Map<string, string>();
+    for (const { errorCode, name, topicId } of topics) {
+      if (errorCode === 0) ids.set(name!, topicId);
+    }
+    return ids;
+  }
+
   /** True if a topic of any name has this id. */
   async hasTopicId(topicId: string): Promise<boolean> {
     const { topics: [topic] } = await this.askAny((connection) =>

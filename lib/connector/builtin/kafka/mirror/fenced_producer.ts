@@ -140,6 +140,7 @@ export class FencedProducer {
   async flush(): Promise<void> {
     const timesMs = new Array(this.#starts.length).fill(systemClock.nowMs());
     let queues = [...this.#queues.values()];
+    await this.#requireSameTopics(queues);
     while (
       (queues = queues.filter(({ waiting }) => waiting.length > 0)).length > 0
     ) {
@@ -156,6 +157,23 @@ export class FencedProducer {
     }
     this.#out.length = 0;
     [this.#starts, this.#ends, this.#records] = [[], [], []];
+  }
+
+  /** A request names its topic, so a new topic with the old name would take the messages. */
+  async #requireSameTopics(queues: readonly Queue[]): Promise<void> {
+    const wanted = new Map<string, string>();
+    for (const { place, waiting } of queues) {
+      if (waiting.length > 0) wanted.set(place.topic, place.topicId);
+    }
+    if (wanted.size === 0) return;
+    const found = await this.#mirror.client.idsOf([...wanted.keys()]);
+    for (const [name, id] of wanted) {
+      if (found.get(name) === id) continue;
+      throw new ConveyorError(
+        Code.Unavailable,
+        `Kafka no longer lists the topic ${quote(name)} that the mirror opened`,
+      );
+    }
   }
 
   /** Sends one chunk to each of these partitions, which have the same topic and leader. */

@@ -44,6 +44,8 @@ export interface Reports {
   readonly warnings: ValueWarnings;
   /** The topics for which the log has said that omitted values are read back. */
   readonly slowTopics: Set<string>;
+  /** The id of each topic that the stage has opened, by name. */
+  readonly topicIds: Map<string, string>;
 }
 
 export class KafkaMirror implements MirrorSession {
@@ -155,30 +157,43 @@ export class KafkaMirror implements MirrorSession {
     );
   }
 
-  async #topicOf(table: SourceTable, mayCreate: boolean): Promise<MirrorTopic> {
+  /** With `startsCopy`, all rows follow, so the topic may be a new one. */
+  async #topicOf(
+    table: SourceTable,
+    startsCopy: boolean,
+  ): Promise<MirrorTopic> {
     const mirror = this.#mirror, name = topicName(mirror.options, table);
-    const known = this.#topics.get(name);
+    const { topicIds } = this.#reports, known = this.#topics.get(name);
     if (known) {
-      if (
-        known.table.schema === table.schema && known.table.name === table.name
-      ) return known;
-      throw sharedTopic(name, known.table, table);
+      const { schema, name: owned } = known.table;
+      if (schema !== table.schema || owned !== table.name) {
+        throw sharedTopic(name, known.table, table);
+      }
+      if (!startsCopy) return known;
     }
     // A batch can have many new tables. Each request still has its own timeout.
     this.longStep = `opening the topic ${quote(name)}`;
-    const topic = await openTopic(mirror, table) ??
-      (mayCreate
+    const found = await openTopic(mirror, table) ??
+      (startsCopy
         ? await createTopic(mirror, table, this.#closing.signal)
         : undefined);
     this.longStep = undefined;
-    if (topic) {
-      this.#topics.set(name, topic);
-      return topic;
+    if (!found) throw lostTopic(name, table, "is missing");
+    if (!startsCopy && found.id !== (topicIds.get(name) ?? found.id)) {
+      throw lostTopic(name, table, "was deleted and created again");
     }
-    throw mirrorStop(
-      `The mirror stops at table ${tableLabel(table)}: the topic ${
-        quote(name)
-      } is missing, and with it the rows that the source has copied. ${startOver}`,
-    );
+    // The producer counts its messages for the partitions that it knows.
+    const topic = found.id === known?.id ? known : found;
+    topicIds.set(name, topic.id);
+    this.#topics.set(name, topic);
+    return topic;
   }
+}
+
+function lostTopic(name: string, table: SourceTable, fate: string): Error {
+  return mirrorStop(
+    `The mirror stops at table ${tableLabel(table)}: the topic ${
+      quote(name)
+    } ${fate}, so it lacks the rows that the source has copied. ${startOver}`,
+  );
 }

@@ -39,6 +39,7 @@ export const driver: SinkDriver<SinkOptions> = {
       stage,
       warnings: new ValueWarnings(stage),
       slowTopics: new Set<string>(),
+      topicIds: new Map<string, string>(),
     };
     return mirrorWriter(
       `Kafka at ${options.brokers.join(", ")}`,

@@ -22,6 +22,8 @@ export interface Mirror {
 
 export interface MirrorTopic {
   readonly name: string;
+  /** Changes when the topic is created again. */
+  readonly id: string;
   readonly table: TableName;
   readonly owner: string;
   readonly partitions: readonly Partition[];
@@ -97,7 +99,7 @@ export async function openTopic(
     });
   }
   const spread = Math.min(known?.partitions ?? Infinity, partitions.length);
-  return { name, table, owner, partitions, spread };
+  return { name, id: found.id, table, owner, partitions, spread };
 }
 
 /** Creates a compacted topic with the broker's numbers of partitions and replicas, and opens it. */
