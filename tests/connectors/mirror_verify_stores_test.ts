@@ -8,7 +8,7 @@ import {
   type StoreTarget,
 } from "./mirror/stores.ts";
 import { difference } from "./mirror/targets.ts";
-import { VerifiedMirror } from "./mirror/verified_mirror.ts";
+import { longStep, VerifiedMirror } from "./mirror/verified_mirror.ts";
 import { openSearchMissing } from "./servers/opensearch.ts";
 import { postgresMissing } from "./servers/postgres.ts";
 import { pythonMissing } from "./servers/python_server.ts";
@@ -41,7 +41,8 @@ async function steps(
     await sql`drop table every_type`;
   });
 
-  await t.step(
+  await longStep(
+    t,
     "raises no false alarm in 20 runs under writes",
     () => mirror.assertSoundUnderWrites(),
   );
@@ -56,7 +57,8 @@ async function steps(
     ]);
   });
 
-  await t.step(
+  await longStep(
+    t,
     "copies a table that is lost, or has an impossible key",
     async () => {
       await mirror.assertSound();

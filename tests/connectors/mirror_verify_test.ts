@@ -6,7 +6,7 @@ import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
 import { createEveryType, insertEveryValue } from "./mirror/all_types.ts";
 import { difference, rowsOf } from "./mirror/targets.ts";
-import { VerifiedMirror } from "./mirror/verified_mirror.ts";
+import { longStep, VerifiedMirror } from "./mirror/verified_mirror.ts";
 import { natsMissing, NatsServer } from "./servers/nats.ts";
 import { postgresMissing, PostgresServer } from "./servers/postgres.ts";
 
@@ -26,7 +26,8 @@ testOrSkip(postgresMissing, "verify of PostgreSQL", async (t) => {
     assertEquals(tables.map(({ rows }) => rows), [1200, 2500]);
   });
 
-  await t.step(
+  await longStep(
+    t,
     "raises no false alarm in 20 runs under writes",
     () => mirror.assertSoundUnderWrites(),
   );
@@ -52,7 +53,8 @@ testOrSkip(postgresMissing, "verify of PostgreSQL", async (t) => {
     await assertCopied();
   });
 
-  await t.step(
+  await longStep(
+    t,
     "copies a table that is lost, or has an impossible key",
     async () => {
       await target.sql.unsafe(`drop table "Tags";
@@ -69,16 +71,20 @@ testOrSkip(postgresMissing, "verify of PostgreSQL", async (t) => {
     },
   );
 
-  await t.step("waits for a migration, and compares every type", async () => {
-    await source.sql`alter table orders add note text default 'new'`;
-    await createEveryType(source.sql);
-    await insertEveryValue(source.sql);
-    await until(async () =>
-      (await target.sql`select from pg_tables where tablename = 'every_type'`)
-        .length > 0
-    );
-    await mirror.assertSound();
-  });
+  await longStep(
+    t,
+    "waits for a migration, and compares every type",
+    async () => {
+      await source.sql`alter table orders add note text default 'new'`;
+      await createEveryType(source.sql);
+      await insertEveryValue(source.sql);
+      await until(async () =>
+        (await target.sql`select from pg_tables where tablename = 'every_type'`)
+          .length > 0
+      );
+      await mirror.assertSound();
+    },
+  );
 
   await t.step(
     "does not blame a commit that queries cannot see yet",
@@ -139,7 +145,7 @@ testOrSkip(postgresMissing, "verify of PostgreSQL", async (t) => {
     });
   });
 
-  await t.step("exits with 69 if the router stops meanwhile", async () => {
+  await longStep(t, "exits with 69 if the router stops meanwhile", async () => {
     await target.sql.begin(async (locking) => {
       await locking`lock table orders`;
       const ended = router.ctl("verify", "shop");
@@ -152,12 +158,7 @@ testOrSkip(postgresMissing, "verify of PostgreSQL", async (t) => {
     });
   });
 
-  await t.step("says why it cannot compare", async () => {
-    await assertRejects(
-      () => mirror.verify("--stage", "read"),
-      Error,
-      'no stage "read" with mirror',
-    );
+  await longStep(t, "refuses Kafka", async () => {
     await mirror.apply({
       kafka: { brokers: [`127.0.0.1:${freePort()}`], mirror: true },
     });
@@ -165,6 +166,38 @@ testOrSkip(postgresMissing, "verify of PostgreSQL", async (t) => {
       () => mirror.verify(),
       Error,
       "kafka cannot read its rows back",
+    );
+  });
+
+  await t.step("says why it cannot compare", async () => {
+    await assertRejects(
+      () => mirror.verify("--stage", "read"),
+      Error,
+      'no stage "read" with mirror',
+    );
+    const { url } = source;
+    await router.apply(JSON.stringify({
+      id: "shop",
+      enabled: true,
+      stages: [
+        {
+          id: "read",
+          connector: {
+            postgres: { url, tables: ["public.*"], existing_rows: true },
+          },
+        },
+        { id: "price", transform: "price" },
+        {
+          id: "copy",
+          connector: { postgres: { url: target.url, mirror: true } },
+        },
+      ],
+      edges: ["read -> price -> copy"],
+    }));
+    await assertRejects(
+      () => mirror.verify(),
+      Error,
+      'pass the service of stage "price"',
     );
     await router.ctl("disable", "shop");
     await assertRejects(
@@ -223,7 +256,7 @@ testOrSkip(
       assertEquals([named, hasWaited], [[], true]);
     });
 
-    await t.step("says which function it cannot compare", async () => {
+    await longStep(t, "says which function it cannot compare", async () => {
       for (
         const [body, reason] of [
           [

@@ -5,6 +5,15 @@ import { pause } from "../../../lib/base/pause.ts";
 import { HostedRouter } from "../../fixtures/hosted_router.ts";
 import { PostgresServer } from "../servers/postgres.ts";
 
+/** Runs only with the argument `long`, which `.ci/run long` passes. */
+export async function longStep(
+  t: Deno.TestContext,
+  name: string,
+  run: () => Promise<void>,
+): Promise<void> {
+  if (Deno.args.includes("long")) await t.step(name, run);
+}
+
 export interface Report {
   readonly code: number;
   readonly wrong: number;
