@@ -172,7 +172,7 @@ async function rateOf(
   for (let now = first; now < end; now = await numberOf(sql, query)) {
     // A question takes CPU time from what is measured, so most are asked near the end.
     const leftMs = (performance.now() - startMs) * (end - now) / (now - first);
-    await pause(Math.max(10, Math.min(leftMs / 4, 500) || 0));
+    await pause(now > first ? Math.max(10, Math.min(leftMs / 4, 500)) : 25);
   }
   const rate = 1_000 * (end - first) / (performance.now() - startMs);
   await starting;

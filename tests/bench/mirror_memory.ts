@@ -21,7 +21,7 @@ const sampleMs = 20;
 interface Case {
   readonly tables: number;
   readonly rows: number;
-  /** SQL for the text of row `i`. */
+  /** SQL for the value in row `i`. */
   readonly body: string;
   /** The first rows of each table are updated in one transaction. */
   readonly changed: number;
@@ -41,6 +41,13 @@ const cases: Record<string, Case> = {
     rows: 12,
     body: "repeat(md5(i::text), 625000)",
     changed: 12,
+  },
+  // The text of such a value has 40 MB.
+  binary: {
+    tables: 1,
+    rows: 6,
+    body: "decode(repeat(md5(i::text), 1250000), 'hex')",
+    changed: 6,
   },
 };
 
