@@ -217,8 +217,6 @@ export const workerYoungMib = 3;
 export const workerHeapMibMax = 1_024;
 /** A larger batch moves to another thread without a copy. A smaller one can share its buffer. */
 export const movedBytesMin = 16 * 1024;
-/** A source reads on while a batch up to this size waits for the router. After a larger record, it waits. */
-export const readAheadBytesMax = 8 * 1024 * 1024;
 /** Time to load or save a cursor. After it the attempt fails. */
 export const cursorTimeoutMs = 5_000;
 /** Sequence numbers that a read with cursors reserves. When they are used, a new read starts. */

@@ -143,6 +143,8 @@ export const sourceRecordsMax = 100_000;
 export const sourceBytesMax = 128 * 1024 * 1024;
 /** The share of those bytes that a connector uses. A connector has no network delay, so it needs less in flight. */
 export const localBytesShare = 0.25;
+/** A connector reads on while a batch up to this size waits. After a larger record, it waits for room in the flow. */
+export const readAheadBytesMax = 8 * 1024 * 1024;
 /** Together, the readers of durable buffers may exceed the limits for all sources by this share. */
 export const readerReserve = 0.25;
 /** Parts of a source's limit at which the pressure level rises. */

@@ -6,6 +6,7 @@ import type { Log } from "../../base/log.ts";
 import type { BatchBuilder } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import { largeRecordMessage } from "../../records/large_record.ts";
+import { readAheadBytesMax } from "../../records/limits.ts";
 import type {
   ReadRequest,
   SentBatch,
@@ -15,7 +16,6 @@ import type { Listener, Reader, ReadEvent, ReadStart } from "../contract.ts";
 import { CursorRead } from "../cursor/cursor_read.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
 import { cutRecord } from "./cut_record.ts";
-import { readAheadBytesMax } from "../limits.ts";
 import { Deliveries, notTaken } from "./deliveries.ts";
 import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
 import type { OfRead, Sharing } from "./worker_calls.ts";

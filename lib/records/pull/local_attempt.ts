@@ -19,6 +19,7 @@ import {
   batchRecordsWaiting,
   localBytesShare,
   pullBatchBytes,
+  readAheadBytesMax,
 } from "../limits.ts";
 import type {
   LocalRead,
@@ -124,18 +125,29 @@ export class LocalAttempt implements Attempt, SourceListener {
     const { signal } = this.#reading;
     this.hasReceived = true;
     if (count === 0) return;
-    this.#session.expect(count, bytes.length);
-    while (!signal.aborted && !this.#session.mayRead) {
-      await new Promise<void>((resolve) => this.#wakeBatch = resolve);
-    }
+    const { length } = bytes;
+    this.#session.expect(count, length);
+    while (this.#lacksRoom) await this.#woken();
     if (signal.aborted) return;
     try {
       // With the whole buffer, the flow can free the memory at once.
-      this.#session.accept(new Uint8Array(bytes.buffer), 0, bytes.length);
+      this.#session.accept(new Uint8Array(bytes.buffer), 0, length);
     } catch (error) {
       this.#stop(asConveyorError(error));
     }
+    if (length <= readAheadBytesMax) return;
+    // The source would hold copies of a second large record that cannot enter yet.
+    this.#session.expect(1, 0);
+    while (this.#lacksRoom) await this.#woken();
   };
+
+  get #lacksRoom(): boolean {
+    return !this.#reading.signal.aborted && !this.#session.mayRead;
+  }
+
+  #woken(): Promise<void> {
+    return new Promise((resolve) => this.#wakeBatch = resolve);
+  }
 
   /** A duplicate has no reason. It is not settled either, because another record had its number. */
   #refused(reason: string): void {
