@@ -8,7 +8,7 @@ const program = `
   import { driver } from "${root}lib/connector/builtin/stdout/sink.ts";
   import { batchOf } from "${root}tests/fixtures/batches.ts";
   const write = (letter, signal = new AbortController().signal) =>
-    driver.open({ format: "text" })
+    driver.open({ format: "text" }, { log: console })
       .write(batchOf([{ payload: Buffer.alloc(1_000_000, letter) }]), { signal });
   write("a");
   write("b", AbortSignal.timeout(1)).catch(() => console.error("timed out"));
