@@ -170,11 +170,15 @@ async function foreignStep(
   });
 }
 
-/** `afterCopy` runs while the odd table has only ordinary values. */
+/**
+ * `afterCopy` runs while the odd table has only ordinary values. `mendKey` is for a target that stops
+ * when the key of the table `keys` gets another column.
+ */
 async function pipelineSteps(
   t: Deno.TestContext,
   target: StoreTarget,
   afterCopy?: () => Promise<void>,
+  mendKey?: () => Promise<unknown>,
 ) {
   await using source = await PostgresServer.start();
   await using router = await HostedRouter.start();
@@ -192,6 +196,8 @@ async function pipelineSteps(
   const odd = '"It\'s `a` \\ ""x"""';
   await createEveryType(sql);
   await sql.unsafe(`
+    create table keys (id int primary key, part int not null);
+    insert into keys values (1, 1), (2, 1);
     create table ${odd} (
       "a'b" text, "_id" timestamptz, "c.d\`\\" numeric(5,2), f4 real, f8 float8, at timestamptz, day date,
       n int, primary key ("a'b", "_id")
@@ -229,6 +235,21 @@ async function pipelineSteps(
     );
     await equal();
   });
+
+  await t.step("follows a key that gets another column", async () => {
+    await sql.unsafe(`
+      alter table keys drop constraint keys_pkey, add primary key (id, part);
+      insert into keys values (1, 2); delete from keys where id = 2`);
+    if (mendKey) {
+      await until(async () =>
+        /another key.*Rename or drop it/.test(
+          (await router.stage("shop", "copy"))?.trouble ?? "",
+        )
+      );
+      await mendKey();
+    }
+    await until(async () => !await difference(sql, target));
+  });
 }
 
 testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
@@ -257,6 +278,17 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
     await sql("ALTER TABLE public_refused DROP CONSTRAINT lucky");
     await sink.write(records);
     assertEquals(await rows("refused", ["id"]), ["12", "13", "14"]);
+  });
+
+  await t.step("does not store the text key 07 as the number 7", async () => {
+    const c = new Changes("zeros");
+    await using sink = await open("zeros");
+    await sink.write(c.start());
+    c.table = { ...c.table, columns: [["id", "text"]] };
+    assertMatch(
+      await stop(sink.write([...c.start(), c.copied({ id: "07" })])),
+      /cannot hold this key/,
+    );
   });
 
   await t.step("refuses a table that cannot be a copy", async () => {
@@ -288,7 +320,7 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
   await pipelineSteps(t, target, () =>
     hasTypes(
       "String String Decimal(5, 2) Float32 Float64 DateTime64(6, 'UTC') Date32 Int32 UInt128 UInt8",
-    ));
+    ), () => sql("RENAME TABLE public_keys TO old_keys"));
   await t.step("only the columns that need it become text", () =>
     hasTypes(
       "String String String Float64 Float64 String String String UInt128 UInt8 Float64",

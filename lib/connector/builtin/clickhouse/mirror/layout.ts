@@ -100,7 +100,7 @@ export function holderOf(
   const bits = /^Int(16|32|64)$/.exec(type)?.[1];
   if (bits) {
     return (text) =>
-      /^-?\d+$/.test(text) &&
+      /^(0|-?[1-9]\d*)$/.test(text) &&
       BigInt.asIntN(+bits, BigInt(text)) === BigInt(text);
   }
   const [whole, scale] = digitsOf(type) ?? [];
