@@ -98,6 +98,33 @@ testOrSkip(postgresMissing, "a mirror that lacks rows", async (t) => {
       assertEquals((await router.ctl("gaps", "-o", "json")).stdout, "[]\n");
     },
   );
+
+  await t.step(
+    "sees no gap in a table that is renamed between writes",
+    async () => {
+      await using trial = await start("renamed");
+      const { source } = trial;
+      await source.unsafe(`${items}; ${others}`);
+      await trial.apply();
+      await trial.equal();
+      await source.unsafe(
+        "alter table items rename to a; delete from a where id = 1",
+      );
+      await trial.equal();
+      await source.unsafe(
+        `alter table a rename to b; delete from b where id = 2;
+      alter table b rename to a`,
+      );
+      await trial.equal();
+      await router.ctl("disable", "renamed");
+      await source.unsafe(
+        `alter table a rename to c; delete from c where id = 3;
+      alter table others rename to d; delete from d where id = 1; drop table d`,
+      );
+      await router.ctl("enable", "renamed");
+      await trial.equal();
+    },
+  );
 });
 
 testOrSkip(

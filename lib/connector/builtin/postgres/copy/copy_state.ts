@@ -130,6 +130,14 @@ export function hasCopy({ tables, queue }: CopyState, table: number): boolean {
     !queue.some((job) => job.table === table && !job.partition);
 }
 
+/** True if the state has followed the last change of the table's name, key and columns. */
+export function hasShape(
+  { tables }: CopyState,
+  { id, shape }: TableMarks,
+): boolean {
+  return tables[id]?.[0] === shape;
+}
+
 /** True if a target may lack a row of the table that no queued copy will bring. */
 export function mayLackRows(state: CopyState, table: number): boolean {
   return state.running?.table === table ||

@@ -8,13 +8,14 @@ import {
 } from "../../../../data/batch_builder.ts";
 import { viewOf } from "../../../../data/byte_writer.ts";
 import { changeEntry, positionText } from "../../../../data/table_change.ts";
+import type { TableName } from "../../../contract.ts";
 import type { ChangeObserver } from "../change_records.ts";
 import type { SourceOptions } from "../definition.ts";
 import type { Relation, Tuple } from "../pgoutput.ts";
 import { matcherOf, type NameTest } from "../table_patterns.ts";
 import type { Catalog } from "./catalog.ts";
 import type { Copier } from "./copier.ts";
-import { copyAgain, type CopyState } from "./copy_state.ts";
+import { copyAgain, type CopyState, hasShape } from "./copy_state.ts";
 import {
   type DescribedTable,
   describeTable,
@@ -131,7 +132,12 @@ export class StreamTables implements ChangeObserver {
     const catalog = this.#catalog;
     const known = catalog.tables.get(relation.id);
     if (!known) return !catalog.isPartition(relation.id);
-    return this.#columnsOf(relation).some((it) => !catalog.types.has(it));
+    const hasNewKey = !relation.hasFullIdentity &&
+      relation.columns.some(({ name, inIdentity }) =>
+        inIdentity && !known.key.includes(name)
+      );
+    return hasNewKey || !hasName(known, relation) ||
+      this.#columnsOf(relation).some((it) => !catalog.types.has(it));
   }
 
   /** Returns the table with the columns that its records have. */
@@ -142,6 +148,11 @@ export class StreamTables implements ChangeObserver {
     this.#tables.delete(id);
     const known = catalog.tables.get(id);
     if (!known && catalog.isPartition(id)) return relation;
+    const copier = this.#copier;
+    // The table may have been copied under another name, and a mirror stops if it misses a copy.
+    if (!known || !hasName(known, relation) || !hasShape(copier.state, known)) {
+      copier.state = copyAgain(copier.state, id);
+    }
     const columns = this.#columnsOf(relation);
     const order = known?.key ?? [];
     const key = hasFullIdentity ? order : relation.columns
@@ -167,6 +178,10 @@ export class StreamTables implements ChangeObserver {
   #columnsOf({ schema, name, columns }: Relation): Relation["columns"] {
     return columns.filter((it) => !this.#isLeftOut(schema, name, it.name));
   }
+}
+
+function hasName(known: TableName, { schema, name }: TableName): boolean {
+  return known.schema === schema && known.name === name;
 }
 
 function noFacts() {
