@@ -193,6 +193,14 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
       );
       await restarted.write([...c.start(), c.copied({ id: 3 }), c.end()]);
       assertEquals(await rows("lost"), ["(3,,)"]);
+
+      // A new session finds the loss again between the two notices that start a copy.
+      await sql`update conveyor.mirrors set position = '', writes = 0 where mirror = 'lost/stage'`;
+      const [announced, begun] = c.start();
+      await restarted.write([announced!]);
+      await stop(restarted.write(["{}"]));
+      await restarted.write([begun!, c.copied({ id: 4 }), c.end()]);
+      assertEquals(await rows("lost"), ["(4,,)"]);
     },
   );
 

@@ -67,7 +67,7 @@ export async function followNotice(
   if (notice.kind === "table") {
     return await fitTable(target, source, notice, position);
   }
-  const owned = await ownedTable(target, source);
+  const owned = await ownedTable(target, source, notice.kind === "copy");
   const statements = notice.kind === "copy"
     ? await startCopy(target.sql, source, owned, position)
     : endCopy(target.sql, source, owned, notice.since);
@@ -75,15 +75,16 @@ export async function followNotice(
   await target.ledger.commit({ position, statements, timeoutMs: 0 });
 }
 
-/** Throws unless a notice has given the table to this mirror. */
+/** Throws unless a notice has given the table to this mirror. A new copy makes up for lost changes. */
 export async function ownedTable(
   { sql, mirror }: Target,
   source: SourceTable,
+  beginsCopy = false,
 ): Promise<OwnedTable> {
   const sqlName = sqlNameOf(targetOf(mirror.template, source));
   const table = await readTarget(sql, sqlName);
   const claim = await claimOf(sql, sqlName);
-  if (!table || !claim || claim.lost_changes) {
+  if (!table || !claim || claim.lost_changes && !beginsCopy) {
     throw new MissedCopy(source, sqlName, claim);
   }
   await requireOwnable(sql, mirror, source, table, claim);
@@ -154,7 +155,7 @@ async function startCopy(
   return [
     ...texts.map((text) => ({ text })),
     sql`update conveyor.mirror_tables
-      set origin = ${source.origin}, since = ${position},
+      set origin = ${source.origin}, since = ${position}, lost_changes = false,
         old_key = ${hasOld ? keyText(source) : null}
       where id = ${claim.id}`,
     // An earlier target of this table gets no more changes, also if the option "table" names it again.
