@@ -254,7 +254,7 @@ testOrSkip(
       await using _load = pgbench("--time=600", "--client=2", "--rate=500");
       assertStringIncludes(await trial.apply(), "pgbench_history");
       await until(async () =>
-        (await router.ctl("status")).stdout.includes("3 of 3 tables copied")
+        (await router.ctl("status")).stdout.includes("3 of 4 tables copied")
       );
     }
     // This table has no key, so it is left out.
