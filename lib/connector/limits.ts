@@ -236,7 +236,7 @@ export const filesPerTurn = 200;
 export const directWriteBytesMax = 64 * 1024;
 /** Longest pause between two attempts to lock a file. The attempts end with the write's timeout. */
 export const fileLockPollMsMax = 8;
-/** Files that a `file` source keeps open. If more match, it closes those that are read. */
+/** Files that a `file` source keeps open. If more match, it closes finished files. */
 export const openFilesMax = 4_000;
 /** Files that such a source opens at a time, and read files that it keeps open. Others wait or are closed. */
 export const filesPerStep = 500;

@@ -102,7 +102,7 @@ function loopFinding(
   return { description: `${description}: ${loop.wayOut}`, isCertain };
 }
 
-/** Compares the payloads of the source with those that the sink takes. */
+/** Checks that the sink can take the source's payloads. */
 function misfitOf(source: OptionsAs, sink: OptionsAs, name: string): Verdict {
   const wayOut = "put a transform between them";
   if (source(otlpSource) && needsJson(sink)) {

@@ -330,7 +330,7 @@ export class FileFinder implements Disposable {
     return file !== undefined && isStartOf(file, log!.handle);
   }
 
-  /** The matching file of which this file has a rotated name. */
+  /** For a rotated file such as `app.log.1`, returns `app.log` if `path` matches that file. */
   #logOf({ real }: FoundFile): FoundFile | undefined {
     const stem = stemOf(real);
     return stem === real ? undefined : this.#byReal.get(stem);

@@ -1,6 +1,6 @@
 /**
  * Reads the files of a `file` source in turn, and makes its cursors. The open files and the cursor
- * are bounded: with too many files, the source opens them in steps and closes those that are read.
+ * are bounded: if too many files match, the source opens them in steps and closes finished files.
  */
 import { messageOf } from "../../../base/errors.ts";
 import type { ReadEvent, ReadRecords, StageContext } from "../../contract.ts";

@@ -145,9 +145,12 @@ async function publishAll(
     }),
   );
   if (failures.some(({ from, error }) => !error && from < lastStored)) {
-    log.warn("Records out of order: NATS stored some before one that failed", {
-      reason: messageOf(outages[0]),
-    });
+    log.warn(
+      "Records out of order: NATS stored records that follow a failed record",
+      {
+        reason: messageOf(outages[0]),
+      },
+    );
   }
   if (outages.length < messages.length) return failures;
   // A subject that no stream has looks like an outage, but no retry would help.

@@ -63,7 +63,7 @@ export interface ChangeObserver {
   /** True if no further message may be read until the records so far are taken. */
   readonly mustPause: boolean;
   begin(view: DataView, at: number): void;
-  /** Gets each change and message of a transaction, also those that the cursor covers. */
+  /** Called for each change and message of a transaction, even if it is before the cursor. */
   count(): void;
   relation(relation: Relation): void;
   message(view: DataView, at: number): void;

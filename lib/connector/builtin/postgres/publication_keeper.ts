@@ -172,7 +172,7 @@ export class PublicationKeeper {
     );
   }
 
-  /** A table that was only dropped has no further changes. One that a migration replaced has. */
+  /** Reports a gap if a table's name still exists. A dropped table has no further changes, so it only gets a warning. */
   async #reportLeft(
     sql: Sql,
     left: readonly string[],

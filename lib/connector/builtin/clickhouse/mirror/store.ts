@@ -220,7 +220,7 @@ export class ClickHouseStore implements MirrorStore {
     this.server[Symbol.dispose]();
   }
 
-  /** Halves the rows until it has found one that the server refuses. */
+  /** Inserts the rows. If the server refuses them, halves them to find the refused row. */
   async #insert(
     target: string,
     columns: readonly string[],

@@ -1,4 +1,4 @@
-/** The names of the types of columns, and what a target needs to create those that are not built in. */
+/** Names the types of columns, and describes user-defined types so that a target can create them. */
 import type {
   SourceColumn,
   SourceType,
@@ -105,7 +105,7 @@ export class CatalogTypes {
       : [name, typeName];
   }
 
-  /** The definitions for these columns. Each comes after those that it needs. */
+  /** The definitions of the types of these columns. A type follows the types that it depends on. */
   definitions(columns: readonly TypeUse[]): SourceType[] {
     return this.#reached(columns).flatMap(({ definition }) => definition ?? []);
   }

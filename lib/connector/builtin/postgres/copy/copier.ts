@@ -133,7 +133,7 @@ export class Copier {
       if (this.state !== before) this.visibility.awaitWriters();
     }
     const { read } = step, { running, again } = this.state;
-    // A request may have started the copy anew.
+    // `recopy` may have restarted the copy since this chunk was read.
     const isWanted = read &&
       ("of" in read
         ? read.of === running

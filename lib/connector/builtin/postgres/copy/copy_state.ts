@@ -79,7 +79,7 @@ export function afterGap(state: CopyState, lostBytes: number): CopyState {
   return { ...firstState(state.origin), offset };
 }
 
-/** Queues the tables that are new or have changed, and forgets those that are gone. */
+/** Queues new and changed tables, and removes missing tables from the state. */
 export function follow(
   state: CopyState,
   found: readonly TableMarks[],

@@ -61,7 +61,7 @@ export class StreamTables implements ChangeObserver {
     return this.undescribed !== undefined || this.#copier.hasArrived;
   }
 
-  /** The position of the last message, or one that follows it in a marker's transaction. */
+  /** The position of the last message. `later` counts further records in a marker's transaction. */
   position(later = 0): string {
     return positionText(BigInt(this.#commit), this.#nth + later);
   }
