@@ -62,3 +62,5 @@ export const backupTimeoutMs = 10 * 60_000;
 
 /** Batches that `ctl push` has sent and that are not settled. It then stops reading. */
 export const pushChunksInFlightMax = 16;
+/** Reasons of dead letters that `push` and `once` print. Further ones are only counted. */
+export const letterReasonsShown = 5;

@@ -12,7 +12,9 @@ import type { ConnectorConfig } from "../../proto/messages/router.ts";
 import { AckStatus } from "../../proto/messages/source.ts";
 import { pushChunksInFlightMax } from "../limits.ts";
 import type { Call, Command } from "./command.ts";
+import { LetterReasons, lettersText } from "./letter_reasons.ts";
 import { partitionOf } from "./offsets.ts";
+import { PushedLetters } from "./pushed_letters.ts";
 import { inputFlags, type InputRecord, readRecords } from "./record_input.ts";
 import type { Session } from "./session.ts";
 import { sourceReading } from "./source_reading.ts";
@@ -34,12 +36,17 @@ export const pushCommand: Command = {
       value: "P",
       help: "partition of the source (default: 0)",
     },
+    {
+      name: "fail-on-dead-letters",
+      help: "exit with 1 if a record becomes a dead letter",
+    },
   ],
   run: push,
 };
 
 /** Stops reading at the first line that is rejected, or that `readRecords` refuses. */
-async function push({ words, flags, session, say, fail }: Call): Promise<void> {
+async function push(call: Call): Promise<void> {
+  const { words, flags, session, say, fail } = call;
   const id = { partition: partitionOf(flags) };
   const connector = await connectorOf(session, words[0]!);
   const input = readRecords(
@@ -60,6 +67,7 @@ async function push({ words, flags, session, say, fail }: Call): Promise<void> {
     );
   }
   await using source = await session.source(words[0]!);
+  const letters = await PushedLetters.start(session);
   const failed = new AbortController();
   const stop = (error: unknown): void => failed.abort(asConveyorError(error));
   let settled = 0;
@@ -69,6 +77,7 @@ async function push({ words, flags, session, say, fail }: Call): Promise<void> {
     const outcomes = await source.push(
       chunk.map(({ record }) => ({ ...record, id })),
     );
+    letters.add(outcomes);
     for (const [at, { status, error }] of outcomes.entries()) {
       if (status !== AckStatus.Rejected) settled++;
       else if (rejected++ === 0) {
@@ -94,6 +103,7 @@ async function push({ words, flags, session, say, fail }: Call): Promise<void> {
     if (error !== failed.signal.reason) fail(error);
   }
   await Promise.all(inFlight);
+  await reportLetters(call, letters);
   if (failed.signal.aborted) fail(failed.signal.reason);
   else if (unreadable) {
     const message = `${unreadable}. "letters list" shows all such lines`;
@@ -104,6 +114,29 @@ async function push({ words, flags, session, say, fail }: Call): Promise<void> {
       rejected > 0 ? `, ${rejected} rejected` : ""
     }`,
   );
+}
+
+/** Without the flag, a push does not depend on the right to read dead letters, or on all routers. */
+async function reportLetters(
+  { flags, note, fail }: Call,
+  pushed: PushedLetters,
+): Promise<void> {
+  const mustFail = flags.isSet("fail-on-dead-letters");
+  const reasons = new LetterReasons();
+  try {
+    for await (const letter of pushed.list()) reasons.add(letter);
+  } catch (error) {
+    const { code, message } = asConveyorError(error);
+    const text = `Cannot tell whether the push made dead letters: ${message}`;
+    if (mustFail) fail(new ConveyorError(code, text));
+  }
+  if (reasons.count === 0) return;
+  const text = [
+    `The push made ${lettersText(reasons.count)}; "letters list" shows all:`,
+    ...reasons.lines,
+  ].join("\n");
+  if (mustFail) fail(new ConveyorError(Code.Aborted, text));
+  else note(text);
 }
 
 /** True if a registered service has this source id, as far as the caller may know. */

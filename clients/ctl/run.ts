@@ -1,20 +1,12 @@
 /** `run`: tries the functions and conditions of a pipeline on a file, without a router. */
 import process from "node:process";
-import {
-  Code,
-  ConveyorError,
-  invalidArgument,
-  quote,
-} from "../../lib/base/errors.ts";
+import { Code, ConveyorError, invalidArgument } from "../../lib/base/errors.ts";
 import { invariant } from "../../lib/base/invariant.ts";
 import { denoVersion, print } from "../../lib/base/platform.ts";
-import type { Flags } from "../../lib/cli/flags.ts";
 import { runInDeno } from "../../lib/cli/deno_launcher.ts";
-import { PipelineTrial } from "../../lib/function/pipeline_trial.ts";
 import { compilePipeline } from "../../lib/records/pipeline/pipeline.ts";
-import type { CompiledPipeline } from "../../lib/records/pipeline/types.ts";
+import { chosen, chosenPipeline, pipelineFlag } from "./chosen_pipeline.ts";
 import type { Call, Command } from "./command.ts";
-import { readPipelines } from "./pipeline_file.ts";
 import { inputFlags, readRecords } from "./record_input.ts";
 import { jsonFlag, recordLine } from "./record_line.ts";
 import { sourceReading } from "./source_reading.ts";
@@ -22,7 +14,7 @@ import { sourceReading } from "./source_reading.ts";
 export const runCommand: Command = {
   name: "run",
   words: ["FILE"],
-  help: "try a pipeline's functions and conditions; needs no router",
+  help: "try a pipeline's functions and conditions; opens no connector",
   flags: [
     {
       name: "input",
@@ -31,11 +23,7 @@ export const runCommand: Command = {
       help: "file with records (default: standard input)",
     },
     ...inputFlags,
-    {
-      name: "pipeline",
-      value: "ID",
-      help: "the pipeline, if the file has several",
-    },
+    pipelineFlag,
     {
       name: "source",
       value: "STAGE",
@@ -59,7 +47,10 @@ async function run(call: Call): Promise<void> {
     );
   }
   const lineOf = recordLine(flags);
-  const pipeline = await pipelineOf(call);
+  const { config } = await chosenPipeline(call);
+  const compiled = compilePipeline(config);
+  invariant(compiled.kind !== "invalid", "a checked pipeline does not compile");
+  const { pipeline } = compiled;
   const source = chosen(flags, "source", pipeline.sources);
   const { hosted } = source.selector;
   const input = readRecords(
@@ -68,7 +59,16 @@ async function run(call: Call): Promise<void> {
     hosted?.kind === "connector" ? sourceReading(hosted) : undefined,
   );
   const sourceId = source.selector.serviceName || source.id;
+  const { PipelineTrial } = await import(
+    "../../lib/function/pipeline_trial.ts"
+  );
   await using trial = await PipelineTrial.start(pipeline);
+  if (config.stages.some(({ connector }) => connector)) {
+    const from = path === "-" ? "standard input" : `"${path}"`;
+    note(
+      `This is a trial: it reads ${from}, and opens no connector. "conveyor once ${file}" does the real job`,
+    );
+  }
   for (const id of trial.skippedStages) {
     note(`Stage "${id}" needs a service, so records pass it unchanged`);
   }
@@ -102,34 +102,4 @@ async function run(call: Call): Promise<void> {
   const code = hasUnreadable ? Code.InvalidArgument : Code.Aborted;
   if (failed > 0) throw new ConveyorError(code, summary);
   note(summary);
-}
-
-async function pipelineOf(
-  { words: [file], flags, read }: Call,
-): Promise<CompiledPipeline> {
-  const found = readPipelines(file!, await read(file!));
-  if (found.length === 0) {
-    throw invalidArgument(file!, "must contain a pipeline", "none");
-  }
-  const compiled = compilePipeline(
-    chosen(flags, "pipeline", found.map(({ config }) => config)),
-  );
-  invariant(compiled.kind !== "invalid", "a checked pipeline does not compile");
-  return compiled.pipeline;
-}
-
-/** The item that a flag names, or the only one. */
-function chosen<T extends { readonly id: string }>(
-  flags: Flags,
-  flag: string,
-  items: readonly T[],
-): T {
-  const name = flags.text(flag);
-  const found = items.filter(({ id }) => name === undefined || id === name);
-  if (found.length === 1) return found[0]!;
-  throw invalidArgument(
-    `--${flag}`,
-    `must be one of ${items.map(({ id }) => quote(id)).join(", ")}`,
-    name ?? "",
-  );
 }

@@ -32,3 +32,5 @@ export const functionSpareBytesMax = 2 * 1024 * 1024;
  * alive. By itself V8 would keep 32 MiB of old requests.
  */
 export const functionGarbageBytesMax = 512 * 1024;
+/** A trial fails if a stage has trouble, and has finished no record for this time. */
+export const trialWaitMs = 10_000;

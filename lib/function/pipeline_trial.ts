@@ -1,6 +1,6 @@
 /**
- * Runs records through the functions and conditions of a pipeline, with the sandbox and the routes
- * of a router. It opens no connector and calls no service.
+ * Runs records through the flow of a router, in memory. The caller takes the place of the sources and
+ * the sinks, so a trial opens no connector and calls no service.
  */
 import { codecOf, type MessageInit } from "../../proto/codec.ts";
 import type {
@@ -8,29 +8,48 @@ import type {
   RecordBatch,
   RecordId,
 } from "../../proto/messages/common.ts";
-import type { TransformServiceMethods } from "../../proto/messages/transform.ts";
-import { RecordView } from "../../proto/record_view.ts";
+import {
+  type SinkServiceMethods,
+  WriteStatus,
+} from "../../proto/messages/sink.ts";
+import {
+  type TransformServiceMethods,
+  TransformStatus,
+} from "../../proto/messages/transform.ts";
 import { schema } from "../../proto/schema.ts";
 import { serviceOf } from "../../proto/service.ts";
 import { systemClock } from "../base/clock.ts";
+import { Code, ConveyorError, quote } from "../base/errors.ts";
+import { inTime } from "../base/pause.ts";
+import { systemRandom } from "../base/random.ts";
+import { systemScheduler } from "../base/scheduler.ts";
 import { timestampOf } from "../base/wire_time.ts";
-import { readAnswer } from "../data/function_answer.ts";
-import type { Selection } from "../records/pipeline/index_list.ts";
-import { Router } from "../records/pipeline/route.ts";
+import { Flow } from "../records/flow/flow.ts";
+import type { StageReport } from "../records/flow/flow_report.ts";
+import type {
+  FailedRecord,
+  SinkPort,
+  TransformPort,
+} from "../records/flow/ports.ts";
 import type {
   CompiledPipeline,
   CompiledStage,
   SourceStage,
 } from "../records/pipeline/types.ts";
-import { unreadableReason } from "../records/pipeline/unreadable_routes.ts";
-import type { HostedFunction } from "./hosted_function.ts";
+import { HostedFunction } from "./hosted_function.ts";
+import { trialWaitMs } from "./limits.ts";
 
+const recordCodec = codecOf<Record>(
+  schema.lookupType("conveyor.common.Record"),
+);
 const batchCodec = codecOf<RecordBatch>(
   schema.lookupType("conveyor.common.RecordBatch"),
 );
 const { processBatch } =
   serviceOf<TransformServiceMethods>("conveyor.transform.TransformService")
     .methods;
+const { writeBatch } =
+  serviceOf<SinkServiceMethods>("conveyor.sink.SinkService").methods;
 
 /** The end of a record at a stage. `undecided` is a condition that failed for some records. */
 export type TrialEvent =
@@ -39,123 +58,187 @@ export type TrialEvent =
     | { readonly kind: "arrived"; readonly record: Record }
     | { readonly kind: "filtered" }
     | {
+      /** A dead letter, with the record as it entered the stage. */
       readonly kind: "failed";
       readonly id: RecordId;
+      readonly record: Record;
+      readonly code: string;
       readonly reason: string;
     }
     | { readonly kind: "undecided"; readonly reason: string }
   );
 
+export interface TrialOptions {
+  /** Returns the port that answers for a transform or a lookup. The caller closes the port. */
+  readonly standIn?: (stage: CompiledStage) => TransformPort | undefined;
+}
+
 export class PipelineTrial implements AsyncDisposable {
+  /** Ids of the transforms and lookups that records pass unchanged. */
+  readonly skippedStages: string[] = [];
   readonly #pipeline: CompiledPipeline;
-  readonly #router: Router;
-  readonly #functions = new Map<string, HostedFunction>();
+  readonly #flow: Flow;
+  readonly #ports = new Map<string, TransformPort>();
+  readonly #functions: HostedFunction[] = [];
+  readonly #events: TrialEvent[] = [];
 
   private constructor(pipeline: CompiledPipeline) {
     this.#pipeline = pipeline;
-    this.#router = new Router(pipeline);
+    this.#flow = new Flow({
+      clock: systemClock,
+      scheduler: systemScheduler,
+      random: systemRandom,
+      services: {
+        pick: ({ stageId: id, leaveOut }) =>
+          leaveOut(id) ? undefined : { id, port: this.#ports.get(id) as never },
+        source: () => undefined,
+      },
+      deadLetters: {
+        put: (letters) => {
+          for (const letter of letters) this.#events.push(failed(letter));
+          return Promise.resolve(letters.length);
+        },
+      },
+      offsets: { committed: () => undefined, commit: () => Promise.resolve() },
+      release: () => {},
+      warn: () => {},
+    });
   }
 
   /** Rejects if a function cannot be loaded. */
-  static async start(pipeline: CompiledPipeline): Promise<PipelineTrial> {
-    const trial = new PipelineTrial(pipeline);
-    for (const { id, selector: { hosted } } of pipeline.stages) {
-      if (hosted?.kind !== "function") continue;
-      const { HostedFunction } = await import("./hosted_function.ts");
-      const loaded = new HostedFunction(`${pipeline.id}/${id}`, hosted);
-      await loaded.check();
-      trial.#functions.set(id, loaded);
-    }
+  static async start(
+    pipeline: CompiledPipeline,
+    options: TrialOptions = {},
+  ): Promise<PipelineTrial> {
+    await using stack = new AsyncDisposableStack();
+    const trial = stack.use(new PipelineTrial(pipeline));
+    const stages = pipeline.stages.map((each) => trial.#serve(each, options));
+    for (const each of trial.#functions) await each.check();
+    trial.#flow.setPipeline({
+      ...pipeline,
+      stages,
+      sources: stages.filter((stage) => stage.kind === "source"),
+      sinks: stages.filter((stage) => stage.kind === "sink"),
+    });
+    stack.move();
     return trial;
   }
 
-  /** Ids of the transforms and lookups that records pass unchanged. */
-  get skippedStages(): readonly string[] {
-    return this.#pipeline.stages
-      .filter(({ kind, id }) =>
-        kind !== "source" && kind !== "sink" && !this.#functions.has(id)
-      )
-      .map(({ id }) => id);
-  }
-
-  run(
+  /** Yields the events when all records are settled, in the order of the stages. */
+  async *run(
     source: SourceStage,
     given: readonly MessageInit<Record>[],
   ): AsyncGenerator<TrialEvent> {
+    const before = this.#stages();
+    await this.#settle(source, given);
+    const after = this.#stages();
+    const ended = Map.groupBy(this.#events.splice(0), ({ stage }) => stage);
+    for (const index of this.#pipeline.order) {
+      const { id: stage } = this.#pipeline.stages[index]!;
+      const old = before.get(stage)!, now = after.get(stage)!;
+      if (now.conditionFailures > old.conditionFailures) {
+        yield { kind: "undecided", stage, reason: now.conditionFailure! };
+      }
+      yield* ended.get(stage) ?? [];
+      const filtered = now.filtered + now.dropped - old.filtered - old.dropped;
+      for (let n = 0; n < filtered; n++) yield { kind: "filtered", stage };
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#flow.close();
+    for (const each of this.#functions) await each.close();
+  }
+
+  /** Gives the stage its port. With one lane and no linger, a trial is quick and has one order. */
+  #serve(given: CompiledStage, { standIn }: TrialOptions): CompiledStage {
+    const batch = { ...given.batch, lingerMs: 0 };
+    const stage = { ...given, batch, parallelism: 1 };
+    if (stage.kind === "source") return stage;
+    const port = stage.kind === "sink"
+      ? this.#sink(stage.id)
+      : standIn?.(given) ?? this.#function(stage);
+    this.#ports.set(stage.id, port ?? unchanged);
+    if (port) return stage;
+    this.skippedStages.push(stage.id);
+    const { hosted: _, ...selector } = stage.selector;
+    return { ...stage, kind: "transform", config: {}, selector };
+  }
+
+  #function({ id, selector: { hosted } }: CompiledStage) {
+    if (hosted?.kind !== "function") return undefined;
+    const loaded = new HostedFunction(`${this.#pipeline.id}/${id}`, hosted);
+    this.#functions.push(loaded);
+    return loaded;
+  }
+
+  #sink(stage: string): SinkPort {
+    return {
+      call: (request) => {
+        for (
+          const record of writeBatch.request.decode(request).batch!.records
+        ) {
+          this.#events.push({ kind: "arrived", stage, record });
+        }
+        const status = WriteStatus.Success;
+        return Promise.resolve(writeBatch.response.encode({ status }));
+      },
+      flush: () => Promise.resolve(true),
+      incarnation: 0,
+    };
+  }
+
+  /** The records enter as those of a sidecar do, so equal numbers are no duplicates. */
+  async #settle(
+    { id: stageId }: SourceStage,
+    given: readonly MessageInit<Record>[],
+  ): Promise<void> {
+    if (given.length === 0) return;
     const ingestionTime = timestampOf(systemClock.nowMs());
     const bytes = batchCodec.encode({
       records: given.map((record) => ({ ...record, ingestionTime })),
     });
-    return this.#leave(source, batchCodec.decode(bytes).records);
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    for (const loaded of this.#functions.values()) await loaded.close();
-  }
-
-  async *#enter(
-    at: CompiledStage,
-    records: readonly Record[],
-  ): AsyncGenerator<TrialEvent> {
-    const stage = at.id;
-    if (at.kind === "sink") {
-      for (const record of records) yield { kind: "arrived", stage, record };
-      return;
-    }
-    const loaded = this.#functions.get(stage);
-    if (!loaded || at.kind !== "transform") {
-      return yield* this.#leave(at, records);
-    }
-    const { signal } = new AbortController();
-    for (let done = 0; done < records.length;) {
-      const inputBatch = {
-        records: records.slice(done, done + at.batch.recordsMax),
-      };
-      const response = await loaded.call(
-        processBatch.request.encode({ inputBatch, transformConfig: at.config }),
-        { signal, timeoutMs: undefined, records: inputBatch.records.length },
-      );
-      const { outputs, outcomes } = readAnswer(
-        response,
-        inputBatch.records.length,
-      );
-      for (const outcome of outcomes) {
-        const { id } = records[done++]!;
-        if (outcome === 0) yield { kind: "filtered", stage };
-        else if (typeof outcome === "string") {
-          yield { kind: "failed", stage, id: id!, reason: outcome };
-        }
+    const { id: pipelineId } = this.#pipeline, end = bytes.length;
+    const settled = new Promise<true>((resolve) =>
+      this.#flow.receive(
+        { pipelineId, stageId, bytes, start: 0, end, lineages: undefined },
+        () => resolve(true),
+      )
+    );
+    for (let old = this.#stages(); !await inTime(trialWaitMs, settled);) {
+      const now = this.#stages();
+      for (const [id, { trouble, processed }] of now) {
+        if (!trouble || processed > old.get(id)!.processed) continue;
+        throw new ConveyorError(
+          Code.Unavailable,
+          `Cannot finish the trial: stage ${
+            quote(id)
+          } waits. ${trouble.message}`,
+        );
       }
-      yield* this.#leave(at, batchCodec.decode(outputs).records);
+      old = now;
     }
   }
 
-  async *#leave(
-    { id: stage, index }: CompiledStage,
-    records: readonly Record[],
-  ): AsyncGenerator<TrialEvent> {
-    const view = new RecordView().reset(batchCodec.encode({ records }))
-      .addBatch();
-    const routed = this.#router.route(index, view);
-    const { targets, unrouted, unreadable = [], failures, failure } = routed;
-    const selected = (some: Selection): readonly Record[] =>
-      some === "all" ? records : Array.from(some, (i) => records[i]!);
-    if (failures > 0) yield { kind: "undecided", stage, reason: failure! };
-    for (const i of unreadable) {
-      const reason = unreadableReason(view, i);
-      yield { kind: "failed", stage, id: records[i]!.id!, reason };
-    }
-    const reason = "no edge or rule of the stage matches the record";
-    for (const { id } of selected(unrouted)) {
-      yield this.#pipeline.unrouted === "filter"
-        ? { kind: "filtered", stage }
-        : { kind: "failed", stage, id: id!, reason };
-    }
-    for (const target of targets) {
-      yield* this.#enter(
-        this.#pipeline.stages[target.stage]!,
-        selected(target.records),
-      );
-    }
+  #stages(): ReadonlyMap<string, StageReport> {
+    return this.#flow.report(this.#pipeline.id)!.stages;
   }
+}
+
+const unchanged: TransformPort = {
+  call: (request) => {
+    const { records } = processBatch.request.decode(request).inputBatch!;
+    const results = records.map((record) => ({
+      originalId: record.id,
+      status: TransformStatus.Success,
+      outputRecords: [record],
+    }));
+    return Promise.resolve(processBatch.response.encode({ results }));
+  },
+};
+
+function failed(letter: FailedRecord): TrialEvent {
+  const { stageId: stage, errorCode: code, errorMessage: reason } = letter;
+  const record = recordCodec.decode(new Uint8Array(letter.record));
+  return { kind: "failed", stage, id: record.id!, record, code, reason };
 }

@@ -274,6 +274,10 @@ edges: [in -> out]`;
     await run("a.csv"),
     'out  p/in:0:1  type=person  file=a.csv  line=1  {"id":"1","name":"Ann"}\n',
   );
+  assertStringIncludes(
+    (await ctl(["run", "p.yaml"], { cwd })).stderr,
+    '"conveyor once p.yaml" does the real job',
+  );
   assertStringIncludes(await run("a.jsonl"), '  {"id":"2"}\n');
   assertEquals(
     (await run("a.json", "--records-at", "data")).match(/{.*}/g),
@@ -291,4 +295,28 @@ edges: [in -> out]`;
     Deno.readTextFileSync(`${cwd}/out.jsonl`),
     '{"id":"1","name":"Ann"}\n',
   );
+});
+
+Deno.test("ctl push reports only its own dead letters, and fails on them if asked", async () => {
+  await using router = await HostedRouter.start();
+  await router.apply(`id: p
+enabled: true
+stages:
+  - { id: in, source: in }
+  - id: f
+    function: |
+      export default (record) => { JSON.parse(record.text); return record; };
+  - { id: out, connector: log }
+edges: [in -> f -> out]`);
+  const push = (text: string, ...flags: string[]) => {
+    Deno.writeTextFileSync(`${router.folder}/in.txt`, text);
+    return router.ctl("push", "in", "-f", "in.txt", ...flags);
+  };
+  const told = await push("1\n{\n{\n");
+  assertEquals([told.code, told.stdout], [0, "3 records settled\n"]);
+  assertStringIncludes(told.stderr, "made 2 dead letters");
+  const failed = await push("{\n", "--fail-on-dead-letters");
+  assertEquals(failed.code, 1);
+  assertStringIncludes(failed.stderr, '\n  1 at "f": ');
+  assertEquals((await push("2\n", "--fail-on-dead-letters")).code, 0);
 });
