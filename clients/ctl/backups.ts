@@ -37,7 +37,7 @@ export async function list({ session, show }: Call): Promise<void> {
 
 /** Replaces the state of the cluster with a snapshot of the router, or from a file. */
 export async function restore(
-  { session, say, words, flags }: Call,
+  { session, say, note, words, flags }: Call,
 ): Promise<void> {
   const file = flags.text("file");
   const [named] = words;
@@ -49,13 +49,15 @@ export async function restore(
   }
   await using backups = await session.backups();
   const id = named ?? await backups.upload(readBytes(file!));
-  if (flags.isSet("dry-run")) {
-    await backups.validate(id);
-    say(`snapshot "${id}" can be restored`);
-  } else {
-    await backups.restore(id);
-    say(`snapshot "${id}" restored`);
+  const isTrial = flags.isSet("dry-run");
+  const { removedPipelines, warnings } = isTrial
+    ? await backups.validate(id)
+    : await backups.restore(id);
+  say(`snapshot "${id}" ${isTrial ? "can be restored" : "restored"}`);
+  for (const each of removedPipelines) {
+    say(`pipeline "${each}" ${isTrial ? "would be removed" : "removed"}`);
   }
+  for (const warning of warnings) note(`Warning: ${warning}`);
 }
 
 export async function remove({ session, say, words }: Call): Promise<void> {

@@ -6,6 +6,7 @@ import * as backups from "./backups.ts";
 import * as cluster from "./cluster.ts";
 import { connectorsCommand } from "./connectors.ts";
 import { gapCommands } from "./gaps.ts";
+import { historyCommands } from "./history.ts";
 import * as letters from "./letters.ts";
 import { recopyCommand } from "./mirrors.ts";
 import * as offsets from "./offsets.ts";
@@ -67,6 +68,7 @@ export const commands: readonly Command[] = [
     output: "yaml",
     run: get,
   },
+  ...historyCommands,
   {
     name: "delete",
     words: ["ID"],

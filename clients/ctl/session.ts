@@ -8,6 +8,7 @@ import type { ConnectOptions } from "../../lib/net/channel_options.ts";
 import type { CheckpointClient } from "../checkpoint_client.ts";
 import type { ClusterClient } from "../cluster_client.ts";
 import type { DeadLetterClient } from "../dead_letter_client.ts";
+import type { HistoryClient } from "../history_client.ts";
 import type { RegistryClient } from "../registry_client.ts";
 import type { SourceClient } from "../source_client.ts";
 import type { TailClient } from "../tail_client.ts";
@@ -61,6 +62,13 @@ export class Session {
     return this.#connected(async (options) => {
       const { AdminClient } = await import("../admin_client.ts");
       return await AdminClient.connect(routers, options);
+    });
+  }
+
+  history(): Promise<HistoryClient> {
+    return this.#connected(async (options) => {
+      const { HistoryClient } = await import("../history_client.ts");
+      return await HistoryClient.connect(this.routers, options);
     });
   }
 

@@ -23,6 +23,15 @@ export const leaseTtlMsMax = 24 * 3_600_000;
 export const pipelinesMax = 100_000;
 /** Serialized size of a pipeline. A larger one is InvalidArgument. */
 export const pipelineBytesMax = 1024 * 1024;
+/**
+ * Changes and bytes in the history of one pipeline, and bytes in that of all. Above a bound, the oldest
+ * change is dropped. All members must drop the same ones, so other values need a new command level.
+ */
+export const pipelineChangesMax = 50;
+export const pipelineHistoryBytesMax = 8 * 1024 * 1024;
+export const historyBytesMax = 32 * 1024 * 1024;
+/** What a change counts in these bounds, besides the configuration that it keeps. */
+export const historyChangeBytes = 1024;
 /** Partitions with an offset, over all sources. One more is ResourceExhausted. */
 export const partitionOffsetsMax = 10_000_000;
 

@@ -149,3 +149,6 @@ export const verifyCallMs = 120_000;
 export const verifyProgressMs = 1_000;
 /** Rows that one response names. */
 export const verifyResponseRows = 200;
+
+/** Length of the author of a change. A longer one is cut. */
+export const authorCharsMax = 200;

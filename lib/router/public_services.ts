@@ -39,6 +39,7 @@ import {
   pullService,
   type PullSupplyPort,
 } from "../records/pull/pull_handler.ts";
+import { HistoryHandler, historyService } from "./handlers/history_handler.ts";
 import { RaftHandler } from "./handlers/raft_handler.ts";
 import {
   RegistryHandler,
@@ -170,6 +171,7 @@ export class PublicServices {
         sourceAdminService,
         new SourceAdminHandler(replicated, this.#parts.hosted),
       )
+      .add(historyService, new HistoryHandler(replicated))
       .add(registryService, new RegistryHandler(replicated, leases, activity))
       .add(
         checkpointService,
@@ -242,6 +244,7 @@ const names = [
   ...pushServices,
   adminService,
   sourceAdminService,
+  historyService,
   registryService,
   checkpointService,
   sidecarService,

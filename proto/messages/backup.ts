@@ -133,6 +133,13 @@ export interface RestoreSnapshotResponse {
   message: string;
   /** Summary of the snapshot. */
   state?: StateMetadata | undefined;
+  /**
+   * Ids of the pipelines that the snapshot lacks, so that the restore removes
+   * them.
+   */
+  removedPipelines: string[];
+  /** Things that the removed pipelines created on servers. They stay there. */
+  warnings: string[];
 }
 
 /** Requests a summary of the state. */

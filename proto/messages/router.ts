@@ -463,6 +463,11 @@ export interface DeadLetterPolicy {
 export interface CreatePipelineRequest {
   /** The pipeline. Required. */
   config?: PipelineConfig | undefined;
+  /**
+   * For the history: the earlier version that this pipeline is a copy of; 0:
+   * none.
+   */
+  restoredVersion: bigint;
 }
 
 /** Answers a creation. */
@@ -486,6 +491,15 @@ export interface UpdatePipelineRequest {
   pipelineId: string;
   /** The new pipeline. Required. */
   config?: PipelineConfig | undefined;
+  /**
+   * For the history: the earlier version that this pipeline is a copy of; 0:
+   * none.
+   */
+  restoredVersion: bigint;
+  /**
+   * Refuses the update unless the pipeline has this version; 0: any version.
+   */
+  expectedVersion: bigint;
 }
 
 /** Answers an update. */

@@ -114,6 +114,18 @@ export interface CreatePipeline {
   config: Uint8Array;
   /** Whether it takes records. */
   enabled: boolean;
+  /**
+   * Who asked for it. With an author, the change enters the history. From level
+   * 3 on.
+   */
+  author: string;
+  /** The version that a rollback brings back, for the history; 0: none. */
+  restoredVersion: number;
+  /**
+   * The level that the options of its connectors need. Only the proposer reads
+   * it.
+   */
+  leastLevel: number;
 }
 
 /** Replaces a pipeline. */
@@ -128,6 +140,18 @@ export interface UpdatePipeline {
   enabled: boolean;
   /** Refused unless the pipeline has this version; 0: any version. */
   expectedVersion: number;
+  /**
+   * Who asked for it. With an author, the change enters the history. From level
+   * 3 on.
+   */
+  author: string;
+  /** The version that a rollback brings back, for the history; 0: none. */
+  restoredVersion: number;
+  /**
+   * The level that the options of its connectors need. Only the proposer reads
+   * it.
+   */
+  leastLevel: number;
 }
 
 /** Deletes a pipeline. */
@@ -136,6 +160,11 @@ export interface DeletePipeline {
   pipelineId: string;
   /** Whether to delete it even if it is enabled. */
   force: boolean;
+  /**
+   * Who asked for it. With an author, the change enters the history. From level
+   * 3 on.
+   */
+  author: string;
 }
 
 /** Enables or disables a pipeline. */
@@ -144,6 +173,11 @@ export interface SetPipelineEnabled {
   pipelineId: string;
   /** Whether it takes records. */
   enabled: boolean;
+  /**
+   * Who asked for it. With an author, the change enters the history. From level
+   * 3 on.
+   */
+  author: string;
 }
 
 /** The pipeline after a command. */
@@ -648,6 +682,8 @@ export interface SnapshotEntry {
   restorePart?: RestorePart | undefined;
   /** Holds and epochs of a source, or some of them. */
   partitionHolds?: SourceHolds | undefined;
+  /** A change of a pipeline. These entries are sorted by age, oldest first. */
+  pipelineChange?: PipelineChange | undefined;
   /** The end. Without it the snapshot is incomplete. */
   end?: SnapshotEnd | undefined;
 }
@@ -666,6 +702,29 @@ export interface Pipeline {
   createdAtMs: number;
   /** When it was last changed. */
   updatedAtMs: number;
+}
+
+/** A change in the history of a pipeline. */
+export interface PipelineChange {
+  /** Id of the pipeline. */
+  pipelineId: string;
+  /** "created", "updated", "enabled", "disabled" or "deleted". */
+  kind: string;
+  /**
+   * Version of the pipeline after the change. For a deletion: the last version.
+   */
+  version: number;
+  /** When it happened. */
+  atMs: number;
+  /** Who asked for it. */
+  author: string;
+  /** The version that a rollback brought back; 0: none. */
+  restoredVersion: number;
+  /**
+   * The serialized conveyor.router.PipelineConfig that an update or a deletion
+   * replaced; else empty.
+   */
+  replaced: Uint8Array;
 }
 
 /** Offsets of a source. A source may have several of these tables in a row. */

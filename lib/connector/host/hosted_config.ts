@@ -88,6 +88,19 @@ export function resetRefusal(
   return faults.none ? specOf(connector)?.cannotGoBack?.(options) : undefined;
 }
 
+/** Names what the connectors of a pipeline create on their servers: `replication slot "orders"`. */
+export function createdBy(config: PipelineConfig): readonly string[] {
+  const created = withBufferStages(config).stages.flatMap((stage) => {
+    const connector = connectorOf(stage);
+    if (!connector) return [];
+    const faults = new Faults();
+    const options = readOptions(connector, "", faults);
+    const name = { pipelineId: config.id, stageId: stage.id };
+    return faults.none && specOf(connector)?.creates?.(options, name) || [];
+  });
+  return [...new Set(created)];
+}
+
 /** The pipeline that a router runs for a stored one. Throws if a connector is not valid here. */
 export function runnableConfig(stored: PipelineConfig): PipelineConfig {
   const config = withBufferStages(stored);

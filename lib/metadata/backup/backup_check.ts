@@ -13,6 +13,7 @@ export interface CheckedBackup {
   readonly head: BackupHead;
   readonly services: number;
   readonly pipelines: number;
+  readonly pipelineIds: ReadonlySet<string>;
   /** The command level to restore it at. */
   readonly level: number;
 }
@@ -31,12 +32,15 @@ export class BackupCheck {
   /** Finishes the check after the last byte. */
   finish(): CheckedBackup {
     const { head } = this.#reader;
-    const { services, pipelines } = this.#builder.finish().tables;
+    const { services, pipelines, pipelineChanges } =
+      this.#builder.finish().tables;
+    const stored = pipelines.list();
     return {
       head,
       services: services.size,
       pipelines: pipelines.size,
-      level: restoreLevel(pipelines.list()),
+      pipelineIds: new Set(stored.map(({ pipelineId }) => pipelineId)),
+      level: restoreLevel(stored, pipelineChanges.size > 0),
     };
   }
 

@@ -39,7 +39,8 @@ export class ReplicatedState {
     const { answer } = await this.metadata.propose(bytes, {
       levels: levelsOf(command),
       ...(signal && { signal }),
-      ...(requestId && { requestId: idOf(requestId, bytes) }),
+      ...(requestId &&
+        { requestId: idOf(requestId, unsigned(command) ?? bytes) }),
     });
     const decoded = decodeAnswer(answer);
     if (decoded.refusal) throw refusalError(action, decoded.refusal);
@@ -51,6 +52,16 @@ export class ReplicatedState {
     await this.metadata.read(signal ? { signal } : {});
     return this.state;
   }
+}
+
+/**
+ * A command without its author, if it has one. A request can be repeated from another address, or at
+ * a router of an earlier version, and is still the same request.
+ */
+function unsigned(command: MessageInit<Command>): Uint8Array | undefined {
+  const [kind, fields] = Object.entries(command)[0]!;
+  if (!(fields as { readonly author?: string }).author) return undefined;
+  return encodeCommand({ [kind]: { ...fields, author: "" } });
 }
 
 /**

@@ -11,6 +11,8 @@ import {
 } from "../../../proto/messages/state.ts";
 import { decodeCommand } from "./command.ts";
 import type { CommandKind } from "./command_levels.ts";
+import type { Signed } from "./history.ts";
+import type { Pipelines } from "./pipelines.ts";
 import { shareOf } from "./pull_shares.ts";
 import { resetOffsets, skipRefused } from "./reset_offsets.ts";
 import { done, refuse } from "./rules.ts";
@@ -22,11 +24,12 @@ type Reducer<C> = (tables: Tables, command: C, at: AppliedAt) => Outcome;
 const reducers: {
   readonly [K in CommandKind]-?: Reducer<NonNullable<Command[K]>>;
 } = {
-  createPipeline: ({ pipelines }, command, at) => pipelines.create(command, at),
-  updatePipeline: ({ pipelines }, command, at) => pipelines.update(command, at),
-  deletePipeline: ({ pipelines }, command) => pipelines.delete(command),
-  setPipelineEnabled: ({ pipelines }, command, at) =>
-    pipelines.setEnabled(command, at),
+  createPipeline: recorded((all, command, at) => all.create(command, at)),
+  updatePipeline: recorded((all, command, at) => all.update(command, at)),
+  deletePipeline: recorded((all, command) => all.delete(command)),
+  setPipelineEnabled: recorded((all, command, at) =>
+    all.setEnabled(command, at)
+  ),
   commitOffsets: (tables, command, at) =>
     tables.offsets.commit(
       command,
@@ -79,6 +82,14 @@ const reducers: {
   skipRefused: ({ partitionHolds }, command) =>
     skipRefused(partitionHolds, command),
 };
+
+/** A command that changes a pipeline, and enters its history. */
+function recorded<C extends Signed>(
+  change: (pipelines: Pipelines, command: C, at: AppliedAt) => Outcome,
+): Reducer<C> {
+  return ({ pipelines, pipelineChanges }, command, at) =>
+    pipelineChanges.record(change(pipelines, command, at), command, at.atMs);
+}
 
 /** Carries out a serialized command, or refuses it with the reason. */
 export function applyCommand(

@@ -46,10 +46,14 @@ export const commandLevel = 3;
 const introduced: Levels = {
   "beginRestore.level": 1,
   "commitOffsets.holds": 1,
+  "createPipeline.author": 3,
+  "deletePipeline.author": 3,
   "joinGroup.handsOver": 1,
   releasePartitions: 1,
   resetOffsets: 1,
+  "setPipelineEnabled.author": 3,
   skipRefused: 1,
+  "updatePipeline.author": 3,
 };
 
 /** The level from which routers act on a label of a service. */
@@ -101,13 +105,14 @@ export function levelsOf(
   return { full, least };
 }
 
-/** The level to restore a backup at. Every member must support what its pipelines use. */
+/** The level to restore a backup at. Every member must support what its pipelines use, and its history. */
 export function restoreLevel(
   pipelines: readonly { readonly config: Uint8Array }[],
+  hasHistory = false,
 ): number {
   return pipelines.reduce(
     (level, { config }) => Math.max(level, levelOfConfig(config)),
-    levelOf("beginRestore.level"),
+    levelOf(hasHistory ? "createPipeline.author" : "beginRestore.level"),
   );
 }
 
@@ -116,8 +121,8 @@ function levelOfPipeline(
 ): number {
   const restored = beginRestore?.level ?? 0;
   if (restored >= hostedLevel) return restored;
-  const config = (createPipeline ?? updatePipeline)?.config;
-  return config ? levelOfConfig(config) : 0;
+  const { config, leastLevel = 0 } = createPipeline ?? updatePipeline ?? {};
+  return config ? Math.max(leastLevel, levelOfConfig(config)) : 0;
 }
 
 function levelOfConfig(config: Uint8Array): number {

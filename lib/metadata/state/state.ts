@@ -11,6 +11,7 @@ import type { CheckpointsView } from "./checkpoints.ts";
 import { commandLevel } from "./command_levels.ts";
 import type { GroupOffsetsView } from "./group_offsets.ts";
 import type { GroupsView } from "./groups.ts";
+import type { HistoryView } from "./history.ts";
 import type { NodesView } from "./nodes.ts";
 import type { OffsetsView } from "./offsets.ts";
 import type { PartitionHold, PartitionHoldsView } from "./partition_holds.ts";
@@ -83,6 +84,11 @@ export class State {
 
   get pipelines(): PipelinesView {
     return this.#tables.pipelines;
+  }
+
+  /** The latest changes of pipelines. */
+  get history(): HistoryView {
+    return this.#tables.pipelineChanges;
   }
 
   /** The offsets of sources. */

@@ -13,6 +13,7 @@ import type { BuiltState } from "./types.ts";
 /** The command level that introduced each kind of entry. Kinds without a row have level 0. */
 const entryLevels: { readonly [kind in keyof SnapshotEntry]?: number } = {
   partitionHolds: 1,
+  pipelineChange: 3,
 };
 
 /** Fills empty tables. */

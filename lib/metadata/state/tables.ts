@@ -5,6 +5,7 @@ import { Assignments } from "./assignments.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { GroupOffsets } from "./group_offsets.ts";
 import { Groups } from "./groups.ts";
+import { History } from "./history.ts";
 import { Nodes } from "./nodes.ts";
 import { Offsets } from "./offsets.ts";
 import { PartitionHolds } from "./partition_holds.ts";
@@ -29,6 +30,7 @@ export class Tables {
   readonly nodes: Nodes = new Nodes();
   readonly restoreParts: Restoring = new Restoring(() => new Tables());
   readonly partitionHolds: PartitionHolds = new PartitionHolds();
+  readonly pipelineChanges: History = new History();
 
   /** In the order of the fields of SnapshotEntry. The properties have the same order. */
   aggregates(): readonly Aggregate[] {

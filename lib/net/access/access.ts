@@ -74,6 +74,12 @@ export class Access {
     return this.#callers?.get(tokenKey(token));
   }
 
+  /** The name of a caller in the tokens file, or undefined. */
+  nameOf(credentials: Credentials): string | undefined {
+    const caller = this.#identify(credentials);
+    return typeof caller === "string" ? undefined : caller.name;
+  }
+
   /** Says which role a caller needs and lacks. Undefined if it has one of `permitted`. */
   missingRole(
     permitted: readonly Role[],

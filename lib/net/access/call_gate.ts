@@ -7,6 +7,7 @@ import { PassingMap } from "../../base/passing_map.ts";
 import { RareWarnings } from "../rare_warnings.ts";
 import { grpc } from "../runtime/grpc.ts";
 import type { Access, Credentials } from "./access.ts";
+import { callerNames } from "./caller_names.ts";
 import { permittedAt } from "./method_roles.ts";
 
 type Call = grpc.ServerInterceptingCallInterface;
@@ -74,10 +75,12 @@ export class CallGate {
   ): string | undefined {
     const permitted = permittedAt(path);
     if (permitted === "anyone") return undefined;
-    const reason = this.#access.missingRole(
-      permitted,
-      credentialsOf(call, metadata),
-    );
+    const credentials = credentialsOf(call, metadata);
+    if (permitted.length === 1) {
+      const name = this.#access.nameOf(credentials);
+      if (name !== undefined) callerNames.set(metadata, name);
+    }
+    const reason = this.#access.missingRole(permitted, credentials);
     if (reason === undefined) return undefined;
     this.#callsWithoutRole++;
     const { isRequired } = this.#access;

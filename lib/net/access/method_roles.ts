@@ -68,6 +68,10 @@ export const methodRoles: Readonly<
     EnablePipeline: operators,
     DisablePipeline: operators,
   },
+  "conveyor.history.PipelineHistory": {
+    ListChanges: viewers,
+    GetVersion: viewers,
+  },
   "conveyor.router.SourceAdmin": {
     AcceptGaps: operators,
     Recopy: operators,

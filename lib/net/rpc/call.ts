@@ -6,6 +6,7 @@
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
+import { callerNames } from "../access/caller_names.ts";
 import type { grpc } from "../runtime/grpc.ts";
 import {
   type MessageReader,
@@ -238,6 +239,10 @@ class ServerCallContext implements CallContext {
 
   get peer(): string {
     return this.#call.getPeer();
+  }
+
+  get caller(): string | undefined {
+    return callerNames.get(this.#call.metadata);
   }
 
   get host(): string {

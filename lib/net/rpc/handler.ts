@@ -15,6 +15,8 @@ export interface CallContext {
   readonly metadata: CallMetadata;
   /** Address of the caller. */
   readonly peer: string;
+  /** Name of the caller's token or certificate. Only calls for operators alone have it. */
+  readonly caller?: string | undefined;
   /** The address of this server that the caller has used: `host:port`. */
   readonly host?: string;
   /** Time until the deadline of the caller, in ms. Absent without a deadline. */

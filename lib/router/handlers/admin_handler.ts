@@ -21,8 +21,9 @@ import { requiredString } from "../../base/options.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../hosted/open_gaps.ts";
 import { mirrorStatuses } from "../hosted/copy_reports.ts";
-import { checkedConfig, checkHosted } from "./pipeline_checks.ts";
-import type { Handlers } from "../../net/rpc/handler.ts";
+import { checkedConfig, checkHosted, versionOf } from "./pipeline_checks.ts";
+import { audit, authorOf } from "./audit.ts";
+import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
 import {
   drained,
@@ -80,7 +81,7 @@ export class AdminHandler implements AdminHandlers {
   }
 
   createPipeline: AdminHandlers["createPipeline"] = async (
-    { config },
+    { config, restoredVersion },
     context,
   ) => {
     const checked = checkedConfig(config);
@@ -101,11 +102,17 @@ export class AdminHandler implements AdminHandlers {
             pipelineId,
             config: bytes,
             enabled: named.enabled,
+            author: authorOf(context),
+            restoredVersion: versionOf("restored_version", restoredVersion),
           },
         },
         context.signal,
         requestId,
       );
+      audit(context, restoredVersion ? "rollback" : "create", {
+        pipeline: pipelineId,
+        version: 1,
+      });
       const late = await this.#hosted.kept(named);
       return { success: true, pipelineId, warnings: [...warnings, ...late] };
     } catch (error) {
@@ -114,7 +121,7 @@ export class AdminHandler implements AdminHandlers {
   };
 
   updatePipeline: AdminHandlers["updatePipeline"] = async (
-    { pipelineId, config },
+    { pipelineId, config, restoredVersion, expectedVersion },
     context,
   ) => {
     requiredString("pipeline_id", pipelineId);
@@ -143,11 +150,18 @@ export class AdminHandler implements AdminHandlers {
             pipelineId,
             config: bytes,
             enabled: checked.enabled,
+            author: authorOf(context),
+            restoredVersion: versionOf("restored_version", restoredVersion),
+            expectedVersion: versionOf("expected_version", expectedVersion),
           },
         },
         context.signal,
         requestIdOf(context),
       );
+      audit(context, restoredVersion ? "rollback" : "update", {
+        pipeline: pipelineId,
+        version: pipeline?.version,
+      });
       return {
         success: true,
         version: BigInt(pipeline?.version ?? 0),
@@ -193,10 +207,11 @@ export class AdminHandler implements AdminHandlers {
     try {
       await this.#replicated.change(
         `delete pipeline "${pipelineId}"`,
-        { deletePipeline: { pipelineId, force } },
+        { deletePipeline: { pipelineId, force, author: authorOf(context) } },
         context.signal,
         requestIdOf(context),
       );
+      audit(context, "delete", { pipeline: pipelineId });
       await this.#hosted.gaps.remove(pipelineId, context.signal);
       return {
         success: true,
@@ -241,9 +256,9 @@ export class AdminHandler implements AdminHandlers {
 
   enablePipeline: AdminHandlers["enablePipeline"] = async (
     { pipelineId },
-    { signal },
+    context,
   ) => {
-    await this.#setEnabled(pipelineId, true, signal);
+    await this.#setEnabled(pipelineId, true, context);
     const stored = this.#replicated.state.pipelines.get(pipelineId);
     const warnings = stored && await this.#hosted.kept(configOf(stored));
     return { success: true, warnings };
@@ -253,7 +268,7 @@ export class AdminHandler implements AdminHandlers {
     { pipelineId, drain },
     context,
   ) => {
-    await this.#setEnabled(pipelineId, false, context.signal);
+    await this.#setEnabled(pipelineId, false, context);
     await using search = this.#pending.search(pipelineId);
     const { pipelines } = this.#replicated.state;
     const isEnabled = () => pipelines.get(pipelineId)?.enabled === true;
@@ -311,14 +326,17 @@ export class AdminHandler implements AdminHandlers {
   async #setEnabled(
     pipelineId: string,
     enabled: boolean,
-    signal: AbortSignal,
+    context: CallContext,
   ): Promise<void> {
     requiredString("pipeline_id", pipelineId);
+    const action = enabled ? "enable" : "disable";
+    const author = authorOf(context);
     await this.#replicated.change(
-      `${enabled ? "enable" : "disable"} pipeline "${pipelineId}"`,
-      { setPipelineEnabled: { pipelineId, enabled } },
-      signal,
+      `${action} pipeline "${pipelineId}"`,
+      { setPipelineEnabled: { pipelineId, enabled, author } },
+      context.signal,
     );
+    audit(context, action, { pipeline: pipelineId });
   }
 }
 

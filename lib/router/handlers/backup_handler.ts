@@ -34,6 +34,10 @@ import { log } from "../../base/log.ts";
 import { requiredString } from "../../base/options.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { snapshotVersion } from "../../metadata/state/snapshot_writer.ts";
+import { createdBy } from "../../connector/host/hosted_config.ts";
+import { hostedConfigs } from "../../metadata/state/pipeline_outline.ts";
+import type { State } from "../../metadata/state/state.ts";
+import { audit } from "./audit.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { sendParts } from "./restore_parts.ts";
 
@@ -145,14 +149,21 @@ export class BackupHandler implements BackupHandlers {
 
   restoreSnapshot: BackupHandlers["restoreSnapshot"] = async (
     { snapshotId, validateOnly },
-    { signal },
+    context,
   ) => {
     requiredString("snapshot_id", snapshotId);
+    const { signal } = context;
     let checked: CheckedBackup;
+    let removal: Removal;
     try {
       checked = await this.#check(snapshotId, signal);
+      removal = removalBy(checked, await this.#replicated.upToDate(signal));
       if (!validateOnly) {
         await this.#restore(snapshotId, checked.level, signal);
+        audit(context, "backup restore", {
+          snapshot: snapshotId,
+          removed: removal.removedPipelines.join(),
+        });
         await this.#caughtUp();
       }
     } catch (error) {
@@ -166,6 +177,7 @@ export class BackupHandler implements BackupHandlers {
         ? `Snapshot "${snapshotId}" can be restored: it has ${what}`
         : `Restored snapshot "${snapshotId}" with ${what}`,
       state: metadataOf(checked),
+      ...removal,
     } satisfies MessageInit<RestoreSnapshotResponse>;
   };
 
@@ -209,6 +221,23 @@ export class BackupHandler implements BackupHandlers {
       throw error;
     }
   }
+}
+
+type Removal = Pick<RestoreSnapshotResponse, "removedPipelines" | "warnings">;
+
+/** The pipelines that a backup lacks. Unlike a deletion, a restore removes nothing from their servers. */
+function removalBy({ pipelineIds }: CheckedBackup, state: State): Removal {
+  const removed = state.pipelines.list().filter(({ pipelineId }) =>
+    !pipelineIds.has(pipelineId)
+  );
+  return {
+    removedPipelines: removed.map(({ pipelineId }) => pipelineId),
+    warnings: hostedConfigs(removed).flatMap((config) =>
+      createdBy(config).map((created) =>
+        `The restore leaves ${created} of pipeline "${config.id}" on its server: remove it there, or delete the pipeline before the restore`
+      )
+    ),
+  };
 }
 
 /** The state's bytes inside a backup. */

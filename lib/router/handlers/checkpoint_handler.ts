@@ -37,6 +37,7 @@ import {
   raiseWatermarks,
 } from "../../metadata/consensus/offset_changes.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
+import { audit } from "./audit.ts";
 import {
   answerForPartition,
   answerForSource,
@@ -156,6 +157,7 @@ export class CheckpointHandler implements CheckpointHandlers {
       context.signal,
       requestIdOf(context),
     );
+    audit(context, "offsets reset", { source: sourceId });
     const { epochs } = holdsIn(this.#replicated.state, sourceId, partition);
     // The reset has removed the holds, but its source may continue without a restart.
     const held = Object.entries(holds).map(([partition, hold]) => ({

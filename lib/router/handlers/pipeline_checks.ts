@@ -76,6 +76,12 @@ export async function checkHosted(
   };
 }
 
+/** A version of a request, as the state counts it. */
+export function versionOf(field: string, version: bigint): number {
+  if (version <= Number.MAX_SAFE_INTEGER) return Number(version);
+  throw invalidArgument(field, "must be a version of the pipeline", version);
+}
+
 function refuse(
   { id }: PipelineConfig,
   faults: readonly FieldViolation[],

@@ -14,6 +14,7 @@ import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { gapsByStage } from "../hosted/open_gaps.ts";
 import { noPipeline } from "../hosted/replicated_gaps.ts";
 import { configOf } from "./admin_handler.ts";
+import { audit } from "./audit.ts";
 
 /** SourceAdmin, for the gRPC server. */
 export const sourceAdminService: Service<SourceAdminMethods> = serviceOf(
@@ -33,19 +34,24 @@ export class SourceAdminHandler implements SourceAdminHandlers {
 
   acceptGaps: SourceAdminHandlers["acceptGaps"] = async (
     { pipelineId, stageId },
-    { signal },
+    context,
   ) => {
+    const { signal } = context;
     const config = await this.#configOf(pipelineId, signal);
     const open = await this.#hosted.acceptGaps(config, stageId, signal);
+    audit(context, "gaps accept", { pipeline: pipelineId });
     return { accepted: gapsByStage(open) };
   };
 
   recopy: SourceAdminHandlers["recopy"] = async (
     { pipelineId, tables },
-    { signal },
+    context,
   ) => {
+    const { signal } = context;
     const config = await this.#configOf(pipelineId, signal);
-    return { tables: await this.#hosted.recopy(config, { tables }, signal) };
+    const copied = await this.#hosted.recopy(config, { tables }, signal);
+    audit(context, "recopy", { pipeline: pipelineId, tables: copied.length });
+    return { tables: copied };
   };
 
   async *verify(

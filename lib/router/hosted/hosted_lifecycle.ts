@@ -29,6 +29,7 @@ import { mirrorSource } from "../../connector/host/mirror_paths.ts";
 import { recopyWayOut } from "../../connector/parts/mirror_options.ts";
 import {
   connectorWarnings,
+  createdBy,
   runnableConfig,
 } from "../../connector/host/hosted_config.ts";
 import type { DriverCalls } from "../../connector/host/worker_calls.ts";
@@ -379,8 +380,4 @@ function mirrorSources(config: PipelineConfig): readonly ConnectorStage[] {
   return sourcesThatCreate(config).filter((stage) =>
     specOf(stage)?.feedsMirror?.(resolvedOptions(stage))
   );
-}
-
-function createdBy(config: PipelineConfig): readonly string[] {
-  return [...new Set(creatorsOf(config).map(([, created]) => created))];
 }

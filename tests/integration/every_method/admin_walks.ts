@@ -1,6 +1,7 @@
 /** RouterAdmin. */
 import { assertEquals } from "@std/assert";
 import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
+import { historyService } from "../../../lib/router/handlers/history_handler.ts";
 import { sourceAdminService } from "../../../lib/router/handlers/source_admin_handler.ts";
 import { Code } from "../../../lib/base/errors.ts";
 import { ClusterHealth } from "../../../proto/messages/router.ts";
@@ -8,6 +9,7 @@ import { line } from "../../fixtures/router_setup.ts";
 import type { Walk } from "./walk.ts";
 
 const admin = adminService.methods;
+const { listChanges, getVersion } = historyService.methods;
 const { acceptGaps, recopy, verify } = sourceAdminService.methods;
 
 export const adminWalks: readonly Walk[] = [
@@ -31,6 +33,7 @@ export const adminWalks: readonly Walk[] = [
       await here.refuses(Code.NotFound, admin.deletePipeline, of);
       await here.refuses(Code.NotFound, recopy, of);
       await here.refuses(Code.NotFound, verify, of);
+      await here.refuses(Code.NotFound, listChanges, of);
       const endless = { ...config, edges: [] };
       await here.refuses(Code.InvalidArgument, admin.createPipeline, {
         config: endless,
@@ -54,6 +57,10 @@ export const adminWalks: readonly Walk[] = [
         config: { description: "new" },
         status: { version: 2n },
       });
+      const { changes } = await here.answers(listChanges, of);
+      assertEquals(changes.map(({ kind }) => kind), ["updated", "created"]);
+      await here.answers(getVersion, of, { version: 1n, config: { id } });
+      await here.refuses(Code.NotFound, getVersion, { ...of, version: 3n });
       assertEquals(await listed(false), true);
       await here.answers(acceptGaps, of, { accepted: {} });
       await here.answers(admin.disablePipeline, { ...of, drain: true }, {

@@ -5,7 +5,9 @@ import {
 } from "../../../../lib/metadata/state/command.ts";
 
 Deno.test("decodeCommand() reverses encodeCommand()", () => {
-  const command = { deletePipeline: { pipelineId: "p", force: true } };
+  const command = {
+    deletePipeline: { pipelineId: "p", force: true, author: "ci" },
+  };
   assertEquals(decodeCommand(encodeCommand(command)), command);
 });
 

@@ -63,8 +63,8 @@ Deno.test("State.restoring() keeps the old state if the snapshot is refused", ()
   const damaged = assertThrows(() => restore(state, chunks), ConveyorError);
   assertEquals(damaged.code, Code.DataLoss);
   const unknown = assertThrows(
-    // Field 14 of SnapshotEntry is unknown to this version.
-    () => restore(state, snapshotChunks([[new Uint8Array([0x72, 0])]])),
+    // Field 99 of SnapshotEntry is unknown to this version.
+    () => restore(state, snapshotChunks([[new Uint8Array([0x9a, 6, 0])]])),
     ConveyorError,
   );
   assertEquals(unknown.code, Code.FailedPrecondition);

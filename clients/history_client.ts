@@ -1,0 +1,67 @@
+/** Reads the history of pipelines, and brings an earlier version back. */
+import { Code, ConveyorError } from "../lib/base/errors.ts";
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import type {
+  GetVersionResponse,
+  HistoryLine,
+  PipelineHistoryMethods,
+} from "../proto/messages/history.ts";
+import type { RouterAdminMethods } from "../proto/messages/router.ts";
+import { serviceOf } from "../proto/service.ts";
+import type { ChangePipelineOptions } from "./admin_client.ts";
+import { Client } from "./client.ts";
+import { RouterChannel } from "./router_channel.ts";
+
+const { methods } = serviceOf<PipelineHistoryMethods>(
+  "conveyor.history.PipelineHistory",
+);
+const admin = serviceOf<RouterAdminMethods>("conveyor.router.RouterAdmin")
+  .methods;
+
+export class HistoryClient extends Client {
+  /** Connects to the first router that answers. */
+  static async connect(
+    routers: string | readonly string[],
+    options?: ConnectOptions,
+  ): Promise<HistoryClient> {
+    return new HistoryClient(await RouterChannel.connect(routers, options));
+  }
+
+  /** The kept changes of a pipeline, newest first. */
+  async changes(pipelineId: string): Promise<readonly HistoryLine[]> {
+    return (await this.call(methods.listChanges, { pipelineId })).changes;
+  }
+
+  /** One version of a pipeline. 0 is the version before the latest update or deletion. */
+  version(pipelineId: string, version: bigint): Promise<GetVersionResponse> {
+    return this.call(methods.getVersion, { pipelineId, version });
+  }
+
+  /**
+   * Applies an earlier version with all checks of an update, and resolves with its new number. The
+   * request has the whole version, so a repeat after a lost answer cannot go back twice.
+   */
+  async restore(
+    pipelineId: string,
+    { version: restoredVersion, config }: GetVersionResponse,
+    { onWarning, ...options }: ChangePipelineOptions = {},
+  ): Promise<bigint> {
+    const { found } = await this.call(admin.getPipeline, { pipelineId });
+    const request = { config, restoredVersion };
+    const answer = found
+      ? await this.call(
+        admin.updatePipeline,
+        { pipelineId, ...request },
+        options,
+      )
+      : {
+        ...await this.call(admin.createPipeline, request, options),
+        version: 1n,
+      };
+    if (!answer.success) {
+      throw new ConveyorError(Code.FailedPrecondition, answer.error);
+    }
+    for (const warning of answer.warnings) onWarning?.(warning);
+    return answer.version;
+  }
+}
