@@ -20,6 +20,8 @@ const ofNode: Readonly<Record<string, string>> = {
     "nghttp2 ignores priorities, which RFC 9113 has removed",
   "6.3 Sends a PRIORITY frame with 0x0 stream identifier":
     "nghttp2 ignores priorities, which RFC 9113 has removed",
+  "6.7 Sends a PING frame with ACK":
+    "the runtime ends a connection that answers no ping of its own; the test passes only if its next frame arrives in the same read",
   "6.9.1 Sends multiple WINDOW_UPDATE frames increasing the flow control window to above 2^31-1 on a stream":
     "the connection ends in place of the stream",
 };
