@@ -18,9 +18,10 @@ const arrayStart = Symbol("["),
 export class JsonDocument {
   /** Integers beyond 2^53 are bigints, and other numbers are doubles. Undefined if it is not JSON. */
   readonly value: unknown;
-  /** The brackets, names and values as they were read. A flat object has a copy instead, which is cheaper. */
+  /** The brackets, names and values as they were read. A flat object has its members instead, which is cheaper. */
   readonly #tokens: unknown[] | undefined;
-  readonly #copy: Holder | undefined;
+  readonly #names: readonly string[] | undefined;
+  readonly #values: readonly unknown[] | undefined;
   readonly #digits: JsonDigits | undefined;
 
   constructor(source: JsonSource, start: number, end: number) {
@@ -37,16 +38,17 @@ export class JsonDocument {
       return value;
     }, members);
     members?.keep(source, start, end, this.value);
-    if (members?.isFlat) this.#copy = { ...this.value as Holder };
-    else addTokens(this.#tokens = [], this.value);
+    if (members?.isFlat) {
+      this.#names = members.names;
+      this.#values = members.values;
+    } else addTokens(this.#tokens = [], this.value);
     // A bare number is at its place already, and must not be found a second time.
     const root = typeof this.value === "object" ? this.value as Holder : {};
     this.#digits = odd && new JsonDigits(root, odd);
   }
 
   get isChanged(): boolean {
-    const tokens = this.#tokens ?? [];
-    if (this.#copy) addTokens(tokens, this.#copy);
+    const tokens = this.#tokens ?? flatTokens(this.#names!, this.#values!);
     return this.#digits?.isAssigned ||
       JsonDigits.unwatched(() => matchEnd(tokens, 0, this.value) < 0);
   }
@@ -56,6 +58,16 @@ export class JsonDocument {
     if (!JsonDigits.isUsed) return writeJson(out, value);
     JsonDigits.unwatched(() => writeJson(out, value, this.#digits));
   }
+}
+
+function flatTokens(
+  names: readonly string[],
+  values: readonly unknown[],
+): unknown[] {
+  const tokens: unknown[] = [objectStart];
+  for (let i = 0; i < names.length; i++) tokens.push(names[i], values[i]);
+  tokens.push(close);
+  return tokens;
 }
 
 function addTokens(tokens: unknown[], value: unknown): void {

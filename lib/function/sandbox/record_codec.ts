@@ -45,6 +45,15 @@ class Decoded<T> {
   }
 }
 
+/** An entry of the metadata. Its name often stays when its value changes. */
+class DecodedEntry extends Decoded<string> {
+  name = "";
+  readonly lastName = new Decoded("");
+  constructor() {
+    super("");
+  }
+}
+
 export class RecordCodec {
   readonly #batch: BatchView;
   readonly #reader: FieldReader;
@@ -55,8 +64,7 @@ export class RecordCodec {
   readonly #type = new Decoded("");
   readonly #eventTime = new Decoded<Timestamp>({ seconds: 0n, nanos: 0 });
   readonly #ingestionTime = new Decoded<Timestamp>({ seconds: 0n, nanos: 0 });
-  /** The names and values of the metadata, in turn. */
-  readonly #entries: Decoded<string>[] = [];
+  readonly #entries: DecodedEntry[] = [];
   // The record that was read last. The function gets copies of the id and the times.
   #entryCount = 0;
   #original!: Record & { id: RecordId };
@@ -169,9 +177,9 @@ export class RecordCodec {
   #keptEntries(): Record["metadata"] | undefined {
     const entries = this.#entries;
     let kept: Record["metadata"] | undefined;
-    for (let n = 0; n < this.#entryCount; n += 2) {
-      const name = entries[n]!.value;
-      if (changeEntries.has(name)) (kept ??= {})[name] = entries[n + 1]!.value;
+    for (let n = 0; n < this.#entryCount; n++) {
+      const { name, value } = entries[n]!;
+      if (changeEntries.has(name)) (kept ??= {})[name] = value;
     }
     return kept;
   }
@@ -197,10 +205,9 @@ export class RecordCodec {
     const entries = this.#entries;
     let n = 0;
     for (const name in metadata) {
-      if (
-        n === this.#entryCount || name !== entries[n++]!.value ||
-        metadata[name] !== entries[n++]!.value
-      ) return false;
+      if (n === this.#entryCount) return false;
+      const entry = entries[n++]!;
+      if (name !== entry.name || metadata[name] !== entry.value) return false;
     }
     return n === this.#entryCount;
   }
@@ -218,20 +225,20 @@ export class RecordCodec {
   }
 
   #readEntry(metadata: Record["metadata"]): void {
-    const reader = this.#reader, entries = this.#entries;
-    const n = this.#entryCount;
-    this.#entryCount += 2;
-    if (n === entries.length) entries.push(new Decoded(""), new Decoded(""));
-    let name = "", value = "";
-    for (const end = reader.valueEnd; reader.pos < end;) {
-      const tag = reader.field();
-      if (tag === 0x0a) name = this.#text(entries[n]!);
-      else if (tag === 0x12) value = this.#text(entries[n + 1]!);
-      else reader.skipValue(tag);
+    const reader = this.#reader;
+    const end = reader.valueEnd;
+    const entry = this.#entries[this.#entryCount++] ??= new DecodedEntry();
+    if (entry.moveTo(reader)) {
+      entry.name = entry.value = "";
+      while (reader.pos < end) {
+        const tag = reader.field();
+        if (tag === 0x0a) entry.name = this.#text(entry.lastName);
+        else if (tag === 0x12) entry.value = this.#newText();
+        else reader.skipValue(tag);
+      }
     }
-    // An empty text can be missing, and then the previous record's text is still there.
-    if (name === "") entries[n] = new Decoded("");
-    if (value === "") entries[n + 1] = new Decoded("");
+    reader.pos = end;
+    const { name, value } = entry;
     if (name === "__proto__") defineField(metadata, name, value);
     else metadata[name] = value;
   }
@@ -256,11 +263,14 @@ export class RecordCodec {
 
   #text(last: Decoded<string>): string {
     const reader = this.#reader;
-    if (last.moveTo(reader)) {
-      last.value = decodeUtf8(reader.buf, reader.pos, reader.valueEnd)!;
-    }
+    if (last.moveTo(reader)) last.value = this.#newText();
     reader.pos = reader.valueEnd;
     return last.value;
+  }
+
+  #newText(): string {
+    const reader = this.#reader;
+    return decodeUtf8(reader.buf, reader.pos, reader.pos = reader.valueEnd)!;
   }
 
   #bytes(): Uint8Array {

@@ -2,8 +2,6 @@ import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../../../lib/base/random.ts";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { JsonDocument } from "../../../lib/data/json_document.ts";
-import { JsonLayout } from "../../../lib/data/json_members.ts";
-import { JsonParts, scanJson } from "../../../lib/data/json_scan.ts";
 import { pick } from "../../fixtures/mutations.ts";
 
 Deno.test("JsonMembers copies only what JSON.stringify would write", () => {
@@ -67,26 +65,6 @@ const values = [
   ...['""', '"x"', '"Grüße 😀 谢谢, and a long tail"', '"null"', '"12"'],
   ...['{"é": [1, "ü"]}', "[]", "{ }"],
 ];
-
-function readBy(layout: JsonLayout, text: string): unknown {
-  const { view, length } = new ByteWriter().text(`ü${text}`);
-  const parts = new JsonParts();
-  assert(scanJson(view, 2, length, parts));
-  return layout.read(text, view, 2, parts, false);
-}
-
-Deno.test("JsonLayout reads an object with its names, and no other", () => {
-  const layout = new JsonLayout(["é", "ab"]);
-  assertEquals(readBy(layout, '{"é":"😀", "ab" : 5}'), { é: "😀", ab: 5 });
-  for (
-    const other of [
-      '{"ab":1,"é":1}',
-      '{"é":1,"a":1}',
-      '{"é":1,"abc":1}',
-      '{"é":1}',
-    ]
-  ) assertEquals(readBy(layout, other), undefined, other);
-});
 
 Deno.test("JsonDocument reads a stream with few layouts as JSON.parse does", () => {
   const random = seededRandom(1);
