@@ -23,17 +23,14 @@ export function pause(
  * Resolves with the result of `work`, or with undefined if that takes longer than `ms`. The work
  * continues.
  */
-export async function inTime<T>(
+export function inTime<T>(
   ms: number,
   work: Promise<T>,
 ): Promise<T | undefined> {
-  const over = new AbortController();
-  const late = pause(ms, over.signal).then(() => undefined);
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    over.abort();
-  }
+  return new Promise((resolve, reject) => {
+    const cancel = systemScheduler.after(ms, () => resolve(undefined));
+    work.finally(cancel).then(resolve, reject);
+  });
 }
 
 /** Resolves after the events that are waiting now. Long work calls it between its slices. */

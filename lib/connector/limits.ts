@@ -136,9 +136,9 @@ export const kafkaPartitionFetchBytes = 1024 * 1024;
 export const kafkaFetchedBytesMax = 4 * 1024 * 1024;
 /** Bytes that a source has decoded and not sent. Above them, its partitions wait in turn. */
 export const kafkaDecodedBytesMax = 4 * 1024 * 1024;
-/** Records and bytes of one event of a read. More go into the next event. */
+/** Records and bytes of one event of a read. More go into the next event. With their ids they fit one batch. */
 export const kafkaEventRecords = 2_000;
-export const kafkaEventBytes = 1024 * 1024;
+export const kafkaEventBytes = 896 * 1024;
 /** Headers of a message among which a source looks for a repeated name. It then logs a warning. */
 export const kafkaComparedHeadersMax = 16;
 /** Age of the list of partitions that a sink uses. Then the next write asks for a new list. */

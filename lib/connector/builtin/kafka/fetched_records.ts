@@ -134,13 +134,13 @@ export class FetchedRecords {
     return { kind: "progress", cursor: cursorOf(this.#origin, end) };
   }
 
-  /** Reads batches of one epoch until the event is half full, so that few batches are split. */
+  /** Reads batches of one epoch while they are likely to fit the event, so that few batches are split. */
   #readBatches(batch: BatchBuilder, offsets: OffsetRuns): void {
     const view = this.#batches;
     let unpackedBytes = 0;
     while (
       this.#left === 0 && this.#nextHead < view.byteLength &&
-      2 * batch.count < kafkaEventRecords && 2 * unpackedBytes < kafkaEventBytes
+      unpackedBytes < kafkaEventBytes && this.#nextFits(batch)
     ) {
       const epoch = view.getInt32(this.#nextHead + batchAt.leaderEpoch);
       if (epoch !== this.#epoch) {
@@ -158,6 +158,15 @@ export class FetchedRecords {
       unpackedBytes += this.#bytes.length;
       this.#readMessages(batch, offsets);
     }
+  }
+
+  /** Takes the messages of the next batch to be as large as the records of the event. */
+  #nextFits(batch: BatchBuilder): boolean {
+    if (batch.count === 0) return true;
+    const count = batch.count +
+      this.#batches.getUint32(this.#nextHead + batchAt.count);
+    return count <= kafkaEventRecords &&
+      batch.byteLength() / batch.count * count <= kafkaEventBytes;
   }
 
   /**
