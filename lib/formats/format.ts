@@ -1,4 +1,5 @@
 /** The formats of files, objects and requests, with their names and their options. */
+import type { BinaryName } from "./binary_format.ts";
 
 export const formats = ["jsonl", "csv", "tsv", "text"] as const;
 export type Format = typeof formats[number];
@@ -31,7 +32,8 @@ export interface WriteOptions {
 /** The rest of a file can never be read. */
 export class DamagedFile extends Error {}
 
-export const mediaTypes: Readonly<Record<Format, string>> = {
+export const mediaTypes: Readonly<Record<Format | BinaryName, string>> = {
+  avro: "application/avro",
   jsonl: "application/x-ndjson",
   csv: "text/csv",
   tsv: "text/tab-separated-values",
@@ -72,6 +74,9 @@ export function isTable(format: string): boolean {
   return format === "csv" || format === "tsv";
 }
 
-export function extensionOf(format: Format, gzip: boolean): string {
+export function extensionOf(
+  format: Format | BinaryName,
+  gzip: boolean,
+): string {
   return `.${format === "text" ? "txt" : format}${gzip ? ".gz" : ""}`;
 }

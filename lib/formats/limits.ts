@@ -22,3 +22,20 @@ export const jsonDepthMax = 100_000;
 export const jsonNameUnitsMax = 1_024;
 /** Bytes at the start of a file that show whether it is binary. Later bytes cost only their row. */
 export const binarySampleBytes = 1_024;
+
+/** Levels of a value in Avro, Protobuf or JSON Schema, and of a schema. A deeper one is refused. */
+export const valueDepthMax = 100;
+/** Bytes of the JSON of one Avro or Protobuf value. A larger value is unreadable. */
+export const decodedBytesMax = 16 * 1024 * 1024;
+/** Digits of a decimal, and its scale. A longer one is refused. */
+export const decimalDigitsMax = 1_000;
+/** Branches of unions that a record may miss, plus one for each of its bytes. Then it is refused. */
+export const unionMissesMax = 10_000;
+/** Bytes of the header or a block of an Avro file, packed and unpacked. A larger one is unreadable. */
+export const avroBlockBytesMax = 64 * 1024 * 1024;
+/** Rows of a block of an Avro file. A block with more is damaged. */
+export const avroBlockRowsMax = 16 * 1024 * 1024;
+/** Bytes of rows after which a writer of an Avro file begins the next block. */
+export const avroBlockBytes = 256 * 1024;
+/** Bytes that a reader of a binary file asks for at least. */
+export const binaryReadBytes = 1024 * 1024;

@@ -1,0 +1,33 @@
+/** JSON Schema for messages. A message is JSON already. Only a writer checks it against the schema. */
+import { messageOf } from "../../base/errors.ts";
+import { notJson } from "../../data/field.ts";
+import { scanJson } from "../../data/json_scan.ts";
+import type { MessageFormat } from "../message_codec.ts";
+import { InvalidSchema, Misfit } from "../misfit.ts";
+
+const validator = new URL("./validator.ts", import.meta.url);
+
+export const format: MessageFormat = {
+  decoder: () => ({ bytes, view, at, end }, out) => {
+    if (scanJson(view, at, end) === 0) {
+      const { message } = notJson(bytes, at, end);
+      throw new Misfit(message.replace("The payload ", ""));
+    }
+    out.range(view, at, end);
+    return "";
+  },
+  async encoder(schema) {
+    const { validatorOf } = await import(validator.href).catch((error) => {
+      throw new InvalidSchema(
+        `JSON Schema needs a library: run "npm install ajv@8" where Conveyor is installed (${
+          messageOf(error)
+        })`,
+      );
+    });
+    const validate: (json: Uint8Array) => void = validatorOf(schema);
+    return (json, out) => {
+      validate(json);
+      out.raw(json);
+    };
+  },
+};

@@ -1,0 +1,63 @@
+/** What Avro, Protobuf and JSON Schema have in common. The code of each is loaded on first use. */
+import type { ByteWriter } from "../data/byte_writer.ts";
+import type { ByteReader } from "./byte_reader.ts";
+
+export const schemaTypes = ["avro", "protobuf", "json"] as const;
+export type SchemaType = typeof schemaTypes[number];
+
+export interface Schema {
+  readonly type: SchemaType;
+  readonly text: string;
+  /** The schemas that the text refers to, by the name that it has for them. */
+  readonly references: ReadonlyMap<string, Schema>;
+}
+
+export interface CodecOptions {
+  /** True if messages have Confluent's framing. For Protobuf, the path of the type then comes first. */
+  readonly isFramed: boolean;
+  /** The type of a Protobuf message that has no path, or that is written. @default the first type */
+  readonly message?: string | undefined;
+}
+
+/**
+ * Reads all of `input`, and appends its JSON. Returns the full name of its type, which can be empty.
+ * Throws a Misfit, and then `out` has a part of the JSON.
+ */
+export type Decode = (input: ByteReader, out: ByteWriter) => string;
+
+/** Appends the bytes for a JSON text. Throws a Misfit, or InvalidArgument if it is not JSON. */
+export type Encode = (json: Uint8Array, out: ByteWriter) => void;
+
+/** Both functions throw InvalidSchema. */
+export interface MessageFormat {
+  /** With `wanted`, the JSON has the form of that schema, and not of the writer's. */
+  decoder(schema: Schema, options: CodecOptions, wanted?: Schema): Decode;
+  encoder(schema: Schema, options: CodecOptions): Encode | Promise<Encode>;
+  /** The names of the files that a text imports, without the files that the format has itself. */
+  imports?(text: string): readonly string[];
+}
+
+const modules: Readonly<Record<SchemaType, URL>> = {
+  avro: new URL("./avro/messages.ts", import.meta.url),
+  protobuf: new URL("./protobuf/messages.ts", import.meta.url),
+  json: new URL("./json_schema/messages.ts", import.meta.url),
+};
+
+export async function messageFormat(type: SchemaType): Promise<MessageFormat> {
+  return (await import(modules[type].href)).format;
+}
+
+/** Each schema that `schema` needs, once and with its name. A schema comes after those it refers to. */
+export function referencesOf(schema: Schema): readonly [string, Schema][] {
+  const found = new Map<string, Schema>(), seen = new Set<Schema>();
+  const visit = (from: Schema): void => {
+    if (seen.has(from)) return;
+    seen.add(from);
+    for (const [name, each] of from.references) {
+      visit(each);
+      if (!found.has(name)) found.set(name, each);
+    }
+  };
+  visit(schema);
+  return [...found];
+}

@@ -1,0 +1,195 @@
+/**
+ * Makes message types from `.proto` texts. The library only parses the texts: its own codecs are
+ * generated code, and must not come from a schema that others have registered.
+ */
+import protobuf from "protobufjs";
+import { messageOf, quote } from "../../base/errors.ts";
+import { referencesOf, type Schema } from "../message_codec.ts";
+import { InvalidSchema } from "../misfit.ts";
+import { protoText } from "./descriptor_text.ts";
+import { knownFiles } from "./known_types.ts";
+
+export interface ProtoMessage {
+  readonly kind: "message";
+  readonly name: string;
+  /** By name, and by number. */
+  readonly fields: Map<string, ProtoField>;
+  readonly numbered: Map<number, ProtoField>;
+  /** A map is a repeated field of such messages, with the fields `key` and `value`. */
+  readonly isMapEntry: boolean;
+  /** The paths of Confluent's framing count these types, and no enums. */
+  readonly nested: ProtoMessage[];
+}
+
+export interface ProtoEnum {
+  readonly kind: "enum";
+  readonly name: string;
+  readonly numbers: ReadonlyMap<string, number>;
+  readonly names: ReadonlyMap<number, string>;
+}
+
+export type ProtoType = ProtoMessage | ProtoEnum | Scalar;
+
+export interface Scalar {
+  readonly kind: keyof typeof scalarWires;
+}
+
+export interface ProtoField {
+  readonly name: string;
+  readonly number: number;
+  readonly type: ProtoType;
+  /** An `implicit` field cannot tell a missing value from zero. */
+  readonly rule: "implicit" | "optional" | "required" | "repeated" | "packed";
+  readonly oneof: string | undefined;
+}
+
+const scalarWires = {
+  ...{ int32: 0, int64: 0, uint32: 0, uint64: 0, sint32: 0, sint64: 0 },
+  ...{ bool: 0, double: 1, fixed64: 1, sfixed64: 1, string: 2, bytes: 2 },
+  ...{ float: 5, fixed32: 5, sfixed32: 5 },
+};
+
+export function wireOf({ kind }: ProtoType): number {
+  return kind === "message" ? 2 : kind === "enum" ? 0 : scalarWires[kind];
+}
+
+export function isList({ rule }: ProtoField): boolean {
+  return rule === "repeated" || rule === "packed";
+}
+
+/** The message types at the top of the schema's own file, in order. Throws InvalidSchema. */
+export function protoMessages(schema: Schema): readonly ProtoMessage[] {
+  const types = new Types();
+  for (const text of knownFiles) types.add(text);
+  for (const [, { text }] of referencesOf(schema)) types.add(text);
+  const own = types.add(schema.text), reached = new Set(own);
+  // Imported types that no field uses may need files that the registry does not list.
+  for (const message of reached) {
+    types.fill(message);
+    for (const each of message.nested) reached.add(each);
+    for (const { type } of message.fields.values()) {
+      if (type.kind === "message") reached.add(type);
+    }
+  }
+  return own;
+}
+
+export function parsedFile(text: string): protobuf.IParserResult {
+  try {
+    return protobuf.parse(protoText(text), { keepCase: true });
+  } catch (error) {
+    throw new InvalidSchema(messageOf(error));
+  }
+}
+
+class Types {
+  readonly #named = new Map<string, ProtoMessage | ProtoEnum>();
+  readonly #sources = new Map<ProtoMessage, [protobuf.Type, string]>();
+
+  add(text: string): ProtoMessage[] {
+    const { root, package: name } = parsedFile(text);
+    return this.#addAll(name ? root.define(name) : root);
+  }
+
+  fill(message: ProtoMessage): void {
+    const [source, edition = ""] = this.#sources.get(message) ?? [];
+    for (const field of source?.fieldsArray ?? []) {
+      // The library lists an extension of the same file under its full name.
+      if (field.name.startsWith(".")) continue;
+      let type = this.#typeOf(field.type, message.name);
+      if (field instanceof protobuf.MapField) {
+        const entry = newMessage(`${message.name}.${field.name}`, true);
+        const key = this.#typeOf(field.keyType, "");
+        const plain = { rule: "implicit", oneof: undefined } as const;
+        addField(entry, { name: "key", number: 1, type: key, ...plain });
+        addField(entry, { name: "value", number: 2, type, ...plain });
+        type = entry;
+      }
+      addField(message, {
+        name: field.name,
+        number: field.id,
+        type,
+        rule: ruleOf(field, type, edition),
+        oneof: field.partOf?.name,
+      });
+    }
+    if (message.isMapEntry && !hasKeyAndValue(message)) {
+      throw new InvalidSchema(`${quote(message.name)} is no entry of a map`);
+    }
+  }
+
+  #addAll(parent: protobuf.NamespaceBase, outer?: string): ProtoMessage[] {
+    return parent.nestedArray.flatMap((each) => {
+      const name = each.fullName.slice(1);
+      if (each instanceof protobuf.Enum) {
+        const values = Object.entries(each.values);
+        this.#named.set(name, {
+          kind: "enum",
+          name,
+          numbers: new Map(values),
+          // Of aliases, the first name counts.
+          names: new Map(values.map(([a, b]) => [b, a] as const).reverse()),
+        });
+      }
+      if (!(each instanceof protobuf.Type)) return [];
+      const edition = outer ?? each.toJSON().edition ?? "proto3";
+      const message = newMessage(name, each.options?.map_entry === true);
+      message.nested.push(...this.#addAll(each, edition));
+      this.#named.set(name, message);
+      this.#sources.set(message, [each, edition]);
+      return [message];
+    });
+  }
+
+  /** Searches from the innermost scope outwards. */
+  #typeOf(name: string, scope: string): ProtoType {
+    if (Object.hasOwn(scalarWires, name)) return { kind: name } as Scalar;
+    const parts = name.startsWith(".") ? [] : scope.split(".");
+    for (let count = parts.length; count >= 0; count--) {
+      const found = this.#named.get(
+        [...parts.slice(0, count), name.replace(/^\./, "")].join("."),
+      );
+      if (found) return found;
+    }
+    throw new InvalidSchema(`the type ${quote(name)} is not defined`);
+  }
+}
+
+function newMessage(name: string, isMapEntry: boolean): ProtoMessage {
+  const [fields, numbered] = [new Map(), new Map()];
+  return { kind: "message", name, fields, numbered, isMapEntry, nested: [] };
+}
+
+function addField(message: ProtoMessage, field: ProtoField): void {
+  message.fields.set(field.name, field);
+  message.numbered.set(field.number, field);
+}
+
+function hasKeyAndValue({ numbered, fields }: ProtoMessage): boolean {
+  return fields.size === 2 && numbered.get(1)?.name === "key" &&
+    numbered.get(2)?.name === "value" &&
+    numbered.get(1)!.type.kind !== "message";
+}
+
+function ruleOf(
+  field: protobuf.Field,
+  type: ProtoType,
+  edition: string,
+): ProtoField["rule"] {
+  if (field.repeated || field.map) {
+    const isPacked = field.options?.packed ?? edition !== "proto2";
+    return isPacked && wireOf(type) !== 2 ? "packed" : "repeated";
+  }
+  if (field.toJSON().rule === "required") return "required";
+  if (field.partOf || type.kind === "message") return "optional";
+  return (presenceOf(field) ?? edition).match(/IMPLICIT|proto3/)
+    ? "implicit"
+    : "optional";
+}
+
+/** Since edition 2023, a field or its file can choose the presence. */
+function presenceOf(at: protobuf.ReflectionObject | null): string | undefined {
+  return at
+    ? at.options?.features?.field_presence ?? presenceOf(at.parent)
+    : undefined;
+}

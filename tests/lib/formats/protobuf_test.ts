@@ -1,0 +1,129 @@
+/** Protobuf against the bytes and the rules of its specification. */
+import { Buffer } from "node:buffer";
+import { assertEquals, assertThrows } from "@std/assert";
+import { Misfit } from "../../../lib/formats/misfit.ts";
+import { codecOf, schemaOf } from "../../fixtures/schema_samples.ts";
+
+const hex = (text: string) => Buffer.from(text, "hex");
+const file = (text: string, head = 'syntax = "proto3";') =>
+  schemaOf("protobuf", `${head} ${text}`);
+const codec = (fields: string, head?: string) =>
+  codecOf(file(`message M { ${fields} }`, head));
+
+Deno.test("protobuf has these bytes for these values", async () => {
+  const entry =
+    "message AEntry { option map_entry = true; string key = 1; int32 value = 2; } repeated AEntry";
+  const cases: [string, string, string][] = [
+    ["int32", "150", "089601"],
+    ["int32", "-2", "08feffffffffffffffff01"],
+    ["int32", "0", ""],
+    ["optional int32", "0", "0800"],
+    ["uint32", "4294967295", "08ffffffff0f"],
+    ["sint64", "-9223372036854775808", "08ffffffffffffffffff01"],
+    ["fixed64", "18446744073709551615", "09ffffffffffffffff"],
+    ["sfixed32", "-2", "0dfeffffff"],
+    ["float", "0.1", "0dcdcccc3d"],
+    ["string", '"\\u0000"', "0a0100"],
+    ["repeated int32", "[3,270]", "0a03038e02"],
+    ["map<bool, string>", '{"true":"a"}', "0a050801120161"],
+    [entry, '{"k":1}', "0a050a016b1001"],
+    ["enum E { X = 0; } E", "7", "0807"],
+    ["google.protobuf.Int64Value", "0", "0a00"],
+    [
+      "google.protobuf.Timestamp",
+      '"1969-12-31T23:59:59.500Z"',
+      "0a1108ffffffffffffffffff011080cab5ee01",
+    ],
+    ["google.protobuf.Duration", '"1.000000001s"', "0a0408011001"],
+    ["confluent.type.Decimal", "-1.28", "0a050a01801802"],
+    [
+      "google.protobuf.Struct",
+      '{"k":[null]}',
+      "0a0d0a0b0a016b120632040a020800",
+    ],
+  ];
+  for (const [type, value, bytes] of cases) {
+    const { encode, decode } = await codec(`${type} a = 1;`),
+      json = `{"a":${value}}`;
+    assertEquals([encode(json).toString("hex"), decode(hex(bytes))], [
+      bytes,
+      json,
+    ]);
+  }
+});
+
+Deno.test("protobuf merges the fields of a message as other readers do", async () => {
+  const cases: [string, string, string][] = [
+    ["int32 a = 1;", "080110050802", '{"a":2}'],
+    ["repeated int32 a = 1;", "08010a0202030804", '{"a":[1,2,3,4]}'],
+    [
+      "message N { int32 x = 1; int32 y = 2; } N a = 1;",
+      "0a0208010a021002",
+      '{"a":{"x":1,"y":2}}',
+    ],
+    ["oneof o { int32 a = 1; int32 b = 2; }", "10010801", '{"a":1,"b":null}'],
+    ["map<int32, int32> a = 1;", "0a0210010a021002", '{"a":{"0":2}}'],
+  ];
+  for (const [fields, bytes, json] of cases) {
+    assertEquals((await codec(fields)).decode(hex(bytes)), json);
+  }
+});
+
+Deno.test("protobuf knows the presence and the packing of each edition", async () => {
+  const old = await codec(
+    "required int32 a = 1; optional int32 b = 2; repeated int32 c = 3;",
+    'syntax = "proto2";',
+  );
+  assertEquals(old.encode('{"a":0,"c":[1,2]}'), hex("080018011802"));
+  assertEquals(old.decode(hex("0800")), '{"a":0,"b":null,"c":[]}');
+  assertThrows(() => old.decode(hex("")), Misfit, '"a" is missing');
+  const recent = await codec(
+    "int32 a = 1; int32 b = 2 [features.field_presence = IMPLICIT];",
+    'edition = "2023";',
+  );
+  assertEquals(recent.decode(hex("")), '{"a":null,"b":0}');
+});
+
+Deno.test("protobuf refuses what it would change", async () => {
+  const { encode, decode } = await codec(
+    "oneof o { int32 a = 1; int32 b = 2; } map<string, int32> c = 3; string d = 4; M e = 5;",
+  );
+  assertThrows(() => encode('{"a":1,"b":2}'), Misfit, 'not be set with "a"');
+  assertThrows(
+    () => encode('{"c":{"k":null}}'),
+    Misfit,
+    '"c.k" must be an integer',
+  );
+  assertThrows(() => decode(hex("0a00")), Misfit, "wire type 0");
+  assertThrows(() => decode(hex("2201ff")), Misfit, "not UTF-8");
+  const deep = Array(101).fill(0).reduce(
+    (
+      inner: number[],
+    ) => [0x2a, inner.length & 127 | 128, inner.length >> 7, ...inner],
+    [],
+  );
+  assertThrows(() => decode(Uint8Array.from(deep)), Misfit, "deeper than 100");
+});
+
+Deno.test("protobuf finds the type of a message by its path of indexes", async () => {
+  const schema = file(
+    "enum E { X = 0; } message A { int32 a = 1; } message B { enum F { Y = 0; } message C { int32 c = 1; } }",
+  );
+  const { encode, decode } = await codecOf(schema, {
+    isFramed: true,
+    message: "B.C",
+  });
+  assertEquals(encode('{"c":1}'), hex("0402000801"));
+  assertEquals(
+    ["0402000801", "000801", "02000801"].map((each) => decode(hex(each))),
+    ['{"c":1}', '{"a":1}', '{"a":1}'],
+  );
+  for (const path of ["0201", "0204", "01", "feffffff0f"]) {
+    assertThrows(() => decode(hex(path)), Misfit);
+  }
+  const reader = file(
+    "message Z {} message A { int64 b = 1; string more = 2; }",
+  );
+  const evolved = await codecOf(schema, { isFramed: true }, reader);
+  assertEquals(evolved.decode(hex("000801")), '{"b":1,"more":""}');
+});
