@@ -54,6 +54,8 @@ export interface Spec<Options = unknown> {
    * refused. Secrets in `options` are not resolved.
    */
   cannotGoBack?(options: Options): string | undefined;
+  /** For a sink with `schemaFields`: the name of its default subjects, without `-key` and `-value`. */
+  subjectStart?(options: Options): string;
   /** True if all stages must share one Worker, because their driver orders their writes. */
   readonly oneWorker?: boolean;
 }

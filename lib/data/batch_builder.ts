@@ -46,6 +46,11 @@ export class BatchBuilder {
     this.fields = columns?.[3] ?? new ByteWriter();
   }
 
+  /** Entry `4 * i + n` is the start of record `i` in column `n`, in the order of the members above. */
+  get borders(): Uint32Array {
+    return this.#borders;
+  }
+
   /** Ends a record. */
   end(): void {
     const at = 4 * ++this.count;

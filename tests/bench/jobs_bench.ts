@@ -49,6 +49,16 @@ const jobs: Record<string, () => Promise<string>> = {
     return `${mib.toFixed()} MiB, ${(100 * coreShare).toFixed(1)} % of a core`;
   },
   kafka: async () => lineOf(await kafkaJob(total, await servers())),
+  avro: async () => {
+    const json = await kafkaJob(total, await servers(), "json", "orders_json");
+    const avro = await kafkaJob(total, await servers(), "avro", "orders_avro");
+    const ratio = avro.cpuUs / json.cpuUs;
+    const line = `${lineOf(avro)}; ${
+      ratio.toFixed(2)
+    } times the CPU time with JSON`;
+    if (ratio > 1.5) throw new Error(`${line}, but the bar is 1.5`);
+    return line;
+  },
   changes: async () => lineOf(await changesJob(total, 50_000, await servers())),
   "single-changes": async () =>
     lineOf(await changesJob(total, 1, await servers())),

@@ -17,6 +17,8 @@ import {
 import { TopicClient } from "../../lib/connector/builtin/kafka/topic_client.ts";
 import { Faults } from "../../lib/records/pipeline/faults.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { MockRegistry } from "../fixtures/mock_registry.ts";
+import { codecOf, schemaOf } from "../fixtures/schema_samples.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
 import { openSink, optionsOf, stageOf } from "./direct_stage.ts";
@@ -125,6 +127,83 @@ const situations: Record<string, (server: KafkaServer) => Promise<void>> = {
       await server.leads(trial.topic, 5);
       await trial.write(version("last"));
       assertEquals(await trial.rows(), ids(20).map((id) => [id, "last", null]));
+    },
+
+  "writes Avro, across a new column, an omitted value and a second copy":
+    async (server) => {
+      await using mock = new MockRegistry();
+      const registry = { url: mock.url };
+      for (const envelope of ["none", "debezium"]) {
+        const trial = new Trial(server, `avro_${envelope}`, {
+          registry,
+          key_schema: {},
+          envelope,
+        });
+        const { changes } = trial, big = { id: 1, email: "a", big: "é" };
+        assertEquals(await trial.check({ name: changes.table.name }), []);
+        await trial.write([
+          ...changes.start(),
+          changes.copied({ id: 9 }),
+          changes.end(),
+        ]);
+        const added = [["net €", "numeric(5,2)"], [
+          "at",
+          "timestamp with time zone",
+        ]] as const;
+        const later = [...changes.start(), changes.copied(big)];
+        changes.table = {
+          ...changes.table,
+          columns: [...changes.table.columns, ...added],
+        };
+        const at = "2026-01-01T00:00:00.123456Z";
+        later.push(
+          changes.announce(),
+          changes.put({ id: 1, email: "b", "net €": -1.5, at }, {
+            unchanged: ["big"],
+          }),
+          changes.put({ id: 2, "net €": "NaN" }),
+          changes.end(),
+        );
+        mock.intercept = () => new Response("", { status: 503 });
+        await assertRejects(() => trial.write(later), Error, "schema registry");
+        mock.intercept = () => undefined;
+        await trial.write(later);
+        const codecs = await Promise.all(
+          mock.schemas.map(({ schema }) => codecOf(schemaOf("avro", schema))),
+        );
+        const messages = compacted(
+          await messagesOf(
+            server,
+            trial.topic,
+            (bytes) => codecs[bytes[4]! - 1]!.decode(bytes.subarray(5)),
+          ),
+        );
+        assertEquals(
+          messages.map((
+            { key, value, headers },
+          ) => [
+            key,
+            JSON.parse(value!).after ?? JSON.parse(value!),
+            headers["conveyor.exact"],
+          ]),
+          [
+            ['{"id":1}', { ...big, email: "b", net__: -1.5, at }, undefined],
+            ['{"id":2}', {
+              id: 2,
+              email: null,
+              big: null,
+              net__: null,
+              at: null,
+            }, '{"net €":"NaN"}'],
+          ],
+        );
+        trial.given = { envelope };
+        await assertRejects(
+          () => trial.write([changes.put(big)]),
+          Error,
+          "or format",
+        );
+      }
     },
 
   "refuses a late request of an earlier producer": async (server) => {

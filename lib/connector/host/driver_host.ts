@@ -20,8 +20,8 @@ import type {
 import { type CursorStore, firstNumber } from "../cursor/cursor_store.ts";
 import type { Inspector } from "../inspection.ts";
 import { writeTimeoutShare } from "../limits.ts";
-import { isMirror } from "../parts/mirror_options.ts";
-import { resolvedOptions, specOf } from "./connector_options.ts";
+import { loadDriver } from "./load_driver.ts";
+import { resolvedOptions } from "./connector_options.ts";
 import { Link, type LinkPort } from "./link.ts";
 import { secretHider } from "./secret_references.ts";
 import { SourceReads } from "./source_reads.ts";
@@ -63,10 +63,8 @@ export class DriverHost implements DriverCalls {
   async load(setup: DriverSetup): Promise<void> {
     const { secrets, pipelineId, stageId, nodeId, dirs } = setup;
     const options = resolvedOptions(setup, secrets);
-    const spec = specOf(setup)!;
-    const loading = isMirror(options) ? spec.loadMirror!() : spec.load();
     this.#loaded = {
-      driver: (await loading).driver as Loaded["driver"],
+      driver: await loadDriver(setup, options) as Loaded["driver"],
       options,
       setup,
       stage: {

@@ -1,4 +1,5 @@
 /** The options of connectors that read or write JSON, CSV, TSV and text. */
+import { binaryNames, isBinary } from "../../formats/binary_format.ts";
 import {
   isEncoding,
   isMemberPath,
@@ -14,9 +15,13 @@ const delimiter = text(
 );
 
 export const readFields = {
-  format: optional(choice(...readFormats), "The format of the files.", {
-    unset: "by the name",
-  }),
+  format: optional(
+    choice(...readFormats, ...binaryNames),
+    "The format of the files.",
+    {
+      unset: "by the name, or by the first bytes for `avro`",
+    },
+  ),
   encoding: optional(
     text(
       'must be an encoding such as "utf-8", "utf-16le", "windows-1252" or "shift_jis"',
@@ -74,6 +79,23 @@ export const writeFields = {
     { default: true },
   ),
 };
+
+/** For the sinks that can write binary files. */
+export function binaryConflict(
+  { format, gzip, value_schema }: {
+    readonly format: string | undefined;
+    readonly gzip: boolean;
+    readonly value_schema: object | undefined;
+  },
+): string | undefined {
+  if (!isBinary(format)) {
+    return value_schema && 'has "value_schema", which needs the format avro';
+  }
+  if (gzip) return `has "gzip", but the format ${format} is compressed already`;
+  return value_schema
+    ? undefined
+    : `needs "value_schema" for the format ${format}`;
+}
 
 export function columnsConflict(
   { format, columns }: WriteOptions & { readonly format: string },

@@ -72,6 +72,10 @@ const laterOptions = [
   "exclude_columns",
   "mirror",
   "replace_rows",
+  "registry",
+  "value_schema",
+  "key_schema",
+  "format=avro",
 ];
 
 type Levels = { readonly [part in CommandPart]?: number };

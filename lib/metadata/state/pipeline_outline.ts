@@ -85,7 +85,10 @@ export function hasOption(
   return [buffer, ...stages.map(({ connector }) => connector)].some((each) => {
     try {
       const options = JSON.parse(each?.options ?? "{}");
-      return names.some((name) => name in options);
+      return names.some((name) => {
+        const [own = "", value] = name.split("=");
+        return value === undefined ? own in options : options[own] === value;
+      });
     } catch {
       return false;
     }

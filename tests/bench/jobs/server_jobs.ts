@@ -4,6 +4,7 @@ import { Consumer, stringDeserializers } from "@platformatic/kafka";
 import type { KafkaServer } from "../../connectors/servers/kafka.ts";
 import type { PostgresServer } from "../../connectors/servers/postgres.ts";
 import { HostedRouter } from "../../fixtures/hosted_router.ts";
+import { MockRegistry } from "../../fixtures/mock_registry.ts";
 import {
   addCents,
   amountOf,
@@ -21,27 +22,55 @@ export interface Servers {
 
 const partitions = 4;
 
+const orderSchema = {
+  type: "record",
+  name: "Order",
+  fields: Object.entries({
+    id: "long",
+    customer: "string",
+    email: "string",
+    amount: "long",
+    created: { type: "long", logicalType: "timestamp-micros" },
+    note: ["null", "string"],
+  }).map(([name, type]) => ({ name, type })),
+};
+
 export async function kafkaJob(
   total: number,
   { kafka, database: { sql, url } }: Servers,
+  format: "json" | "avro" = "json",
+  name = "orders",
 ): Promise<Figures> {
   const size = total / partitions;
-  await kafka.createTopic("orders", partitions);
+  await using mock = new MockRegistry();
+  const avro = format === "avro"
+    ? await mock.avro(name, orderSchema)
+    : undefined;
+  await kafka.createTopic(name, partitions);
   for (let n = 0; n < partitions; n++) {
-    await kafka.produce("orders", orders(n * size, (n + 1) * size), n);
+    const texts = orders(n * size, (n + 1) * size);
+    await kafka.produce(name, avro ? texts.map(avro) : texts, n);
   }
-  await sql.unsafe(`create table orders (${columns}, cents bigint)`);
+  await sql.unsafe(`create table ${name} (${columns}, cents bigint)`);
   await using router = await HostedRouter.start();
   await applyLines(router, [
-    { connector: { kafka: { brokers: [kafka.address], topic: "orders" } } },
+    {
+      connector: {
+        kafka: {
+          brokers: [kafka.address],
+          topic: name,
+          ...avro && { registry: { url: mock.url } },
+        },
+      },
+    },
     addCents,
     {
-      connector: { postgres: { url, table: "orders", on_conflict: "nothing" } },
+      connector: { postgres: { url, table: name, on_conflict: "nothing" } },
     },
   ]);
   // Each partition has a range of ids, so the index shows the progress. A count would take a core.
   const progress = `
-    select coalesce(sum((select max(id) + 1 - low from orders
+    select coalesce(sum((select max(id) + 1 - low from ${name}
       where id >= low and id < low + ${size})), 0)::int as done
     from generate_series(0, ${total - 1}, ${size}) low`;
   const figures = await watch(
@@ -49,8 +78,9 @@ export async function kafkaJob(
     total,
     async () => (await sql.unsafe(progress))[0]!.done,
   );
-  const [found] =
-    await sql`select count(*)::int, sum(cents)::float8 from orders`;
+  const [found] = await sql`select count(*)::int, sum(cents)::float8 from ${
+    sql(name)
+  }`;
   assertEquals(found, { count: total * 0.9, sum: amountOf(total) * 100 });
   return figures;
 }

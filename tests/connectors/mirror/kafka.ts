@@ -15,6 +15,7 @@ export interface Message {
 export async function messagesOf(
   { address }: Pick<KafkaServer, "address">,
   topic: string,
+  textOf: (bytes: Uint8Array) => string = String,
 ): Promise<Message[]> {
   const connection = new Connection("test").on("error", () => {});
   const [host, port] = address.split(":");
@@ -57,8 +58,8 @@ export async function messagesOf(
           for (const { key, value, headers } of records) {
             messages.push({
               partition,
-              key: `${key}`,
-              value: value?.toString(),
+              key: key ? textOf(key) : "null",
+              value: value ? textOf(value) : undefined,
               headers: Object.fromEntries(
                 headers.map((pair) => pair.map(String)),
               ),

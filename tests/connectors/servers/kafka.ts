@@ -1,6 +1,7 @@
 /** An Apache Kafka broker for one test. `.ci/servers/kafka` installs it. */
+import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
-import { Admin, Producer, stringSerializers } from "@platformatic/kafka";
+import { Admin, Producer } from "@platformatic/kafka";
 import { freePort } from "../../fixtures/free_ports.ts";
 import { signalled } from "../../fixtures/signalled.ts";
 import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
@@ -87,17 +88,18 @@ export class KafkaServer implements AsyncDisposable {
   /** Appends messages. Without `partition` they go to all partitions in turn. */
   async produce(
     topic: string,
-    values: readonly string[],
+    values: readonly (string | Uint8Array)[],
     partition?: number,
   ): Promise<void> {
-    const producer = new Producer({
-      ...this.client,
-      serializers: stringSerializers,
-    });
+    const producer = new Producer(this.client);
     try {
       for (let at = 0; at < values.length; at += 2_000) {
         const messages = values.slice(at, at + 2_000).map((value) => (
-          { topic, value, ...partition !== undefined && { partition } }
+          {
+            topic,
+            value: Buffer.from(value),
+            ...partition !== undefined && { partition },
+          }
         ));
         await producer.send({ messages, acks: -1 });
       }

@@ -14,6 +14,13 @@ import {
 import { bulkBatch } from "../../parts/bulk_batch.ts";
 import { type Format, formatOfName, formats } from "../../../formats/format.ts";
 import {
+  type BinaryName,
+  binaryNames,
+  isBinary,
+} from "../../../formats/binary_format.ts";
+import { fileSchemaField, withSchemaUses } from "../../schemas/options.ts";
+import {
+  binaryConflict,
   columnsConflict,
   readFields,
   writeFields,
@@ -59,11 +66,16 @@ const sinkOptions = group({
     text(),
     "Each batch is appended to this file, which may be rotated.",
   ),
-  format: optional(choice(...formats), "The format of the files.", {
-    unset: "`jsonl`, or by the name in `path`",
-  }),
+  format: optional(
+    choice(...formats, ...binaryNames),
+    "The format of the files.",
+    {
+      unset: "`jsonl`, or by the name in `path`",
+    },
+  ),
   gzip: optional(flag, "Compresses the files in `folder`.", { default: false }),
   ...writeFields,
+  value_schema: fileSchemaField,
 }, (options) => {
   if ((options.folder === undefined) === (options.path === undefined)) {
     return 'needs either "folder" or "path"';
@@ -71,7 +83,11 @@ const sinkOptions = group({
   if (options.gzip && options.path) {
     return 'has "gzip", which needs "folder"; a "path" is compressed if it ends with ".gz"';
   }
-  return columnsConflict({ ...options, format: sinkFormat(options) });
+  if (isBinary(options.format) && options.path) {
+    return `has the format ${options.format}, which needs "folder"`;
+  }
+  return binaryConflict(options) ??
+    columnsConflict({ ...options, format: sinkFormat(options) });
 });
 
 export type FileSinkOptions = ValueOf<typeof sinkOptions>;
@@ -79,9 +95,10 @@ export type FileSinkOptions = ValueOf<typeof sinkOptions>;
 export const fileSink: Spec<FileSinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  uses: (options) => ({
-    paths: [sinkFolder(options), ...options.path ? [options.path] : []],
-  }),
+  uses: (options) =>
+    withSchemaUses(options, {
+      paths: [sinkFolder(options), ...options.path ? [options.path] : []],
+    }),
   batch: ({ folder }) => folder === undefined ? {} : bulkBatch(1_000),
 };
 
@@ -96,12 +113,12 @@ export function sinkFolder({ folder, path }: FileSinkOptions): string {
   return folder ?? dirname(path!);
 }
 
-export function sinkFormat(
+export function sinkFormat<Binary extends BinaryName = never>(
   { format, path }: {
-    readonly format: Format | undefined;
+    readonly format: Format | Binary | undefined;
     readonly path: string | undefined;
   },
-): Format {
+): Format | Binary {
   const found = format ?? (path === undefined ? "jsonl" : formatOfName(path));
   return found === "json" ? "jsonl" : found;
 }

@@ -29,14 +29,14 @@ import {
   patternOf,
 } from "./listing.ts";
 import { gapOf } from "./losses.ts";
-import { OpenFile } from "./open_file.ts";
+import { type SourceFile, sourceFile } from "./open_binary_file.ts";
 import { findCopies, missedRotations, stemOf, type Trace } from "./rotation.ts";
 
 export class FileFinder implements Disposable {
   readonly #options: FileSourceOptions;
   readonly #stage: StageContext;
   /** By identity, in the order of reading. */
-  readonly open = new Map<string, OpenFile>();
+  readonly open = new Map<string, SourceFile>();
   /** The bookmarks of the cursor whose files are not open. */
   readonly parked: Map<string, Bookmark>;
   readonly closed: ClosedFiles;
@@ -126,7 +126,7 @@ export class FileFinder implements Disposable {
     const file = this.#held.get(id)?.file ?? this.#tryOpen(found);
     if (file === undefined) return false;
     const from = this.parked.get(id) ?? this.closed.bookmarkOf(id);
-    const opened = new OpenFile(file, found, from, this.#options, this.#stage);
+    const opened = sourceFile(file, found, from, this.#options, this.#stage);
     // With so many files, the source cannot watch each one for a minute.
     opened.countsAge = this.#options.follow && this.isCrowded;
     this.open.set(id, opened);
@@ -199,7 +199,7 @@ export class FileFinder implements Disposable {
       file: this.waiting.get(id),
       isIntact: false,
     }));
-    const cut: OpenFile[] = [];
+    const cut: SourceFile[] = [];
     for await (const file of inTurns(this.open.values())) {
       if (await file.checkOverwritten()) cut.push(file);
     }
@@ -290,7 +290,7 @@ export class FileFinder implements Disposable {
     );
   }
 
-  #restart(file: OpenFile): FoundFile {
+  #restart(file: SourceFile): FoundFile {
     const { id, generation, byte } = file.bookmark;
     const found = this.matching.get(id) ?? file.found;
     this.#stage.log.warn(
@@ -310,7 +310,7 @@ export class FileFinder implements Disposable {
   }
 
   #traceOf(
-    { bookmark, found }: OpenFile,
+    { bookmark, found }: SourceFile,
     isIntact: boolean,
     places = this.matching,
   ): Trace {

@@ -18,7 +18,7 @@ import { bookmarkText, cursorStart } from "./file_cursor.ts";
 import { FileFinder } from "./file_finder.ts";
 import { joinSmall } from "./joined_records.ts";
 import { failOn, inTurns } from "./listing.ts";
-import type { OpenFile } from "./open_file.ts";
+import type { SourceFile } from "./open_binary_file.ts";
 
 export class FileSet implements Disposable {
   readonly #options: FileSourceOptions;
@@ -31,7 +31,7 @@ export class FileSet implements Disposable {
   /** The waiting files of the last scan that were not yet tried. Undefined before the first scan. */
   #untried: string[] | undefined;
   /** Without `follow`: the open files that are read to their end. */
-  readonly #ended = new WeakSet<OpenFile>();
+  readonly #ended = new WeakSet<SourceFile>();
   #loggedFaults: ReadonlyMap<string, string> = new Map();
   #faultCount = 0;
 

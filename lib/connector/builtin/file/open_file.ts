@@ -10,6 +10,7 @@ import {
   type InputFormat,
   inputFormat,
 } from "../../../formats/format.ts";
+import { isBinary } from "../../../formats/binary_format.ts";
 import { isGzip } from "../../../formats/gzip.ts";
 import { binarySampleBytes, readChunkBytes } from "../../../formats/limits.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
@@ -87,9 +88,8 @@ export class OpenFile {
     this.found = found;
     this.#options = options;
     this.#stage = stage;
-    this.#format = options.records_at === undefined
-      ? options.format ?? inputFormat(formatOfName(found.path))
-      : "json";
+    const { format = inputFormat(formatOfName(found.path)) } = options;
+    this.#format = options.records_at || isBinary(format) ? "json" : format;
     const bookmark = from ?? firstBookmark(found.id);
     this.isSkipped = this.#skipsGzip(bookmark) && isGzip(readAt(file, 0, 2));
     this.mayGrow = options.follow && bookmark.isOwed;

@@ -1,14 +1,21 @@
 /** Writes each batch as a new file of a folder, or appends it to one file. Both flush the disk. */
 import { join } from "node:path";
 import { systemClock } from "../../../base/clock.ts";
+import { type FileWriter, isBinary } from "../../../formats/binary_format.ts";
 import { extensionOf, type Format } from "../../../formats/format.ts";
 import { gzipped } from "../../../formats/gzip.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
-import type { SinkDriver, StageContext, WriteCall } from "../../contract.ts";
+import type {
+  SinkDriver,
+  StageContext,
+  WriteCall,
+  Writer,
+} from "../../contract.ts";
 import { digest } from "../../parts/digest.ts";
 import { grantedPath } from "../../parts/granted_path.ts";
 import { writeEncoded } from "../../parts/write_encoded.ts";
 import { WriteQueue } from "../../parts/write_queue.ts";
+import { fileWriter } from "../../schemas/file_writer.ts";
 import { append, faultOfHeader, gzipFor, isPlain } from "./append.ts";
 import { type FileSinkOptions, sinkFolder, sinkFormat } from "./definition.ts";
 import {
@@ -23,9 +30,12 @@ import type { Header } from "./file_header.ts";
 type WriteRows = (rows: Uint8Array, call: WriteCall) => Promise<void>;
 
 export const driver: SinkDriver<FileSinkOptions> = {
-  check: (options) =>
+  check: (options, stage) =>
     writing(options, async () => {
       const { folder, path } = options;
+      if (isBinary(options.format)) {
+        await fileWriter(options.format, options, stage);
+      }
       const found = ifFound(() => Deno.statSync(folder ?? path!));
       if (found && !(folder ? found.isDirectory : found.isFile)) {
         throw new Error(`it is not a ${folder ? "folder" : "file"}`);
@@ -38,6 +48,13 @@ export const driver: SinkDriver<FileSinkOptions> = {
     }),
   async open(options, stage) {
     const { path } = options;
+    if (isBinary(options.format)) {
+      return binaryFiles(
+        await fileWriter(options.format, options, stage),
+        options,
+        stage,
+      );
+    }
     const format = await writing(options, () => {
       if (path !== undefined) grantedPath(path, stage);
       return appendedFormat(options);
@@ -64,6 +81,27 @@ export const driver: SinkDriver<FileSinkOptions> = {
   },
 };
 
+async function binaryFiles(
+  { row, file }: FileWriter,
+  options: FileSinkOptions,
+  stage: StageContext,
+): Promise<Writer> {
+  const noHead = new Uint8Array(0), queue = new WriteQueue();
+  const write = await writing(options, () => newFiles(options, noHead, stage));
+  return {
+    write: (batch, call) =>
+      writeEncoded(batch, row, ({ bytes, ends }) => {
+        const rows = ends.map((end, n) =>
+          bytes.subarray(ends[n - 1] ?? 0, end)
+        );
+        return queue.run(
+          call.signal,
+          () => writing(options, async () => write(await file(rows), call)),
+        );
+      }),
+  };
+}
+
 function headerOf(
   options: FileSinkOptions,
   format: Format,
@@ -86,7 +124,7 @@ async function faultOfFile(
 
 /** Earlier versions wrote commas into a file named `.tsv`. Such a file goes on with commas. */
 async function appendedFormat(options: FileSinkOptions): Promise<Format> {
-  const format = sinkFormat(options);
+  const format = sinkFormat(options) as Format;
   const hasCommas = format === "tsv" && options.format === undefined &&
     await faultOfFile(options, "tsv") && !await faultOfFile(options, "csv");
   return hasCommas ? "csv" : format;

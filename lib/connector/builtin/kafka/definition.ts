@@ -26,6 +26,12 @@ import {
   targetName,
 } from "../../parts/mirror_options.ts";
 import { tls } from "../../parts/tls_option.ts";
+import {
+  keyedSchemaFields,
+  schemaConflict,
+  type SchemaOptions,
+  withSchemaUses,
+} from "../../schemas/options.ts";
 
 const topicRule = 'must have 1 to 249 letters, digits, ".", "_" and "-"';
 const isTopic = (text: string): boolean => /^[\w.-]{1,249}$/.test(text);
@@ -74,7 +80,8 @@ const sourceOptions = group({
     unset: "empty",
     readAs: "",
   }),
-});
+  ...keyedSchemaFields,
+}, schemaConflict);
 
 const sinkOptions = group({
   ...topic,
@@ -106,13 +113,15 @@ const sinkOptions = group({
     "What a mirror's messages have around the row.",
     { default: "none" },
   ),
+  ...keyedSchemaFields,
 }, (options) => {
   const { mirror, topic, key, idempotency_header, envelope } = options;
   const conflict = mirrorConflict(options, ["topic", topic], {
     key,
     idempotency_header,
-  });
-  if (conflict || mirror) return conflict;
+    value_schema: options.value_schema,
+  }) ?? schemaConflict(options);
+  if (conflict || mirror) return conflict ?? avroMirrorConflict(options);
   if (topic === "") return 'must have "topic", or mirror: true';
   if (topic.includes("{{")) {
     return 'has a template as "topic", which needs mirror: true';
@@ -121,6 +130,17 @@ const sinkOptions = group({
     ? undefined
     : 'has "envelope", which needs mirror: true';
 });
+
+function avroMirrorConflict(
+  { registry, key_schema = {}, envelope }: SchemaOptions & { envelope: string },
+): string | undefined {
+  if (Object.values(key_schema).some((each) => each !== undefined)) {
+    return 'must have "key_schema" as {}, because a mirror makes its own schemas';
+  }
+  return registry && envelope === "debezium_with_schema"
+    ? 'has "registry", which keeps the schemas: set envelope: debezium'
+    : undefined;
+}
 
 export type SourceOptions = ValueOf<typeof sourceOptions>;
 export type SinkOptions = ValueOf<typeof sinkOptions>;
@@ -137,6 +157,7 @@ export const kafkaSink: Spec<SinkOptions> = {
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
   uses,
+  subjectStart: ({ topic }) => topic,
   keyScope: ({ topic, idempotency_header: header }) =>
     header && `the topic "${topic}"`,
 };
@@ -149,6 +170,6 @@ export const kafka: Connector = {
   sink: kafkaSink,
 };
 
-function uses({ brokers }: TopicOptions): Uses {
-  return { hosts: brokers };
+function uses(options: TopicOptions & SchemaOptions): Uses {
+  return withSchemaUses(options, { hosts: options.brokers });
 }

@@ -15,6 +15,11 @@ import { natsSubjectCharsMax } from "../../limits.ts";
 import { loginConflict, loginFields } from "../../parts/login_option.ts";
 import { recordField } from "../../parts/field_option.ts";
 import { tls } from "../../parts/tls_option.ts";
+import {
+  schemaConflict,
+  schemaFields,
+  withSchemaUses,
+} from "../../schemas/options.ts";
 
 /** The options that `nats` shares with the durable buffer. */
 export const connectionFields = {
@@ -75,7 +80,8 @@ const sourceOptions = group({
     "Reads only these subjects. `*` and `>` are wildcards.",
     { default: ">" },
   ),
-}, (options) => connectionConflict(options));
+  ...schemaFields,
+}, (options) => connectionConflict(options) ?? schemaConflict(options));
 
 const sinkOptions = group({
   ...connectionFields,
@@ -87,7 +93,8 @@ const sinkOptions = group({
     recordField,
     "Follows `subject` after a dot: `type`, `json.country`.",
   ),
-}, (options) => connectionConflict(options));
+  ...schemaFields,
+}, (options) => connectionConflict(options) ?? schemaConflict(options));
 
 export type NatsSourceOptions = ValueOf<typeof sourceOptions>;
 export type NatsSinkOptions = ValueOf<typeof sinkOptions>;
@@ -101,13 +108,14 @@ export const natsSource: Spec<NatsSourceOptions> = {
   options: sourceOptions,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  uses: ({ servers }) => ({ hosts: servers }),
+  uses: (options) => withSchemaUses(options, { hosts: options.servers }),
 };
 
 export const natsSink: Spec<NatsSinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  uses: ({ servers }) => ({ hosts: servers }),
+  uses: (options) => withSchemaUses(options, { hosts: options.servers }),
+  subjectStart: ({ subject }) => subject,
   keyScope: ({ subject }) => `the subject "${subject}"`,
 };
 

@@ -24,6 +24,13 @@ import {
   recordFields,
 } from "../../parts/field_option.ts";
 import { tls } from "../../parts/tls_option.ts";
+import {
+  hasSchema,
+  schemaConflict,
+  schemaFields,
+  type SchemaOptions,
+  withSchemaUses,
+} from "../../schemas/options.ts";
 
 export const redisPort = 6379;
 
@@ -44,31 +51,39 @@ const sourceOptions = group({
     unset: "empty",
     readAs: "",
   }),
-});
+  ...schemaFields,
+}, schemaConflict);
 
-const sinkOptions = group({
-  ...fields,
-  fields: optional(
-    recordFields,
-    "The fields of an entry. Missing parts are left out.",
-    { unset: "the whole record" },
-  ),
-  id: optional(
-    recordField,
-    "The entry's id: `json.number`, `metadata.redis.id`.",
-    { unset: "chosen by Redis" },
-  ),
-  max_length: optional(
-    integer(1, Number.MAX_SAFE_INTEGER),
-    "Deletes the oldest entries above this length, read or not.",
-    { unset: "no limit" },
-  ),
-  remembered_keys: optional(
-    integer(0, 100_000_000),
-    "How many of the latest idempotency keys Redis keeps. 0 keeps none.",
-    { unset: `${redisRememberedKeys}, or fewer in a small Redis` },
-  ),
-});
+const sinkOptions = group(
+  {
+    ...fields,
+    fields: optional(
+      recordFields,
+      "The fields of an entry. Missing parts are left out.",
+      { unset: "the whole record" },
+    ),
+    id: optional(
+      recordField,
+      "The entry's id: `json.number`, `metadata.redis.id`.",
+      { unset: "chosen by Redis" },
+    ),
+    max_length: optional(
+      integer(1, Number.MAX_SAFE_INTEGER),
+      "Deletes the oldest entries above this length, read or not.",
+      { unset: "no limit" },
+    ),
+    remembered_keys: optional(
+      integer(0, 100_000_000),
+      "How many of the latest idempotency keys Redis keeps. 0 keeps none.",
+      { unset: `${redisRememberedKeys}, or fewer in a small Redis` },
+    ),
+    ...schemaFields,
+  },
+  (options) =>
+    options.fields && hasSchema(options)
+      ? 'has "fields", but a schema needs the whole record: remove one of them'
+      : schemaConflict(options),
+);
 
 export type RedisOptions = Pick<RedisSourceOptions, keyof typeof fields>;
 export type RedisSourceOptions = ValueOf<typeof sourceOptions>;
@@ -88,6 +103,7 @@ export const redisSink: Spec<RedisSinkOptions> = {
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses,
   creates: ({ stream }, stage) => `Redis key "${keysName(stream, stage)}"`,
+  subjectStart: ({ stream }) => stream,
   keyScope: ({ stream, fields }, stage) =>
     hasIdempotencyKey(fields)
       ? `the stream "${stream}"`
@@ -102,8 +118,8 @@ export const redis: Connector = {
   sink: redisSink,
 };
 
-function uses({ url }: RedisOptions): Uses {
-  return { hosts: [hostOf(url, redisPort)] };
+function uses(options: RedisOptions & SchemaOptions): Uses {
+  return withSchemaUses(options, { hosts: [hostOf(options.url, redisPort)] });
 }
 
 /** A source marks its stream with a consumer group. This is the prefix of the group's name. */

@@ -21,7 +21,10 @@ import {
 import { bulkBatch } from "../../parts/bulk_batch.ts";
 import { datedName } from "../../parts/dated_name.ts";
 import { formats } from "../../../formats/format.ts";
+import { binaryNames } from "../../../formats/binary_format.ts";
+import { fileSchemaField, withSchemaUses } from "../../schemas/options.ts";
 import {
+  binaryConflict,
   columnsConflict,
   readFields,
   writeFields,
@@ -94,14 +97,20 @@ const sinkOptions = group(
       "The start of each key. `{{date}}` and `{{hour}}` are the record's event time in UTC, or else its time of ingestion.",
       { readAs: "" },
     ),
-    format: optional(choice(...formats), "The format of the objects.", {
-      default: "jsonl",
-    }),
+    format: optional(
+      choice(...formats, ...binaryNames),
+      "The format of the objects.",
+      {
+        default: "jsonl",
+      },
+    ),
     gzip: optional(flag, "Compresses the objects.", { default: false }),
     ...writeFields,
+    value_schema: fileSchemaField,
   },
   (options) =>
-    tlsConflict(options.endpoint, options.tls) ?? columnsConflict(options),
+    tlsConflict(options.endpoint, options.tls) ?? binaryConflict(options) ??
+      columnsConflict(options),
 );
 
 export type S3SinkOptions = ValueOf<typeof sinkOptions>;
@@ -109,7 +118,7 @@ export type S3SinkOptions = ValueOf<typeof sinkOptions>;
 export const s3Sink: Spec<S3SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  uses,
+  uses: (options) => withSchemaUses(options, uses(options)),
   batch: () => bulkBatch(5_000),
   keyScope: (_, { pipelineId, stageId }) =>
     `the objects of "${pipelineId}/${stageId}"`,

@@ -6,12 +6,14 @@
  */
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
+import { isBinary } from "../../../formats/binary_format.ts";
 import { extensionOf, mediaTypes } from "../../../formats/format.ts";
 import { gzipped } from "../../../formats/gzip.ts";
 import { rowWriter } from "../../../formats/row_writer.ts";
 import type {
   Failure,
   SinkDriver,
+  StageContext,
   StageName,
   WriteCall,
 } from "../../contract.ts";
@@ -24,6 +26,7 @@ import {
   failureAt,
   writeEncoded,
 } from "../../parts/write_encoded.ts";
+import { fileWriter } from "../../schemas/file_writer.ts";
 import { Bucket, errorName, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 
@@ -35,11 +38,17 @@ interface Entry {
   readonly row: Uint8Array;
 }
 
+interface ObjectFormat {
+  /** Appends a row, and one more byte. */
+  readonly row: Encode;
+  body(rows: readonly Uint8Array[]): Uint8Array | Promise<Uint8Array>;
+}
+
 interface Target {
   readonly bucket: Bucket;
   readonly options: S3SinkOptions;
   readonly stage: StageName;
-  readonly head: Uint8Array;
+  readonly body: ObjectFormat["body"];
   readonly call: WriteCall;
 }
 
@@ -47,7 +56,8 @@ const countHeader = "x-amz-meta-conveyor-records";
 const digestHeader = "x-amz-meta-conveyor-digest";
 
 export const driver: SinkDriver<S3SinkOptions> = {
-  async check(options) {
+  async check(options, stage) {
+    await objectFormat(options, stage);
     using bucket = new Bucket(options);
     const answer = await bucket.probe(options.prefix.split("{{")[0]!);
     if (answer.ok) return [];
@@ -56,13 +66,13 @@ export const driver: SinkDriver<S3SinkOptions> = {
     if (errorName(answer) !== "AccessDenied") throw error;
     return [`Cannot check the bucket "${options.bucket}": ${error.message}`];
   },
-  open(options, stage) {
+  async open(options, stage) {
+    const { row, body } = await objectFormat(options, stage);
     const bucket = new Bucket(options);
-    const { head, row } = rowWriter(options.format, options, stage.log);
     const prefixOf = namesFor(options.prefix);
     return {
       write: repeatingBeforeHalving((batch, call) => {
-        const target = { bucket, options, stage, head, call };
+        const target = { bucket, options, stage, body, call };
         const prefixes: string[] = [];
         const encode: Encode = (batch, i, out) => {
           prefixes[i] = prefixOf(batch, i);
@@ -78,6 +88,32 @@ export const driver: SinkDriver<S3SinkOptions> = {
     };
   },
 };
+
+async function objectFormat(
+  options: S3SinkOptions,
+  stage: StageContext,
+): Promise<ObjectFormat> {
+  if (isBinary(options.format)) {
+    const { row, file } = await fileWriter(options.format, options, stage);
+    return {
+      row(batch, i, out) {
+        row(batch, i, out);
+        out.byte(0);
+      },
+      body: file,
+    };
+  }
+  const { head, row } = rowWriter(options.format, options, stage.log);
+  return {
+    row,
+    body(rows) {
+      const size = rows.reduce((sum, { length }) => sum + length + 1, 0);
+      const out = new ByteWriter(new Uint8Array(head.length + size)).raw(head);
+      for (const row of rows) out.raw(row).byte(10);
+      return options.gzip ? gzipped(out.written) : out.written;
+    },
+  };
+}
 
 function entriesOf(
   batch: BatchView,
@@ -137,13 +173,10 @@ async function store(target: Target, entries: readonly Entry[]): Promise<void> {
 
 /** Returns false if the object exists. */
 async function create(
-  { bucket, options: { format, gzip }, head, call }: Target,
+  { bucket, options: { format, gzip }, body, call }: Target,
   key: string,
   entries: readonly Entry[],
 ): Promise<boolean> {
-  const size = entries.reduce((sum, { row }) => sum + row.length + 1, 0);
-  const out = new ByteWriter(new Uint8Array(head.length + size)).raw(head);
-  for (const { row } of entries) out.raw(row).byte(10);
   const answer = await bucket.send(key, {
     method: "PUT",
     headers: {
@@ -152,7 +185,7 @@ async function create(
       [countHeader]: `${entries.length}`,
       [digestHeader]: digestOf(entries),
     },
-    body: gzip ? await gzipped(out.written) : out.written,
+    body: await body(entries.map(({ row }) => row)),
     ...call,
   });
   if (!answer.ok && answer.status !== 412) throw s3Error(answer);

@@ -2,6 +2,11 @@
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import {
+  binaryFormat,
+  binaryNameOf,
+  isBinary,
+} from "../../../formats/binary_format.ts";
+import {
   DamagedFile,
   formatOfName,
   inputFormat,
@@ -174,7 +179,6 @@ async function* recordsOf(
   object: ListedObject,
 ): AsyncGenerator<ReadEvent> {
   const { options, cursor, stage } = reading;
-  const { format = inputFormat(formatOfName(object.key)) } = options;
   const version = versionOf(object);
   const name = `${options.bucket}:${version}`;
   const records = new FileRecords(
@@ -184,10 +188,7 @@ async function* recordsOf(
     stage,
   );
   const cursorAt = cursor.textsIn(version);
-  const steps = readWholeFile(
-    new RowReader(format, options, records, cursor.startOf(version)),
-    (byte) => rangeOf(reading, object, byte),
-  );
+  const steps = stepsOf(reading, object, records);
   try {
     for await (const _ of steps) {
       if (records.isFull) yield* records.take(cursorAt);
@@ -204,16 +205,44 @@ async function* recordsOf(
   }
 }
 
+async function* stepsOf(
+  reading: Reading,
+  object: ListedObject,
+  records: FileRecords,
+): AsyncGenerator<void> {
+  const { options, cursor } = reading, { key, size } = object;
+  const from = cursor.startOf(versionOf(object));
+  const first = await rangeOf(reading, object, 0);
+  const format = binaryNameOf(first, key, options) ?? options.format ??
+    inputFormat(formatOfName(key));
+  if (!isBinary(format)) {
+    return yield* readWholeFile(
+      new RowReader(format, options, records, from),
+      (byte) => byte === 0 ? first : rangeOf(reading, object, byte),
+    );
+  }
+  const readAt = (byte: number, length: number) =>
+    byte + length <= first.length
+      ? first.subarray(byte, byte + length)
+      : rangeOf(reading, object, byte, length);
+  yield* (await binaryFormat(format)).read(
+    { size, readAt },
+    records,
+    from.byte,
+  );
+}
+
 /** Each range is a request of its own, so backpressure keeps no download open. */
 async function rangeOf(
   { bucket, signal }: Reading,
   { key, etag, size }: ListedObject,
   byte: number,
+  lengthMax = objectRangeBytes,
 ): Promise<Uint8Array> {
   if (!fitsUrl(key)) {
     throw new DamagedFile('the key has the folder "." or ".."');
   }
-  const length = Math.min(objectRangeBytes, size - byte);
+  const length = Math.min(lengthMax, size - byte);
   if (length <= 0) return new Uint8Array(0);
   const range = `bytes=${byte}-${byte + length - 1}`;
   const answer = await bucket.send(key, {

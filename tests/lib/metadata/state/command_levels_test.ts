@@ -83,15 +83,18 @@ Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buff
   assertEquals(levels, ["0,0,0", "2,2,2", "2,2,2", "2,2,2", "3,3,3"]);
 });
 
-Deno.test("levelsOf() is 3 for a pipeline that sets on_gap or is a mirror", () => {
+Deno.test("levelsOf() is 3 for a pipeline that sets on_gap, is a mirror or has a schema", () => {
   const named = (options: string) => ({ name: "any", options });
   const levels = [
     { stages: [{ connector: named('{"on_gap":"stop"}') }] },
     { stages: [{ stageType: 1 }], buffer: named('{"on_gap":"stop"}') },
     { stages: [{ connector: named('{"existing_rows":true}') }] },
     { stages: [{ connector: named('{"columns":{"on_gap":"key"}}') }] },
+    { stages: [{ connector: named('{"registry":{}}') }] },
+    { stages: [{ connector: named('{"format":"avro"}') }] },
+    { stages: [{ connector: named('{"format":"csv"}') }] },
   ].map((init) =>
     levelsOf({ createPipeline: { config: configCodec.encode(init) } }).least
   );
-  assertEquals(levels, [3, 3, 3, 2]);
+  assertEquals(levels, [3, 3, 3, 2, 3, 3, 2]);
 });

@@ -26,6 +26,7 @@ import type { ValueWarnings } from "../../../parts/value_warnings.ts";
 import { brokerFault } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
 import { TopicClient } from "../topic_client.ts";
+import type { AvroMessages } from "./avro_messages.ts";
 import { FencedProducer, RefusedMessage } from "./fenced_producer.ts";
 import { TableWrite } from "./table_write.ts";
 import {
@@ -52,12 +53,14 @@ export class KafkaMirror implements MirrorSession {
   longStep: string | undefined;
   readonly #mirror: Mirror;
   readonly #reports: Reports;
+  readonly #avro: AvroMessages | undefined;
   readonly #closing = new AbortController();
   readonly #topics = new Map<string, MirrorTopic>();
   #producer: FencedProducer | undefined;
   #renewalMs = 0;
 
-  constructor(options: SinkOptions, reports: Reports) {
+  constructor(options: SinkOptions, reports: Reports, avro?: AvroMessages) {
+    this.#avro = avro;
     this.#mirror = {
       options,
       stage: reports.stage,
@@ -87,6 +90,7 @@ export class KafkaMirror implements MirrorSession {
 
   close(): void {
     this.#closing.abort();
+    this.#avro?.close();
     this.#mirror.client.close();
   }
 
@@ -113,6 +117,7 @@ export class KafkaMirror implements MirrorSession {
       changes,
       producer,
       envelope,
+      avro: this.#avro,
       reports: this.#reports,
       session: this,
     };

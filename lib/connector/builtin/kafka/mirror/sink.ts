@@ -23,18 +23,29 @@ import {
   withTemplate,
 } from "./topics.ts";
 
+/** Imported by URL, so that a mirror of JSON does not load them. */
+const modules = {
+  avro: new URL("./avro_messages.ts", import.meta.url),
+  schemas: new URL("../../../schemas/driver.ts", import.meta.url),
+};
+
 export const driver: SinkDriver<SinkOptions> = {
   check: async (given, stage, source) => {
     const options = withTemplate(given), client = new TopicClient(options);
     try {
-      return await check({ options, stage, client }, source);
-    } catch (error) {
-      throw brokerFault(options, error);
+      const schemas = options.registry && await import(modules.schemas.href);
+      const warnings = check({ options, stage, client }, source).catch(
+        (error) => {
+          throw brokerFault(options, error);
+        },
+      );
+      return await (schemas?.checked(options, warnings) ?? warnings);
     } finally {
       client.close();
     }
   },
-  open: (options, stage) => {
+  open: async (options, stage) => {
+    const avro = options.registry && await import(modules.avro.href);
     const reports = {
       stage,
       warnings: new ValueWarnings(stage),
@@ -43,7 +54,12 @@ export const driver: SinkDriver<SinkOptions> = {
     };
     return mirrorWriter(
       `Kafka at ${options.brokers.join(", ")}`,
-      () => new KafkaMirror(withTemplate(options), reports),
+      () =>
+        new KafkaMirror(
+          withTemplate(options),
+          reports,
+          avro && new avro.AvroMessages(options),
+        ),
     );
   },
 };

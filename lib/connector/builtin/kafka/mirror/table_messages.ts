@@ -11,6 +11,7 @@ import {
   sqlNull,
 } from "../../../parts/mirror_rows.ts";
 import type { SinkOptions } from "../definition.ts";
+import type { AvroMessages } from "./avro_messages.ts";
 import { envelopeEnd, type Occasion, schemasOf } from "./debezium_envelope.ts";
 import type { Convert } from "./debezium_times.ts";
 import { debeziumType } from "./debezium_types.ts";
@@ -20,6 +21,8 @@ export interface MessageSettings {
   readonly envelope: SinkOptions["envelope"];
   readonly pipelineId: string;
   readonly topic: string;
+  /** Set if the JSON is turned into Avro afterwards. */
+  readonly avro?: AvroMessages | undefined;
 }
 
 /** The values of an earlier message of a row. */
@@ -40,10 +43,12 @@ export class TableMessages {
   readonly #batch: BatchView;
   readonly #labels: readonly DataView[];
   readonly #keyColumns: readonly number[];
-  readonly #debezium: {
-    readonly converts: readonly Convert[];
-    readonly end: (occasion: Occasion) => string;
-  } | undefined;
+  readonly #debezium:
+    | { readonly end: (occasion: Occasion) => string }
+    | undefined;
+  /** Undefined if the values stay as the source wrote them. */
+  readonly #converts: readonly Convert[] | undefined;
+  readonly #hasAvroKeys: boolean;
   /** The starts of keys and values, up to their payload. Empty without schemas. */
   readonly #keyHead: DataView;
   readonly #valueHead: DataView;
@@ -52,7 +57,7 @@ export class TableMessages {
   constructor(
     batch: BatchView,
     table: SourceTable,
-    { envelope, pipelineId, topic }: MessageSettings,
+    { envelope, pipelineId, topic, avro }: MessageSettings,
   ) {
     const { key } = this.reader = new RowReader(
       batch,
@@ -68,10 +73,13 @@ export class TableMessages {
     this.#keyColumns = envelope === "none"
       ? key.toSorted((a, b) => a - b)
       : key;
-    this.#debezium = envelope === "none" ? undefined : {
-      converts: table.columns.map((column) => debeziumType(column).convert),
-      end: envelopeEnd(pipelineId, table),
-    };
+    this.#debezium = envelope === "none"
+      ? undefined
+      : { end: envelopeEnd(pipelineId, table) };
+    this.#converts = this.#debezium
+      ? table.columns.map((column) => debeziumType(column).convert)
+      : avro && table.columns.map(avro.convertOf);
+    this.#hasAvroKeys = avro?.hasKeys ?? false;
     const schemas = envelope === "debezium_with_schema"
       ? schemasOf(topic, table)
       : undefined;
@@ -94,7 +102,8 @@ export class TableMessages {
     for (let k = 0; k < columns.length; k++) {
       const n = columns[k]!, start = cells[2 * n]!, end = cells[2 * n + 1]!;
       append(out.text(k === 0 ? "{" : ","), this.#labels[n]!);
-      if (this.#debezium) {
+      if (this.#hasAvroKeys) out.text(JSON.stringify(this.#textOf(cells, n)));
+      else if (this.#debezium) {
         const text = this.#textOf(cells, n), json = this.#converted(text, n);
         // Two rows could share a value that is not exact.
         out.text(this.#hasLost ? JSON.stringify(text) : json);
@@ -163,7 +172,7 @@ export class TableMessages {
         out.raw(stored!.values.get(names[n]!)!);
         const exact = stored!.exact.get(names[n]!);
         if (exact !== undefined) this.inexact.set(names[n]!, exact);
-      } else if (this.#debezium) {
+      } else if (this.#converts) {
         const text = this.#textOf(cells, n);
         out.text(this.#converted(text, n));
         if (this.#hasLost) this.inexact.set(names[n]!, text);
@@ -189,7 +198,7 @@ export class TableMessages {
   /** Sets `#hasLost`. */
   #converted(text: string, n: number): string {
     this.#hasLost = false;
-    const json = this.#debezium!.converts[n]!(text, this.#loses);
+    const json = this.#converts![n]!(text, this.#loses);
     if (json === undefined) this.#hasLost = true;
     return json ?? "null";
   }

@@ -21,6 +21,7 @@ import { refusedChange } from "../../../parts/mirror_writer.ts";
 import type { ValueWarning } from "../../../parts/value_warnings.ts";
 import type { SinkOptions } from "../definition.ts";
 import { murmur2 } from "../outgoing_messages.ts";
+import type { AvroMessages, TableEncoders } from "./avro_messages.ts";
 import type { DebeziumOp, Occasion } from "./debezium_envelope.ts";
 import type { FencedProducer } from "./fenced_producer.ts";
 import { keyText, type StoredMessage } from "./partition_log.ts";
@@ -35,6 +36,7 @@ export interface WriteParts {
   readonly changes: ChangeReader;
   readonly producer: FencedProducer;
   readonly envelope: SinkOptions["envelope"];
+  readonly avro: AvroMessages | undefined;
   readonly reports: Reports;
   readonly session: { longStep: string | undefined };
 }
@@ -42,7 +44,7 @@ export interface WriteParts {
 const inexactValue: ValueWarning = {
   kind: "changed",
   text:
-    `Debezium's type cannot hold a value exactly. The header "${exactHeader}" of the message has its text`,
+    `The type in the message cannot hold a value exactly. The header "${exactHeader}" of the message has its text`,
 };
 
 export class TableWrite {
@@ -52,6 +54,8 @@ export class TableWrite {
   /** Also has the fields that a function has added so far. */
   #table: SourceTable;
   #messages: TableMessages;
+  /** For Avro. Undefined until the registry has the schemas of `#table`. */
+  #encoders: TableEncoders | undefined;
   readonly #key = new ByteWriter();
   readonly #value = new ByteWriter();
   /** The last message of keys whose large values this batch omits. */
@@ -71,9 +75,12 @@ export class TableWrite {
     this.#messages = this.#newMessages();
   }
 
-  /** Returns a promise only if the change must read the topic. */
+  /** Returns a promise only if the change must read the topic, or ask the registry. */
   change(i: number): Promise<void> | undefined {
-    const op = this.#read(i), { changes } = this.#parts;
+    const op = this.#read(i), { changes, avro } = this.#parts;
+    if (avro && !this.#encoders) {
+      return this.#register().then(() => this.change(i));
+    }
     const { before, hasNewKey, hasOmitted } = this.#messages.reader;
     this.#record = i;
     this.#position = changes.position;
@@ -93,6 +100,7 @@ export class TableWrite {
     this.#record = i;
     this.#position = changes.position;
     this.#stored.clear();
+    if (this.#parts.avro) await this.#register();
     await producer.flush();
     session.longStep = `removing old keys from the topic ${
       quote(this.topic.name)
@@ -131,12 +139,33 @@ export class TableWrite {
         ];
         this.#table = { ...this.#table, columns };
         this.#messages = this.#newMessages();
+        this.#encoders = undefined;
       }
     } catch (error) {
-      if (!(error instanceof MalformedChange)) throw error;
-      const reason =
-        `${error.message}. Mend the function or service that made it`;
-      throw refusedChange(this.#parts.batch, i, this.#table, reason);
+      throw this.#refusal(i, error);
+    }
+  }
+
+  #refusal(i: number, error: unknown): unknown {
+    if (!(error instanceof MalformedChange)) return error;
+    const reason =
+      `${error.message}. Mend the function or service that made it`;
+    return refusedChange(this.#parts.batch, i, this.#table, reason);
+  }
+
+  async #register(): Promise<void> {
+    const { avro, session } = this.#parts, { name } = this.topic;
+    session.longStep = `registering the schema of the topic ${quote(name)}`;
+    this.#encoders = await avro!.encodersOf(name, this.#table);
+    session.longStep = undefined;
+  }
+
+  #encode(part: keyof TableEncoders, json: ByteWriter): ByteWriter {
+    try {
+      this.#encoders?.[part]?.(json);
+      return json;
+    } catch (error) {
+      throw this.#refusal(this.#record, error);
     }
   }
 
@@ -144,6 +173,7 @@ export class TableWrite {
     const { batch, envelope, reports: { stage: { pipelineId } } } = this.#parts;
     return new TableMessages(batch, this.#table, {
       envelope,
+      avro: this.#parts.avro,
       pipelineId,
       topic: this.topic.name,
     });
@@ -186,7 +216,11 @@ export class TableWrite {
       // A later message belongs to another row with that key. Then this change is a repeat.
       const isEarlier = message &&
         positionIn(this.#origin, message.stamp) <= this.#position;
-      const stored = isEarlier ? messages.storedRow(message) : undefined;
+      const { avro } = this.#parts;
+      const json = isEarlier && avro && message.value
+        ? { ...message, value: await avro.decoded(message.value) }
+        : message;
+      const stored = isEarlier ? messages.storedRow(json!) : undefined;
       if (stored) this.#put(hasNewKey ? "c" : "u", stored);
     }
     if (!hasNewKey) return;
@@ -240,7 +274,10 @@ export class TableWrite {
 
   /** Writes the key of the row to `#key`. Keys go where Kafka's Java client puts them. */
   #partitionOf(row: Cells, messages = this.#messages): Partition {
-    const { view, length } = messages.writeKey(this.#key, row);
+    const { view, length } = this.#encode(
+      "key",
+      messages.writeKey(this.#key, row),
+    );
     return this.topic
       .partitions[
         (murmur2(view, 0, length) & 0x7fff_ffff) % this.topic.spread
@@ -264,7 +301,7 @@ export class TableWrite {
 
   /** Queues a message with the key in `#key`. */
   #add(partition: Partition, value: ByteWriter | undefined): void {
-    const { producer, reports } = this.#parts,
+    const { producer, reports, avro } = this.#parts,
       { inexact, hasEnvelope } = this.#messages;
     const { owner, spread: partitions } = this.topic;
     const origin = partition.origin = this.#origin;
@@ -274,10 +311,11 @@ export class TableWrite {
     if (value && inexact.size > 0) {
       exact = JSON.stringify(Object.fromEntries(inexact));
       const table = `${this.#table.schema}.${this.#table.name}`;
-      for (const column of hasEnvelope ? inexact.keys() : []) {
+      for (const column of hasEnvelope || avro ? inexact.keys() : []) {
         reports.warnings.add(inexactValue, `${table}.${column}`, 1, { table });
       }
     }
+    if (value) this.#encode("value", value);
     producer.add(
       partition.log.place,
       this.#record,

@@ -63,6 +63,7 @@ export async function openTopic(
     table.schema,
     table.name,
     options.envelope,
+    ...options.registry ? [options.key_schema ? "avro keys" : "avro"] : [],
   );
   const partitions: Partition[] = [];
   let known: Stamp | undefined;
@@ -79,7 +80,7 @@ export async function openTopic(
       throw mirrorStop(
         `Cannot mirror table ${tableLabel(table)} to the topic ${
           quote(name)
-        }: it has the copy of another stage or table, or another envelope. ` +
+        }: it has the copy of another stage or table, or another envelope or format. ` +
           'Change the option "topic", or delete the topic if that copy has ended',
       );
     }

@@ -1,0 +1,213 @@
+/**
+ * One file of a `file` source in a binary format. In its bookmark, `byte` and `line` count rows,
+ * `checksum` is that of the format, and `start` is the size of the file once all of it is reported.
+ */
+import { systemClock } from "../../../base/clock.ts";
+import {
+  binaryFormat,
+  type BinaryInput,
+  type BinaryName,
+  binaryNameOf,
+  CutFile,
+} from "../../../formats/binary_format.ts";
+import { DamagedFile } from "../../../formats/format.ts";
+import { binarySampleBytes } from "../../../formats/limits.ts";
+import type { ReadRecords, StageContext } from "../../contract.ts";
+import {
+  fileQuietMs,
+  lastRowOnceQuietMs,
+  lastRowQuietMs,
+} from "../../limits.ts";
+import { FileRecords } from "../../parts/file_records.ts";
+import type { FileSourceOptions } from "./definition.ts";
+import { readAt } from "./disk.ts";
+import { type Bookmark, bookmarkText, firstBookmark } from "./file_cursor.ts";
+import type { FoundFile } from "./listing.ts";
+import { OpenFile } from "./open_file.ts";
+
+/** `OpenFile` describes the members. */
+export type SourceFile = Pick<OpenFile, keyof OpenFile>;
+
+/** A file that an earlier version has refused as binary stays refused, so no old rows arrive late. */
+export function sourceFile(
+  file: Deno.FsFile,
+  found: FoundFile,
+  from: Bookmark | undefined,
+  options: FileSourceOptions,
+  stage: StageContext,
+): SourceFile {
+  const start = readAt(file, 0, binarySampleBytes);
+  const name = binaryNameOf(start, found.path, options);
+  return name === undefined || from?.byte === 0 && from.line > 0
+    ? new OpenFile(file, found, from, options, stage)
+    : new OpenBinaryFile(file, found, from, { name, options, stage });
+}
+
+interface Settings {
+  readonly name: BinaryName;
+  readonly options: FileSourceOptions;
+  readonly stage: StageContext;
+}
+
+class OpenBinaryFile implements SourceFile {
+  readonly handle: Deno.FsFile;
+  readonly found: FoundFile;
+  readonly isSkipped = false;
+  mayGrow = false;
+  countsAge = false;
+  isOverwritten = false;
+  hasGrown = false;
+  bookmark: Bookmark;
+  size = 0;
+  readonly #settings: Settings;
+  /** The size and the time of the file at the last read, and when they changed. */
+  #version = "";
+  #changedMs = 0;
+  #ageMs = 0;
+  /** Says where the file ends too early, until that is reported or the rest has come. */
+  #cut: string | undefined;
+
+  constructor(
+    file: Deno.FsFile,
+    found: FoundFile,
+    from: Bookmark | undefined,
+    settings: Settings,
+  ) {
+    this.handle = file;
+    this.found = found;
+    this.#settings = settings;
+    this.bookmark = from ??
+      { ...firstBookmark(found.id), isOwed: found.size > 0 };
+  }
+
+  get hasUnfinishedRow(): boolean {
+    return !this.isOverwritten && this.#cut !== undefined;
+  }
+
+  get hasUnreadBytes(): boolean {
+    return this.bookmark.isOwed;
+  }
+
+  quietMs(nowMs: number): number {
+    return nowMs - this.#changedMs;
+  }
+
+  isAtRest(): boolean {
+    return this.#version !== "" && !this.hasUnreadBytes;
+  }
+
+  async checkOverwritten(): Promise<boolean> {
+    const info = this.handle.statSync(), { byte, start } = this.bookmark;
+    if (versionOf(info) === this.#version) return this.isOverwritten;
+    const { name, options } = this.#settings;
+    const head = readAt(this.handle, 0, binarySampleBytes);
+    return this.isOverwritten ||= info.size < start ||
+      binaryNameOf(head, this.found.path, options) !== name ||
+      byte > 0 && await this.#checksum(info.size) !== this.bookmark.checksum;
+  }
+
+  async *read(nowMs: number, others: string): AsyncGenerator<ReadRecords> {
+    const info = this.handle.statSync(), { size } = info;
+    if (versionOf(info) === this.#version) return;
+    if (await this.checkOverwritten()) return;
+    const modifiedMs = info.mtime?.getTime() ?? 0;
+    this.hasGrown ||= this.#version !== "" && size !== this.size;
+    [this.#version, this.size, this.#cut] = [versionOf(info), size, undefined];
+    this.#ageMs = Math.max(0, systemClock.nowMs() - modifiedMs);
+    this.#changedMs = nowMs - (this.countsAge ? this.#ageMs : 0);
+    const before = this.bookmark;
+    if (size === before.start && modifiedMs === before.modifiedMs) return;
+    const checksum = await this.#checksum(size);
+    this.bookmark = { ...before, checksum, modifiedMs, start: 0, isOwed: true };
+    try {
+      if (size > 0) yield* this.#rows(others);
+      this.#end();
+    } catch (error) {
+      if (!(error instanceof DamagedFile)) throw error;
+      if (await this.checkOverwritten()) return;
+      this.#cut = error.message;
+      if (!(error instanceof CutFile)) yield* this.finish(others);
+    }
+  }
+
+  looksFinished(nowMs: number): Promise<boolean> {
+    const { follow, last_line_after: givenMs } = this.#settings.options;
+    const isStill = !follow && !this.hasGrown;
+    const usualMs = follow
+      ? fileQuietMs
+      : isStill
+      ? lastRowOnceQuietMs
+      : lastRowQuietMs;
+    return Promise.resolve(
+      this.handle.statSync().size === this.size &&
+        this.quietMs(nowMs) + (isStill ? this.#ageMs : 0) >=
+          (givenMs ?? usualMs),
+    );
+  }
+
+  /** Returns one unreadable record that stands for the rest of the file. */
+  finish(others: string): readonly ReadRecords[] {
+    const fault = this.#cut!;
+    this.#end();
+    const { id, generation, byte } = this.bookmark;
+    const key = `${id}:${generation}:${byte}:damaged`;
+    const cursor = others + bookmarkText(this.bookmark);
+    return [this.#records().damaged(fault, key, cursor)];
+  }
+
+  close(): void {
+    this.handle.close();
+  }
+
+  async *#rows(others: string): AsyncGenerator<ReadRecords> {
+    const format = await binaryFormat(this.#settings.name);
+    const from = this.bookmark, records = this.#records();
+    const take = (): readonly ReadRecords[] => {
+      const { byte, line } = records.last ?? from;
+      this.bookmark = { ...from, byte, line };
+      return records.take(({ byte, line }) =>
+        others + bookmarkText({ ...from, byte, line })
+      );
+    };
+    try {
+      const steps = format.read(this.#input(this.size), records, from.byte);
+      for await (const _ of steps) if (records.isFull) yield* take();
+    } catch (error) {
+      yield* take();
+      throw error;
+    }
+    yield* take();
+  }
+
+  #end(): void {
+    this.#cut = undefined;
+    this.bookmark = { ...this.bookmark, start: this.size, isOwed: false };
+  }
+
+  #records(): FileRecords {
+    const { id, generation, checksum } = this.bookmark;
+    const { options, stage } = this.#settings;
+    const keys = { name: `${id}:${generation}`, checksumOf: () => checksum };
+    return new FileRecords(this.found.path, options.record_type, keys, stage);
+  }
+
+  /** Zero for a file that has no row yet. */
+  async #checksum(size: number): Promise<number> {
+    const format = await binaryFormat(this.#settings.name);
+    return await format.checksum(this.#input(size)).catch((error) => {
+      if (error instanceof DamagedFile) return 0;
+      throw error;
+    });
+  }
+
+  #input(size: number): BinaryInput {
+    return {
+      size,
+      readAt: (byte, length) => readAt(this.handle, byte, length),
+    };
+  }
+}
+
+function versionOf({ size, mtime }: Deno.FileInfo): string {
+  return `${size} ${mtime?.getTime()}`;
+}

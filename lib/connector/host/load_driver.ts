@@ -1,0 +1,24 @@
+/** Imports the driver that a stage's options ask for. */
+import type { Driver } from "../contract.ts";
+import { isMirror } from "../parts/mirror_options.ts";
+import { hasSchema } from "../schemas/options.ts";
+import { type NamedConnector, specOf } from "./connector_options.ts";
+
+const schemas = new URL("../schemas/driver.ts", import.meta.url);
+
+export async function loadDriver(
+  connector: NamedConnector,
+  options: unknown,
+): Promise<Driver<unknown, unknown>> {
+  const spec = specOf(connector)!;
+  if (isMirror(options)) return (await spec.loadMirror!()).driver;
+  const { driver } = await spec.load();
+  // A sink of files has `value_schema` too, but its driver reads that option itself.
+  if (!("registry" in spec.options.type.fields && hasSchema(options))) {
+    return driver;
+  }
+  const { withDecoding, withEncoding } = await import(schemas.href);
+  return connector.role === "sink"
+    ? withEncoding(driver, spec.subjectStart!(options))
+    : withDecoding(driver);
+}

@@ -1,0 +1,171 @@
+/**
+ * Gives the records of a source JSON in place of their binary keys and values. A message that cannot
+ * be decoded keeps its bytes, and is marked as unreadable.
+ */
+import { Buffer } from "node:buffer";
+import { textIn } from "../../../proto/text_cache.ts";
+import { abortable } from "../../base/abortable.ts";
+import type { Log } from "../../base/log.ts";
+import { unreadableType } from "../../base/unreadable_type.ts";
+import { BatchBuilder, sharedFields } from "../../data/batch_builder.ts";
+import { type ByteWriter, viewOf } from "../../data/byte_writer.ts";
+import { ByteReader } from "../../formats/byte_reader.ts";
+import { Misfit } from "../../formats/misfit.ts";
+import { tombstoneName } from "../builtin/kafka/message_format.ts";
+import type { ReadEvent, ReadRecords } from "../contract.ts";
+import { decodedEventBytes } from "../limits.ts";
+import type { PartDecoder } from "./part_decoder.ts";
+
+export interface Decoders {
+  readonly key: PartDecoder | undefined;
+  readonly value: PartDecoder | undefined;
+}
+
+/** The batch of the driver, with readers for its keys and its payloads. */
+interface Input {
+  readonly batch: BatchBuilder;
+  readonly keys: ByteReader;
+  readonly values: ByteReader;
+}
+
+const tombstone = sharedFields({ metadata: { [tombstoneName]: "true" } });
+
+export class DecodedRecords {
+  readonly #decoders: Decoders;
+  readonly #log: Log;
+  #faults = 0;
+  /** The latest name of a type, and its field in a record. */
+  #typeName = "";
+  #typeField = viewOf(new Uint8Array(0));
+
+  constructor(decoders: Decoders, log: Log) {
+    this.#decoders = decoders;
+    this.#log = log;
+  }
+
+  async *events(
+    events: AsyncIterable<ReadEvent>,
+    signal: AbortSignal,
+  ): AsyncGenerator<ReadEvent> {
+    for await (const event of events) {
+      if (event.kind !== "records" || event.batch.count === 0) yield event;
+      else yield* this.split(event, signal);
+    }
+  }
+
+  /** JSON can be much larger than its bytes, so one event can become several. */
+  async *split(
+    { batch, cursorAfter }: ReadRecords,
+    signal: AbortSignal,
+  ): AsyncGenerator<ReadRecords> {
+    const { key, value } = this.#decoders, { count } = batch;
+    key?.forgetOldFaults();
+    value?.forgetOldFaults();
+    const input = {
+      batch,
+      keys: new ByteReader(batch.key.bytes),
+      values: new ByteReader(batch.payload.bytes),
+    };
+    for (let from = 0; from < count;) {
+      const out = new BatchBuilder();
+      for (let loading; (loading = this.#fill(out, input, from));) {
+        await abortable(loading, signal);
+      }
+      const cursors = shifted(cursorAfter, from);
+      if ((from += out.count) === count) batch.release();
+      yield { kind: "records", batch: out, cursorAfter: cursors };
+    }
+  }
+
+  /** Adds records until `out` is full. Returns a promise if the next record waits for a schema. */
+  #fill(
+    out: BatchBuilder,
+    input: Input,
+    from: number,
+  ): Promise<void> | undefined {
+    for (let i = from + out.count; i < input.batch.count; i++) {
+      if (out.key.length + out.payload.length >= decodedEventBytes) break;
+      const loading = this.#add(out, input, i);
+      if (loading) return loading;
+    }
+  }
+
+  #add(
+    out: BatchBuilder,
+    { batch, keys, values }: Input,
+    i: number,
+  ): Promise<void> | undefined {
+    const { key, value } = this.#decoders, { borders } = batch, n = 4 * i;
+    const keyLength = out.key.length, valueLength = out.payload.length;
+    const keyStart = keys.at = borders[n + 1]!;
+    const keyEnd = keys.end = borders[n + 5]!;
+    const start = values.at = borders[n + 2]!;
+    const end = values.end = borders[n + 6]!;
+    let part = "key", fault: Uint8Array | undefined;
+    try {
+      if (key && keyStart < keyEnd) {
+        const id = key.decode(keys, out.key);
+        if (typeof id === "number") return key.load(id);
+        unquote(out.key, keyLength);
+      } else out.key.range(keys.view, keyStart, keyEnd);
+      part = "value";
+      if (value && !(start === end && isTombstone(batch, n))) {
+        const found = value.decode(values, out.payload);
+        if (typeof found === "number") {
+          out.key.length = keyLength;
+          return value.load(found);
+        }
+        this.#addType(out.fields, found);
+      } else out.payload.range(values.view, start, end);
+    } catch (error) {
+      if (!(error instanceof Misfit)) throw error;
+      fault = this.#unreadable(`Cannot decode the ${part}: ${error.sentence}`);
+      [out.key.length, out.payload.length] = [keyLength, valueLength];
+      out.key.range(keys.view, keyStart, keyEnd);
+      out.payload.range(values.view, start, end);
+    }
+    const { idempotencyKey, fields } = batch;
+    out.idempotencyKey.range(idempotencyKey.view, borders[n]!, borders[n + 4]!);
+    // If a record has two types, the later one counts.
+    out.fields.range(fields.view, borders[n + 3]!, borders[n + 7]!);
+    if (fault) out.fields.raw(fault);
+    out.end();
+  }
+
+  #addType(fields: ByteWriter, recordType: string): void {
+    if (recordType !== this.#typeName) {
+      this.#typeName = recordType;
+      this.#typeField = viewOf(sharedFields({ recordType }));
+    }
+    fields.range(this.#typeField, 0, this.#typeField.byteLength);
+  }
+
+  #unreadable(error: string): Uint8Array {
+    // A wrong option makes every message unreadable, so only the 1st, 10th, 100th, … is logged.
+    if (Number.isInteger(Math.log10(++this.#faults))) {
+      this.#log.warn("Input is unreadable", { error, count: this.#faults });
+    }
+    return sharedFields({ recordType: unreadableType, metadata: { error } });
+  }
+}
+
+/** This closure is made here, so that it keeps no batch in memory. */
+function shifted(
+  cursorAfter: (i: number) => string,
+  from: number,
+): (i: number) => string {
+  return from === 0 ? cursorAfter : (i) => cursorAfter(from + i);
+}
+
+/** A key that is a text has no quotes, like the keys of other sources. */
+function unquote(out: ByteWriter, start: number): void {
+  if (out.bytes[start] !== 0x22) return;
+  const text = JSON.parse(textIn(out.bytes, start, out.length));
+  out.length = start;
+  out.text(text);
+}
+
+function isTombstone({ fields, borders }: BatchBuilder, n: number): boolean {
+  return Buffer.from(fields.bytes.subarray(borders[n + 3], borders[n + 7]))
+    .includes(tombstone);
+}

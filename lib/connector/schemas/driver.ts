@@ -1,0 +1,167 @@
+/**
+ * Puts schemas around the driver of any connector of messages. The driver itself sees only bytes. The
+ * host loads this file only for a stage that has a schema or a registry.
+ */
+import { Code, ConveyorError } from "../../base/errors.ts";
+import type { RecordField } from "../../data/field.ts";
+import type {
+  Driver,
+  Reader,
+  SinkDriver,
+  StageContext,
+  Writer,
+} from "../contract.ts";
+import { DecodedRecords, type Decoders } from "./decoded_records.ts";
+import { EncodedBatch } from "./encoded_batch.ts";
+import type { SchemaChoice, SchemaOptions } from "./options.ts";
+import { PartDecoder } from "./part_decoder.ts";
+import { PartEncoder } from "./part_encoder.ts";
+import { Registry } from "./registry.ts";
+
+type Options = SchemaOptions & { readonly key?: RecordField | undefined };
+
+export function withDecoding(
+  driver: Driver<Options, Reader>,
+): Driver<Options, Reader> {
+  return {
+    ...driver,
+    check: (options, stage, ...rest) =>
+      checked(options, driver.check?.(options, stage, ...rest), async (at) => {
+        await decodersOf(options, at, stage);
+      }),
+    open: (options, stage) =>
+      withRegistry(options, async (registry) => {
+        const decoders = await decodersOf(options, registry, stage);
+        const records = new DecodedRecords(decoders, stage.log);
+        const reader = await driver.open(options, stage);
+        const read = reader.read.bind(reader);
+        reader.read = (start) => records.events(read(start), start.signal);
+        return reader;
+      }),
+  };
+}
+
+/** `subjectStart` is the name before `-key` and `-value`. */
+export function withEncoding(
+  driver: SinkDriver<Options>,
+  subjectStart: string,
+): SinkDriver<Options> {
+  const encodersOf = (
+    options: Options,
+    registry: Registry | undefined,
+    stage: StageContext,
+  ): readonly (PartEncoder | undefined)[] =>
+    Object.entries(choicesOf(options)).map(([part, choice]) => {
+      const subject = choice?.subject ?? `${subjectStart}-${part}`;
+      return choice && new PartEncoder({ ...choice, subject }, registry, stage);
+    });
+  return {
+    ...driver,
+    check: (options, stage, ...rest) =>
+      checked(options, driver.check?.(options, stage, ...rest), async (at) => {
+        for (const each of encodersOf(options, at, stage)) await each?.check();
+      }),
+    open: (options, stage) =>
+      withRegistry(options, async (registry) => {
+        const parts = encodersOf(options, registry, stage);
+        const writer = await driver.open(innerOptions(options), stage);
+        writer.write = encoding(writer.write.bind(writer), parts, options.key);
+        return writer;
+      }),
+  };
+}
+
+function choicesOf(
+  { registry, key_schema, value_schema }: Options,
+): Record<"key" | "value", SchemaChoice | undefined> {
+  return { key: key_schema, value: value_schema ?? (registry && {}) };
+}
+
+async function decodersOf(
+  options: Options,
+  registry: Registry | undefined,
+  stage: StageContext,
+): Promise<Decoders> {
+  const { key, value } = choicesOf(options);
+  return {
+    key: key && await PartDecoder.open(key, registry, stage),
+    value: value && await PartDecoder.open(value, registry, stage),
+  };
+}
+
+function encoding(
+  write: Writer["write"],
+  parts: readonly (PartEncoder | undefined)[],
+  keyField: RecordField | undefined,
+): Writer["write"] {
+  return async (batch, call) => {
+    for (let isRenewed = false;; isRenewed = true) {
+      const used = await Promise.all(parts.map((each) => each?.current()));
+      const [key, value] = used;
+      const copy = new EncodedBatch(batch, { key, value, keyField });
+      if (copy.hasMisfit && !isRenewed) {
+        const changes = parts.map((each, n) => each?.renew(used[n]!));
+        if ((await Promise.all(changes)).includes(true)) continue;
+      }
+      // The retry of a call that has timed out may have been written already.
+      if (call.signal.aborted) {
+        throw new ConveyorError(
+          Code.Unavailable,
+          "The schema registry did not answer in time",
+        );
+      }
+      const isEmpty = copy.batch.count === 0;
+      return copy.allFailures(isEmpty ? [] : await write(copy.batch, call));
+    }
+  };
+}
+
+/** The only options that are functions name a part of the record. */
+function innerOptions(options: Options): Options {
+  const entries = Object.entries(options).map(([name, value]) => [
+    name,
+    typeof value === "function" ? EncodedBatch.ofOriginal(value) : value,
+  ]);
+  return {
+    ...Object.fromEntries(entries),
+    ...options.key_schema && { key: undefined },
+  };
+}
+
+/** The registry is closed with the result of `open`. */
+async function withRegistry<T extends Pick<Writer, "close">>(
+  options: Options,
+  open: (registry: Registry | undefined) => Promise<T>,
+): Promise<T> {
+  const registry = options.registry && new Registry(options.registry);
+  try {
+    const opened = await open(registry), close = opened.close?.bind(opened);
+    opened.close = () => {
+      registry?.close();
+      return close?.();
+    };
+    return opened;
+  } catch (error) {
+    registry?.close();
+    throw error;
+  }
+}
+
+/** A server that is down only causes a warning, so it must not hide a reason to refuse. */
+export async function checked(
+  options: SchemaOptions,
+  ofDriver: Promise<readonly string[]> | undefined,
+  check?: (registry: Registry | undefined) => Promise<void>,
+): Promise<readonly string[]> {
+  using registry = options.registry && new Registry(options.registry);
+  const results = await Promise.allSettled([
+    ofDriver,
+    registry?.check(),
+    check?.(registry),
+  ]);
+  const errors = results.flatMap((each) =>
+    each.status === "rejected" ? [each.reason] : []
+  );
+  if (errors.length === 0) return await ofDriver ?? [];
+  throw errors.find(({ code }) => code !== Code.Unavailable) ?? errors[0];
+}

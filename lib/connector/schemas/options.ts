@@ -1,0 +1,127 @@
+/** The options of connectors whose messages can be Avro, Protobuf or JSON with a schema. */
+import { schemaTypes } from "../../formats/message_codec.ts";
+import type { Uses } from "../definition.ts";
+import {
+  choice,
+  group,
+  hostOf,
+  integer,
+  optional,
+  text,
+  type ValueOf,
+} from "../option.ts";
+import {
+  basicLoginFields,
+  clientConflict,
+  clientFields,
+} from "../parts/http_options.ts";
+
+const registry = group({
+  ...clientFields({
+    url: "The URL of a registry with Confluent's interface.",
+    headers: 'Such as `{ Authorization: "Bearer ${env:TOKEN}" }`.',
+  }),
+  ...basicLoginFields,
+}, clientConflict);
+
+const localFields = {
+  file: optional(
+    text(),
+    "A file with the schema, which each router reads when the stage starts.",
+  ),
+  text: optional(text(), "The schema itself, in place of `file`."),
+};
+
+const schema = group({
+  ...localFields,
+  type: optional(choice(...schemaTypes), "The language of `file` or `text`.", {
+    unset: "`protobuf` for `.proto`, `json` for `.json`, else `avro`",
+  }),
+  message: optional(text(), "The type of a Protobuf schema to use.", {
+    unset: "the first",
+  }),
+  subject: optional(text(), "The subject in the registry.", {
+    unset: "for a sink, `TOPIC-value`",
+  }),
+  version: optional(integer(1, 2 ** 31 - 1), "The version of the subject.", {
+    unset: "the latest",
+  }),
+}, (given) => {
+  const { file, text, type, version } = given;
+  if (file !== undefined && text !== undefined) return oneOfBoth;
+  if (isLocal(given)) {
+    return version === undefined
+      ? undefined
+      : 'has "version", but "file" or "text" is the schema';
+  }
+  return type && 'has "type", which needs "file" or "text"';
+});
+
+const oneOfBoth = 'must have either "file" or "text"';
+
+export const schemaFields = {
+  registry: optional(
+    registry,
+    "Values have Confluent's framing, with the id of their schema.",
+  ),
+  value_schema: optional(schema, "The schema of the values."),
+};
+
+export const keyedSchemaFields = {
+  ...schemaFields,
+  key_schema: optional(
+    schema,
+    "Keys have a schema too. It has the options of `value_schema`, and `{}` is enough with a registry.",
+    { unset: "keys are bytes" },
+  ),
+};
+
+/** For a sink of files that have their schema. */
+export const fileSchemaField = optional(
+  group(
+    localFields,
+    ({ file, text }) =>
+      (file === undefined) === (text === undefined) ? oneOfBoth : undefined,
+  ),
+  "Required for `avro`: the schema of the rows.",
+);
+
+export type RegistryOptions = ValueOf<typeof registry>;
+export type SchemaChoice = Partial<ValueOf<typeof schema>>;
+
+export interface SchemaOptions {
+  readonly registry?: RegistryOptions | undefined;
+  readonly value_schema?: SchemaChoice | undefined;
+  readonly key_schema?: SchemaChoice | undefined;
+}
+
+export function isLocal({ file, text }: SchemaChoice): boolean {
+  return file !== undefined || text !== undefined;
+}
+
+export function hasSchema(options: unknown): boolean {
+  const { registry, value_schema, key_schema } = options as SchemaOptions;
+  return (registry ?? value_schema ?? key_schema) !== undefined;
+}
+
+export function schemaConflict(options: SchemaOptions): string | undefined {
+  if (options.registry) return undefined;
+  const name = (["value_schema", "key_schema"] as const).find((name) => {
+    const given = options[name];
+    return given && (!isLocal(given) || given.subject !== undefined);
+  });
+  return name &&
+    `has a "${name}" that needs "registry"; without one, set only its "file" or "text"`;
+}
+
+/** Adds the registry and the files of the schemas. */
+export function withSchemaUses(
+  { registry, value_schema, key_schema }: SchemaOptions,
+  { hosts = [], paths = [] }: Uses,
+): Uses {
+  const files = [value_schema, key_schema].flatMap((each) => each?.file ?? []);
+  return {
+    hosts: registry ? [...hosts, hostOf(registry.url)] : hosts,
+    paths: [...paths, ...files],
+  };
+}
