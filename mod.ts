@@ -223,6 +223,7 @@ export type {
   RetryPolicy as StageRetryPolicy,
   RoutingRule,
   ServiceSelector,
+  SourceLag,
   Stage,
   StageGaps,
   StageStatus,

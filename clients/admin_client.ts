@@ -52,6 +52,8 @@ export interface ChangePipelineOptions extends CallOptions {
 export interface GetPipelineOptions extends CallOptions {
   /** Also asks the sidecars for the status of their stages. @default false */
   readonly includeSidecars?: boolean;
+  /** Also asks all routers for the lag of the sources. @default false */
+  readonly includeLag?: boolean;
 }
 
 /**
@@ -192,13 +194,15 @@ export class AdminClient extends Client {
   /** A pipeline with its status, or undefined if there is none with that id. */
   async getPipeline(
     pipelineId: string,
-    { includeSidecars = false, ...options }: GetPipelineOptions = {},
+    { includeSidecars = false, includeLag = false, ...options }:
+      GetPipelineOptions = {},
   ): Promise<PipelineDescription | undefined> {
     const { found, config, status } = await this.call(
       methods.getPipeline,
       {
         pipelineId: requiredString("pipelineId", pipelineId),
         includeSidecars,
+        includeLag,
       },
       options,
     );
@@ -222,7 +226,8 @@ export class AdminClient extends Client {
   async describePipelines(
     options: GetPipelineOptions = {},
   ): Promise<readonly PipelineDescription[]> {
-    const { includeSidecars = false, ...callOptions } = options;
+    const { includeSidecars = false, includeLag = false, ...callOptions } =
+      options;
     const found: PipelineDescription[] = [];
     let pageToken = "";
     do {
@@ -230,6 +235,7 @@ export class AdminClient extends Client {
         includeDisabled: true,
         includeStatus: true,
         includeSidecars,
+        includeLag,
         pageToken,
       }, callOptions);
       // Older routers ignore the token, and list all pipelines without their status.

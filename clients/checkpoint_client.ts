@@ -171,6 +171,21 @@ export class CheckpointClient extends Client {
     );
   }
 
+  /** Where a connector resumes, in words for people, by partition. Empty for other sources. */
+  async cursorsInWords(
+    sourceId: string,
+    options?: CallOptions,
+  ): Promise<ReadonlyMap<number, string>> {
+    const { cursors } = await this.call(
+      methods.getSourceOffset,
+      { sourceId: requiredString("sourceId", sourceId), includeCursors: true },
+      options,
+    );
+    return new Map(
+      Object.entries(cursors).map(([at, words]) => [Number(at), words]),
+    );
+  }
+
   /**
    * Resets a source: it resumes with record `next`, or from the beginning if that is 0, and its
    * records are processed again. Resolves with the partitions. Rejects with `InvalidArgument` if a

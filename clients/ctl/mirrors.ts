@@ -3,6 +3,7 @@ import { systemClock } from "../../lib/base/clock.ts";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import type { MirrorStatus } from "../../proto/messages/router.ts";
 import type { Call, Command } from "./command.ts";
+import { sizeText } from "./lag_text.ts";
 import { printable, tableOf } from "./output.ts";
 
 export const recopyCommand: Command = {
@@ -33,7 +34,7 @@ async function recopy({ session, words, say }: Call): Promise<void> {
 /** `stage` is `pipeline/stage`. Without `listsAll`, tables that only follow changes are counted. */
 export function mirrorText(
   stage: string,
-  { tables, tableCount, lagMs, lagBytes, heldBytes, reportedAt }: MirrorStatus,
+  { tables, tableCount, heldBytes, reportedAt }: MirrorStatus,
   listsAll: boolean,
 ): string {
   const ageMs = systemClock.nowMs() - Number(reportedAt?.seconds) * 1_000;
@@ -41,8 +42,7 @@ export function mirrorText(
   const shown = listsAll ? tables : open;
   const summary = [
     `${stage}: ${tableCount - open.length} of ${tableCount} tables copied`,
-    `lag ${lagMs / 1_000n} s (${size(lagBytes)})`,
-    `the slot holds ${size(heldBytes)} of WAL`,
+    `the slot holds ${sizeText(Number(heldBytes))} of WAL`,
     ...ageMs > freshMs ? [`as of ${Math.round(ageMs / 1_000)} s ago`] : [],
   ].join(", ");
   const rows = shown.map(({ name, phase, waitsFor, ...counts }) => [
@@ -58,8 +58,4 @@ export function mirrorText(
   return `\n${printable(summary)}\n${
     rows.length > 0 ? tableOf([head, ...rows]) : ""
   }`.trimEnd();
-}
-
-function size(bytes: bigint): string {
-  return `${(Number(bytes) / 2 ** 20).toFixed(1)} MiB`;
 }

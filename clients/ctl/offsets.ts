@@ -12,6 +12,11 @@ const columns: readonly Column[] = [
   ["HELD BACK BY", "held_back_by"],
   ["WATERMARK", "watermark"],
 ];
+/** The sequence numbers of a connector mean nothing to its server, and it refuses no record. */
+const cursorColumns: readonly Column[] = [
+  ["PARTITION", "partition"],
+  ["RESUMES", "cursor"],
+];
 
 /**
  * Shows for each partition where the source resumes, what holds the offset back, and the event time
@@ -22,21 +27,28 @@ export async function offsets({ session, show, words }: Call): Promise<void> {
   await using checkpoints = await session.checkpoints();
   const positions = await checkpoints.committedPositions(sourceId);
   const { watermarks } = await checkpoints.watermarks(sourceId);
+  const cursors = await checkpoints.cursorsInWords(sourceId);
   const times = new Map(
     watermarks.map(({ partition, timestamp }) => [partition, timestamp]),
   );
-  const partitions = [...new Set([...positions.keys(), ...times.keys()])];
+  const partitions = [
+    ...new Set([...positions.keys(), ...times.keys(), ...cursors.keys()]),
+  ];
   const forms = partitions.sort((a, b) => a - b).map((partition) => {
     const watermark = times.get(partition);
     const { offset, hold } = positions.get(partition) ?? {};
     return {
       partition,
       next: offset === undefined ? 0n : offset + 1n,
+      ...cursors.has(partition) && { cursor: cursors.get(partition)! },
       ...hold && { held_back_by: textOf(hold) },
       ...watermark && { watermark: writeTimestamp(watermark) },
     };
   });
-  show({ forms, table: () => rowsOf(columns, forms) });
+  show({
+    forms,
+    table: () => rowsOf(cursors.size > 0 ? cursorColumns : columns, forms),
+  });
 }
 
 /** Resets a source, so that its records are processed again. */

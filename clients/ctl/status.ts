@@ -13,6 +13,7 @@ import { schema } from "../../proto/schema.ts";
 import type { AdminClient, PipelineDescription } from "../admin_client.ts";
 import type { Call } from "./command.ts";
 import { noteUnasked, onEachRouter } from "./each_router.ts";
+import { lagText, oldestText } from "./lag_text.ts";
 import { mirrorText } from "./mirrors.ts";
 import { type Column, fieldAt, rowsOf } from "./output.ts";
 import { existing } from "./pipelines.ts";
@@ -20,6 +21,7 @@ import { type Form, writeForm } from "./write_form.ts";
 
 const stageType = schema.lookupType("conveyor.router.StageStatus");
 const mirrorType = schema.lookupType("conveyor.router.MirrorStatus");
+const lagType = schema.lookupType("conveyor.router.SourceLag");
 const gapsType = schema.lookupType("conveyor.router.StageGaps");
 /** Time that `--rate` measures. */
 const rateMs = 1_000;
@@ -38,6 +40,7 @@ const columns: readonly Column[] = [
       [
         fieldAt(form, "trouble") ||
         conditionTrouble(form) ||
+        lagTrouble(form) ||
         (fieldAt(form, "enabled") ? "" : "the pipeline is disabled"),
         fieldAt(form, "gaps.summary"),
       ].filter(Boolean).join("; "),
@@ -67,11 +70,28 @@ function conditionTrouble(form: Form): string {
     : "";
 }
 
-/** Columns that are shown only if a stage has such records. */
-const endedColumns: readonly Column[] = [
-  ["FILTERED", "records_filtered"],
-  ["DEAD LETTERS", "records_dead_lettered"],
-];
+function lagTrouble(form: Form): string {
+  const error = fieldAt(form, "lag.error");
+  return error ? `cannot measure the lag: ${error}` : "";
+}
+
+/** The columns of records that ended here. Each is shown only if it tells something. */
+function endedColumns(forms: readonly Form[]): Column[] {
+  const count = (form: Form, name: string) => Number(fieldAt(form, name));
+  const some = (name: string) => forms.some((form) => count(form, name) > 0);
+  // Dead letters can be replayed, discarded, or sent to a service.
+  const someAreGone = forms.some((form) =>
+    count(form, "records_dead_lettered") > count(form, "dead_letters")
+  );
+  const shown: Column[] = [];
+  if (some("records_filtered")) shown.push(["FILTERED", "records_filtered"]);
+  if (someAreGone) shown.push(["FAILED", "records_dead_lettered"]);
+  if (some("dead_letters")) shown.push(["DEAD LETTERS", "dead_letters"]);
+  return shown;
+}
+
+/** Columns that are shown only if a stage has a text for them. */
+const behindColumns = [["LAG", lagText], ["OLDEST", oldestText]] as const;
 const routerColumn: Column = ["ROUTER", "router"];
 const rateColumn: Column = ["RECORDS/S", "records_per_second"];
 
@@ -81,6 +101,7 @@ export async function status(call: Call): Promise<void> {
   const forms: Form[] = [];
   /** The tables of each mirror, by the name of its source. */
   const mirrors = new Map<string, string>();
+  const warnings = new Set<string>();
   const isAlone = session.routers.length === 1;
   let includeSidecars = true;
   const answered = await onEachRouter(
@@ -102,6 +123,7 @@ export async function status(call: Call): Promise<void> {
       const now = await look(admin, id, includeSidecars);
       includeSidecars = false;
       for (const each of now.found.values()) {
+        for (const text of each.status.lagWarnings) warnings.add(text);
         for (const [stageId, mirror] of Object.entries(each.status.mirrors)) {
           const name = `${each.config.id}/${stageId}`;
           mirrors.set(name, mirrorText(name, mirror, id !== undefined));
@@ -121,6 +143,9 @@ export async function status(call: Call): Promise<void> {
                 ownEntry(statuses, stage.id) ?? idleStatus,
                 true,
               ) as object,
+              ...router === "sidecars"
+                ? { dead_letters: 0n }
+                : ofRouter(each, stage.id),
               ...gapsOf(each, stage.id),
               ...mirrorOf(each, stage.id),
               ...before &&
@@ -145,30 +170,43 @@ export async function status(call: Call): Promise<void> {
       rowsOf([
         ...session.routers.length > 1 ? [routerColumn] : [],
         ...columns.slice(0, 4),
-        ...endedColumns.filter(([, name]) =>
-          forms.some((form) => Number(fieldAt(form, name as string)) > 0)
-        ),
-        ...columns.slice(4, -1),
+        ...endedColumns(forms),
+        columns[4]!,
+        ...behindColumns.filter(([, text]) => forms.some(text)),
+        ...columns.slice(5, -1),
         ...withRate ? [rateColumn] : [],
         ...columns.slice(-1),
       ], forms),
     below: [...mirrors.values()],
   });
+  for (const text of warnings) call.note(text);
   await noteUnasked(call);
 }
 
-/** A source that an update has removed is listed until its gaps are accepted. */
+/** A stage that an update has removed is listed while it has gaps or dead letters. */
 function stagesOf(
   { config, status }: PipelineDescription,
 ): readonly { readonly id: string; readonly stageType: StageType }[] {
   const { stages } = withBufferStages(config);
-  const removed = Object.keys(status.gaps).filter((id) =>
-    !stages.some((stage) => stage.id === id)
-  );
+  const removed = Object.keys({ ...status.gaps, ...status.deadLetters })
+    .filter((id) => !stages.some((stage) => stage.id === id));
   return [
     ...stages,
-    ...removed.map((id) => ({ id, stageType: StageType.Source })),
+    ...removed.map((id) => ({
+      id,
+      stageType: ownEntry(status.gaps, id)
+        ? StageType.Source
+        : StageType.Unspecified,
+    })),
   ];
+}
+
+function ofRouter({ status }: PipelineDescription, stageId: string): object {
+  const lag = ownEntry(status.lags, stageId);
+  return {
+    dead_letters: ownEntry(status.deadLetters, stageId) ?? 0n,
+    ...lag && { lag: writeForm(lagType, lag, true) },
+  };
 }
 
 function gapsOf({ status }: PipelineDescription, stageId: string): object {
@@ -198,9 +236,10 @@ async function look(
   id: string | undefined,
   includeSidecars: boolean,
 ): Promise<Look> {
+  const options = { includeSidecars, includeLag: true };
   const all = id === undefined
-    ? await admin.describePipelines({ includeSidecars })
-    : [await existing(admin, id, { includeSidecars })];
+    ? await admin.describePipelines(options)
+    : [await existing(admin, id, options)];
   const found = new Map(all.map((each) => [each.config.id, each]));
   return { atMs: systemClock.monotonicMs(), found };
 }

@@ -29,6 +29,20 @@ groups:
         annotations:
           summary: Over 5,000 records have waited at stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} for 10 minutes.
           action: Start more instances of its service, or raise the parallelism of the stage.
+      - alert: ConveyorSourceBehind
+        expr: max by (pipeline, stage) (conveyor_source_lag_seconds) > 600
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Source {{ $labels.stage }} of pipeline {{ $labels.pipeline }} is more than 10 minutes behind its server.
+          action: Run "ctl status {{ $labels.pipeline }}", and repair or speed up the last stage at which records wait.
+      - alert: ConveyorRecordsOld
+        expr: max by (pipeline, stage) (conveyor_stage_oldest_record_seconds) > 300
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: A record at stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} arrived more than 5 minutes ago.
+          action: Run "ctl status {{ $labels.pipeline }}", and repair the last stage with old records.
       - alert: ConveyorRecordsLate
         expr: histogram_quantile(0.99, sum by (pipeline, le) (rate(conveyor_pipeline_latency_seconds_bucket[5m]))) > 10
         for: 10m

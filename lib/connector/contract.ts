@@ -20,6 +20,7 @@ import type { Log } from "../base/log.ts";
 import type { BatchBuilder } from "../data/batch_builder.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
+import type { LagMeter } from "./lag.ts";
 
 export type Role = "source" | "sink";
 
@@ -87,9 +88,6 @@ export interface Recopy {
 /** How far the pipeline has come with the tables of a source that feeds a mirror. */
 export interface CopyReport {
   readonly tables: readonly TableReport[];
-  /** The part of the server's log that the pipeline has not settled, and the age of its start. */
-  readonly lagBytes: number;
-  readonly lagMs: number;
   /** The log that the server keeps for this source. */
   readonly heldBytes: number;
 }
@@ -216,6 +214,8 @@ export interface Reader {
   stored?(partition: number, cursor: string): void | Promise<void>;
   /** Says what a running read cannot read now and will try again. The status shows it. */
   skipped?(): string | undefined;
+  /** Absent if nothing waits at a server. */
+  readonly lag?: LagMeter;
   close?(): void | Promise<void>;
 }
 

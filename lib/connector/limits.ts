@@ -99,8 +99,6 @@ export const postgresWriterPollMs = 20;
 export const postgresCopyStepTimeoutMs = 120_000;
 /** Pause between two reports of a mirror's source for the status. */
 export const postgresReportMs = 2_000;
-/** Ends of the WAL that a lagging source remembers with their times. With more, it forgets every second. */
-export const postgresLagSamplesMax = 1_000;
 /** Keys that a cursor names to be read again. With more, their table is copied again. */
 export const postgresAgainKeysMax = 1_000;
 /** With this many changes in about this time, a source is busy. Below it, no change waits. */
@@ -206,6 +204,10 @@ export const bufferRepeatKeyBytesMax = 512;
 
 /** Pause between two saves of a cursor. After a crash, the records of this time are repeated. */
 export const cursorSaveMs = 200;
+/** Ends of its server's data that a lagging source remembers with their times. With more, it forgets half. */
+export const lagSamplesMax = 1_000;
+/** Time after which NATS removes a consumer that only counts, if the source could not delete it. */
+export const natsCounterIdleMs = 1_000;
 /** Saves of all cursors in a thread. With many busy partitions, the pauses get longer. */
 export const cursorSavesPerSecond = 500;
 /**

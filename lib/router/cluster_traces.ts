@@ -3,14 +3,9 @@
  * router asks all others. It looks at offsets first and at dead letters last. So a record that
  * becomes a dead letter meanwhile is never reported as just settled.
  */
-import { asConveyorError, Code, ConveyorError } from "../base/errors.ts";
+import { Code, ConveyorError } from "../base/errors.ts";
 import { requiredString } from "../base/options.ts";
-import { forbiddenAddress } from "../base/permissions.ts";
-import {
-  otherRouters,
-  type RouterPlace,
-} from "../metadata/consensus/other_routers.ts";
-import { ChannelPool } from "../net/channel_pool.ts";
+import type { RouterPlace } from "../metadata/consensus/other_routers.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
 import { progressName } from "../records/flow/admission/progress_name.ts";
@@ -26,6 +21,7 @@ import {
   type TraceRecordRequest,
 } from "../../proto/messages/trace.ts";
 import { rawMethod } from "../../proto/service.ts";
+import { askRouters } from "./ask_routers.ts";
 import { askSidecars, type SidecarQuestion } from "./ask_sidecars.ts";
 import { configOf } from "./handlers/admin_handler.ts";
 import { traceTimeoutMs as timeoutMs } from "./limits.ts";
@@ -110,27 +106,8 @@ export class ClusterTraces implements Handlers<RecordTracesMethods> {
     request: Uint8Array,
     signal: AbortSignal,
   ): Promise<readonly Answer[]> {
-    const { nodeId, replicated, dial } = this.#parts;
-    const urls = otherRouters(this.#parts);
-    await using channels = new ChannelPool({
-      ...dial,
-      connectTimeoutMs: timeoutMs,
-    });
-    const ask = async (url: string | undefined): Promise<Answer[1]> => {
-      const obstacle = url === undefined
-        ? "the cluster has no contact with it"
-        : forbiddenAddress(url);
-      if (obstacle) return new ConveyorError(Code.Unavailable, obstacle);
-      return await channels.call(url!, method, request, { signal, timeoutMs })
-        .catch(asConveyorError);
-    };
-    return await Promise.all(
-      replicated.metadata.members.filter(({ id, removed }) =>
-        !removed && id !== nodeId
-      )
-        .map(async (
-          { id },
-        ): Promise<Answer> => [`router ${id}`, await ask(urls.get(id))]),
-    );
+    const question = { method, request, timeoutMs, dial: this.#parts.dial };
+    const answers = await askRouters(this.#parts, question, signal);
+    return answers.map(({ nodeId, answer }) => [`router ${nodeId}`, answer]);
   }
 }

@@ -10,6 +10,7 @@ import { numbers } from "../monitor/exposition.ts";
 import type { MetricSource } from "../monitor/sample.ts";
 import { flowMetrics } from "../records/flow/flow_metrics.ts";
 import type { SidecarActivity } from "./sidecar_activity.ts";
+import type { LetterCount } from "../records/dead_letters/letter.ts";
 import type { CallsInFlight } from "./calls_in_flight.ts";
 
 /** Finds out why sources cannot be pulled. */
@@ -18,28 +19,35 @@ export interface PullTroubles {
   troubles(): ReadonlyMap<string, Failure>;
 }
 
+/** What the status shows besides the flow of this node. */
+export interface OtherActivity {
+  readonly sidecars: Pick<SidecarActivity, "statuses">;
+  readonly letters: { readonly counts: readonly LetterCount[] };
+  readonly lags: PipelineActivity["lags"];
+}
+
 /** The flow as handlers and metrics see it. */
 export class FlowActivity implements PipelineActivity, ServiceActivity {
   readonly #flow: Flow;
   readonly #calls: CallsInFlight;
   readonly #pulls: PullTroubles;
-  readonly #sidecars: Pick<SidecarActivity, "statuses">;
+  readonly #other: OtherActivity;
   /** All metrics of the node. */
   readonly metricSources: readonly MetricSource[];
 
-  /** `others` are metrics of the node that the flow does not have. */
+  /** `metrics` are the metrics of the node that the flow does not have. */
   constructor(
     flow: Flow,
     calls: CallsInFlight,
     pulls: PullTroubles,
-    sidecars: Pick<SidecarActivity, "statuses">,
-    others: readonly MetricSource[],
+    other: OtherActivity,
+    metrics: readonly MetricSource[],
   ) {
     this.#flow = flow;
     this.#calls = calls;
     this.#pulls = pulls;
-    this.#sidecars = sidecars;
-    this.metricSources = [...others, () => flowMetrics(flow)];
+    this.#other = other;
+    this.metricSources = [...metrics, () => flowMetrics(flow)];
   }
 
   stageStatuses(
@@ -61,7 +69,18 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
   }
 
   sidecarStatuses: PipelineActivity["sidecarStatuses"] = (pipelineId) =>
-    this.#sidecars.statuses(pipelineId);
+    this.#other.sidecars.statuses(pipelineId);
+
+  lags: PipelineActivity["lags"] = (signal) => this.#other.lags(signal);
+
+  deadLetters(id: string): Record<string, bigint> {
+    const sums = new Map<string, bigint>();
+    for (const { pipelineId, stageId, count } of this.#other.letters.counts) {
+      if (pipelineId !== id) continue;
+      sums.set(stageId, (sums.get(stageId) ?? 0n) + BigInt(count));
+    }
+    return Object.fromEntries(sums);
+  }
 
   pendingRecords(serviceId: string): bigint {
     return BigInt(this.#calls.of(serviceId));

@@ -152,3 +152,15 @@ export const verifyResponseRows = 200;
 
 /** Length of the author of a change. A longer one is cut. */
 export const authorCharsMax = 200;
+
+/** Pause between two measurements of a source's lag while nobody asks. Metrics have the last one. */
+export const lagLookMs = 10_000;
+/** A measurement is used for at least this time. */
+export const lagFreshMs = 500;
+/** A slow measurement is used for this many times its duration, up to the maximum. */
+export const lagRestFactor = 10;
+export const lagRestMsMax = 300_000;
+/** Time for a measurement. Then the lag is unknown. */
+export const lagTimeoutMs = 120_000;
+/** Time that `status` waits for measurements. It then shows the previous ones. */
+export const lagWaitMs = 1_500;

@@ -68,11 +68,16 @@ import type { RaftStore } from "../metadata/store/store.ts";
 import type { RaftTransportMethods } from "../../proto/messages/cluster.ts";
 import { type Service, serviceOf } from "../../proto/service.ts";
 import manifest from "../../deno.json" with { type: "json" };
-import type { GetActivityResponse } from "../../proto/messages/sidecar.ts";
+import type {
+  GetActivityRequest,
+  GetActivityResponse,
+} from "../../proto/messages/sidecar.ts";
 import { LeaseKind } from "../../proto/messages/state.ts";
 import type { OwnRouter } from "./dashboard/places.ts";
 import type { FlowActivity } from "./flow_activity.ts";
 import type { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
+import type { SourceLags } from "./hosted/source_lags.ts";
+import { lagWaitMs } from "./limits.ts";
 import { letterBoundsOf } from "./letter_bounds.ts";
 import { traceService } from "../records/traces/trace_handler.ts";
 import type { ClusterTraces } from "./cluster_traces.ts";
@@ -96,6 +101,7 @@ export interface PublicServicesParts {
   readonly tails: TailHandler;
   readonly replays: ReplayPort;
   readonly activity: FlowActivity;
+  readonly lags: SourceLags;
   /** Counts records in flight in the whole cluster. */
   readonly pending: PendingPort;
   readonly hosted: HostedLifecycle;
@@ -138,7 +144,7 @@ export class PublicServices {
   get own(): OwnRouter {
     return {
       letters: this.#letters,
-      activity: () => this.#activity(),
+      activity: (request) => this.#activity(request),
       heartbeats: (id) =>
         this.#parts.leases.heardAtMs({ kind: LeaseKind.Service, id }),
     };
@@ -184,7 +190,7 @@ export class PublicServices {
           flow,
           expectSource: caughtUp,
           producers,
-          activity: () => this.#activity(),
+          activity: (request) => this.#activity(request),
         }),
       )
       .add(deadLetterService, this.#letters)
@@ -210,8 +216,11 @@ export class PublicServices {
     this.#raft?.close();
   }
 
-  #activity(): GetActivityResponse {
-    const { activity, letters, replicated } = this.#parts;
+  async #activity(request: GetActivityRequest): Promise<GetActivityResponse> {
+    const { activity, lags, letters, replicated } = this.#parts;
+    if (request.lagWaitMs !== undefined) {
+      await lags.refresh(Math.min(request.lagWaitMs, lagWaitMs));
+    }
     const { term, applied } = replicated.metadata.status();
     return {
       pipelines: activity.pipelines(),
@@ -224,6 +233,7 @@ export class PublicServices {
           ...each,
           count: BigInt(each.count),
         })),
+        lags: lags.latest,
       },
     };
   }

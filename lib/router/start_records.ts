@@ -14,6 +14,7 @@ import { PullRelay } from "../records/pull/pull_relay.ts";
 import { PullSupervisor } from "../records/pull/pull_supervisor.ts";
 import { PulledStages } from "../records/pull/pulled_stages.ts";
 import { exporterOf } from "../records/traces/span_exporter.ts";
+import { clusterLags } from "./cluster_lags.ts";
 import { DistantProducers } from "./distant_producers.ts";
 import { FlowActivity } from "./flow_activity.ts";
 import { TroubleLog } from "./handlers/trouble_log.ts";
@@ -24,6 +25,7 @@ import { HostedStages } from "./hosted/hosted_stages.ts";
 import { gapMetric } from "./hosted/open_gaps.ts";
 import { replicatedCursors } from "./hosted/replicated_cursors.ts";
 import { ReplicatedGaps } from "./hosted/replicated_gaps.ts";
+import { SourceLags } from "./hosted/source_lags.ts";
 import { ValueCounts } from "./hosted/value_counts.ts";
 import { nodeMetrics } from "./node_metrics.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
@@ -42,6 +44,7 @@ export interface StartedRecords {
   readonly producers: DistantProducers;
   readonly hosted: HostedLifecycle;
   readonly activity: FlowActivity;
+  readonly lags: SourceLags;
   /** Not started yet: the node must be a member of its cluster first. */
   readonly supervisor: PipelineSupervisor;
 }
@@ -96,6 +99,12 @@ export async function startRecords(
   const supply = started.add(
     new PullRelay({ ...time, ...node, dial, local: targets.outlets }),
   );
+  const lags = started.add(
+    new SourceLags({
+      sources: () => targets.hosted.sources(),
+      partitionsOf: (source) => pulls.partitionsOf(source),
+    }),
+  );
   const process = started.add(new ProcessMetrics(systemScheduler, systemClock));
   const sidecars = new SidecarActivity({ state, dial, clock: systemClock });
   return {
@@ -104,10 +113,16 @@ export async function startRecords(
     supply,
     letters,
     producers,
+    lags,
     hosted: targets.lifecycle,
-    activity: new FlowActivity(flow, directory.calls, pulls, sidecars, [
+    activity: new FlowActivity(flow, directory.calls, pulls, {
+      sidecars,
+      letters,
+      lags: (signal) => clusterLags({ ...node, lags, dial }, signal),
+    }, [
       () => process.metrics(),
       () => pulls.metrics(),
+      () => lags.metrics(),
       () => targets.values.metrics(),
       () => spans?.metrics() ?? [],
       () => [gapMetric(state)],

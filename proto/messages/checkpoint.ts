@@ -168,6 +168,8 @@ export interface GetOffsetRequest {
    * empty: all pipelines with this source.
    */
   pipelineId: string;
+  /** Whether to describe the cursors of all partitions too. */
+  includeCursors: boolean;
 }
 
 /** Where a source resumes. */
@@ -183,6 +185,11 @@ export interface GetOffsetResponse {
   holds: { [key: number]: OffsetHold };
   /** Epochs of partitions that were reset. Epochs only rise. */
   epochs: { [key: number]: bigint };
+  /**
+   * Where a connector resumes, in words for people, by partition. Only if
+   * requested.
+   */
+  cursors: { [key: number]: string };
 }
 
 /** Offsets to reset. */

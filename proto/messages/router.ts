@@ -544,6 +544,11 @@ export interface GetPipelineRequest {
    * but at most a second.
    */
   includeSidecars: boolean;
+  /**
+   * Whether to ask all routers for the lag of the sources. This takes at most
+   * three seconds.
+   */
+  includeLag: boolean;
 }
 
 /** A pipeline. */
@@ -585,6 +590,36 @@ export interface PipelineStatus {
    * routers have the same.
    */
   mirrors: { [key: string]: MirrorStatus };
+  /**
+   * The lag of its connectors and its buffer in the whole cluster, by stage id.
+   * Only if requested.
+   */
+  lags: { [key: string]: SourceLag };
+  /**
+   * The routers that did not answer, with the reason. Their partitions are
+   * missing from the lags.
+   */
+  lagWarnings: string[];
+  /** Number of dead letters that the answering router stores, by stage id. */
+  deadLetters: { [key: string]: bigint };
+}
+
+/**
+ * What the server of a source has beyond the records that the pipeline has
+ * settled.
+ */
+export interface SourceLag {
+  /** How much it has, in the unit of the source. */
+  amount: bigint;
+  /**
+   * "messages", "entries", "batches" or "bytes". Empty if nothing could be
+   * measured.
+   */
+  unit: string;
+  /** Time since a measurement first saw the oldest part of the amount. */
+  ageMs: bigint;
+  /** Why the amount is unknown or incomplete, else empty. */
+  error: string;
 }
 
 /** How far a pipeline has come with the tables of a source. */
@@ -596,10 +631,6 @@ export interface MirrorStatus {
   tables: TableStatus[];
   /** Number of tables. */
   tableCount: number;
-  /** Bytes of the server's log that the pipeline has not settled. */
-  lagBytes: bigint;
-  /** Time since the source first saw the oldest of these bytes. */
-  lagMs: bigint;
   /** Bytes of the log that the server keeps for the source. */
   heldBytes: bigint;
   /** When the source reported this, by the clock of its router. */
@@ -756,6 +787,11 @@ export interface StageStatus {
   recordsFiltered: bigint;
   /** How many of the finished records became dead letters here. */
   recordsDeadLettered: bigint;
+  /**
+   * Time since the oldest of the records that wait or are in flight arrived; 0:
+   * there is none.
+   */
+  oldestMs: bigint;
 }
 
 /** Requests all pipelines. */
@@ -773,6 +809,8 @@ export interface ListPipelinesRequest {
    * The next_page_token of the previous page; empty: from the first pipeline.
    */
   pageToken: string;
+  /** Whether the status includes the lag, as in GetPipelineRequest. */
+  includeLag: boolean;
 }
 
 /** Pipelines. */

@@ -3,7 +3,7 @@
 import type { RecordBatch, RecordId, RecordRange } from "./common.ts";
 import type { DeadLetter, DeadLetterCount } from "./dead_letters.ts";
 import type { Duration, Timestamp } from "./google.ts";
-import type { PipelineConfig, StageStatus } from "./router.ts";
+import type { PipelineConfig, SourceLag, StageStatus } from "./router.ts";
 
 /** Assigns stages to sidecars. Served by the router. */
 export interface SidecarCoordinatorMethods {
@@ -527,7 +527,13 @@ export interface GetHeldPartitionsResponse {
 }
 
 /** Requests the status of a sidecar's pipelines. */
-export type GetActivityRequest = object;
+export interface GetActivityRequest {
+  /**
+   * Lets a router measure the lag of its sources now, and wait this long for
+   * the result. Absent: the lag is that of the last measurement.
+   */
+  lagWaitMs?: number | undefined;
+}
 
 /** Status of the pipelines on a sidecar or router. */
 export interface GetActivityResponse {
@@ -552,6 +558,18 @@ export interface RouterActivity {
   appliedIndex: bigint;
   /** The dead letters that it stores. */
   deadLetters: DeadLetterCount[];
+  /** The lag of the partitions that it reads. */
+  lags: StageLag[];
+}
+
+/** The lag of one source on one router. */
+export interface StageLag {
+  /** Id of the pipeline. */
+  pipelineId: string;
+  /** Id of the source stage. */
+  stageId: string;
+  /** The lag of the partitions that the router reads. */
+  lag?: SourceLag | undefined;
 }
 
 /** Status of one pipeline on a sidecar or router. */

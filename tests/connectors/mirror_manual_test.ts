@@ -60,7 +60,7 @@ testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
       await source`delete from orders where id < 10`;
       await isEqual();
       await shows(
-        /2 of 3 tables copied, lag \d+ s .*the slot holds [\d.]+ MiB[^]*history +left out +a fix: it has no key[^]*public.orders +following +about 3000/,
+        /LAG[^]*source .* [\d.]+ (bytes|.iB) [^]*2 of 3 tables copied, the slot holds [\d.]+ (bytes|.iB)[^]*history +left out +a fix: it has no key[^]*public.orders +following +about 3000/,
       );
       await source`revoke select on orders from app`;
       await router.ctl("recopy", "shop", "orders");

@@ -169,3 +169,25 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="ConveyorCallsWithoutRole", alertstate="firing"})
         eval_time: 20m
         exp_samples: [{ labels: '{instance="a"}', value: 1 }]
+
+  - name: A source that falls behind on one router, and a large lag that stays young
+    interval: 30s
+    input_series:
+      - series: conveyor_source_lag_seconds{instance="a", pipeline="p", stage="behind"}
+        values: 0+30x40
+      - series: conveyor_source_lag_seconds{instance="b", pipeline="p", stage="behind"}
+        values: 0x40
+      - series: conveyor_source_lag_seconds{instance="a", pipeline="p", stage="busy"}
+        values: 20x40
+      - series: conveyor_stage_oldest_record_seconds{instance="a", pipeline="p", stage="stuck"}
+        values: 0+30x40
+      - series: conveyor_stage_oldest_record_seconds{instance="a", pipeline="p", stage="busy"}
+        values: 4x40
+    promql_expr_test:
+      - expr: count by (alertname, stage) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - labels: '{alertname="ConveyorSourceBehind", stage="behind"}'
+            value: 1
+          - labels: '{alertname="ConveyorRecordsOld", stage="stuck"}'
+            value: 1

@@ -19,6 +19,7 @@ import type {
 } from "../contract.ts";
 import { type CursorStore, firstNumber } from "../cursor/cursor_store.ts";
 import type { Inspector } from "../inspection.ts";
+import type { Lag } from "../lag.ts";
 import { writeTimeoutShare } from "../limits.ts";
 import { loadDriver } from "./load_driver.ts";
 import { resolvedOptions } from "./connector_options.ts";
@@ -30,6 +31,7 @@ import type {
   DriverCalls,
   DriverSetup,
   InspectRequest,
+  LagRequest,
   LogLine,
   OfRead,
   RouterCalls,
@@ -183,6 +185,14 @@ export class DriverHost implements DriverCalls {
 
   async sharing(): Promise<Sharing> {
     return await (await this.#opened() as SourceReads).sharing();
+  }
+
+  async lag(
+    request: LagRequest,
+    signal: AbortSignal,
+  ): Promise<Lag | undefined> {
+    const { lag } = await this.#opened() as SourceReads;
+    return await lag.measure(request, signal);
   }
 
   skipped(): string | undefined {

@@ -18,6 +18,7 @@ import type { CursorStore } from "../cursor/cursor_store.ts";
 import { cutRecord } from "./cut_record.ts";
 import { Deliveries, notTaken } from "./deliveries.ts";
 import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
+import { ReadLag } from "./read_lag.ts";
 import type { OfRead, Sharing } from "./worker_calls.ts";
 
 export interface SourceParts {
@@ -32,6 +33,7 @@ export interface SourceParts {
 type Request = OfRead<ReadRequest>;
 
 export class SourceReads {
+  readonly lag: ReadLag;
   readonly #source: Reader | Listener;
   readonly #parts: SourceParts;
   readonly #reads: Map<number, CursorRead | Deliveries> = new Map();
@@ -43,6 +45,7 @@ export class SourceReads {
   constructor(source: Reader | Listener, parts: SourceParts) {
     this.#source = source;
     this.#parts = parts;
+    this.lag = new ReadLag("listen" in source ? {} : source, parts.store);
   }
 
   async sharing(): Promise<Sharing> {
@@ -89,10 +92,12 @@ export class SourceReads {
       read: (at: ReadStart) =>
         gatedEvents(source, { ...at, note, report: this.#parts.report }, gaps),
     };
+    const noteForLag = this.lag.watch(request.partition, read);
     let isFirst = true;
     let admitted: Promise<unknown> | undefined;
     try {
       for await (const event of read.items(gated, cursorsIn, signal)) {
+        noteForLag(event);
         if (event.kind === "records" && event.batch.count > 0) {
           const first = read.ledger.add(event.batch.count, event.cursorAfter);
           await this.#send(request, event.batch, first)

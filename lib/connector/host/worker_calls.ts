@@ -24,6 +24,7 @@ import type {
   MirrorInspector,
   SourceInspector,
 } from "../inspection.ts";
+import type { Lag } from "../lag.ts";
 import type { Secrets } from "./secret_references.ts";
 
 /** The methods of a Worker. */
@@ -60,6 +61,12 @@ export interface WriteRequest {
   /** A serialized WriteBatchRequest. */
   readonly bytes: Uint8Array;
   readonly timeoutMs: number;
+}
+
+export interface LagRequest {
+  readonly sourceId: string;
+  /** The partitions that this router reads. */
+  readonly partitions: readonly number[];
 }
 
 export interface CheckRequest {
@@ -102,6 +109,7 @@ export interface DriverCalls {
   ): Promise<Uint8Array | undefined>;
   skipped(): string | undefined;
   sharing(): Promise<Sharing>;
+  lag(request: LagRequest, signal: AbortSignal): Promise<Lag | undefined>;
   /** Calls `admit` for each batch, until the source ends or `signal` aborts. */
   read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void>;
   settled(acks: readonly OfRead<SettledRanges>[]): void;

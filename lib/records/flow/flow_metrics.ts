@@ -64,6 +64,12 @@ const stageMetrics: readonly (readonly [
     "Records that wait at a stage or are in flight.",
     ({ buffered }) => buffered,
   ],
+  [
+    "oldest_record_seconds",
+    "gauge",
+    "Time since the oldest record at a stage arrived.",
+    ({ oldestMs }) => Math.round(oldestMs) / 1_000,
+  ],
 ];
 
 /** Reads the current value of every metric. */

@@ -15,6 +15,8 @@ export interface StageReport {
   readonly isSource: boolean;
   readonly processed: number;
   readonly buffered: number;
+  /** Time since the oldest of these records arrived. 0 if there is none. */
+  readonly oldestMs: number;
   readonly errors: number;
   readonly deadLettered: number;
   readonly filtered: number;
@@ -56,6 +58,7 @@ function sum(before: StageReport | undefined, stage: StageRun): StageReport {
     isSource: stage.settings.kind === "source",
     processed,
     buffered: (before?.buffered ?? 0) + stage.buffered,
+    oldestMs: Math.max(before?.oldestMs ?? 0, stage.oldestMs),
     errors,
     deadLettered,
     filtered,

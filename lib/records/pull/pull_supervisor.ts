@@ -169,7 +169,7 @@ export class PullSupervisor {
         [keyOf(share), () => this.#pullService(share)] as const
       ),
       ...locals.flatMap((source) =>
-        this.#partitionsOf(source).map((partition) =>
+        this.partitionsOf(source).map((partition) =>
           [
             `${source.key}/${partition}`,
             () => this.#pullLocal(source, partition),
@@ -186,7 +186,7 @@ export class PullSupervisor {
   }
 
   /** The partitions of a local source that this node pulls. */
-  #partitionsOf({ sourceId, partitions }: LocalSource): readonly number[] {
+  partitionsOf({ sourceId, partitions }: LocalSource): readonly number[] {
     if (partitions === "local") return [this.#parts.nodeId % 2 ** 32];
     return Array.from(
       { length: this.#lease?.held ? partitions : 0 },

@@ -137,7 +137,7 @@ export class Dashboard {
       if (signal.aborted) return;
       if (!survey.isDue(this.#streams.isWatched)) continue;
       // A fault of the dashboard must not stop the router.
-      await survey.run().catch((error) =>
+      await survey.run(this.#streams.isWatched).catch((error) =>
         log.error("Dashboard survey failed", { error })
       );
       await this.#streams.update();

@@ -105,7 +105,8 @@ function rowOf(
   { traffic, letters }: Survey,
   gaps: readonly OpenGaps[],
 ): PipelineRow {
-  const { figures, isTroubled } = traffic.pipelines.get(id) ?? idlePipeline;
+  const { figures, isTroubled, lags } = traffic.pipelines.get(id) ??
+    idlePipeline;
   const deadLetters = letterCount(
     letters.filter(({ pipeline }) => pipeline === id),
   );
@@ -114,6 +115,7 @@ function rowOf(
     enabled,
     isTroubled: isTroubled || gaps.some(({ pipelineId }) => pipelineId === id),
     deadLetters,
+    lags,
     ...figures,
   };
 }
@@ -136,12 +138,14 @@ async function graphOf(
       { stageId, gaps },
     ) => ({ stage: stageId, summary: gaps.summary })),
     stages: shape.stages.map((stage) => {
-      const { figures, errors, troubles, conditionFailure } =
+      const { figures, errors, troubles, conditionFailure, lags, lagError } =
         stages.get(stage.id) ?? idleStage;
       return {
         ...stage,
         ...figures,
         errors,
+        lags,
+        lagError,
         conditionFailure,
         deadLetters: letterCount(
           letters.filter((each) => each.stage === stage.id),

@@ -7,7 +7,10 @@ import type {
   ReplayDeadLettersRequest,
   ReplayResult,
 } from "../../../proto/messages/dead_letters.ts";
-import type { GetActivityResponse } from "../../../proto/messages/sidecar.ts";
+import type {
+  GetActivityRequest,
+  GetActivityResponse,
+} from "../../../proto/messages/sidecar.ts";
 import { type Method, rawMethod, serviceOf } from "../../../proto/service.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
@@ -37,7 +40,7 @@ export type Heartbeats = (serviceId: string) => number | undefined;
 
 /** The parts of this router that the dashboard calls. */
 export interface OwnRouter {
-  readonly activity: () => GetActivityResponse;
+  readonly activity: Place["activity"];
   readonly heartbeats: Heartbeats;
   readonly letters: Pick<DeadLetterHandler, "list" | "replay">;
 }
@@ -51,7 +54,9 @@ export interface PlacesParts extends RouterPlace {
 export interface Place {
   /** For people: "router 2". */
   readonly name: string;
-  readonly activity: () => Promise<GetActivityResponse>;
+  readonly activity: (
+    request: GetActivityRequest,
+  ) => Promise<GetActivityResponse>;
 }
 
 export function routerName(nodeId: number): string {
@@ -98,10 +103,10 @@ export class Places {
     return [
       ...this.routerIds.map((id) => ({
         name: routerName(id),
-        activity: async () =>
+        activity: async (request: GetActivityRequest) =>
           id === nodeId
-            ? own.activity()
-            : await this.#call(this.#urlOf(id), getActivity, {}),
+            ? await own.activity(request)
+            : await this.#call(this.#urlOf(id), getActivity, request),
       })),
       ...sidecars.map(({ sidecarId, endpoint }) => ({
         name: `sidecar ${sidecarId}`,

@@ -2,13 +2,16 @@
 /** The figures of one stage, one pipeline or the cluster: now, and over the last hour. */
 import { quantileMs } from "../../monitor/histogram.ts";
 import { historyMs } from "./limits.ts";
-import type { Figures, Point, Trend } from "./types.ts";
+import type { Amount, Figures, Point, Trend } from "./types.ts";
 
 export class Series {
   /** False if the series keeps no points. */
   readonly hasHistory: boolean;
   #rate = 0;
   #waiting = 0;
+  #oldestMs = 0;
+  /** By unit. */
+  readonly #lags = new Map<string, number>();
   readonly #points: Point[] = [];
   /** Records since the last point, and their latencies by bucket. */
   #records = 0;
@@ -26,16 +29,28 @@ export class Series {
     return this.#figuresOf(this.#rate, latencies);
   }
 
+  get lags(): Amount[] {
+    return [...this.#lags.keys()].sort()
+      .map((unit) => ({ amount: this.#lags.get(unit)!, unit }));
+  }
+
   get trend(): Trend {
-    return { now: this.figures, points: this.#points };
+    return { now: this.figures, lags: this.lags, points: this.#points };
   }
 
   beginSurvey(): void {
-    this.#rate = this.#waiting = 0;
+    this.#rate = this.#waiting = this.#oldestMs = 0;
+    this.#lags.clear();
   }
 
-  addWaiting(records: number): void {
+  addWaiting(records: number, oldestMs = 0): void {
     this.#waiting += records;
+    this.#oldestMs = Math.max(this.#oldestMs, oldestMs);
+  }
+
+  addLag({ amount, unit }: Amount, ageMs: number): void {
+    this.#lags.set(unit, amount + (this.#lags.get(unit) ?? 0));
+    this.addWaiting(0, ageMs);
   }
 
   /** Adds the records that one process has finished in the last `seconds`. */
@@ -72,6 +87,7 @@ export class Series {
     return {
       rate: rounded(rate),
       waiting: this.#waiting,
+      oldestMs: this.#oldestMs,
       p50Ms: quantile(0.5),
       p99Ms: quantile(0.99),
     };

@@ -51,13 +51,15 @@ export class Survey {
       : passedMs >= pointMs && this.#pauseMs <= pointMs;
   }
 
-  async run(): Promise<void> {
+  /** While a browser watches, the routers also measure the lag of their sources more often. */
+  async run(isWatched = false): Promise<void> {
     const { clock, state } = this.#parts;
     const startMs = clock.monotonicMs();
     const places = this.#parts.places();
-    const { reports, routers, warnings } = await askAll(places);
+    const { reports, routers, warnings } = await askAll(places, isWatched);
     const seconds = Math.max(1, startMs - this.#lastMs) / 1_000;
-    this.traffic.add(reports, clock.nowMs(), seconds);
+    const lags = [...routers.values()].flatMap(({ lags }) => lags);
+    this.traffic.add(reports, clock.nowMs(), seconds, lags);
     this.routers = routers;
     this.letters = letterGroups(routers.values());
     this.warnings = warnings.sort();
@@ -84,7 +86,8 @@ export class Survey {
   }
 }
 
-async function askAll(places: readonly Place[]) {
+async function askAll(places: readonly Place[], isWatched: boolean) {
+  const request = isWatched ? { lagWaitMs: 0 } : {};
   const reports = new Map<string, Report>();
   const routers = new Map<string, RouterActivity>();
   const warnings: string[] = [];
@@ -92,7 +95,7 @@ async function askAll(places: readonly Place[]) {
   const ask = async (): Promise<void> => {
     for (const { name, activity } of left) {
       try {
-        const { pipelines, router, refusedSources } = await activity();
+        const { pipelines, router, refusedSources } = await activity(request);
         reports.set(name, pipelines);
         if (router) routers.set(name, router);
         for (const [source, reason] of Object.entries(refusedSources)) {

@@ -3,7 +3,10 @@
  * Turns the counters of all routers and sidecars into rates and latencies of the cluster. Each process is compared with
  * its own last report, so a process that joins, leaves or restarts makes no spike.
  */
-import type { StageActivities } from "../../../proto/messages/sidecar.ts";
+import type {
+  StageActivities,
+  StageLag,
+} from "../../../proto/messages/sidecar.ts";
 import { ownEntry } from "../../base/own_entry.ts";
 import {
   readerSuffix,
@@ -23,6 +26,7 @@ export type StagesOf = (
 export class StageTraffic extends Series {
   errors = 0;
   conditionFailure = "";
+  lagError = "";
   /** The processes at which the stage waits, by reason. */
   readonly troubles: Map<string, string[]> = new Map();
   /** Records per second, by the id of the next stage. */
@@ -31,7 +35,7 @@ export class StageTraffic extends Series {
   override beginSurvey(): void {
     super.beginSurvey();
     this.errors = 0;
-    this.conditionFailure = "";
+    this.conditionFailure = this.lagError = "";
     this.troubles.clear();
     this.edgeRates.clear();
   }
@@ -71,6 +75,7 @@ export class Traffic {
     reports: ReadonlyMap<string, Report>,
     atMs: number,
     seconds: number,
+    lags: readonly StageLag[] = [],
   ): void {
     this.#forgetRemoved();
     this.#histories = 0;
@@ -83,6 +88,7 @@ export class Traffic {
         this.#addPipeline(place, id, now, seconds);
       }
     }
+    for (const lag of lags) this.#addLag(lag);
     if (this.#reports.size > 0) this.#secondsSincePoint += seconds;
     this.#reports = reports;
     if (this.#secondsSincePoint * 1_000 < pointMs) return;
@@ -109,7 +115,10 @@ export class Traffic {
       const stage = this.#seriesIn(pipeline.stages, stageId, StageTraffic);
       const { records, latencies, sent } = growthOf(stageId, before, now);
       for (const series of [stage, pipeline, this.cluster]) {
-        series.addWaiting(Number(status.recordsBuffered));
+        series.addWaiting(
+          Number(status.recordsBuffered),
+          Number(status.oldestMs),
+        );
         if (series === stage || stages.get(stageId)) {
           series.addFinished(records, seconds, latencies);
         }
@@ -123,6 +132,24 @@ export class Traffic {
       stage.errors += Number(status.errors);
       stage.conditionFailure ||= status.conditionFailure;
       if (status.trouble !== "") stage.addTrouble(status.trouble, place);
+    }
+  }
+
+  #addLag({ pipelineId, stageId, lag }: StageLag): void {
+    if (!lag || !this.#stagesOf(pipelineId)?.has(stageId)) return;
+    const { unit, error } = lag, amount = Number(lag.amount);
+    // A pipeline that has had nothing to do needs no plots.
+    if (amount === 0 && !error && !this.pipelines.has(pipelineId)) return;
+    const pipeline = this.#seriesIn(
+      this.pipelines,
+      pipelineId,
+      PipelineTraffic,
+    );
+    const stage = this.#seriesIn(pipeline.stages, stageId, StageTraffic);
+    stage.lagError ||= error;
+    if (unit === "") return;
+    for (const series of [stage, pipeline, this.cluster]) {
+      series.addLag({ amount, unit }, Number(lag.ageMs));
     }
   }
 

@@ -41,9 +41,17 @@ export interface Figures {
   /** Records per second. */
   readonly rate: number;
   readonly waiting: number;
+  /** The age of the oldest record that waits, here or at the server of a source. */
+  readonly oldestMs: number;
   /** Null if no record has finished lately. */
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
+}
+
+/** The lag of some sources that have the same unit. */
+export interface Amount {
+  readonly amount: number;
+  readonly unit: string;
 }
 
 export interface Point extends Figures {
@@ -53,6 +61,7 @@ export interface Point extends Figures {
 /** The present figures, and those of the last hour. */
 export interface Trend {
   readonly now: Figures;
+  readonly lags: readonly Amount[];
   readonly points: readonly Point[];
 }
 
@@ -69,6 +78,7 @@ export interface PipelineRow extends Figures {
   readonly id: string;
   readonly enabled: boolean;
   readonly isTroubled: boolean;
+  readonly lags: readonly Amount[];
   readonly deadLetters: number;
 }
 
@@ -94,6 +104,10 @@ export interface StageRow extends Figures {
   /** The service, connector or function that does its work. */
   readonly worker: string;
   readonly errors: number;
+  /** Empty unless the stage is a source whose lag is known. */
+  readonly lags: readonly Amount[];
+  /** Why the lag is unknown or incomplete, else empty. */
+  readonly lagError: string;
   readonly deadLetters: number;
   readonly troubles: readonly Trouble[];
   /** The first condition behind the stage that failed on a record. Empty if none has. */
@@ -146,8 +160,6 @@ export interface PipelineView {
 export interface MirrorRow {
   readonly stageId: string;
   readonly atMs: number;
-  readonly lagMs: number;
-  readonly lagBytes: number;
   readonly heldBytes: number;
   readonly tables: Rows<{
     readonly name: string;
@@ -245,6 +257,8 @@ export interface SourceView {
 export interface PartitionRow {
   readonly partition: number;
   readonly resumesAt: string;
+  /** Where a connector resumes, in words. Empty for other sources. */
+  readonly cursor: string;
   readonly committedAtMs: number | undefined;
   /** The refused records that hold the offset back. */
   readonly hold: string;

@@ -14,6 +14,7 @@ import {
 } from "../../metadata/state/position_page.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { RegisteredService } from "../../metadata/state/types.ts";
+import { cursorsInWords } from "../hosted/cursor_words.ts";
 import { reasonsMax, rowsMax } from "./limits.ts";
 import { letterCount, overview, pipelineView } from "./pipeline_views.ts";
 import { type Heartbeats, type Places, routerName } from "./places.ts";
@@ -184,6 +185,7 @@ function sourceView(state: State, query: Query): SourceView {
   const id = query.text("source");
   const range = { first: query.integer("partition"), count: rowsMax };
   const { offsets, holds, next } = positionPage(state, id, range);
+  const cursors = cursorsInWords(state, id);
   const numbers = new Set(
     [...offsets, ...holds].map(({ partition }) => partition),
   );
@@ -193,6 +195,7 @@ function sourceView(state: State, query: Query): SourceView {
     return {
       partition,
       resumesAt: committed ? `${sequenceAfter(committed.offset)}` : "",
+      cursor: cursors.get(partition) ?? "",
       committedAtMs: committed?.committedAtMs,
       hold: hold ? `${hold.first} to ${hold.last}` : "",
     };

@@ -24,6 +24,7 @@ import { mirrorStatuses } from "../hosted/copy_reports.ts";
 import { checkedConfig, checkHosted, versionOf } from "./pipeline_checks.ts";
 import { audit, authorOf } from "./audit.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import type { ClusterLags } from "../cluster_lags.ts";
 import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
 import {
   drained,
@@ -52,6 +53,10 @@ export interface PipelineActivity {
   sidecarStatuses(
     pipelineId: string,
   ): Promise<Record<string, MessageInit<StageStatus>>>;
+  /** The lag of all sources in the whole cluster. */
+  lags(signal: AbortSignal): Promise<ClusterLags>;
+  /** The number of dead letters that this node stores, by stage id. */
+  deadLetters(pipelineId: string): Record<string, bigint>;
   /** All metrics of the node by name. */
   metrics(): ReadonlyMap<string, number>;
 }
@@ -223,23 +228,24 @@ export class AdminHandler implements AdminHandlers {
   };
 
   getPipeline: AdminHandlers["getPipeline"] = async (
-    { pipelineId, includeSidecars },
+    { pipelineId, includeSidecars, includeLag },
     { signal },
   ) => {
     requiredString("pipeline_id", pipelineId);
     const state = await this.#replicated.upToDate(signal);
     const pipeline = state.pipelines.get(pipelineId);
     if (pipeline === undefined) return { found: false, hostsStages: true };
+    const lags = includeLag ? await this.#activity.lags(signal) : undefined;
     return {
       found: true,
       hostsStages: true,
       config: configOf(pipeline),
-      status: await this.#statusOf(pipeline, includeSidecars),
+      status: await this.#statusOf(pipeline, includeSidecars, lags),
     };
   };
 
   listPipelines: AdminHandlers["listPipelines"] = async (
-    { includeDisabled, includeStatus, includeSidecars, pageToken },
+    { includeDisabled, includeStatus, includeSidecars, includeLag, pageToken },
     { signal },
   ) => {
     const state = await this.#replicated.upToDate(signal);
@@ -248,8 +254,9 @@ export class AdminHandler implements AdminHandlers {
     ) => enabled || includeDisabled);
     if (!includeStatus) return { pipelines: Array.from(wanted, configOf) };
     const { page, nextPageToken } = firstPage(wanted);
+    const lags = includeLag ? await this.#activity.lags(signal) : undefined;
     const statuses = await Promise.all(
-      page.map((pipeline) => this.#statusOf(pipeline, includeSidecars)),
+      page.map((pipeline) => this.#statusOf(pipeline, includeSidecars, lags)),
     );
     return { pipelines: page.map(configOf), statuses, nextPageToken };
   };
@@ -307,6 +314,7 @@ export class AdminHandler implements AdminHandlers {
   async #statusOf(
     pipeline: Readonly<Pipeline>,
     includeSidecars: boolean,
+    cluster: ClusterLags | undefined,
   ): Promise<MessageInit<PipelineStatus>> {
     const { pipelineId } = pipeline;
     return {
@@ -317,6 +325,9 @@ export class AdminHandler implements AdminHandlers {
       stageStatuses: this.#activity.stageStatuses(pipelineId),
       mirrors: mirrorStatuses(this.#replicated.state, pipelineId),
       gaps: gapsByStage(openGaps(this.#replicated.state, pipelineId)),
+      deadLetters: this.#activity.deadLetters(pipelineId),
+      lags: Object.fromEntries(cluster?.lags.get(pipelineId) ?? []),
+      lagWarnings: cluster?.warnings,
       ...includeSidecars && {
         sidecarStatuses: await this.#activity.sidecarStatuses(pipelineId),
       },

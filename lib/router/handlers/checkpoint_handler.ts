@@ -117,7 +117,7 @@ export class CheckpointHandler implements CheckpointHandlers {
   };
 
   getSourceOffset: CheckpointHandlers["getSourceOffset"] = async (
-    { sourceId, partition, pipelineId },
+    { sourceId, partition, pipelineId, includeCursors },
     { signal },
   ) => {
     requiredString("source_id", sourceId);
@@ -127,6 +127,7 @@ export class CheckpointHandler implements CheckpointHandlers {
     const question: OffsetQuestion = {
       state: await this.#replicated.upToDate(signal),
       name,
+      includeCursors,
       resumesAt: (each, next) => this.#flow.resumesAt(name, each, next),
     };
     return partition === undefined

@@ -5,6 +5,7 @@
  */
 import { codecOf, type MessageInit } from "../../../proto/codec.ts";
 import type {
+  GetActivityRequest,
   GetActivityResponse,
   GetHeldPartitionsRequest,
   GetHeldPartitionsResponse,
@@ -55,7 +56,9 @@ export interface DataPlaneParts {
     sourceId: string,
     signal: AbortSignal,
   ) => Promise<void>;
-  readonly activity: () => MessageInit<GetActivityResponse>;
+  readonly activity: (
+    request: GetActivityRequest,
+  ) => MessageInit<GetActivityResponse> | Promise<GetActivityResponse>;
   /** Functions that only a sidecar has; absent on a router. */
   readonly pod?: PodParts;
 }
@@ -277,8 +280,10 @@ export class DataPlaneHandler implements Required<Handlers<DataPlaneMethods>> {
     return { partitions: [...new Set([...here, ...elsewhere])] };
   }
 
-  getActivity(): MessageInit<GetActivityResponse> {
-    return this.#parts.activity();
+  async getActivity(
+    request: GetActivityRequest,
+  ): Promise<MessageInit<GetActivityResponse>> {
+    return await this.#parts.activity(request);
   }
 }
 

@@ -15,6 +15,7 @@ import {
   sequenceAfter,
 } from "../../metadata/state/position_page.ts";
 import type { State } from "../../metadata/state/state.ts";
+import { cursorsInWords } from "../hosted/cursor_words.ts";
 import { offsetsPerTurn } from "../limits.ts";
 
 const codec = codecOf<GetOffsetResponse>(
@@ -22,9 +23,14 @@ const codec = codecOf<GetOffsetResponse>(
 );
 
 export interface OffsetQuestion {
-  readonly state: Pick<State, "offsets" | "partitionHolds">;
+  readonly state: Pick<
+    State,
+    "offsets" | "partitionHolds" | "checkpoints" | "position"
+  >;
   /** The name under which the progress of the source is stored. */
   readonly name: string;
+  /** Only an answer for the whole source can have cursors. */
+  readonly includeCursors?: boolean;
   /** Called for each offset of the answer, in the turn in which it is read. */
   readonly resumesAt: (partition: number, next: bigint) => void;
 }
@@ -54,6 +60,10 @@ export async function answerForSource(
     parts.push(codec.encode(answerOf(question, page)));
     first = page.next;
   }
+  if (question.includeCursors) {
+    const cursors = Object.fromEntries(cursorsInWords(state, name));
+    parts.push(codec.encode({ cursors }));
+  }
   const whole = new WireWriter(
     parts.reduce((bytes, { length }) => bytes + length, 0),
   );
@@ -73,6 +83,7 @@ function answerOf(
     timestamps: {},
     holds: {},
     epochs: {},
+    cursors: {},
   };
   for (const { partition, offset, committedAtMs } of page.offsets) {
     const next = answer.offsets[partition] = sequenceAfter(offset);

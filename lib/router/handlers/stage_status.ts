@@ -24,6 +24,7 @@ export function statusOf(stage: StageReport): StageStatus {
     conditionFailure: stage.conditionFailure ?? "",
     recordsFiltered: BigInt(stage.filtered + stage.dropped),
     recordsDeadLettered: BigInt(stage.deadLettered),
+    oldestMs: BigInt(Math.round(stage.oldestMs)),
   };
 }
 
@@ -38,6 +39,7 @@ export const idleStatus: StageStatus = {
   conditionFailure: "",
   recordsFiltered: 0n,
   recordsDeadLettered: 0n,
+  oldestMs: 0n,
 };
 
 /** Whether a stage has had no records and no problem. */
@@ -93,6 +95,7 @@ export function sumOf(
   return {
     ...sum,
     avgLatencyMs: latencyOf(a, b),
+    oldestMs: a.oldestMs > b.oldestMs ? a.oldestMs : b.oldestMs,
     trouble: [...troubles].join("; "),
     conditionFailure: a.conditionFailure || b.conditionFailure,
   };

@@ -82,8 +82,6 @@ export function mirrorStatuses(
         rowsEstimated: BigInt(Math.round(table.rowsEstimated)),
       })),
       tableCount: report.tableCount,
-      lagBytes: BigInt(report.lagBytes),
-      lagMs: BigInt(report.lagMs),
       heldBytes: BigInt(report.heldBytes),
       reportedAt: timestampOf(report.atMs),
     }]),

@@ -3,12 +3,15 @@ import { systemClock } from "../../base/clock.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
+import type { StageName } from "../../connector/contract.ts";
+import type { Lag } from "../../connector/lag.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { callTimeoutMs } from "../../net/limits.ts";
 import type { LocalSource } from "../../records/pull/local_source.ts";
 import {
   failedPullLogMs,
   hostedPartitionsMax,
+  lagTimeoutMs,
   listenerLookMs,
   partitionsLookMs,
 } from "../limits.ts";
@@ -22,6 +25,7 @@ export interface SourceHost extends ConnectorHost {
 }
 
 export class HostedSource implements LocalSource {
+  readonly stage: StageName;
   readonly sourceId: string;
   readonly url: string;
   readonly messageBytesMax: number;
@@ -37,6 +41,7 @@ export class HostedSource implements LocalSource {
 
   constructor(stage: ConnectorStage, host: SourceHost) {
     const connector = this.#connector = new HostedConnector(stage, host);
+    this.stage = stage;
     this.sourceId = hostedName(stage.pipelineId, stage.stageId);
     this.url = `connector:${stage.name}`;
     this.messageBytesMax = host.messageBytesMax;
@@ -56,6 +61,13 @@ export class HostedSource implements LocalSource {
   keepUntil(ended: Promise<void>): void {
     this.#pulls.add(ended);
     void ended.then(() => this.#pulls.delete(ended));
+  }
+
+  /** Undefined if the connector has no lag. */
+  measureLag(partitions: readonly number[]): Promise<Lag | undefined> {
+    const call = { signal: this.#closing.signal, timeoutMs: lagTimeoutMs };
+    const { sourceId } = this;
+    return this.#connector.call("lag", { sourceId, partitions }, call);
   }
 
   /** Waits for the last acks of the pulls, then stops the connector. Idempotent. */

@@ -16,7 +16,6 @@ import type {
   CompiledPipeline,
   ServiceSelection,
 } from "../../records/pipeline/types.ts";
-import type { LocalSource } from "../../records/pull/local_source.ts";
 import { replacedStageIdleMs } from "../limits.ts";
 import { HostedSink } from "./hosted_sink.ts";
 import { HostedSource, type SourceHost } from "./hosted_source.ts";
@@ -45,7 +44,7 @@ export class HostedStages {
     this.#host = host;
   }
 
-  sources(): Iterable<LocalSource> {
+  sources(): Iterable<HostedSource> {
     return this.#sources.values();
   }
 

@@ -47,6 +47,9 @@ Deno.test("status shows the number of a stage type that only a newer router know
       stageStatuses: {},
       sidecarStatuses: {},
       mirrors: {},
+      lags: {},
+      lagWarnings: [],
+      deadLetters: {},
       gaps: {},
     },
   });
@@ -68,6 +71,9 @@ Deno.test("status shows a condition that fails on records", async () => {
       stageStatuses: { in: failed },
       sidecarStatuses: {},
       mirrors: {},
+      lags: {},
+      lagWarnings: [],
+      deadLetters: {},
       gaps: {},
     },
   });
@@ -93,13 +99,16 @@ Deno.test("status counts filtered records and dead letters separately from forwa
       },
       sidecarStatuses: {},
       mirrors: {},
+      lags: {},
+      lagWarnings: [],
+      deadLetters: { in: 1n },
       gaps: {},
     },
   });
-  const columns = ["DONE", "FILTERED", "DEAD LETTERS"].map((name) =>
+  const columns = ["DONE", "FILTERED", "FAILED", "DEAD LETTERS"].map((name) =>
     table[0]!.indexOf(name)
   );
-  assertEquals(columns.map((at) => table[1]![at]), ["13", "5", "2"]);
+  assertEquals(columns.map((at) => table[1]![at]), ["13", "5", "2", "1"]);
 });
 
 Deno.test("status shows the gaps of a disabled pipeline, and of a source that was removed", async () => {
@@ -111,6 +120,9 @@ Deno.test("status shows the gaps of a disabled pipeline, and of a source that wa
       stageStatuses: {},
       sidecarStatuses: {},
       mirrors: {},
+      lags: {},
+      lagWarnings: [],
+      deadLetters: {},
       gaps: { in: gaps, old: gaps },
     },
   });
@@ -119,4 +131,40 @@ Deno.test("status shows the gaps of a disabled pipeline, and of a source that wa
     "out: the pipeline is disabled",
     "old: the pipeline is disabled; Gap: A",
   ]);
+});
+
+Deno.test("status shows the lag of a source, the age of the oldest records, and the dead letters of a removed stage", async () => {
+  const rowsWith = async (lag: object) => {
+    const [head, ...rows] = await tableOf({
+      config: pipelineConfig({ id: "orders" }),
+      status: {
+        enabled: true,
+        stageStatuses: {
+          out: { ...stage, recordsBuffered: 9n, oldestMs: 185_000n },
+        },
+        sidecarStatuses: {},
+        mirrors: {},
+        gaps: {},
+        lags: { in: { amount: 0n, unit: "", ageMs: 0n, error: "", ...lag } },
+        lagWarnings: [],
+        deadLetters: { old: 4n },
+      },
+    });
+    const names = ["STAGE", "LAG", "OLDEST", "DEAD LETTERS", "TROUBLE"];
+    return rows.map((row) =>
+      names.map((name) => row[head!.indexOf(name)]).join("|")
+    );
+  };
+  assertEquals(
+    await rowsWith({ amount: 3n << 20n, unit: "bytes", ageMs: 61_900n }),
+    ["in|3.0 MiB|61 s|0|-", "out|-|3 min|0|-", "old|-|-|4|-"],
+  );
+  assertEquals(
+    (await rowsWith({ error: "no server" }))[0],
+    "in|unknown|-|0|cannot measure the lag: no server",
+  );
+  assertEquals(
+    (await rowsWith({ amount: 5n, unit: "messages", error: "no leader" }))[0],
+    "in|at least 5 messages|-|0|cannot measure the lag: no leader",
+  );
 });

@@ -11,6 +11,7 @@ import {
   textOf,
 } from "../../connectors/direct_stage.ts";
 import { assertGapsReported } from "./gaps.ts";
+import { assertLag, lagRows } from "./lag.ts";
 import { assertRows, chunksOf, rowsTo } from "./rows.ts";
 import { assertSecretsHidden } from "./secrets.ts";
 import { needed, type Origin, type Plan } from "./subject.ts";
@@ -133,6 +134,11 @@ export const sourceSituations = {
       most <= 1.25 * creditWindowRecords,
       `${most} records were in flight`,
     );
+  },
+
+  /** The status has the server's figure, also while the source is held back. `offsets` has words. */
+  async lag(trial, open): Promise<void> {
+    await assertLag(trial, await open({ rows: lagRows }));
   },
 
   /** One of 64 partitions has all records. It gets the budget that the others do not use. */

@@ -74,6 +74,15 @@ export interface Origin extends Place {
    * Afterwards `put` must work again.
    */
   readonly lose?: (rows: readonly string[]) => Promise<unknown>;
+  readonly lag?: {
+    readonly unit: string;
+    /** Asks the server how much it has, in this unit. */
+    readonly figure: () => Promise<number>;
+    /** True if the figure leaves out what the pipeline has settled. */
+    readonly knowsSettled?: boolean;
+    /** The words for the cursor after all of these rows. */
+    readonly resumes: (rows: number) => RegExp | Promise<RegExp>;
+  };
   /** The rows in a payload. @default the payload is one row */
   readonly rowsIn?: (payload: Uint8Array) => readonly string[];
   /** True if the source listens on a port. */

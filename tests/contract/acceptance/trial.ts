@@ -46,6 +46,11 @@ export class Trial implements AsyncDisposable {
     readonly admin: AdminClient,
   ) {}
 
+  /** The stage in which the connector is a source. */
+  get sourceStage(): string {
+    return this.connector === buffer ? "in.from-buffer" : "in";
+  }
+
   /** Applies the pipeline file, with further fields for the stage `out`. Returns the warnings. */
   async apply(
     options: object,
@@ -132,8 +137,8 @@ export class Trial implements AsyncDisposable {
   /** The cursor that the cluster has stored for the first partition. */
   async storedCursor(): Promise<string | undefined> {
     await using client = await CheckpointClient.connect(this.router.url);
-    const stage = this.connector === buffer ? "in.from-buffer" : "in";
-    return cursorIn(await client.checkpoint(`${this.id}/${stage}`))?.cursor;
+    return cursorIn(await client.checkpoint(`${this.id}/${this.sourceStage}`))
+      ?.cursor;
   }
 
   /** The reasons why stages wait. Empty if no stage has a problem. */

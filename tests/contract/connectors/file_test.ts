@@ -54,6 +54,16 @@ accept({
         options: { path: `${folder}/*.jsonl`, follow: true },
         outage,
         put,
+        lag: {
+          unit: "bytes",
+          figure: async () => (await Deno.stat(path)).size,
+          resumes: (rows) =>
+            new RegExp(
+              `^after ${rows} lines \\(${
+                Deno.statSync(path).size
+              } bytes\\) of 1 file$`,
+            ),
+        },
         lose: (rows) => put(rows).then(() => Deno.remove(path)),
       };
     },

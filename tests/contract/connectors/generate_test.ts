@@ -6,6 +6,7 @@ accept({
   connector: "generate",
   source: {
     exempt: {
+      "lag": "the source has no server",
       "gap": "the source has no server",
       "applied again": "the source has no server",
       "unreadable input": "the source has no input",

@@ -79,6 +79,7 @@ accept({
   connector: "http",
   source: {
     exempt: {
+      "lag": "the senders keep their backlog",
       "gap": "a sender repeats what was not acknowledged",
       "unreadable input": "the sender gets 400",
       "resume at any cursor": "a port has no cursor",

@@ -59,6 +59,19 @@ accept({
         put: (rows) =>
           trial.push(rows.map((row) => ({ payload: bytesOf(row) }))),
         putWithoutRouter,
+        lag: {
+          unit: "batches",
+          figure: () =>
+            server.use(async ({ manager }) =>
+              (await manager.streams.info(trial.name)).state.messages
+            ),
+          knowsSettled: true,
+          resumes: () =>
+            server.use(async ({ manager }) => {
+              const { state } = await manager.streams.info(trial.name);
+              return new RegExp(`^after batch ${state.last_seq} of the buffer`);
+            }),
+        },
         async lose(rows) {
           await putWithoutRouter(rows, trial.id);
           await server.use(({ manager }) => manager.streams.delete(trial.name));

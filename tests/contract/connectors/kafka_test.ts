@@ -38,6 +38,19 @@ accept({
       await server.createTopic(name, partitions);
       return {
         ...placeOf(server, name),
+        lag: {
+          unit: "messages",
+          async figure() {
+            const [topic] = await server.admin.listOffsets({
+              topics: [{
+                name,
+                partitions: [{ partitionIndex: 0, timestamp: -1n }],
+              }],
+            });
+            return Number(topic!.partitions[0]!.offset);
+          },
+          resumes: (rows) => new RegExp(`^at offset ${rows}$`),
+        },
         async lose(rows) {
           await server.produce(name, rows, 0);
           await server.admin.deleteRecords({

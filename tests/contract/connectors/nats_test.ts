@@ -45,6 +45,15 @@ accept({
     },
     open: async ({ name }, server) => ({
       ...await placeOf(server, name, { stream: name }),
+      lag: {
+        unit: "messages",
+        figure: () =>
+          server.use(async ({ manager }) =>
+            (await manager.streams.info(name)).state.messages
+          ),
+        resumes: (rows) =>
+          new RegExp(`^after message ${rows} of stream ${name}, stored 2`),
+      },
       lose: (rows) =>
         server.use(async ({ client, manager }) => {
           for (const row of rows) await client.publish(name, row);

@@ -69,6 +69,7 @@ accept({
   },
   source: {
     exempt: {
+      "lag": "the senders keep their backlog",
       "gap": "a sender repeats what was not acknowledged",
       "unreadable input": "the source does not read the payloads",
       "resume at any cursor": "a port has no cursor",

@@ -55,6 +55,14 @@ const subject: Subject<PostgresServer> = {
           );
           await insert(rows);
         },
+        lag: {
+          unit: "bytes",
+          figure: async () =>
+            (await sql`select (pg_current_wal_flush_lsn() - confirmed_flush_lsn)::float8 as bytes
+              from pg_replication_slots where slot_name = ${slot}`)[0]!.bytes,
+          knowsSettled: true,
+          resumes: () => new RegExp(`^at LSN 0/[\\dA-F]+ of slot ${slot}$`),
+        },
         async lose(rows) {
           await trial.until(async () =>
             (await sql`select pg_drop_replication_slot(slot_name) from pg_replication_slots

@@ -33,6 +33,15 @@ accept({
     },
     open: ({ name }, server) => ({
       ...placeOf(server, name),
+      lag: {
+        unit: "entries",
+        figure: () => server.use((redis) => redis.xlen(name)),
+        resumes: () =>
+          server.use(async (redis) => {
+            const [last] = await redis.xrevrange(name, "+", "-", "COUNT", 1);
+            return new RegExp(`^after entry ${last![0]}$`);
+          }),
+      },
       lose: (rows) =>
         server.use((redis) =>
           redis.multi(

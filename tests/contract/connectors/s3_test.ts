@@ -63,6 +63,14 @@ accept({
           { poll: "100ms" },
           await losingFront(trial, server),
         ),
+        lag: {
+          unit: "bytes",
+          figure: async () =>
+            (await server.ask("GET", `${trial.name}?list-type=2`))
+              .matchAll(/<Size>(\d+)</g)
+              .reduce((sum, [, size]) => sum + Number(size), 0),
+          resumes: () => new RegExp(`^after ${objects} whole objects$`),
+        },
         lose: (rows) =>
           server.ask("PUT", `${trial.name}/lost${++objects}`, fileOf(rows)),
         put: (rows) =>

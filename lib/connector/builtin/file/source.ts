@@ -17,6 +17,7 @@ import {
 import type { FileSourceOptions } from "./definition.ts";
 import { diskError } from "./disk.ts";
 import { FileSet } from "./file_set.ts";
+import { filesLag } from "./lag.ts";
 import { inTurns, matchingFiles, openFound } from "./listing.ts";
 
 export const driver: SourceDriver<FileSourceOptions> = {
@@ -33,6 +34,7 @@ export const driver: SourceDriver<FileSourceOptions> = {
     return {
       read: (start) => read(options, start, stage, running),
       skipped: () => [...running].at(-1)?.skipped,
+      lag: filesLag(options, stage),
     };
   },
 };
@@ -94,6 +96,8 @@ async function* read(
     throw diskError(`read "${path}"`, error);
   }
   // If the reader ended, the host would start it again.
+  if (signal.aborted) return;
+  yield { kind: "idle" };
   if (signal.aborted) return;
   await new Promise((resolve) => signal.addEventListener("abort", resolve));
 }

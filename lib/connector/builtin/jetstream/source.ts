@@ -16,6 +16,7 @@ import type {
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
+import type { LagMeter } from "../../lag.ts";
 import { bufferHeldMs, bufferRepeatKeys, bufferTrimMs } from "../../limits.ts";
 import {
   type Nats,
@@ -41,6 +42,7 @@ import {
   purgeGap,
   startCursor,
 } from "./cursor.ts";
+import { bufferLag } from "./lag.ts";
 import { subjectOf, Unpacked } from "./messages.ts";
 import { RecentKeys } from "./recent_keys.ts";
 import type { BufferOptions } from "./definition.ts";
@@ -69,6 +71,7 @@ interface Novelty {
 }
 
 class BufferReader implements Reader {
+  readonly lag: LagMeter;
   readonly #options: BufferOptions;
   readonly #stage: StageContext;
   readonly #connection: Redialer<Nats>;
@@ -85,6 +88,7 @@ class BufferReader implements Reader {
     this.#options = options;
     this.#stage = stage;
     this.#connection = natsConnection(options);
+    this.lag = bufferLag(this.#connection, options, stage);
     this.#trimming = this.#keepTrimming();
   }
 

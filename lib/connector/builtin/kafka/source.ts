@@ -12,6 +12,7 @@ import {
 import { BrokerFetcher } from "./broker_fetcher.ts";
 import { ByteBudget } from "./byte_budget.ts";
 import type { SourceOptions } from "./definition.ts";
+import { topicLag } from "./lag.ts";
 import { PartitionRead, type ReadParts } from "./partition_read.ts";
 import { checkTopic } from "./topic_checks.ts";
 import { existing } from "./topic_client.ts";
@@ -35,6 +36,7 @@ function open(options: SourceOptions, stage: StageContext): Reader {
     partitions: async () =>
       existing(options, await parts.lookups.find()).leaders.length,
     read: (start) => new PartitionRead(parts, start).events(),
+    lag: topicLag(options, parts.lookups),
     close: () => {
       for (const read of parts.running) read.close();
       parts.lookups.close();

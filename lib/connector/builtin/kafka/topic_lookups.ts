@@ -66,6 +66,11 @@ export class TopicLookups {
     return found.offset < 0 ? end : found;
   }
 
+  /** The position after the last message that no open transaction precedes. */
+  endPosition(partition: number, leader: Leader): Promise<Position> {
+    return this.#positionAt(partition, leader, ListOffsetTimestamps.LATEST);
+  }
+
   close(): void {
     this.#closing.abort();
     this.#client.close();

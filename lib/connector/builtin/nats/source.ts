@@ -8,6 +8,7 @@ import {
   type NatsSinkOptions,
   type NatsSourceOptions,
 } from "./definition.ts";
+import { streamLag } from "./lag.ts";
 import { requireReadRights } from "./rights.ts";
 import { readable, streamInfo, StreamRead } from "./stream_read.ts";
 import { includes, overlaps } from "./subjects.ts";
@@ -30,6 +31,7 @@ export const driver: SourceDriver<NatsSourceOptions> = {
     const connection = natsConnection(options);
     return {
       read: (start) => new StreamRead(connection, options).events(start, stage),
+      lag: streamLag(connection, options),
       close: () => connection.close(),
     };
   },

@@ -201,7 +201,7 @@ export function readable(stream: string, info?: StreamInfo): StreamInfo {
   );
 }
 
-function parseCursor(text = ""): Cursor | undefined {
+export function parseCursor(text = ""): Cursor | undefined {
   const parts = /^nats (\S+) (\d+) (\S+) (?:start|(\d+) (\d+))$/.exec(text);
   return parts === null ? undefined : {
     stream: parts[1]!,

@@ -44,6 +44,8 @@ export class PublicationKeeper {
   readonly primaryKeys: Map<number, readonly string[]> = new Map();
   /** As in the plan of the last check. */
   leftOut: PublicationPlan["leftOut"];
+  /** The connection of the checks, while it is open. */
+  connection: Sql | undefined;
   /** Stores a gap, and hands it to the present read. */
   report: (gap: ReadGap) => Promise<void> = () => Promise.resolve();
   readonly #options: SourceOptions;
@@ -125,7 +127,7 @@ export class PublicationKeeper {
         const shareMs = tookMs / postgresTablesCheckShare;
         await pause(Math.max(postgresTablesCheckMs, shareMs), signal);
         if (signal.aborted) return;
-        sql ??= connect(options, {
+        this.connection = sql ??= connect(options, {
           statement_timeout: `${postgresStatementTimeoutMs}`,
         });
         const startMs = systemClock.monotonicMs();
@@ -144,11 +146,13 @@ export class PublicationKeeper {
             });
           }
           hasFailed = true;
+          this.connection = undefined;
           await disconnect(sql);
           sql = undefined;
         }
       }
     } finally {
+      if (this.connection === sql) this.connection = undefined;
       if (sql) await disconnect(sql);
     }
   }

@@ -15,6 +15,7 @@ import type {
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
+import type { LagMeter } from "../../lag.ts";
 import {
   postgresSilenceMs,
   postgresStatusMs,
@@ -42,6 +43,7 @@ import {
   withDatabase,
 } from "./database.ts";
 import { awaitKept, publishNewTables } from "./kept_changes.ts";
+import { slotLag } from "./lag.ts";
 import { mirroredTables } from "./mirrored_tables.ts";
 import { ReplicationSocket } from "./replication_socket.ts";
 import {
@@ -112,6 +114,7 @@ interface Prepared {
 }
 
 class SlotReader implements Reader {
+  readonly lag: LagMeter;
   readonly #options: SourceOptions;
   readonly #slot: string;
   readonly #stage: StageContext;
@@ -129,6 +132,7 @@ class SlotReader implements Reader {
     this.#slot = slotOf(options, stage);
     this.#stage = stage;
     this.#keeper = new PublicationKeeper(options, this.#slot, stage.log);
+    this.lag = slotLag(options, this.#slot, () => this.#keeper.connection);
   }
 
   async *read(start: ReadStart): AsyncGenerator<ReadEvent> {

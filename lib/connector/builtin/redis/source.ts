@@ -26,6 +26,7 @@ import { sourceKey } from "../../parts/source_key.ts";
 import { checkSource } from "./checks.ts";
 import { hasStream, redisConnection } from "./connection.ts";
 import { recordOf } from "./entry.ts";
+import { streamLag } from "./lag.ts";
 import { groupPrefix, type RedisSourceOptions } from "./definition.ts";
 import {
   beginning,
@@ -55,7 +56,10 @@ export const driver: SourceDriver<RedisSourceOptions> = {
         : [missing(options.stream)],
     ]);
   },
-  open: (options, stage) => ({ read: (start) => read(options, stage, start) }),
+  open: (options, stage) => ({
+    read: (start) => read(options, stage, start),
+    lag: streamLag(options, parseCursor),
+  }),
   remove: async (options, stage) => {
     const { stream } = options;
     await using connection = redisConnection(options);

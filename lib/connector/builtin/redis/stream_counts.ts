@@ -76,6 +76,20 @@ export function setBackTo(
   return isShorter ? lastId : after;
 }
 
+/** The number of entries after the id `after`, which `passed` entries precede. Undefined if it is unknown. */
+export function entriesAfter(
+  { added, length, firstId, lastId }: StreamCounts,
+  after: string,
+  passed: number | undefined,
+): number | undefined {
+  if (firstId === undefined || after === lastId) return 0;
+  if (orderOf(after) < orderOf(firstId) || orderOf(lastId) < orderOf(after)) {
+    return length;
+  }
+  if (added === undefined || passed === undefined) return undefined;
+  return Math.max(0, Math.min(length, added - passed));
+}
+
 function orderOf(id: string): bigint {
   const [ms, sequence] = id.split("-");
   return BigInt(ms!) << 64n | BigInt(sequence!);

@@ -20,6 +20,7 @@ import type {
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
+import type { LagMeter } from "../../lag.ts";
 import {
   objectFailuresMax,
   objectRangeBytes,
@@ -30,6 +31,7 @@ import { answerError } from "../../parts/http_answer.ts";
 import { reportDoubts } from "../../parts/listing_doubts.ts";
 import { Bucket, errorName, type ListedObject, s3Error } from "./bucket.ts";
 import { bucketUrl, fitsUrl, type S3SourceOptions } from "./definition.ts";
+import { objectsLag } from "./lag.ts";
 import { ObjectCursor, timeOf, versionOf } from "./object_cursor.ts";
 
 interface Reading {
@@ -57,6 +59,7 @@ class RefusedObject extends ConveyorError {}
 class LostObject extends Error {}
 
 class ObjectReader implements Reader {
+  readonly lag: LagMeter;
   readonly #options: S3SourceOptions;
   readonly #stage: StageContext;
   /** The errors of the last listing's refused objects. Each is logged once. */
@@ -69,6 +72,7 @@ class ObjectReader implements Reader {
   constructor(options: S3SourceOptions, stage: StageContext) {
     this.#options = options;
     this.#stage = stage;
+    this.lag = objectsLag(options);
   }
 
   skipped(): string | undefined {

@@ -19,6 +19,7 @@ import type { CompiledStage } from "../../pipeline/types.ts";
 import type { StageCounters } from "../counters.ts";
 import { DeadLetterQueue } from "./dead_letter_queue.ts";
 import { Lane, type LaneStage } from "./lane.ts";
+import { everySlot, oldestMsIn } from "./oldest_record.ts";
 import { LookupCall } from "../calls/lookup_call.ts";
 import { RelayCall } from "../calls/relay_call.ts";
 import { SinkCall } from "../calls/sink_call.ts";
@@ -104,6 +105,12 @@ export class StageRun implements LaneStage, FlushedStage {
     for (const lane of this.#lanes) working += lane.working;
     return this.#waiting + working + this.deadLetters.count +
       (this.flusher?.count ?? 0);
+  }
+
+  /** Time since the oldest of these records arrived. 0 if there is none. */
+  get oldestMs(): number {
+    if (this.buffered === 0) return 0;
+    return oldestMsIn([...this.#searches(everySlot)], this.run.context);
   }
 
   /** True while a call is in flight or about to start. */
@@ -233,16 +240,21 @@ export class StageRun implements LaneStage, FlushedStage {
 
   /** Finds the records in these slots. */
   *find(slots: ReadonlySet<number>): Iterable<Sighting> {
+    for (const search of this.#searches(slots)) yield* search;
+  }
+
+  /** A search for each queue and batch. */
+  *#searches(slots: ReadonlySet<number>): Iterable<Iterable<Sighting>> {
     const { kind, index } = this.settings;
     const { Processing, Relayed, Waiting } = RecordState;
     const inCall = kind === "relay" ? Relayed : Processing;
-    if (kind === "source") yield* this.run.findHeld(index, slots);
+    if (kind === "source") yield this.run.findHeld(index, slots);
     for (const { batch, busy, queue } of this.#lanes) {
-      yield* batch.find(slots, busy ? inCall : Waiting);
-      yield* queue.find(slots);
+      yield batch.find(slots, busy ? inCall : Waiting);
+      yield queue.find(slots);
     }
-    yield* this.deadLetters.find(slots);
-    yield* this.flusher?.find(slots) ?? [];
+    yield this.deadLetters.find(slots);
+    yield this.flusher?.find(slots) ?? [];
   }
 
   /** Removes all records for good. Calls `each` with the slot of each branch. */

@@ -104,7 +104,7 @@ export function sourceView(
       ? empty("No committed offset was found.")
       : table(partitions, [
         ["Partition", (row) => `${row.partition}`],
-        ["Resumes at", (row) => row.resumesAt || "–", "number"],
+        ["Resumes at", (row) => row.cursor || row.resumesAt || "–", "number"],
         ["Committed", (row) => ago(row.committedAtMs, nowMs), "number"],
         ["Held by refused records", ({ hold }) =>
           hold ? badge("warn", hold) : "–", "number"],

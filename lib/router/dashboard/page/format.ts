@@ -1,4 +1,5 @@
 /** Writes numbers and times for people. */
+import type { Amount } from "../types.ts";
 
 const compact = new Intl.NumberFormat("en", {
   notation: "compact",
@@ -21,6 +22,24 @@ export function rate(perSecond: number): string {
 
 export function plural(value: number, noun: string): string {
   return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
+}
+
+const sizes = ["KiB", "MiB", "GiB", "TiB"];
+
+export function size(bytes: number): string {
+  const at = sizes.findLastIndex((_, at) => bytes >= 1_024 ** (at + 1));
+  return at < 0
+    ? plural(bytes, "byte")
+    : `${(bytes / 1_024 ** (at + 1)).toFixed(1)} ${sizes[at]}`;
+}
+
+/** "1,200 messages and 3.1 MiB". Empty if no source is behind. */
+export function lag(lags: readonly Amount[], format = count): string {
+  return new Intl.ListFormat("en").format(
+    lags.filter(({ amount }) => amount > 0).map(({ amount, unit }) =>
+      unit === "bytes" ? size(amount) : `${format(amount)} ${unit}`
+    ),
+  );
 }
 
 const units = [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000], [

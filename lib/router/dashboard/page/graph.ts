@@ -7,8 +7,11 @@ import type {
   StageRow,
 } from "../types.ts";
 import { h, svg } from "./dom.ts";
-import { duration, plural, rate, rough } from "./format.ts";
+import { duration, lag, plural, rate, rough } from "./format.ts";
 import { hrefOf } from "./route.ts";
+
+/** With an older record, a stage or a pipeline is shown as behind. */
+export const lateMs = 5_000;
 
 const edgeWidthMin = 1.5;
 const edgeWidthMax = 14;
@@ -106,6 +109,7 @@ function stageBox(
     : stage.rate > 0
     ? "good"
     : "calm";
+  const behind = lag(stage.lags, rough);
   const figure = (value: string, name: string) =>
     h("span", {}, h("b", {}, value), h("small", {}, name));
   return h(
@@ -121,8 +125,13 @@ function stageBox(
       "span.figures",
       {},
       figure(rate(stage.rate), "rate"),
-      figure(rough(stage.waiting), "waiting"),
-      figure(duration(stage.p99Ms), "p99"),
+      behind ? figure(behind, "lag") : [
+        figure(rough(stage.waiting), "waiting"),
+        // Latency counts only finished records, so it looks good while a stage is stuck.
+        stage.oldestMs >= lateMs
+          ? figure(duration(stage.oldestMs), "oldest")
+          : figure(duration(stage.p99Ms), "p99"),
+      ],
     ),
     problem && h("small.problem", {}, problem),
   );

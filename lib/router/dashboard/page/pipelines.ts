@@ -1,16 +1,18 @@
 /** The overview, and the view of one pipeline. */
 import type {
+  Amount,
   Figures,
   MirrorRow,
   Overview,
   PipelineGraph,
   PipelineRow,
   PipelineView,
+  Trend,
 } from "../types.ts";
 import { live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
-import { ago, count, duration, plural, rate } from "./format.ts";
-import { graph } from "./graph.ts";
+import { ago, count, duration, lag, plural, rate, size } from "./format.ts";
+import { graph, lateMs } from "./graph.ts";
 import { plots } from "./plots.ts";
 import {
   badge,
@@ -24,9 +26,13 @@ import {
   table,
 } from "./widgets.ts";
 
-const figureColumns: readonly Column<Figures>[] = [
+const figureColumns: readonly Column<
+  Figures & { readonly lags: readonly Amount[] }
+>[] = [
   ["Rate", (row) => rate(row.rate), "number"],
   ["Waiting", (row) => count(row.waiting), "number"],
+  ["Lag", ({ lags }) => lag(lags) || (lags.length > 0 ? "0" : "–"), "number"],
+  ["Oldest", (row) => duration(row.oldestMs || null), "number"],
   ["Median", (row) => duration(row.p50Ms), "number"],
   ["p99", (row) => duration(row.p99Ms), "number"],
 ];
@@ -42,6 +48,7 @@ export function overview(
       badge("calm", count(pipelines.total)),
       searchField("find", "Find a pipeline"),
     ),
+    pipelines.total > 0 && headline(trend.lags, trend.now),
     plots(trend, nowMs),
     pipelines.total === 0 &&
     empty(
@@ -78,6 +85,7 @@ export function pipelineView(
   const selected = stages.find(({ id }) => id === live.route.stage);
   return [
     heading(pipeline, summary(shown)),
+    headline(shown.lags, shown),
     h(
       "section.card",
       {},
@@ -120,6 +128,30 @@ export function pipelineView(
   ];
 }
 
+/** Answers the first question of an operator: how far behind is it? */
+function headline(
+  lags: Trend["lags"],
+  { waiting, oldestMs }: Figures,
+): Element {
+  const behind = lag(lags);
+  const parts = [
+    behind && `Behind by ${behind} at the sources.`,
+    waiting > 0 && `${plural(waiting, "record")} in flight.`,
+  ].filter(Boolean);
+  const tone = parts.length === 0
+    ? "good"
+    : oldestMs < lateMs
+    ? "calm"
+    : "warn";
+  return h(
+    `p.notice.headline.${tone}`,
+    {},
+    h("b", {}, parts[0] || "No record is known to wait."),
+    parts[1] && ` ${parts[1]}`,
+    oldestMs > 0 && ` The oldest record has waited ${duration(oldestMs)}.`,
+  );
+}
+
 const phaseTones = {
   "left out": "bad",
   queued: "calm",
@@ -128,10 +160,9 @@ const phaseTones = {
 } as const;
 
 function mirror(
-  { stageId, atMs, lagMs, lagBytes, heldBytes, tables }: MirrorRow,
+  { stageId, atMs, heldBytes, tables }: MirrorRow,
   nowMs: number,
 ): Child {
-  const size = (bytes: number) => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
   return [
     h(
       "div.bar",
@@ -140,9 +171,7 @@ function mirror(
       h(
         "span.dim",
         {},
-        `Lag ${duration(lagMs)} (${size(lagBytes)}). The slot holds ${
-          size(heldBytes)
-        } of WAL. `,
+        `The slot holds ${size(heldBytes)} of WAL. `,
         `Reported ${ago(atMs, nowMs)}.`,
       ),
     ),
@@ -175,9 +204,12 @@ function lettersLink(letters: number, pipeline: string, stage = ""): Child {
     : link({ view: "letters", pipeline, stage }, count(letters));
 }
 
-function stateOf({ isTroubled, enabled, rate, waiting }: PipelineRow): Element {
+function stateOf(
+  { isTroubled, enabled, rate, waiting, oldestMs }: PipelineRow,
+): Element {
   if (isTroubled) return badge("bad", "in trouble");
   if (!enabled) return badge("calm", "disabled");
+  if (oldestMs >= lateMs) return badge("warn", "behind");
   if (rate > 0) return badge("good", "flowing");
   return waiting > 0 ? badge("warn", "waiting") : badge("calm", "idle");
 }
@@ -207,7 +239,7 @@ function gaps(shown: PipelineGraph): Child {
 }
 
 function troubles({ stages }: PipelineGraph): Child {
-  return stages.map(({ id, troubles, conditionFailure }) => [
+  return stages.map(({ id, troubles, conditionFailure, lagError }) => [
     troubles.map(({ reason, places }) =>
       notice(
         "bad",
@@ -216,6 +248,8 @@ function troubles({ stages }: PipelineGraph): Child {
         h("span.dim", {}, ` (${places.join(", ")})`),
       )
     ),
+    lagError && troubles.length === 0 &&
+    notice("warn", h("b", {}, `The lag of ${id} is unknown. `), lagError),
     conditionFailure &&
     notice(
       "warn",

@@ -1,4 +1,4 @@
-/** Draws rate, backlog and latency over time. The pointer selects the same moment in all three plots. */
+/** Draws rate, backlog, age and latency over time. The pointer selects the same moment in all plots. */
 import type { Point, Trend } from "../types.ts";
 import { changed } from "./connection.ts";
 import { h, svg } from "./dom.ts";
@@ -16,7 +16,7 @@ let pointer: number | undefined;
 
 interface Plot {
   readonly title: string;
-  readonly field: "rate" | "waiting" | "p99Ms";
+  readonly field: "rate" | "waiting" | "oldestMs" | "p99Ms";
   readonly format: (value: number) => string;
 }
 
@@ -38,6 +38,7 @@ export function plots(trend: Trend, nowMs: number, isCall = false): Element {
       format: rate,
     },
     { title: "Records waiting", field: "waiting", format: count },
+    { title: "Oldest record", field: "oldestMs", format: duration },
     {
       title: isCall ? "Duration of calls" : "Arrival to settlement",
       field: "p99Ms",

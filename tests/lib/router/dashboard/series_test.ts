@@ -12,6 +12,7 @@ Deno.test("Series keeps one hour of points, in order even if the clock is set ba
     atMs: 410_000,
     rate: 5,
     waiting: 0,
+    oldestMs: 0,
     p50Ms: 0.5,
     p99Ms: 0.99,
   });

@@ -17,6 +17,7 @@ Deno.test("TroubleLog logs once that a stage waits, and once that it has resumed
     sent: undefined,
     processed: 0,
     buffered: 3,
+    oldestMs: 0,
     errors: 0,
     deadLettered: 0,
     dropped: 0,

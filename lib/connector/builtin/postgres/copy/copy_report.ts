@@ -2,10 +2,11 @@
 import { systemClock } from "../../../../base/clock.ts";
 import { pause } from "../../../../base/pause.ts";
 import type { CopyReport, TableReport } from "../../../contract.ts";
-import { postgresLagSamplesMax, postgresReportMs } from "../../../limits.ts";
+import { postgresReportMs } from "../../../limits.ts";
+import { LagAge } from "../../../parts/lag_age.ts";
 import type { Sql } from "../database.ts";
+import { slotDistance } from "../lag.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
-import { partsOf } from "./copy_start.ts";
 import { type CopyState, hasCopy, stateOf } from "./copy_state.ts";
 
 export interface ReportParts {
@@ -22,8 +23,7 @@ export class CopyReporter {
   /** The last cursor that the cluster has stored. */
   cursor = "";
   readonly #parts: ReportParts;
-  /** Ends of the WAL that the cursor has not reached, and when each was first seen. */
-  #samples: { readonly lsn: number; readonly atMs: number }[] = [];
+  readonly #age = new LagAge();
 
   constructor(parts: ReportParts) {
     this.#parts = parts;
@@ -44,16 +44,9 @@ export class CopyReporter {
 
   async #read(unpublished: Unpublished): Promise<CopyReport> {
     const { sql, slot, catalog, waitsFor } = this.#parts;
-    const { end, held } = (await sql`
-      select (pg_current_wal_flush_lsn() - '0/0')::float8 as end,
-        (pg_current_wal_flush_lsn() - restart_lsn)::float8 as held
-      from pg_replication_slots where slot_name = ${slot}`)[0]!;
-    const lsn = Number(partsOf(this.cursor)?.lsn ?? end);
-    const state = stateOf(this.cursor), nowMs = systemClock.monotonicMs();
-    const isFull = this.#samples.length >= postgresLagSamplesMax;
-    this.#samples = [...this.#samples, { lsn: end, atMs: nowMs }]
-      .filter((sample, i) => sample.lsn > lsn && !(isFull && i % 2));
-    const lagMs = Math.round(nowMs - (this.#samples[0]?.atMs ?? nowMs));
+    const distance = await slotDistance(sql, slot, this.cursor);
+    const state = stateOf(this.cursor);
+    const lagMs = this.#age.add(distance, systemClock.monotonicMs());
     const reason = waitsFor() ??
       (lagMs > 2 * postgresReportMs ? "the pipeline" : "");
     return {
@@ -64,9 +57,7 @@ export class CopyReporter {
         ),
         ...[...unpublished() ?? [], ...catalog.leftOut].map(leftOutReport),
       ],
-      lagBytes: Math.max(0, end - lsn),
-      lagMs,
-      heldBytes: Math.max(0, held ?? 0),
+      heldBytes: distance.heldBytes,
     };
   }
 }

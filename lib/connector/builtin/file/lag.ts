@@ -1,0 +1,64 @@
+/** The lag of a `file` source: the bytes of its files after their bookmarks. It opens no file. */
+import type { StageContext } from "../../contract.ts";
+import type { Distance, LagMeter } from "../../lag.ts";
+import { ClosedFiles } from "./closed_files.ts";
+import type { FileSourceOptions } from "./definition.ts";
+import { diskError } from "./disk.ts";
+import { type Bookmark, bookmarksOf, spansOf } from "./file_cursor.ts";
+import {
+  filesAround,
+  type FoundFile,
+  inTurns,
+  matchingFiles,
+} from "./listing.ts";
+
+export function filesLag(
+  options: FileSourceOptions,
+  stage: StageContext,
+): LagMeter {
+  return {
+    unit: "bytes",
+    measure: (cursors) =>
+      distanceOf(options, cursors.get(0) ?? "", stage).catch((error) => {
+        throw diskError(`read "${options.path}"`, error);
+      }),
+  };
+}
+
+async function distanceOf(
+  { path, follow }: FileSourceOptions,
+  cursor: string,
+  stage: StageContext,
+): Promise<Distance> {
+  const bookmarks = bookmarksOf(cursor, follow);
+  const closed = new ClosedFiles(spansOf(cursor));
+  const listing = await matchingFiles(path, stage);
+  const files = new Map(listing.files);
+  // A rotation can have given a file another name.
+  if (bookmarks.keys().some((id) => !files.has(id))) {
+    for (const file of await filesAround(path, listing, stage)) {
+      if (bookmarks.has(file.id)) files.set(file.id, file);
+    }
+  }
+  let amount = 0, end = 0;
+  for await (const file of inTurns(files.values())) {
+    const bookmark = bookmarks.get(file.id);
+    end += file.size;
+    if (bookmark || !closed.has(file)) {
+      amount += unreadBytes(file, bookmark, follow);
+    }
+  }
+  return { amount, end };
+}
+
+function unreadBytes(
+  { path, size, modifiedMs }: FoundFile,
+  bookmark: Bookmark | undefined,
+  follow: boolean,
+): number {
+  const { byte = 0, isOwed = !follow } = bookmark ?? {};
+  if (!isOwed && bookmark?.modifiedMs === modifiedMs) return 0;
+  // The position in a compressed file counts other bytes, so the file counts whole until its end.
+  if (/\.gz$/i.test(path)) return isOwed || !follow ? size : 0;
+  return byte <= size ? size - byte : size;
+}

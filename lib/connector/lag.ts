@@ -1,0 +1,27 @@
+/** The lag of a source: what its server has beyond the records that the pipeline has settled. */
+
+export type LagUnit = "messages" | "entries" | "batches" | "bytes";
+
+/** For each partition to measure, the cursor of its last settled record. It can be foreign, as in a read. */
+export type Cursors = ReadonlyMap<number, string | undefined>;
+
+/** A driver's part. The host makes one call at a time, also while the reads are held back or fail. */
+export interface LagMeter {
+  readonly unit: LagUnit;
+  /** True if the server can have a backlog although the read is idle. Otherwise an idle source is not asked. */
+  readonly doubtsIdle?: boolean;
+  measure(cursors: Cursors, signal: AbortSignal): Promise<Distance>;
+}
+
+export interface Distance {
+  readonly amount: number;
+  /** Grows by each unit that the server gets. The host finds the age of the lag with it. */
+  readonly end: number;
+}
+
+export interface Lag {
+  readonly amount: number;
+  readonly unit: LagUnit;
+  /** Time since a measurement first saw the oldest part of the amount. */
+  readonly ageMs: number;
+}

@@ -1,0 +1,47 @@
+/** Sends one request to all other routers of the cluster at once. */
+import { asConveyorError, Code, ConveyorError } from "../base/errors.ts";
+import { forbiddenAddress } from "../base/permissions.ts";
+import {
+  otherRouters,
+  type RouterPlace,
+} from "../metadata/consensus/other_routers.ts";
+import { ChannelPool } from "../net/channel_pool.ts";
+import type { SidecarQuestion } from "./ask_sidecars.ts";
+
+export interface RouterAnswer {
+  readonly nodeId: number;
+  /** False if the cluster has no contact with the router. It then pulls from no source. */
+  readonly isLive: boolean;
+  readonly answer: Uint8Array | ConveyorError;
+}
+
+export async function askRouters(
+  place: RouterPlace,
+  { method, request, timeoutMs, dial }: SidecarQuestion,
+  signal: AbortSignal,
+): Promise<readonly RouterAnswer[]> {
+  const urls = otherRouters(place);
+  await using channels = new ChannelPool({
+    ...dial,
+    connectTimeoutMs: timeoutMs,
+  });
+  const ask = async (
+    url: string | undefined,
+  ): Promise<RouterAnswer["answer"]> => {
+    const obstacle = url === undefined
+      ? "the cluster has no contact with it"
+      : forbiddenAddress(url);
+    if (obstacle) return new ConveyorError(Code.Unavailable, obstacle);
+    return await channels.call(url!, method, request, { signal, timeoutMs })
+      .catch(asConveyorError);
+  };
+  return await Promise.all(
+    place.replicated.metadata.members
+      .filter(({ id, removed }) => !removed && id !== place.nodeId)
+      .map(async ({ id }) => ({
+        nodeId: id,
+        isLive: urls.has(id),
+        answer: await ask(urls.get(id)),
+      })),
+  );
+}
