@@ -16,8 +16,8 @@ import type { Call } from "./command.ts";
 import { noteMissingServices } from "./missing_services.ts";
 import {
   type FilePipeline,
+  loadPipelines,
   pipelineType,
-  readPipelines,
 } from "./pipeline_file.ts";
 import { changeOptions } from "./pipelines.ts";
 import { writeForm } from "./write_form.ts";
@@ -59,7 +59,7 @@ export async function apply(call: Call): Promise<void> {
 async function pipelinesOf({ flags, read }: Call): Promise<FilePipeline[]> {
   const all: FilePipeline[] = [];
   for (const file of flags.texts("file")) {
-    const found = readPipelines(
+    const found = await loadPipelines(
       file === "-" ? "standard input" : file,
       await read(file),
     );

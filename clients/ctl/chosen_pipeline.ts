@@ -13,7 +13,7 @@ export const pipelineFlag: Flag = {
 export async function chosenPipeline(
   { words: [file], flags, read }: Call,
 ): Promise<FilePipeline> {
-  const found = readPipelines(file!, await read(file!));
+  const found = await loadPipelines(file!, await read(file!));
   if (found.length === 0) {
     throw invalidArgument(file!, "must contain a pipeline", "none");
   }

@@ -2,6 +2,7 @@
  * Reads pipelines from a file: one or several YAML documents, or JSON. A document is a pipeline or
  * a list of them. Errors name file, line and field.
  */
+import { dirname } from "node:path";
 import {
   type Document,
   isScalar,
@@ -17,6 +18,7 @@ import {
   type FieldViolation,
   messageOf,
 } from "../../lib/base/errors.ts";
+import { needsBundle } from "../../lib/cli/function_imports.ts";
 import { checkPipeline } from "../../lib/connector/host/hosted_config.ts";
 import type {
   ConnectorConfig,
@@ -34,8 +36,42 @@ export const pipelineType = schema.lookupType("conveyor.router.PipelineConfig");
 /** A pipeline read from a file. */
 export interface FilePipeline {
   readonly config: PipelineConfig;
+  /** By stage, the `file` of its function as it is written. */
+  readonly functionFiles: readonly (string | undefined)[];
   /** Builds the error that lists these faults with their lines. */
   readonly refusal: (faults: readonly FieldViolation[]) => ConveyorError;
+}
+
+/** As `readPipelines`, and replaces the code of each function that has imports by its bundle. */
+export async function loadPipelines(
+  file: string,
+  text: string,
+): Promise<FilePipeline[]> {
+  const loaded: FilePipeline[] = [];
+  for (const pipeline of readPipelines(file, text)) {
+    const stages = [...pipeline.config.stages];
+    const faults: FieldViolation[] = [];
+    for (const [at, stage] of stages.entries()) {
+      if (!stage.function || !needsBundle(stage.function.code)) continue;
+      const { bundleFunction } = await import(
+        "../../lib/cli/function_bundle.ts"
+      );
+      try {
+        const code = await bundleFunction(
+          dirname(file),
+          pipeline.functionFiles[at],
+          stage.function.code,
+        );
+        stages[at] = { ...stage, function: { ...stage.function, code } };
+      } catch (error) {
+        const description = `cannot be bundled: ${messageOf(error)}`;
+        faults.push({ field: `stages[${at}].function`, description });
+      }
+    }
+    if (faults.length > 0) throw pipeline.refusal(faults);
+    loaded.push({ ...pipeline, config: { ...pipeline.config, stages } });
+  }
+  return loaded;
 }
 
 /** Reads all pipelines in a file's text, in order. InvalidArgument lists every fault. */
@@ -193,7 +229,10 @@ function readPipeline(
   if (read.kind === "faulty") return refusal(read.faults);
   const { config, faults } = checkPipeline(read.message);
   const all = config.id === "" ? [noId, ...faults] : faults;
-  return all.length > 0 ? refusal(all) : { config, refusal };
+  if (all.length > 0) return refusal(all);
+  const { stages } = form as { stages: { function?: { file?: string } }[] };
+  const functionFiles = stages.map((stage) => stage.function?.file);
+  return { config, functionFiles, refusal };
 }
 
 /**

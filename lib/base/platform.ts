@@ -22,6 +22,11 @@ export function requireDeno(action: string, command: string): void {
   );
 }
 
+/** The path of the Deno that runs this process. Undefined under Node.js, and in a compiled binary. */
+export function ownDeno(): string | undefined {
+  return isDeno && !Deno.build.standalone ? Deno.execPath() : undefined;
+}
+
 /** A permission of Deno. */
 export type Permission = Deno.PermissionDescriptor;
 

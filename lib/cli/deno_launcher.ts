@@ -60,7 +60,7 @@ export function endWithLauncher(): void {
 }
 
 /** The path of the Deno that came as an optional dependency. */
-function packagedDeno(): string | undefined {
+export function packagedDeno(): string | undefined {
   try {
     // The package's own command passes no signals on. This function returns the binary behind it.
     return createRequire(import.meta.url)("deno/install_api.cjs").runInstall();

@@ -1,11 +1,17 @@
 /** Loads the code of a function, prepares its globals, and puts its errors into words. */
 import { messageOf, quote } from "../../base/errors.ts";
+import { linesOf, originAt, type Span } from "../bundle_lines.ts";
 import type { ViewedRecord } from "../payload_views.ts";
 
 export type LoadedFunction = (record: ViewedRecord, context: object) => unknown;
 
+/** Defined if the function is a bundle. */
+let spans: readonly Span[] | undefined;
+
 export async function loadFunction(code: Uint8Array): Promise<LoadedFunction> {
-  const blob = new Blob([code.slice()], { type: "application/typescript" });
+  spans = linesOf(new TextDecoder().decode(code));
+  const type = spans ? "text/javascript" : "application/typescript";
+  const blob = new Blob([code.slice()], { type });
   const module = await import(URL.createObjectURL(blob));
   if (typeof module.default === "function") return module.default;
   throw new TypeError(
@@ -40,14 +46,21 @@ export function describeError(error: unknown): string {
   const stack = error instanceof Error
     ? `${error.stack}`.replaceAll(import.meta.url, "")
     : "";
-  const [, line] = /blob:null\/[\w-]+:(\d+):\d+/.exec(stack) ?? [];
+  const origin = stack.matchAll(/blob:null\/[\w-]+:(\d+):(\d+)/g).map((
+    [, line, column],
+  ) =>
+    spans ? originAt(spans, +line!, +column!) : `line ${line} of the function`
+  ).find(Boolean);
   const message = messageOf(error).slice(0, 2000)
     .replace(/(\n +\|\n|\s+at blob:null\/).*/s, "")
     .replaceAll(/blob:null\/[\w-]+/g, "the function")
-    .replace(/^invalid URL: relative URL.*/, "a function cannot import files")
+    .replace(
+      /^invalid URL: relative URL.*/,
+      "a function cannot import files unless it comes from a pipeline file, whose imports are bundled",
+    )
     .replace(
       /, run again with the --allow-\w+ flag|[,;] but --no-\w+ is specified\.?/,
       ", but a function has no network, files or environment",
     ) || "an error without a message";
-  return line ? `${message} (line ${line} of the function)` : message;
+  return origin ? `${message} (${origin})` : message;
 }
