@@ -25,6 +25,9 @@ const lineWidth = 80;
  */
 const addedInputs: ReadonlySet<string> = new Set([
   ".conveyor.sink.WriteOptions.acceptsNotTried",
+  ".conveyor.router.FunctionConfig.hosts",
+  ".conveyor.router.FunctionConfig.concurrency",
+  ".conveyor.router.FunctionConfig.rate",
 ]);
 
 /** The modules of proto/messages by name, one for each `.proto` of `root`. */

@@ -267,7 +267,10 @@ Deno.test("architecture every pure file has a test", () => {
 Deno.test("architecture the clock and random numbers are read in one place", () => {
   assertEquals(
     faults(({ path, text }) => {
-      if (path === "lib/base/clock.ts" || path === "lib/base/random.ts") {
+      // The bundle contains clock.ts.
+      if (
+        /^lib\/(base\/(clock|random)|function\/network_bundle)\.ts$/.test(path)
+      ) {
         return [];
       }
       return /\bDate\.now\(|Math\.random\(/.test(text)

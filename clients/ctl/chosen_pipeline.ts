@@ -2,7 +2,7 @@
 import { invalidArgument, quote } from "../../lib/base/errors.ts";
 import type { Flag, Flags } from "../../lib/cli/flags.ts";
 import type { Call } from "./command.ts";
-import { type FilePipeline, readPipelines } from "./pipeline_file.ts";
+import { type FilePipeline, loadPipelines } from "./pipeline_file.ts";
 
 export const pipelineFlag: Flag = {
   name: "pipeline",

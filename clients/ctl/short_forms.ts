@@ -99,8 +99,12 @@ export function shortFormOf(type: Type, message: object): Form | undefined {
     return { [name]: JSON.parse(options || "{}") };
   }
   if (type.name !== "FunctionConfig") return undefined;
-  const { code, timeout, memoryMib } = message as FunctionConfig;
-  return timeout || memoryMib ? undefined : code;
+  const { code, ...settings } = message as FunctionConfig;
+  const isSet = (value: unknown): boolean =>
+    isMapping(value) || Array.isArray(value)
+      ? Object.keys(value).length > 0
+      : Boolean(value);
+  return Object.values(settings).some(isSet) ? undefined : code;
 }
 
 export function isMapping(

@@ -288,8 +288,6 @@ export const unchangedRetriesMax = 2;
 export const httpAnswerBytesMax = 32 * 1024 * 1024;
 /** Characters of an HTTP answer in an error. The rest is cut. */
 export const httpErrorCharsMax = 1_000;
-/** Longest pause that a server can ask for. A longer one is cut. */
-export const retryAfterMsMax = 10 * 60_000;
 /** Bytes of one request to a source: the default, and the upper bound of the option. */
 export const requestBytes = 4 * 1024 * 1024;
 export const requestBytesMax = 32 * 1024 * 1024;

@@ -1,6 +1,6 @@
 /** Writes what a function prints to the log, within a limit of lines for each second. */
 import { systemClock } from "../base/clock.ts";
-import { log } from "../base/log.ts";
+import { type Log, log } from "../base/log.ts";
 import { pause } from "../base/pause.ts";
 import { functionLineCharsMax, functionLinesPerSecondMax } from "./limits.ts";
 
@@ -9,10 +9,12 @@ const fullHeap = /^<--- Last few GCs --->|^# Fatal (JavaScript|process out of)/;
 
 export class FunctionConsole {
   readonly #name: string;
+  readonly #log: Log;
   #secondStartMs = -Infinity;
   #lines = 0;
 
-  constructor(name: string) {
+  constructor(name: string, to: Log = log) {
+    this.#log = to;
     this.#name = name;
   }
 
@@ -46,11 +48,14 @@ export class FunctionConsole {
     }
     if (++this.#lines <= functionLinesPerSecondMax) {
       const text = line.slice(0, functionLineCharsMax);
-      log.info("Function printed", { function: this.#name, text });
+      this.#log.info("Function printed", { function: this.#name, text });
     } else if (this.#lines === functionLinesPerSecondMax + 1) {
-      log.warn("Function prints too much: dropping lines for this second", {
-        function: this.#name,
-      });
+      this.#log.warn(
+        "Function prints too much: dropping lines for this second",
+        {
+          function: this.#name,
+        },
+      );
     }
   }
 }

@@ -24,8 +24,28 @@ export interface Crash {
   readonly message: string;
 }
 
+/** How one kind of process differs from the others. */
+export interface ProcessKind {
+  /** The program of the Worker, and the messages that it reads before the code. */
+  readonly frames: readonly string[];
+  readonly flags: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  /** If an answer takes this much longer than the timeout, the process is killed. */
+  readonly silenceMs: number;
+}
+
+const plain: ProcessKind = {
+  frames: [workerProgram],
+  flags: [],
+  env: {},
+  silenceMs: functionSilenceMsMax,
+};
+
+type Settings = Pick<FunctionSettings, "code" | "timeoutMs" | "memoryMib">;
+
 export class FunctionProcess {
-  readonly #settings: FunctionSettings;
+  readonly #settings: Settings;
+  readonly #kind: ProcessKind;
   readonly #child: Deno.ChildProcess;
   readonly #input: WritableStreamDefaultWriter<Uint8Array>;
   readonly #output: ReadableStreamBYOBReader;
@@ -36,9 +56,14 @@ export class FunctionProcess {
   isFresh = true;
 
   /** Throws FailedPrecondition if no process can be started. */
-  constructor(settings: FunctionSettings, output: FunctionConsole) {
+  constructor(
+    settings: Settings,
+    output: FunctionConsole,
+    kind: ProcessKind = plain,
+  ) {
     this.#settings = settings;
-    this.#child = spawn(settings);
+    this.#kind = kind;
+    this.#child = spawn(settings, kind);
     this.#input = this.#child.stdin.getWriter();
     this.#output = this.#child.stdout.getReader({ mode: "byob" });
     this.#printed = output.forward(this.#child.stderr);
@@ -50,7 +75,7 @@ export class FunctionProcess {
 
   /** Loads the code. If that fails, closes the process and rejects with InvalidArgument. */
   async load(): Promise<void> {
-    const texts = [workerProgram, this.#settings.code];
+    const texts = [...this.#kind.frames, this.#settings.code];
     const answer = await this.#exchange(
       texts.map((text) => new TextEncoder().encode(text)),
       functionLoadTimeoutMs,
@@ -91,7 +116,7 @@ export class FunctionProcess {
   ): Promise<Uint8Array | Crash> {
     const timer = setTimeout(
       () => this.#kill(),
-      timeoutMs + functionSilenceMsMax,
+      timeoutMs + this.#kind.silenceMs,
     );
     try {
       for (const message of messages) await this.#write(message);
@@ -154,7 +179,10 @@ function mayRun(command: string): boolean {
   return processPermits.query({ name: "run", command });
 }
 
-function spawn({ timeoutMs, memoryMib }: FunctionSettings): Deno.ChildProcess {
+function spawn(
+  { timeoutMs, memoryMib }: Settings,
+  { flags, env }: ProcessKind,
+): Deno.ChildProcess {
   const command = denoCommand();
   if (!mayRun(command)) {
     throw new ConveyorError(
@@ -175,6 +203,7 @@ function spawn({ timeoutMs, memoryMib }: FunctionSettings): Deno.ChildProcess {
         "--no-remote",
         "--no-npm",
         "--no-code-cache",
+        ...flags,
         // With these, V8 collects garbage before the process is at its limit. The young generation starts
         // at its full size, so that a request is not moved to the old one during its batch.
         `--v8-flags=--expose-gc,--max-old-space-size=${memoryMib},--min-semi-space-size=${youngMib},--max-semi-space-size=${youngMib}`,
@@ -184,6 +213,7 @@ function spawn({ timeoutMs, memoryMib }: FunctionSettings): Deno.ChildProcess {
       ],
       clearEnv: true,
       env: {
+        ...env,
         DENO_DIR: nowhere,
         TMPDIR: nowhere,
         TMP: nowhere,

@@ -1,5 +1,5 @@
 /**
- * The function of a stage, as a transform. It runs in child processes without any permission. If it
+ * The function of a stage, as a transform. It runs in child processes that can reach only its `hosts`. If it
  * throws, returns nonsense or exceeds a limit, the record is at fault. If no process can load it,
  * the call is unsent, so the records wait.
  */
@@ -13,6 +13,7 @@ import {
   UnansweredError,
 } from "../base/errors.ts";
 import { log } from "../base/log.ts";
+import { forbiddenAddress } from "../base/permissions.ts";
 import { systemRandom } from "../base/random.ts";
 import { backoffMs, resolveRetryPolicy } from "../base/retry.ts";
 import type { CallLimits, TransformPort } from "../records/flow/ports.ts";
@@ -20,6 +21,7 @@ import type { FunctionSettings } from "../records/pipeline/types.ts";
 import { functionIdleMsMax, functionProcessesMax } from "./limits.ts";
 import { FunctionConsole } from "./function_console.ts";
 import { FunctionProcess } from "./function_process.ts";
+import type { NetworkSetup } from "./network_protocol.ts";
 import { runOneByOne } from "./crash_search.ts";
 
 const restarts = resolveRetryPolicy();
@@ -34,12 +36,28 @@ interface Runner {
   idleTimer?: ReturnType<typeof setTimeout>;
 }
 
+export interface FunctionHost {
+  /** Throws PermissionDenied for a `host:port` that the operator does not grant. @default grants none */
+  readonly grants?: { requireHost(address: string): void };
+  /** A process without records for this long ends. @default 30 s */
+  readonly idleMs?: number | undefined;
+}
+
+/** Without a router, a function may reach the hosts that this process may reach. */
+export const ownGrants: NonNullable<FunctionHost["grants"]> = {
+  requireHost: (address) => {
+    const reason = forbiddenAddress(address);
+    if (reason) throw new ConveyorError(Code.PermissionDenied, reason);
+  },
+};
+
 export class HostedFunction implements TransformPort {
   readonly #name: string;
   readonly #settings: FunctionSettings;
   readonly #console: FunctionConsole;
   readonly #runners: readonly Runner[];
   readonly #idleMs: number;
+  readonly #grants: FunctionHost["grants"];
   #processes: FunctionProcess[] = [];
   /** Starts that failed in a row. Until `untilMs`, calls get `error` without a new start. */
   #failed: { count: number; untilMs: number; error: Error } | undefined;
@@ -49,14 +67,17 @@ export class HostedFunction implements TransformPort {
   constructor(
     name: string,
     settings: FunctionSettings,
-    idleMs: number = functionIdleMsMax,
+    { grants, idleMs = functionIdleMsMax }: FunctionHost = {},
   ) {
+    this.#grants = grants;
     this.#idleMs = idleMs;
     this.#name = name;
     this.#settings = settings;
     this.#console = new FunctionConsole(name);
+    // The rate and the concurrency of requests hold for the whole stage.
+    const processesMax = settings.network ? 1 : functionProcessesMax;
     this.#runners = Array.from(
-      { length: Math.min(navigator.hardwareConcurrency, functionProcessesMax) },
+      { length: Math.min(navigator.hardwareConcurrency, processesMax) },
       () => ({ pending: 0, last: Promise.resolve() }),
     );
   }
@@ -147,9 +168,14 @@ export class HostedFunction implements TransformPort {
   }
 
   async #start(): Promise<FunctionProcess> {
+    const { NetworkProcess } = this.#settings.network
+      ? await import("./network_process.ts")
+      : {};
     if (this.#isClosed) throw unsent(`Function "${this.#name}" is stopped`);
     try {
-      const process = new FunctionProcess(this.#settings, this.#console);
+      const process = NetworkProcess
+        ? new NetworkProcess(this.#settings, this.#granted(), this.#console)
+        : new FunctionProcess(this.#settings, this.#console);
       this.#processes = this.#processes.filter(({ isClosed }) => !isClosed);
       this.#processes.push(process);
       await process.load();
@@ -162,6 +188,18 @@ export class HostedFunction implements TransformPort {
         { cause },
       );
     }
+  }
+
+  #granted(): NetworkSetup {
+    const { network, standIns } = this.#settings;
+    for (const host of standIns ? [] : network!.hosts) {
+      if (this.#grants) this.#grants.requireHost(host);
+      else {throw new ConveyorError(
+          Code.PermissionDenied,
+          `${host} is not granted`,
+        );}
+    }
+    return { ...network!, standIns, isSource: false };
   }
 }
 

@@ -38,3 +38,9 @@ export const trialWaitMs = 10_000;
 export const functionBundleBytesMax = 1_000_000;
 /** Time of the bundler, with its downloads. After it, the pipeline is refused. */
 export const functionBundleMsMax = 300_000;
+/** Time of one call of a function with requests. After it, the process is killed. */
+export const functionRequestsMsMax = 3_600_000;
+/** Results that wait for an earlier record of their batch. With more, the oldest records run again. */
+export const functionKeptBytesMax = 8 * 1024 * 1024;
+/** The cursor of a source's page, as JSON. With more, the poll fails. */
+export const functionCursorBytesMax = 64 * 1024;

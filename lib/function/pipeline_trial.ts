@@ -36,7 +36,7 @@ import type {
   CompiledStage,
   SourceStage,
 } from "../records/pipeline/types.ts";
-import { HostedFunction } from "./hosted_function.ts";
+import { HostedFunction, ownGrants } from "./hosted_function.ts";
 import { trialWaitMs } from "./limits.ts";
 
 const recordCodec = codecOf<Record>(
@@ -167,7 +167,9 @@ export class PipelineTrial implements AsyncDisposable {
 
   #function({ id, selector: { hosted } }: CompiledStage) {
     if (hosted?.kind !== "function") return undefined;
-    const loaded = new HostedFunction(`${this.#pipeline.id}/${id}`, hosted);
+    const loaded = new HostedFunction(`${this.#pipeline.id}/${id}`, hosted, {
+      grants: ownGrants,
+    });
     this.#functions.push(loaded);
     return loaded;
   }

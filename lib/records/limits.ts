@@ -287,6 +287,14 @@ export const functionTimeoutMsMax = 600_000;
 export const functionMemoryMib = 256;
 export const functionMemoryMibMin = 32;
 export const functionMemoryMibMax = 16_384;
+/** The largest settings of a function with hosts. A pipeline with more is refused. */
+export const functionHostsMax = 100;
+export const functionConcurrencyMax = 1_000;
+export const functionRateMin = 0.001;
+export const functionRateMax = 100_000;
+/** The interval of a function that is a source. A pipeline with another one is refused. */
+export const functionEveryMsMin = 10;
+export const functionEveryMsMax = 7 * 24 * 3_600_000;
 
 /** Records a second that continue the trace of their metadata. Further records have no spans. */
 export const continuedTracesPerSecond = 1_000;

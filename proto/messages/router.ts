@@ -182,7 +182,7 @@ export interface Stage {
    * else a source.
    */
   connector?: ConnectorConfig | undefined;
-  /** A transform that the router hosts. */
+  /** A transform that the router hosts, or a source if it has "every". */
   function?: FunctionConfig | undefined;
   /** Name of a source. */
   source?: string | undefined;
@@ -219,6 +219,17 @@ export interface FunctionConfig {
   timeout?: Duration | undefined;
   /** Largest memory of the function in MiB; 0: 256. */
   memoryMib: number;
+  /**
+   * The servers that the function can reach, as "host:port", or as "host" for
+   * port 443.
+   */
+  hosts?: string[] | undefined;
+  /** Records that a function with hosts processes at the same time; 0: one. */
+  concurrency?: number | undefined;
+  /** Requests a second that each router sends for the function; 0: no limit. */
+  rate?: number | undefined;
+  /** Makes the function a source, which is polled at this interval. */
+  every?: Duration | undefined;
 }
 
 /** Type of a stage. */

@@ -3,7 +3,7 @@ import { createHmac } from "node:crypto";
 import { deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import { retryAfterMs } from "../../lib/connector/parts/http_answer.ts";
+import { retryAfterMs } from "../../lib/base/retry_after.ts";
 import { driver as sinkDriver } from "../../lib/connector/builtin/http/sink.ts";
 import { driver as sourceDriver } from "../../lib/connector/builtin/http/source.ts";
 import {

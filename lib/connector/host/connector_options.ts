@@ -3,6 +3,7 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
 import type { ConnectorSettings } from "../../records/pipeline/types.ts";
 import { connectorNamed, connectors } from "../builtin/connectors.ts";
+import { pollingFunction } from "../builtin/function/definition.ts";
 import { namesOf, type Spec } from "../definition.ts";
 import { unknownName, withoutValue } from "../option.ts";
 import { type Secrets, withSecrets } from "./secret_references.ts";
@@ -10,7 +11,8 @@ import { type Secrets, withSecrets } from "./secret_references.ts";
 export type NamedConnector = Omit<ConnectorSettings, "kind">;
 
 export function specOf({ name, role }: NamedConnector): Spec | undefined {
-  return connectorNamed(name)?.[role];
+  const isFunction = name === pollingFunction.name;
+  return (isFunction ? pollingFunction : connectorNamed(name))?.[role];
 }
 
 /** Reads the options of the connector at `path`. Without `secrets`, references stay as they are. */

@@ -53,7 +53,12 @@ function hostedFaults({ stages }: PipelineConfig): readonly FieldViolation[] {
   const faults = new Faults();
   stages.forEach((stage, at) => {
     const connector = connectorOf(stage);
-    if (connector) readOptions(connector, `stages[${at}].connector`, faults);
+    const path = `stages[${at}].connector`;
+    if (stage.connector?.name === "function") {
+      const advice =
+        'is no connector: write "function:" in place of "connector:"';
+      faults.addDescription(`${path}.function`, advice);
+    } else if (connector) readOptions(connector, path, faults);
   });
   return faults.list();
 }

@@ -125,7 +125,7 @@ function keyedSinks(config: PipelineConfig): readonly KeyedSink[] {
   const sources = stages.flatMap((stage, at) =>
     stage.stageType !== StageType.Source ? [] : [{
       origin: originOf(pipelineId, stage),
-      isHosted: stage.connector !== undefined,
+      isHosted: connectorOf(stage) !== undefined,
       once: reachable(next, [at]),
       twice: reachableTwice(next, at),
     }]

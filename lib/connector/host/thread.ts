@@ -70,7 +70,7 @@ function startWithHosts(
 }
 
 function optionsFor(net: readonly string[]): WorkerOptions {
-  const rest = ["read", "write", "env", "sys", "ffi", "import"].map((
+  const rest = ["read", "write", "env", "sys", "ffi", "import", "run"].map((
     name,
   ) => [name, "inherit"]);
   const permissions = { ...Object.fromEntries(rest), net };

@@ -1,6 +1,6 @@
 /** Decides by the status of an HTTP answer who is at fault: the server, the options or the record. */
 import { Code, ConveyorError } from "../../base/errors.ts";
-import { httpErrorCharsMax, retryAfterMsMax } from "../limits.ts";
+import { httpErrorCharsMax } from "../limits.ts";
 import { unknownFault } from "./unknown_fault.ts";
 
 export interface Answer {
@@ -62,13 +62,4 @@ export function answerError(
     code,
     `${origin} answered ${status}${line && `: ${line}`}`,
   );
-}
-
-/** The pause that `Retry-After` asks for, as seconds or as a date. 0 if there is none. */
-export function retryAfterMs(value: string | null, nowMs: number): number {
-  if (value === null) return 0;
-  const ms = /^[\d.]+$/.test(value)
-    ? Number(value) * 1_000
-    : Date.parse(value) - nowMs;
-  return ms > 0 ? Math.min(ms, retryAfterMsMax) : 0;
 }

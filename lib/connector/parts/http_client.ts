@@ -5,14 +5,10 @@
 import { Buffer } from "node:buffer";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import { retryAfterMs } from "../../base/retry_after.ts";
 import { httpAnswerBytesMax, httpRequestMs } from "../limits.ts";
 import { joined } from "./node_buffer.ts";
-import {
-  type Answer,
-  answerError,
-  isTemporary,
-  retryAfterMs,
-} from "./http_answer.ts";
+import { type Answer, answerError, isTemporary } from "./http_answer.ts";
 import type { ClientOptions } from "./http_options.ts";
 
 export interface HttpRequest {

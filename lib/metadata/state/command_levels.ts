@@ -24,7 +24,12 @@
 import { codecOf, type MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
 import { schema } from "../../../proto/schema.ts";
-import { hasOption, hasOwnKeys, hostedCountIn } from "./pipeline_outline.ts";
+import {
+  hasNetworkFunction,
+  hasOption,
+  hasOwnKeys,
+  hostedCountIn,
+} from "./pipeline_outline.ts";
 import { sourceIdLabel } from "./pull_shares.ts";
 
 /** The kind of a command: the name of its field in `Command`. */
@@ -131,6 +136,7 @@ function levelOfPipeline(
 
 function levelOfConfig(config: Uint8Array): number {
   if (hasOwnKeys(config)) return ownKeysLevel;
+  if (hasNetworkFunction(config)) return laterOptionsLevel;
   if (hasOption(config, laterOptions)) return laterOptionsLevel;
   return hostedCountIn(config) > 0 ? hostedLevel : 0;
 }

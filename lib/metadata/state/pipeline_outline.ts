@@ -67,6 +67,13 @@ export function hasOwnKeys(config: Uint8Array): boolean {
   return storedConfig(config)?.stages.some(({ ownKeys }) => ownKeys) ?? false;
 }
 
+/** True if a function of a stored configuration has `hosts` or `every`. */
+export function hasNetworkFunction(config: Uint8Array): boolean {
+  return storedConfig(config)?.stages.some((stage) =>
+    stage.function?.hosts?.length || stage.function?.every
+  ) ?? false;
+}
+
 /** The configurations that have a connector, a function or a buffer. */
 export function hostedConfigs(
   pipelines: readonly Pick<Pipeline, "config">[],

@@ -88,7 +88,11 @@ function longStage(
 ): Stage {
   if (stage.function || stage.connector) {
     const end = hasInput ? StageType.Sink : StageType.Source;
-    const implied = stage.function ? StageType.Transform : end;
+    const implied = !stage.function
+      ? end
+      : stage.function.every
+      ? StageType.Source
+      : StageType.Transform;
     return { ...stage, stageType: stage.stageType || implied };
   }
   const kind = kindOf(stage);

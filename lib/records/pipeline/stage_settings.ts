@@ -116,7 +116,8 @@ function checkFit(
       `must not be set on a ${kind} stage`,
     );
   }
-  if (Object.keys(stage.config).length > 0 && kind !== "transform") {
+  const takesConfig = kind === "transform" || stage.function !== undefined;
+  if (Object.keys(stage.config).length > 0 && !takesConfig) {
     faults.add(
       `${path}.config`,
       `must be empty on a ${kind} stage: only transforms receive it`,

@@ -113,6 +113,37 @@ export interface FunctionSettings {
   /** Longest time for one record. */
   readonly timeoutMs: number;
   readonly memoryMib: number;
+  /** Absent if the function has no `hosts`. */
+  readonly network?: NetworkSettings;
+  /** For a test: these answer the requests of the function, which then has no network. */
+  readonly standIns?: readonly FetchStandIn[];
+}
+
+export interface NetworkSettings {
+  /** Each is `host:port`, with the host as a URL has it. */
+  readonly hosts: readonly string[];
+  readonly concurrency: number;
+  /** Requests a second. 0 if there is no limit. */
+  readonly rate: number;
+}
+
+/** The answer to each request for a URL. Without `method`, it is for all methods. */
+export interface FetchStandIn {
+  readonly url: string;
+  readonly method?: string | undefined;
+  readonly status?: number | undefined;
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+  readonly body?: string | undefined;
+}
+
+/** The options of the connector that runs a function with `every`. */
+export interface PollOptions
+  extends Pick<FunctionSettings, "timeoutMs" | "memoryMib"> {
+  /** Percent-encoded, so that no part of it counts as a reference to a secret. */
+  readonly code: string;
+  readonly network: NetworkSettings;
+  readonly everyMs: number;
+  readonly config: Readonly<Record<string, string>>;
 }
 
 /** Limits of a batch. The first limit that is reached ends the batch. */

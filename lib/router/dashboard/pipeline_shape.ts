@@ -64,7 +64,7 @@ async function readShape(
 
 function typeOf(stage: Stage, isTarget: boolean): string {
   if (stage.connector) return isTarget ? "sink" : "source";
-  if (stage.function) return "transform";
+  if (stage.function) return stage.function.every ? "source" : "transform";
   return StageType[stage.stageType]?.toLowerCase() ?? "stage";
 }
 

@@ -255,7 +255,7 @@ export class HostedLifecycle {
       `Stage ${quote(stage.stageId)}: ${text}`;
     try {
       const warnings = stage.kind === "function"
-        ? await checkFunction(stage)
+        ? await checkFunction(stage, this.#host)
         : await this.#step(
           stage,
           "check",
@@ -271,8 +271,9 @@ export class HostedLifecycle {
         return { faults: [], warnings: [about(`not checked. ${message}`)] };
       }
       const at = config.stages.findIndex(({ id }) => id === stage.stageId);
+      const kind = config.stages[at]?.function ? "function" : stage.kind;
       // Only the buffer adds stages.
-      const field = at < 0 ? "buffer" : `stages[${at}].${stage.kind}`;
+      const field = at < 0 ? "buffer" : `stages[${at}].${kind}`;
       return {
         faults: [{ field, description: `cannot work: ${message}` }],
         warnings: [],
@@ -328,10 +329,12 @@ export function warnOfCollisions(
 
 async function checkFunction(
   stage: StageName & FunctionSettings,
+  host: ConnectorHost,
 ): Promise<readonly string[]> {
   const hosted = new HostedFunction(
     hostedName(stage.pipelineId, stage.stageId),
     stage,
+    host,
   );
   await hosted.check().finally(() => hosted.close());
   return [];

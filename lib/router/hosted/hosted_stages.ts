@@ -130,7 +130,7 @@ export class HostedStages {
   ): Called {
     const hosted = selector.hosted!;
     const work = hosted.kind === "function"
-      ? new HostedFunction(selector.serviceName, hosted)
+      ? new HostedFunction(selector.serviceName, hosted, this.#host)
       : new HostedSink({ ...hosted, pipelineId, stageId }, this.#host);
     const called = { work, pipelineId, openCalls: 0 };
     this.#called.set(key, called);

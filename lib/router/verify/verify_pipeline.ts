@@ -99,7 +99,11 @@ async function partsOf(
   const functions = path.flatMap((stage): RowFunction[] => {
     const { hosted } = stage.selector;
     if (stage.kind !== "transform" || hosted?.kind !== "function") return [];
-    const port = new HostedFunction(hostedName(pipelineId, stage.id), hosted);
+    const port = new HostedFunction(
+      hostedName(pipelineId, stage.id),
+      hosted,
+      run.host,
+    );
     stops.push(() => port.close());
     return [{ stage, port }];
   });

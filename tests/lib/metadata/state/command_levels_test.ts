@@ -64,7 +64,7 @@ Deno.test("levelsOf() is 1 for the registration of a source replica", () => {
   assertEquals(withLabels({ zone: "a" }), { full: 0, least: 0 });
 });
 
-Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buffer, and 3 with own_keys, also in a backup", () => {
+Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buffer, and 3 with own_keys, hosts or every, also in a backup", () => {
   const source = { id: "a", stageType: 1 };
   const levels = [
     { stages: [source] },
@@ -72,6 +72,8 @@ Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buff
     { stages: [{ function: { code: "x" } }] },
     { stages: [source], buffer: { name: "jetstream" } },
     { stages: [{ connector: { name: "log" }, ownKeys: true }] },
+    { stages: [{ function: { code: "x", hosts: ["a"] } }] },
+    { stages: [{ function: { code: "x", every: { seconds: 1n } } }] },
   ].map((init) => {
     const pipeline = { config: configCodec.encode(init) };
     return [
@@ -80,7 +82,13 @@ Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buff
       { beginRestore: { level: restoreLevel([pipeline]) } },
     ].map((command) => levelsOf(command).least).join();
   });
-  assertEquals(levels, ["0,0,0", "2,2,2", "2,2,2", "2,2,2", "3,3,3"]);
+  assertEquals(levels, [
+    "0,0,0",
+    "2,2,2",
+    "2,2,2",
+    "2,2,2",
+    ...Array(3).fill("3,3,3"),
+  ]);
 });
 
 Deno.test("levelsOf() is 3 for a pipeline that sets on_gap, is a mirror or has a schema", () => {

@@ -1,0 +1,83 @@
+/** The process of a function with `hosts` or `every`. Deno permits it these hosts, also for each redirect. */
+import { Code, ConveyorError, UnansweredError } from "../base/errors.ts";
+import { permittedVariable } from "../base/permissions.ts";
+import { viewOf } from "../data/byte_writer.ts";
+import { malformedAnswer } from "../data/function_answer.ts";
+import type { FunctionSettings } from "../records/pipeline/types.ts";
+import type { FunctionConsole } from "./function_console.ts";
+import { type Crash, FunctionProcess } from "./function_process.ts";
+import { functionRequestsMsMax } from "./limits.ts";
+import { networkProgram } from "./network_bundle.ts";
+import type {
+  NetworkSetup,
+  Note,
+  PageRequest,
+  Reply,
+} from "./network_protocol.ts";
+
+/** The runtime needs these to reach servers as the router does. The function cannot read them. */
+const variables = [
+  ...["DENO_CERT", "DENO_TLS_CA_STORE", "SSL_CERT_FILE", "SSL_CERT_DIR"],
+  ...["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"],
+  ...["http_proxy", "https_proxy", "no_proxy"],
+];
+
+export class NetworkProcess extends FunctionProcess {
+  /** The caller has checked that the operator grants the hosts. */
+  constructor(
+    settings: Pick<FunctionSettings, "code" | "timeoutMs" | "memoryMib">,
+    setup: NetworkSetup,
+    output: FunctionConsole,
+  ) {
+    const isOpen = setup.hosts.length > 0 && !setup.standIns;
+    super(settings, output, {
+      frames: [networkProgram, JSON.stringify(setup)],
+      flags: isOpen ? [`--allow-net=${setup.hosts}`] : [],
+      env: Object.fromEntries(variables.flatMap((name) => {
+        const value = permittedVariable(name);
+        return value === undefined ? [] : [[name, value]];
+      })),
+      silenceMs: functionRequestsMsMax,
+    });
+  }
+
+  /** Rejects with Unavailable if the first record must wait for a server. */
+  override async run(request: Uint8Array): Promise<Uint8Array | Crash> {
+    const reply = await this.#ask(request);
+    return "body" in reply ? reply.body.slice() : reply;
+  }
+
+  /** Rejects with Unavailable in an outage, and with FailedPrecondition if the function fails. */
+  async page(request: PageRequest): Promise<Reply> {
+    const json = new TextEncoder().encode(JSON.stringify(request));
+    const reply = await this.#ask(json);
+    if ("body" in reply) return reply;
+    throw new ConveyorError(Code.FailedPrecondition, reply.message);
+  }
+
+  async #ask(request: Uint8Array): Promise<Reply | Crash> {
+    const answer = await super.run(request);
+    if (!(answer instanceof Uint8Array)) return answer;
+    const reply = replyIn(answer);
+    if (!reply.note.failure) return reply;
+    const { message, isOutage, retryDelayMs, isStuck } = reply.note.failure;
+    if (isStuck) await this.close();
+    throw isOutage
+      ? new UnansweredError("refused", Code.Unavailable, `${message}`, {
+        retryDelayMs: Number(retryDelayMs) || undefined,
+      })
+      : new ConveyorError(Code.FailedPrecondition, `${message}`);
+  }
+}
+
+function replyIn(bytes: Uint8Array): Reply {
+  try {
+    const end = bytes.length - 4;
+    const start = end - viewOf(bytes).getUint32(end, true);
+    const json = new TextDecoder().decode(bytes.subarray(start, end));
+    const note: Note = { ...JSON.parse(json) };
+    return { body: bytes.subarray(0, start), note };
+  } catch (cause) {
+    throw malformedAnswer(cause);
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * The `fetch` of a function. It keeps the rate and the pauses that a server asks for, and tells an outage
+ * from a fault of the function. The permissions of the process decide which hosts it can reach.
+ */
+import { systemClock } from "../../../base/clock.ts";
+import { messageOf, quote } from "../../../base/errors.ts";
+import { retryAfterMs } from "../../../base/retry_after.ts";
+import { viewOf } from "../../../data/byte_writer.ts";
+import { JsonDocument } from "../../../data/json_document.ts";
+import type { NetworkSetup, Note } from "../../network_protocol.ts";
+
+const realFetch = globalThis.fetch;
+const temporary: ReadonlySet<number> = new Set([408, 425, 429]);
+
+/** A server cannot work now. A message names no path or query, as these can hold a secret. */
+export class Outage extends Error {
+  constructor(
+    message: string,
+    readonly status?: number,
+    /** On the monotonic clock. */
+    readonly untilMs = 0,
+  ) {
+    super(message);
+  }
+
+  failure(isStuck: boolean): NonNullable<Note["failure"]> {
+    const ms = Math.max(0, Math.ceil(this.untilMs - systemClock.monotonicMs()));
+    return { message: this.message, isOutage: true, retryDelayMs: ms, isStuck };
+  }
+}
+
+export class Requests {
+  /** Requests that are in flight or wait for the rate. */
+  pending = 0;
+  /** Each failed request sets a new value. */
+  lastOutage: Outage | undefined;
+  readonly #setup: NetworkSetup;
+  readonly #timeoutMs: number;
+  readonly #pauses: Map<string, Outage> = new Map();
+  /** Resolves when the rate allows one more request. */
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(setup: NetworkSetup, timeoutMs: number) {
+    this.#setup = setup;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  readonly fetch = async (
+    ...given: Parameters<typeof fetch>
+  ): Promise<Response> => {
+    const request = new Request(...given);
+    const { protocol, hostname, port, origin } = new URL(request.url);
+    if (!/^https?:$/.test(protocol)) return await realFetch(request);
+    const host = `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
+    if (!this.#setup.hosts.includes(host)) throw notListed(host);
+    this.pending++;
+    try {
+      await this.#takeTurn();
+      const { message, status, untilMs = 0 } = this.#pauses.get(origin) ?? {};
+      if (untilMs > systemClock.monotonicMs()) {
+        throw new Outage(message!, status, untilMs);
+      }
+      return this.#checked(await this.#send(request, origin), origin);
+    } catch (error) {
+      if (error instanceof Outage) this.lastOutage = error;
+      throw error;
+    } finally {
+      this.pending--;
+    }
+  };
+
+  /** Resolves when a request would not have to wait. */
+  async ready(): Promise<void> {
+    this.pending++;
+    await this.#turn;
+    this.pending--;
+  }
+
+  /** The outage that explains an error of work that began when `before` was the last one. */
+  outageOf(error: unknown, before: Outage | undefined): Outage | undefined {
+    if (Object(error).permanent === true) return undefined;
+    if (this.lastOutage !== before) return this.lastOutage;
+    return error instanceof Outage ? error : undefined;
+  }
+
+  /** Timers have a coarse step, so each turn is counted from the time that the previous one was due. */
+  #takeTurn(): Promise<unknown> {
+    const { rate, standIns } = this.#setup;
+    const turn = this.#turn;
+    if (rate === 0 || standIns) return turn;
+    this.#turn = turn.then((dueMs) => {
+      const nowMs = systemClock.monotonicMs();
+      const isLate = typeof dueMs !== "number" || nowMs - dueMs > timerStepMs;
+      const nextMs = (isLate ? nowMs : dueMs) + 1_000 / rate;
+      if (nextMs <= nowMs) return nextMs;
+      return new Promise((go) => setTimeout(go, nextMs - nowMs, nextMs));
+    });
+    return turn;
+  }
+
+  async #send(request: Request, origin: string): Promise<Response> {
+    const { standIns, isSource } = this.#setup;
+    if (standIns) return standInFor(request, standIns);
+    const late = new AbortController();
+    const timer = setTimeout(() => late.abort(), this.#timeoutMs);
+    try {
+      const signal = AbortSignal.any([request.signal, late.signal]);
+      const response = await realFetch(request, { signal });
+      // A connection that breaks within the body is an outage too. A source may stream a large body.
+      if (!isSource) await response.clone().arrayBuffer();
+      return response;
+    } catch (error) {
+      const reason = messageOf(Object(error).cause ?? error);
+      const [, host] = /Requires net access to "(.*?)"/.exec(reason) ?? [];
+      if (host) throw notListed(host);
+      const isCanceled = request.signal.aborted &&
+        request.signal.reason?.name !== "TimeoutError";
+      if (isCanceled || /^Fetch failed: .*redirect/.test(reason)) throw error;
+      throw new Outage(
+        `Cannot reach ${origin}: ${
+          late.signal.aborted
+            ? `no answer within the timeout of ${this.#timeoutMs} ms`
+            : reason.replace(/^error sending request.*?\): /, "")
+        }`,
+      );
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  #checked(response: Response, origin: string): Response {
+    const { status, headers } = response;
+    const asked = headers.get("retry-after");
+    const message = `${origin} answered ${status}`;
+    if (status >= 500 || temporary.has(status) || status === 403 && asked) {
+      const untilMs = systemClock.monotonicMs() +
+        retryAfterMs(asked, systemClock.nowMs());
+      const outage = new Outage(message, status, untilMs);
+      if (untilMs > (this.#pauses.get(origin)?.untilMs ?? 0)) {
+        this.#pauses.set(origin, outage);
+      }
+      response.body?.cancel().catch(() => {});
+      throw outage;
+    }
+    // The function can renew its token. If it throws instead, the record is not at fault.
+    if (status === 401) this.lastOutage = new Outage(message, status);
+    return Object.defineProperty(response, "json", { value: exactJson });
+  }
+}
+
+const timerStepMs = 5;
+
+/** Reads JSON as `record.json` does, so that a large id is not rounded. */
+export function valueOf(bytes: Uint8Array): unknown {
+  const source = { bytes, view: viewOf(bytes) };
+  const { value } = new JsonDocument(source, 0, bytes.length);
+  return value === undefined
+    ? JSON.parse(new TextDecoder().decode(bytes))
+    : value;
+}
+
+async function exactJson(this: Response): Promise<unknown> {
+  return valueOf(await this.bytes());
+}
+
+function notListed(host: string): Error {
+  return new TypeError(
+    `the function may not reach ${quote(host)}: add it to "hosts"`,
+  );
+}
+
+function standInFor(
+  { url, method }: Request,
+  standIns: NonNullable<NetworkSetup["standIns"]>,
+): Response {
+  const found = standIns.find((each) =>
+    URL.parse(each.url)?.href === url &&
+    (each.method?.toUpperCase() ?? method) === method
+  );
+  if (!found) throw new TypeError(`no stand-in answers ${method} ${url}`);
+  const { body, status = 200, headers = {} } = found;
+  return new Response(body || null, { status, headers });
+}

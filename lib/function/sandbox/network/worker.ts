@@ -1,0 +1,118 @@
+/**
+ * The Worker of a function with `hosts` or `every`. The time of its requests does not count as the time of
+ * the function, so a slow server makes no record fail.
+ */
+import { systemClock } from "../../../base/clock.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
+import { functionLoadTimeoutMs, functionWatchMs } from "../../limits.ts";
+import type { NetworkSetup, Reply } from "../../network_protocol.ts";
+import {
+  describeError,
+  type LoadedFunction,
+  loadFunction,
+  prepareGlobals,
+} from "../load_function.ts";
+import { readFrame, Shared } from "../protocol.ts";
+import { ConcurrentBatches } from "./concurrent_batch.ts";
+import { Pages, type Poll } from "./pages.ts";
+import { Requests } from "./requests.ts";
+
+const write = Deno.stdout.writeSync.bind(Deno.stdout);
+let shared: Int32Array;
+/** When the latest record ended, or a request was pending. */
+let progressMs = 0;
+
+addEventListener("message", (event) => {
+  const { data } = event as MessageEvent;
+  shared = data.shared;
+  const end = (): void => {
+    Atomics.store(shared, Shared.isDone, 1);
+    beginStep(0);
+  };
+  serve(data.timeoutMs).then(end, end);
+}, { once: true });
+(self as unknown as Worker).postMessage(null);
+
+async function serve(timeoutMs: number): Promise<void> {
+  await prepareGlobals();
+  const setup: NetworkSetup = JSON.parse(new TextDecoder().decode(readFrame()));
+  const requests = new Requests(setup, timeoutMs);
+  globalThis.fetch = requests.fetch;
+  let loaded: LoadedFunction;
+  try {
+    loaded = await loadFunction(receive(functionLoadTimeoutMs));
+  } catch (error) {
+    return send(frame().text(describeError(error)));
+  }
+  send(frame());
+  const work = setup.isSource
+    ? new Pages(loaded as Poll, requests)
+    : new ConcurrentBatches(loaded, requests, setup.concurrency, progress);
+  for (;;) {
+    const request = receive(timeoutMs);
+    // The runtime must first notice the connections that a server has closed meanwhile.
+    await new Promise((resolve) => setTimeout(resolve));
+    const { body, note } = await watched(
+      () => work.run(request),
+      requests,
+      timeoutMs,
+    );
+    const out = frame().raw(body);
+    const start = out.length;
+    out.text(JSON.stringify(note)).reserve(4);
+    out.view.setUint32(out.length, out.length - start, true);
+    out.length += 4;
+    send(out);
+  }
+}
+
+/** Keeps the watch from ending the process while the function waits for a server. */
+async function watched(
+  work: () => Promise<Reply>,
+  requests: Requests,
+  timeoutMs: number,
+): Promise<Reply> {
+  const before = requests.lastOutage;
+  const stuck = Promise.withResolvers<Reply>();
+  progress();
+  const timer = setInterval(() => {
+    const { pending, lastOutage } = requests;
+    if (pending > 0) return progress();
+    if (lastOutage === before) return;
+    // A library can sleep before its own retry. The outage is then at fault, and not the record.
+    Atomics.add(shared, Shared.step, 1);
+    if (systemClock.monotonicMs() - progressMs <= timeoutMs) return;
+    const note = { failure: lastOutage!.failure(true) };
+    stuck.resolve({ body: new Uint8Array(0), note });
+  }, functionWatchMs);
+  return await Promise.race([work(), stuck.promise])
+    .finally(() => clearInterval(timer));
+}
+
+function progress(): void {
+  progressMs = systemClock.monotonicMs();
+  Atomics.add(shared, Shared.step, 1);
+}
+
+function receive(limitMs: number): Uint8Array {
+  const message = readFrame();
+  beginStep(limitMs);
+  return message;
+}
+
+/** Leaves room for the length. */
+function frame(): ByteWriter {
+  return new ByteWriter().raw(new Uint8Array(4));
+}
+
+function send({ bytes, view, length }: ByteWriter): void {
+  Atomics.store(shared, Shared.limitMs, 0);
+  view.setUint32(0, length - 4, true);
+  for (let at = 0; at < length;) at += write(bytes.subarray(at, length));
+}
+
+function beginStep(limitMs: number): void {
+  Atomics.add(shared, Shared.step, 1);
+  Atomics.store(shared, Shared.limitMs, Math.ceil(limitMs));
+  Atomics.notify(shared, Shared.step);
+}

@@ -1,0 +1,144 @@
+/** The settings of a function. With `every` it is a source, and a connector of the router runs it. */
+import type { FunctionConfig, Stage } from "../../../proto/messages/router.ts";
+import { hostForm, tcpListenForm } from "../../base/address_forms.ts";
+import {
+  functionConcurrencyMax,
+  functionEveryMsMax,
+  functionEveryMsMin,
+  functionHostsMax,
+  functionMemoryMib,
+  functionMemoryMibMax,
+  functionMemoryMibMin,
+  functionRateMax,
+  functionRateMin,
+  functionTimeoutMs,
+  functionTimeoutMsMax,
+} from "../limits.ts";
+import type { Faults } from "./faults.ts";
+import { SettingReader } from "./setting_reader.ts";
+import type {
+  ConnectorSettings,
+  FunctionSettings,
+  NetworkSettings,
+  PollOptions,
+} from "./types.ts";
+
+export function functionSettings(
+  config: FunctionConfig,
+  path: string,
+  faults: Faults,
+): FunctionSettings {
+  const { code, timeout, memoryMib } = config;
+  const read = new SettingReader(faults);
+  if (code.trim() === "") faults.add(`${path}.code`, "must not be empty", code);
+  const network = networkSettings(config, path, faults);
+  return {
+    kind: "function",
+    code,
+    timeoutMs: read.timeMs(
+      `${path}.timeout`,
+      timeout,
+      functionTimeoutMs,
+      1,
+      functionTimeoutMsMax,
+    ),
+    memoryMib: read.number(
+      `${path}.memory_mib`,
+      memoryMib,
+      functionMemoryMib,
+      functionMemoryMibMin,
+      functionMemoryMibMax,
+    ),
+    ...network && { network },
+  };
+}
+
+/** The stage has a function with `every`. */
+export function pollSettings(
+  stage: Stage,
+  path: string,
+  faults: Faults,
+): ConnectorSettings {
+  const { every, concurrency } = stage.function!;
+  const { code, timeoutMs, memoryMib, network } = functionSettings(
+    { ...stage.function!, concurrency: 0 },
+    path,
+    faults,
+  );
+  if (concurrency) {
+    const rule = 'must not be set with "every", as pages come one at a time';
+    faults.add(`${path}.concurrency`, rule, concurrency);
+  }
+  const options: PollOptions = {
+    code: encodeURIComponent(code.toWellFormed()),
+    timeoutMs,
+    memoryMib,
+    network: network ?? { hosts: [], concurrency: 1, rate: 0 },
+    everyMs: new SettingReader(faults).timeMs(
+      `${path}.every`,
+      every,
+      functionEveryMsMax,
+      functionEveryMsMin,
+      functionEveryMsMax,
+    ),
+    config: stage.config,
+  };
+  return {
+    kind: "connector",
+    name: "function",
+    role: "source",
+    options: JSON.stringify(options),
+  };
+}
+
+function networkSettings(
+  { hosts = [], concurrency = 0, rate = 0 }: FunctionConfig,
+  path: string,
+  faults: Faults,
+): NetworkSettings | undefined {
+  if (hosts.length === 0) {
+    for (const [name, value] of Object.entries({ concurrency, rate })) {
+      if (value === 0) continue;
+      faults.add(`${path}.${name}`, 'must not be set without "hosts"', value);
+    }
+    return undefined;
+  }
+  if (hosts.length > functionHostsMax) {
+    const rule = `must have at most ${functionHostsMax} entries`;
+    faults.add(`${path}.hosts`, rule, hosts.length);
+  }
+  const read = new SettingReader(faults);
+  return {
+    hosts: hosts.map((host, at) =>
+      addressOf(host, `${path}.hosts[${at}]`, faults)
+    ),
+    concurrency: read.count(
+      `${path}.concurrency`,
+      concurrency,
+      1,
+      functionConcurrencyMax,
+    ),
+    rate: read.number(
+      `${path}.rate`,
+      rate,
+      0,
+      functionRateMin,
+      functionRateMax,
+    ),
+  };
+}
+
+/** To Deno, a host without a port would mean all its ports. */
+function addressOf(host: string, path: string, faults: Faults): string {
+  const address = hostForm.fits(host) ? `${host}:443` : host;
+  if (tcpListenForm.fits(address)) {
+    const port = Number(address.split(":").at(-1));
+    const { hostname } = new URL(`http://${address}`);
+    // A URL turns some characters into a comma or a star, which have a meaning in a permission.
+    if (port > 0 && /^[\w.:[\]-]+$/.test(hostname)) {
+      return `${hostname}:${port}`;
+    }
+  }
+  faults.add(path, 'must be "host:port", or "host" for port 443', host);
+  return "";
+}
