@@ -207,6 +207,7 @@ export type {
   Condition,
   ConnectorConfig,
   DeadLetterPolicy,
+  DedupeConfig,
   Edge,
   FunctionConfig,
   Gap,

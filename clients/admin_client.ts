@@ -141,7 +141,9 @@ export class AdminClient extends Client {
   ): Promise<MessageInit<PipelineConfig>> {
     const config = pipelineMessage(written);
     const isHosted = config?.buffer || Array.isArray(config?.stages) &&
-        config.stages.some((stage) => stage?.connector || stage?.function);
+        config.stages.some((stage) =>
+          stage?.connector || stage?.function || stage?.dedupe
+        );
     if (!isHosted) return config;
     const { hostsStages } = await this.call(methods.getPipeline, {
       pipelineId: "any",

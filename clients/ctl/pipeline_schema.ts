@@ -70,6 +70,11 @@ function messageSchema(type: Type, definitions: Definitions): JsonSchema {
       return { ...long, required: ["id"] };
     case "Edge":
       return { ...orText, pattern: "->" };
+    case "DedupeConfig": {
+      const key = { type: ["array", "string"], items: { type: "string" } };
+      const required = ["key", "within"];
+      return { ...long, properties: { ...properties, key }, required };
+    }
     case "LookupConfig":
       return orText;
     case "FunctionConfig":

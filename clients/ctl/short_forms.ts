@@ -35,6 +35,10 @@ export function fieldsOf(
     }
     case "ConnectorConfig":
       return connectorFields(form, path, faults);
+    case "DedupeConfig":
+      return isMapping(form) && typeof form.key === "string"
+        ? { ...form, key: [form.key] }
+        : form;
     case "FunctionConfig":
       return functionFields(form, path, faults, read);
     default:

@@ -154,7 +154,8 @@ export class PipelineTrial implements AsyncDisposable {
   #serve(given: CompiledStage, { standIn }: TrialOptions): CompiledStage {
     const batch = { ...given.batch, lingerMs: 0 };
     const stage = { ...given, batch, parallelism: 1 };
-    if (stage.kind === "source") return stage;
+    const isDedupe = stage.selector.hosted?.kind === "dedupe";
+    if (stage.kind === "source" || isDedupe) return stage;
     const port = stage.kind === "sink"
       ? this.#sink(stage.id)
       : standIn?.(given) ?? this.#function(stage);

@@ -296,6 +296,17 @@ export const functionRateMax = 100_000;
 export const functionEveryMsMin = 10;
 export const functionEveryMsMax = 7 * 24 * 3_600_000;
 
+/** Keys that a dedupe stage remembers. Above this it forgets the oldest key, whose duplicates then pass. */
+export const dedupeKeys = 1_000_000;
+export const dedupeKeysMax = 10_000_000;
+/** Fields of a key, and the time for which it is remembered. A pipeline with more is refused. */
+export const dedupeFieldsMax = 32;
+export const dedupeWithinMsMax = 3_660 * 24 * 3_600_000;
+/** Keys that are read from a file at once. A file can also have this many outdated keys in any case. */
+export const dedupeChunkKeys = 10_000;
+/** Pause after a file of keys has failed. The stage then writes the whole file. */
+export const dedupeFileRetryMs = 60_000;
+
 /** Records a second that continue the trace of their metadata. Further records have no spans. */
 export const continuedTracesPerSecond = 1_000;
 /** Records a second without a trace context that start a trace. Further records have no spans. */

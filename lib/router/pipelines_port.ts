@@ -1,5 +1,6 @@
 /** Passes changes of pipelines and services from the supervisor to the parts of a router. */
 import type { Flow } from "../records/flow/flow.ts";
+import type { DedupeFiles } from "./hosted/dedupe_files.ts";
 import type { HostedStages } from "./hosted/hosted_stages.ts";
 import type { PipelinesPort } from "./pipeline_supervisor.ts";
 import type { PulledStages } from "../records/pull/pulled_stages.ts";
@@ -11,13 +12,14 @@ export interface PipelineParts {
   readonly directory: StateDirectory;
   readonly outlets: PulledStages;
   readonly hosted: HostedStages;
+  readonly keys: DedupeFiles;
   readonly flow: Flow;
   readonly pulls: PullSupervisor;
 }
 
 /** Combines the parts into one. */
 export function pipelinesPort(
-  { directory, outlets, hosted, flow, pulls }: PipelineParts,
+  { directory, outlets, hosted, keys, flow, pulls }: PipelineParts,
 ): PipelinesPort {
   return {
     setPipeline: (pipeline) => {
@@ -39,6 +41,10 @@ export function pipelinesPort(
     positionsChanged: () => flow.positionsChanged(),
     skipRefused: (...partition) => flow.skipRefused(...partition),
     sourceReset: (sourceId) => pulls.restart(sourceId),
-    pullsChanged: () => pulls.changed(),
+    pullsChanged: () => {
+      // This call follows each change of a pipeline.
+      keys.prune();
+      pulls.changed();
+    },
   };
 }

@@ -19,6 +19,7 @@ import { DistantProducers } from "./distant_producers.ts";
 import { FlowActivity } from "./flow_activity.ts";
 import { TroubleLog } from "./handlers/trouble_log.ts";
 import { ConnectorWorkers } from "./hosted/connector_workers.ts";
+import { DedupeFiles } from "./hosted/dedupe_files.ts";
 import { logOpenGaps } from "./hosted/gap_log.ts";
 import { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
 import { HostedStages } from "./hosted/hosted_stages.ts";
@@ -68,10 +69,12 @@ export async function startRecords(
   const { channels, directory, letters } = targets;
   const producers = new DistantProducers(node, channels, dial);
   const spans = exporterOf("router", nodeId);
+  const keys = started.add(new DedupeFiles(options.dataDir, state));
   const flow: Flow = new Flow({
     ...time,
     services: directory,
     deadLetters: letters,
+    keys,
     producers,
     offsets: {
       committed: (...partition) => state.position(...partition),
@@ -131,7 +134,7 @@ export async function startRecords(
     ]),
     supervisor: new PipelineSupervisor(
       replicated,
-      pipelinesPort({ ...targets, flow, pulls }),
+      pipelinesPort({ ...targets, flow, pulls, keys }),
       systemClock,
       systemScheduler,
     ),

@@ -184,6 +184,8 @@ export interface Stage {
   connector?: ConnectorConfig | undefined;
   /** A transform that the router hosts, or a source if it has "every". */
   function?: FunctionConfig | undefined;
+  /** A transform that drops duplicates. */
+  dedupe?: DedupeConfig | undefined;
   /** Name of a source. */
   source?: string | undefined;
   /** Name of a transform service. */
@@ -192,6 +194,24 @@ export interface Stage {
   lookupService?: string | undefined;
   /** Name of a sink service. */
   sink?: string | undefined;
+}
+
+/** Drops a record if an earlier record with the same key has arrived. */
+export interface DedupeConfig {
+  /**
+   * The fields that form the key, such as "json.id". Files can write one field
+   * without a list.
+   */
+  key: string[];
+  /**
+   * How long a key is remembered after its first record was settled. Required.
+   */
+  within?: Duration | undefined;
+  /**
+   * Largest number of keys; 0: 1,000,000. When it is reached, the oldest key is
+   * forgotten.
+   */
+  maxKeys: number;
 }
 
 /**

@@ -117,6 +117,12 @@ function checkStage(
       }`,
     );
   }
+  if (selector.hosted?.kind === "dedupe") {
+    faults.addDescription(
+      `${at}.dedupe`,
+      `must not be set ${why}, which needs every change and skips repeats by itself`,
+    );
+  }
   if (parallelism > 1) {
     faults.add(`${at}.parallelism`, `must be 1 ${inOrder}`, parallelism);
   }

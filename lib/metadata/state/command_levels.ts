@@ -25,6 +25,7 @@ import { codecOf, type MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
 import { schema } from "../../../proto/schema.ts";
 import {
+  dedupeStagesIn,
   hasNetworkFunction,
   hasOption,
   hasOwnKeys,
@@ -66,6 +67,8 @@ const labels: { readonly [label: string]: number } = { [sourceIdLabel]: 1 };
 
 /** The level from which routers run connectors, functions and buffers. */
 const hostedLevel = 2;
+/** The level from which routers run dedupe stages. */
+const dedupeLevel = 3;
 /** The level from which routers act on `own_keys`. An earlier version would send other keys. */
 const ownKeysLevel = 3;
 /** The level from which routers know these options. An earlier version would not run the pipeline. */
@@ -135,6 +138,7 @@ function levelOfPipeline(
 }
 
 function levelOfConfig(config: Uint8Array): number {
+  if (dedupeStagesIn(config).length > 0) return dedupeLevel;
   if (hasOwnKeys(config)) return ownKeysLevel;
   if (hasNetworkFunction(config)) return laterOptionsLevel;
   if (hasOption(config, laterOptions)) return laterOptionsLevel;

@@ -74,6 +74,19 @@ export function hasNetworkFunction(config: Uint8Array): boolean {
   ) ?? false;
 }
 
+/** The ids of the dedupe stages of a stored configuration. */
+export function dedupeStagesIn(config: Uint8Array): readonly string[] {
+  let ids = dedupeStages.get(config);
+  if (ids === undefined) {
+    const { stages = [] } = storedConfig(config) ?? {};
+    ids = stages.filter(({ dedupe }) => dedupe).map(({ id }) => id);
+    dedupeStages.set(config, ids);
+  }
+  return ids;
+}
+
+const dedupeStages = new WeakMap<Uint8Array, readonly string[]>();
+
 /** The configurations that have a connector, a function or a buffer. */
 export function hostedConfigs(
   pipelines: readonly Pick<Pipeline, "config">[],
@@ -103,7 +116,8 @@ export function hasOption(
 }
 
 export function isHosted(stage: Stage): boolean {
-  return stage.connector !== undefined || stage.function !== undefined;
+  return stage.connector !== undefined || stage.function !== undefined ||
+    stage.dedupe !== undefined;
 }
 
 const codec = codecOf<PipelineConfig>(

@@ -7,7 +7,12 @@ import type { Scheduler } from "../../base/scheduler.ts";
 import type { AckTracker } from "./acks/ack_tracker.ts";
 import type { Budget } from "./acks/budget.ts";
 import type { CallLedger } from "./call_ledger.ts";
-import type { DeadLetterPort, OffsetPort, ServiceDirectory } from "./ports.ts";
+import type {
+  DeadLetterPort,
+  KeyPort,
+  OffsetPort,
+  ServiceDirectory,
+} from "./ports.ts";
 import type { Failure } from "./failure.ts";
 import type { Log } from "../../base/log.ts";
 import type { DeadLetterLog } from "./dead_letter_log.ts";
@@ -44,6 +49,8 @@ export interface FlowPorts {
   readonly services: ServiceDirectory;
   readonly deadLetters: DeadLetterPort;
   readonly offsets: OffsetPort;
+  /** Without this port, each version of a dedupe stage starts without keys. */
+  readonly keys?: KeyPort;
   readonly clock: Clock;
   readonly random: Random;
   readonly scheduler: Scheduler;

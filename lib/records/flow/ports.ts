@@ -6,6 +6,7 @@
  * Requests and answers are serialized messages, so that no record is decoded. The port owns a request. The caller
  * owns the answer of a transform, lookup or sink. The owner can free it after use.
  */
+import type { KeyLimits, KeyTable } from "../dedupe/key_table.ts";
 import type { ServiceSelection } from "../pipeline/types.ts";
 
 export interface CallLimits {
@@ -146,6 +147,18 @@ export interface DeadLetterPort {
     letters: readonly FailedRecord[],
     bounds: LetterBounds,
   ): PromiseLike<number>;
+}
+
+/** The keys that a dedupe stage remembers. */
+export interface KeyMemory {
+  readonly table: KeyTable;
+  /** Stores this many of the newest keys. Never throws. */
+  save(added: number): void;
+}
+
+export interface KeyPort {
+  /** The memory that all versions of a stage share. It gets these limits. */
+  memoryOf(pipelineId: string, stageId: string, limits: KeyLimits): KeyMemory;
 }
 
 /** A range of sequence numbers, both ends included. It contains refused records that can be sent again. */

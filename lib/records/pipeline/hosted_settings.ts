@@ -2,6 +2,7 @@
 import { type Stage, StageType } from "../../../proto/messages/router.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { hostedNameCharsMax } from "../limits.ts";
+import { dedupeSettings } from "./dedupe_settings.ts";
 import { Faults } from "./faults.ts";
 import { functionSettings, pollSettings } from "./function_settings.ts";
 import type { ConnectorSettings, ServiceSelection } from "./types.ts";
@@ -17,12 +18,14 @@ export function hostedSelection(
     ? pollSettings(stage, `${path}.function`, faults)
     : stage.function
     ? functionSettings(stage.function, `${path}.function`, faults)
-    : connectorOf(stage);
+    : connectorOf(stage) ?? dedupeSettings(stage, path, faults);
   if (hosted === undefined) return undefined;
   const [what, ...types] = stage.function?.every
     ? ['function with "every"', "source"]
     : stage.function
     ? ["function", "transform"]
+    : stage.dedupe
+    ? ["dedupe stage", "transform"]
     : ["connector", "source", "sink"];
   const type = StageType[stage.stageType]?.toLowerCase() ?? "";
   if (!types.includes(type)) {

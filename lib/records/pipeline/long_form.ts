@@ -86,11 +86,11 @@ function longStage(
   path: string,
   faults: Faults,
 ): Stage {
-  if (stage.function || stage.connector) {
+  if (stage.function || stage.connector || stage.dedupe) {
     const end = hasInput ? StageType.Sink : StageType.Source;
-    const implied = !stage.function
+    const implied = stage.connector
       ? end
-      : stage.function.every
+      : stage.function?.every
       ? StageType.Source
       : StageType.Transform;
     return { ...stage, stageType: stage.stageType || implied };

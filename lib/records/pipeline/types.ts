@@ -94,7 +94,7 @@ export interface ServiceSelection {
     | "weighted_random"
     | "consistent_hash";
   /** Set if the router hosts the service itself. */
-  readonly hosted?: ConnectorSettings | FunctionSettings;
+  readonly hosted?: ConnectorSettings | FunctionSettings | DedupeSettings;
 }
 
 /** A connector that the router hosts. */
@@ -144,6 +144,15 @@ export interface PollOptions
   readonly network: NetworkSettings;
   readonly everyMs: number;
   readonly config: Readonly<Record<string, string>>;
+}
+
+/** A transform that drops duplicates. The flow runs it, without lanes. */
+export interface DedupeSettings {
+  readonly kind: "dedupe";
+  /** Names of fields, as in lib/data/field.ts. */
+  readonly key: readonly string[];
+  readonly withinMs: number;
+  readonly keysMax: number;
 }
 
 /** Limits of a batch. The first limit that is reached ends the batch. */

@@ -71,6 +71,7 @@ function typeOf(stage: Stage, isTarget: boolean): string {
 function workerOf(stage: Stage): string {
   if (stage.connector) return `${stage.connector.name} connector`;
   if (stage.function) return "function";
+  if (stage.dedupe) return "dedupe";
   const { serviceName, groupId, labels = {} } = stage.serviceSelector ?? {};
   return serviceName || groupId && `group ${groupId}` ||
     Object.entries(labels).map((label) => label.join("=")).join(", ");

@@ -358,7 +358,9 @@ function stagesOf(config: PipelineConfig): readonly HostedStage[] {
   const { stages = [] } =
     runnablePipeline(pipelineId, () => runnableConfig(config)) ?? {};
   return stages.flatMap(({ id: stageId, selector: { hosted } }) =>
-    hosted ? [{ ...hosted, pipelineId, stageId }] : []
+    hosted && hosted.kind !== "dedupe"
+      ? [{ ...hosted, pipelineId, stageId }]
+      : []
   );
 }
 

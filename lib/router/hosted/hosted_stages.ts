@@ -4,6 +4,7 @@
  * Each version has its own processes for functions, as records that start again must not meet old variables.
  */
 import { Code, UnansweredError } from "../../base/errors.ts";
+import { invariant } from "../../base/invariant.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
 import { HostedFunction } from "../../function/hosted_function.ts";
 import { releaseBytes } from "../../net/runtime/release_bytes.ts";
@@ -129,6 +130,7 @@ export class HostedStages {
     { pipelineId, stageId, selector }: InstanceRequest,
   ): Called {
     const hosted = selector.hosted!;
+    invariant(hosted.kind !== "dedupe", "a dedupe stage is called");
     const work = hosted.kind === "function"
       ? new HostedFunction(selector.serviceName, hosted, this.#host)
       : new HostedSink({ ...hosted, pipelineId, stageId }, this.#host);

@@ -11,6 +11,7 @@ import type { Budget } from "./budget.ts";
 import { type InboundBatch, Outcome } from "./inbound_batch.ts";
 import type { EntryOwner, PartitionWindow } from "./partition_window.ts";
 import { Rejection } from "./rejection.ts";
+import { WatchedRecords, type Watcher } from "./watched_records.ts";
 import type { IdTest } from "../tracing/sighting.ts";
 
 /** The batch and place in which a record arrived. */
@@ -20,12 +21,17 @@ export interface Origin {
   readonly window: PartitionWindow | undefined;
 }
 
+/** The marks of a record. A marked record takes the slow path when it ends. */
+const removedMark = 1;
+const watchedMark = 2;
+
 /** Slot 0 is never used. */
 export class AckTracker implements EntryOwner {
   /** Partitions whose offset increased since the last commit. */
   readonly raised: PartitionWindow[] = [];
   /** Number of records that were settled. */
   settled = 0;
+  readonly watched: WatchedRecords = new WatchedRecords();
   readonly #budget: Budget;
   #branches: Uint32Array = new Uint32Array(slotsAtFirst);
   #batchOf: Uint32Array = new Uint32Array(slotsAtFirst);
@@ -33,7 +39,7 @@ export class AckTracker implements EntryOwner {
   #entryOf: Uint32Array = new Uint32Array(slotsAtFirst);
   /** For each slot, the next copy of the same record. */
   #copyOf: Uint32Array = new Uint32Array(slotsAtFirst);
-  #removed: Uint8Array = new Uint8Array(slotsAtFirst);
+  #marks: Uint8Array = new Uint8Array(slotsAtFirst);
   readonly #windowOf: (PartitionWindow | undefined)[] = [undefined];
   /** Free slots, up to `#freeCount`. The last one is used next. */
   #free: Uint32Array = new Uint32Array(slotsAtFirst);
@@ -125,6 +131,12 @@ export class AckTracker implements EntryOwner {
     this.#branches[slot]! += branches;
   }
 
+  /** Tells `watcher` the outcome of a record. */
+  watch(slot: number, watcher: Watcher): void {
+    this.#marks[slot]! |= watchedMark;
+    this.watched.add(slot, watcher);
+  }
+
   /** Settles one branch of a record. */
   settle(slot: number): void {
     const left = --this.#branches[slot]!;
@@ -145,7 +157,7 @@ export class AckTracker implements EntryOwner {
 
   /** Ends a branch without an outcome, as its pipeline is given up. The record is then rejected. */
   abandon(slot: number): void {
-    this.#removed[slot] = 1;
+    this.#marks[slot]! |= removedMark;
     this.settle(slot);
   }
 
@@ -200,6 +212,7 @@ export class AckTracker implements EntryOwner {
 
   /** Sends all acks since the last call. */
   sendAcks(): void {
+    this.watched.catchUp();
     if (this.#queued.length === 0) return;
     const queued = this.#queued;
     this.#queued = [];
@@ -230,7 +243,7 @@ export class AckTracker implements EntryOwner {
 
   /**
    * A faster `#finish` for records from the index `from` on, while they have the same batch and
-   * source, one branch, no copy and no rejection. Returns the index of the first other record. Adds
+   * source, one branch, no copy and no mark. Returns the index of the first other record. Adds
    * the windows that must advance to `due`.
    */
   #finishRun(slots: Uint32Array, from: number, due: PartitionWindow[]): number {
@@ -246,7 +259,7 @@ export class AckTracker implements EntryOwner {
       if (
         this.#branches[slot] !== 1 || this.#batchOf[slot] !== number ||
         window?.account !== account || this.#copyOf[slot] !== 0 ||
-        this.#removed[slot] !== 0
+        this.#marks[slot] !== 0
       ) break;
       this.#branches[slot] = 0;
       if (window.markSettled(this.#entryOf[slot]!)) due.push(window);
@@ -265,14 +278,16 @@ export class AckTracker implements EntryOwner {
   }
 
   #finish(slot: number): void {
-    const removed = this.#removed[slot] === 1;
+    const marks = this.#marks[slot]!;
+    const removed = (marks & removedMark) !== 0;
+    if (marks & watchedMark) this.watched.ended(slot, !removed);
     const window = this.#windowOf[slot];
     if (window !== undefined) {
       const entry = this.#entryOf[slot]!;
       const raised = removed ? window.reject(entry) : window.settle(entry);
       if (raised) this.raised.push(window);
     }
-    this.#removed[slot] = 0;
+    this.#marks[slot] = 0;
     const outcome = removed ? Outcome.Rejected : Outcome.Accepted;
     const reason = removed ? Rejection.PipelineRemoved : Rejection.None;
     if (!removed) this.settled++;
@@ -305,9 +320,9 @@ export class AckTracker implements EntryOwner {
     this.#entryOf = grown(this.#entryOf, capacity);
     this.#copyOf = grown(this.#copyOf, capacity);
     this.#free = new Uint32Array(capacity);
-    const removed = new Uint8Array(capacity);
-    removed.set(this.#removed);
-    this.#removed = removed;
+    const marks = new Uint8Array(capacity);
+    marks.set(this.#marks);
+    this.#marks = marks;
     this.#addFree(first);
     invariant(capacity < 2 ** 31, "too many records are in flight");
   }

@@ -18,6 +18,7 @@ import { targetsOf } from "../../pipeline/route.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
 import type { StageCounters } from "../counters.ts";
 import { DeadLetterQueue } from "./dead_letter_queue.ts";
+import { DedupeRun } from "./dedupe_run.ts";
 import { Lane, type LaneStage } from "./lane.ts";
 import { everySlot, oldestMsIn } from "./oldest_record.ts";
 import { LookupCall } from "../calls/lookup_call.ts";
@@ -43,6 +44,7 @@ type AnyLane =
 interface Workers {
   readonly service?: Pick<StageService<ServedKind>, "trouble" | "lookAgain">;
   readonly flusher?: SinkFlusher;
+  readonly dedupe?: DedupeRun;
   readonly makeLane?: () => AnyLane;
 }
 
@@ -58,6 +60,8 @@ export class StageRun implements LaneStage, FlushedStage {
   conditionFailure: string | undefined;
   /** Failed conditions of this version. A newer version may have corrected them. */
   conditionFailures = 0;
+  /** Defined for a dedupe stage, which has no lanes. */
+  readonly #dedupe: DedupeRun | undefined;
   readonly #service: Workers["service"];
   readonly #makeLane: Workers["makeLane"];
   /** Empty until the first records arrive, as there may be thousands of idle pipelines. */
@@ -81,17 +85,23 @@ export class StageRun implements LaneStage, FlushedStage {
     this.hasTimeout = settings.kind !== "relay" &&
       !(settings.kind === "sink" && settings.delivery === "pull");
     this.deadLetters = new DeadLetterQueue(this);
-    const { service, flusher, makeLane } = this.#findWorkers();
+    const { service, flusher, dedupe, makeLane } = this.#findWorkers();
+    this.#dedupe = dedupe;
     this.#service = service;
     this.flusher = flusher;
     this.#makeLane = makeLane;
   }
 
-  /** Finds the stages behind this one. */
+  /** Finds the next stages with a queue. A dedupe stage has none, so the stages behind it count. */
   connect(stages: readonly StageRun[]): void {
-    this.#targets = targetsOf(this.settings.routes).map((target) =>
-      stages[target]!
-    );
+    const next = new Set(targetsOf(this.settings.routes));
+    for (const index of next) {
+      const stage = stages[index]!;
+      if (stage.#dedupe === undefined) continue;
+      for (const target of targetsOf(stage.settings.routes)) next.add(target);
+    }
+    this.#targets = Array.from(next, (index) => stages[index]!)
+      .filter((stage) => stage.#dedupe === undefined);
   }
 
   /** Number of records that the stage has in queues, calls, dead letters and flushes. */
@@ -104,7 +114,7 @@ export class StageRun implements LaneStage, FlushedStage {
     let working = 0;
     for (const lane of this.#lanes) working += lane.working;
     return this.#waiting + working + this.deadLetters.count +
-      (this.flusher?.count ?? 0);
+      (this.flusher?.count ?? this.#dedupe?.count ?? 0);
   }
 
   /** Time since the oldest of these records arrived. 0 if there is none. */
@@ -127,6 +137,7 @@ export class StageRun implements LaneStage, FlushedStage {
 
   /** Queues records. Each has a branch for this stage already. */
   add(buffer: RecordBuffer, records: Records): void {
+    if (this.#dedupe) return this.#dedupe.add(buffer, records);
     const nowMs = this.run.context.ports.clock.monotonicMs();
     this.#waiting += buffer.countOf(records);
     const lanes = this.#openLanes();
@@ -254,12 +265,13 @@ export class StageRun implements LaneStage, FlushedStage {
       yield queue.find(slots);
     }
     yield this.deadLetters.find(slots);
-    yield this.flusher?.find(slots) ?? [];
+    yield (this.flusher ?? this.#dedupe)?.find(slots) ?? [];
   }
 
   /** Removes all records for good. Calls `each` with the slot of each branch. */
   takeUnfinished(each: (slot: number) => void): void {
     this.#closed = true;
+    this.#dedupe?.takeUnfinished(each);
     for (const lane of this.#lanes) lane.takeUnfinished(each);
     this.deadLetters.takeUnfinished(each);
     this.flusher?.takeUnfinished(each);
@@ -272,6 +284,7 @@ export class StageRun implements LaneStage, FlushedStage {
     for (const lane of this.#lanes) lane.close();
     this.deadLetters.close();
     this.flusher?.close();
+    this.#dedupe?.close();
   }
 
   #hasRoom(records: number): boolean {
@@ -312,6 +325,9 @@ export class StageRun implements LaneStage, FlushedStage {
       case "source":
         return {};
       case "transform":
+        if (settings.selector.hosted?.kind === "dedupe") {
+          return { dedupe: new DedupeRun(this, settings.selector.hosted) };
+        }
         return this.#serve(
           "transform",
           (batch, positions) =>

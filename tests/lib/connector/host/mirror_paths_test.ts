@@ -14,18 +14,19 @@ const buffer = (more: string) =>
 const usual = {
   top: "",
   source,
+  work: 'function: "(record) => record"',
   mask: "",
   sink: "",
   edges: "in -> mask -> out",
 };
 
 function read(changes: Partial<typeof usual>) {
-  const { top, source, mask, sink, edges } = { ...usual, ...changes };
+  const { top, source, work, mask, sink, edges } = { ...usual, ...changes };
   return readPipelines(
     "a.yaml",
     `{ id: a, ${top} edges: [${edges}, in -> log], stages: [
       { id: in, connector: ${source} },
-      { id: mask, function: "(record) => record", ${mask} },
+      { id: mask, ${work}, ${mask} },
       { id: out, connector: { postgres: { ${url}, mirror: true, ${sink} } } },
       { id: log, connector: { log: {} }, parallelism: 2 }] }`,
   )[0]!.config;
@@ -39,6 +40,7 @@ Deno.test("a mirror is refused unless it gets every change of one source in orde
       [{ source: "{ generate: {} }" }, "existing_rows: true"],
       [{ source: source.replace("true", "false") }, "existing_rows: true"],
       [{ mask: "parallelism: 2" }, "parallelism must be 1"],
+      [{ work: "dedupe: { key: key, within: 1h }" }, "needs every change"],
       [{ mask: "on_unavailable: drop" }, "must be block"],
       [{ edges: "in -> mask -> out, in -> out" }, "one chain of edges"],
       [{ edges: `${condition}, mask -> out` }, "drop rows in a function"],

@@ -64,7 +64,7 @@ Deno.test("levelsOf() is 1 for the registration of a source replica", () => {
   assertEquals(withLabels({ zone: "a" }), { full: 0, least: 0 });
 });
 
-Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buffer, and 3 with own_keys, hosts or every, also in a backup", () => {
+Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buffer, and 3 with own_keys, dedupe, hosts or every, also in a backup", () => {
   const source = { id: "a", stageType: 1 };
   const levels = [
     { stages: [source] },
@@ -72,6 +72,7 @@ Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buff
     { stages: [{ function: { code: "x" } }] },
     { stages: [source], buffer: { name: "jetstream" } },
     { stages: [{ connector: { name: "log" }, ownKeys: true }] },
+    { stages: [{ dedupe: {} }] },
     { stages: [{ function: { code: "x", hosts: ["a"] } }] },
     { stages: [{ function: { code: "x", every: { seconds: 1n } } }] },
   ].map((init) => {
@@ -87,7 +88,7 @@ Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buff
     "2,2,2",
     "2,2,2",
     "2,2,2",
-    ...Array(3).fill("3,3,3"),
+    ...Array(4).fill("3,3,3"),
   ]);
 });
 

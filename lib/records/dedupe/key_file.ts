@@ -1,0 +1,113 @@
+/**
+ * Keeps the keys of one dedupe stage in a file. New entries are appended, and the file is written again when
+ * half of it is outdated. Nothing is flushed to the disk, and nothing has a checksum: a lost or damaged entry
+ * only lets a duplicate pass. For the same reason, the stage goes on if the file fails.
+ */
+import { dirname } from "node:path";
+import type { Clock } from "../../base/clock.ts";
+import { messageOf } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import {
+  privateFileMode,
+  privateFolderMode,
+} from "../../metadata/store/private_files.ts";
+import type { KeyMemory } from "../flow/ports.ts";
+import { dedupeChunkKeys, dedupeFileRetryMs } from "../limits.ts";
+import { entryBytes, type KeyLimits, KeyTable } from "./key_table.ts";
+
+export class KeyFile implements KeyMemory {
+  readonly table: KeyTable;
+  readonly #path: string;
+  readonly #clock: Clock;
+  /** Undefined if the whole file must be written. */
+  #file: Deno.FsFile | undefined;
+  /** Number of entries in the file. */
+  #stored = 0;
+  /** No write is tried before this time. */
+  #retryAtMs = -Infinity;
+
+  /** Reads the file, if it exists. */
+  constructor(path: string, limits: KeyLimits, clock: Clock) {
+    this.table = new KeyTable(limits);
+    this.#path = path;
+    this.#clock = clock;
+    try {
+      this.#read();
+    } catch (error) {
+      if (!(error instanceof Deno.errors.NotFound)) this.#failed("read", error);
+    }
+  }
+
+  save(added: number): void {
+    if (this.#clock.monotonicMs() < this.#retryAtMs) return;
+    const { count } = this.table;
+    try {
+      this.#stored += Math.min(added, count);
+      if (this.#file && this.#stored <= 2 * count + dedupeChunkKeys) {
+        this.#write(added);
+      } else this.#replace();
+    } catch (error) {
+      this.#failed("write", error);
+    }
+  }
+
+  /** Later keys are kept in memory only. Idempotent. */
+  close(): void {
+    this.#retryAtMs = Infinity;
+    this.#closeFile();
+  }
+
+  #read(): void {
+    const file = Deno.openSync(this.#path, { read: true, write: true });
+    this.#file = file;
+    const chunk = new Uint8Array(dedupeChunkKeys * entryBytes);
+    for (;;) {
+      file.seekSync(this.#stored * entryBytes, Deno.SeekMode.Start);
+      const length = file.readSync(chunk) ?? 0;
+      if (length < entryBytes) break;
+      this.table.load(chunk.subarray(0, length), this.#clock.nowMs());
+      this.#stored += Math.floor(length / entryBytes);
+    }
+    // The next entry replaces an entry that a crash has cut off.
+    file.seekSync(this.#stored * entryBytes, Deno.SeekMode.Start);
+  }
+
+  #replace(): void {
+    const draft = `${this.#path}.new`;
+    this.#closeFile();
+    Deno.mkdirSync(dirname(draft), {
+      recursive: true,
+      mode: privateFolderMode,
+    });
+    this.#file = Deno.openSync(draft, {
+      write: true,
+      create: true,
+      truncate: true,
+      mode: privateFileMode,
+    });
+    this.#write(this.#stored = this.table.count);
+    Deno.renameSync(draft, this.#path);
+  }
+
+  #write(count: number): void {
+    for (const bytes of this.table.latest(count)) {
+      for (let at = 0; at < bytes.length;) {
+        at += this.#file!.writeSync(bytes.subarray(at));
+      }
+    }
+  }
+
+  #failed(action: "read" | "write", error: unknown): void {
+    this.#closeFile();
+    this.#retryAtMs = this.#clock.monotonicMs() + dedupeFileRetryMs;
+    log.warn(
+      `Cannot ${action} the keys of a dedupe stage: duplicates may pass after a restart`,
+      { path: this.#path, reason: messageOf(error) },
+    );
+  }
+
+  #closeFile(): void {
+    this.#file?.close();
+    this.#file = undefined;
+  }
+}

@@ -1,0 +1,161 @@
+// Pure: no I/O, no clock, no randomness.
+/**
+ * The keys that a dedupe stage remembers: a ring of entries, the oldest first, with a hash index. A key
+ * takes 36 bytes and no object, so that millions of keys cost the garbage collector nothing.
+ *
+ * An entry has 16 bytes of the key's digest, the time in ms (float64) and the owner (uint32), both
+ * little-endian. Files store entries in this form.
+ */
+import type { DedupeSettings } from "../pipeline/types.ts";
+
+export const entryBytes = 28;
+export const digestBytes = 16;
+const timeAt = 16;
+const ownerAt = 24;
+const none = -1;
+
+export type KeyLimits = Pick<DedupeSettings, "withinMs" | "keysMax">;
+
+/** A digest is a string with one byte in each character. The owner is a hash of the first record's id. */
+export class KeyTable {
+  /** An edit of the stage changes them. They then apply to all keys. */
+  limits: KeyLimits;
+  count = 0;
+  /** Number of keys that were removed before their time, because the table was full. */
+  evicted = 0;
+  #bytes: Uint8Array = new Uint8Array(0);
+  #view: DataView = new DataView(this.#bytes.buffer);
+  /** The newest place of each bucket, and the next older one of each place. */
+  #newest: Int32Array = new Int32Array(0);
+  #older: Int32Array = new Int32Array(0);
+  /** The place of the oldest entry. */
+  #first = 0;
+
+  constructor(limits: KeyLimits) {
+    this.limits = limits;
+  }
+
+  /** Undefined if the key is unknown, or if its time is over. */
+  ownerOf(digest: string, nowMs: number): number | undefined {
+    if (this.count === 0) return undefined;
+    const bucket = wordOf(digest) % this.#newest.length;
+    let place = this.#newest[bucket]!;
+    while (place !== none && !this.#has(place, digest)) {
+      place = this.#older[place]!;
+    }
+    return place === none || this.#isOver(place, nowMs)
+      ? undefined
+      : this.#view.getUint32(place * entryBytes + ownerAt, true);
+  }
+
+  add(digest: string, owner: number, nowMs: number): void {
+    const place = this.#makeRoom(nowMs);
+    const at = place * entryBytes;
+    for (let i = 0; i < digestBytes; i++) {
+      this.#bytes[at + i] = digest.charCodeAt(i);
+    }
+    this.#view.setFloat64(at + timeAt, nowMs, true);
+    this.#view.setUint32(at + ownerAt, owner, true);
+    this.#link(place);
+  }
+
+  /** Adds stored entries. An entry that is cut off is left out. */
+  load(entries: Uint8Array, nowMs: number): void {
+    for (let at = 0; at + entryBytes <= entries.length; at += entryBytes) {
+      const place = this.#makeRoom(nowMs);
+      const start = place * entryBytes;
+      for (let i = 0; i < entryBytes; i++) {
+        this.#bytes[start + i] = entries[at + i]!;
+      }
+      if (!this.#isOver(place, nowMs)) this.#link(place);
+    }
+  }
+
+  /** The newest entries, in order. The bytes are valid until the table changes. */
+  latest(count: number): readonly Uint8Array[] {
+    if (this.count === 0) return [];
+    const capacity = this.#older.length;
+    const wanted = Math.min(count, this.count);
+    const from = (this.#first + this.count - wanted) % capacity;
+    return [
+      this.#bytes.subarray(from * entryBytes, (from + wanted) * entryBytes),
+      this.#bytes.subarray(
+        0,
+        Math.max(0, from + wanted - capacity) * entryBytes,
+      ),
+    ];
+  }
+
+  /** Also true for a time far in the future, so that a clock that was set back keeps no key for ever. */
+  #isOver(place: number, nowMs: number): boolean {
+    const atMs = this.#view.getFloat64(place * entryBytes + timeAt, true);
+    return !(Math.abs(nowMs - atMs) < this.limits.withinMs);
+  }
+
+  #has(place: number, digest: string): boolean {
+    const at = place * entryBytes;
+    for (let i = 0; i < digestBytes; i++) {
+      if (this.#bytes[at + i] !== digest.charCodeAt(i)) return false;
+    }
+    return true;
+  }
+
+  /** Returns the place for the next entry. */
+  #makeRoom(nowMs: number): number {
+    const { keysMax } = this.limits;
+    while (this.count > 0 && this.#isOver(this.#first, nowMs)) {
+      this.#removeOldest();
+    }
+    for (; this.count >= keysMax; this.evicted++) this.#removeOldest();
+    if (this.count === this.#older.length) {
+      this.#grow(Math.min(keysMax, Math.max(64, 2 * this.count)));
+    }
+    return (this.#first + this.count) % this.#older.length;
+  }
+
+  #bucketOf(place: number): number {
+    return this.#view.getUint32(place * entryBytes) % this.#newest.length;
+  }
+
+  #link(place: number): void {
+    const bucket = this.#bucketOf(place);
+    this.#older[place] = this.#newest[bucket]!;
+    this.#newest[bucket] = place;
+    this.count++;
+  }
+
+  /** The oldest entry is the last of its bucket. */
+  #removeOldest(): void {
+    const bucket = this.#bucketOf(this.#first);
+    let place = this.#newest[bucket]!;
+    if (place === this.#first) this.#newest[bucket] = none;
+    else {
+      while (this.#older[place] !== this.#first) place = this.#older[place]!;
+      this.#older[place] = none;
+    }
+    this.#first = (this.#first + 1) % this.#older.length;
+    this.count--;
+  }
+
+  #grow(capacity: number): void {
+    const { count } = this;
+    const bytes = new Uint8Array(capacity * entryBytes);
+    let at = 0;
+    for (const part of this.latest(count)) {
+      bytes.set(part, at);
+      at += part.length;
+    }
+    this.#bytes = bytes;
+    this.#view = new DataView(bytes.buffer);
+    this.#newest = new Int32Array(capacity).fill(none);
+    this.#older = new Int32Array(capacity);
+    this.#first = this.count = 0;
+    for (let place = 0; place < count; place++) this.#link(place);
+  }
+}
+
+/** The first four bytes of a digest, big-endian. */
+function wordOf(digest: string): number {
+  return (digest.charCodeAt(0) << 24 | digest.charCodeAt(1) << 16 |
+    digest.charCodeAt(2) << 8 | digest.charCodeAt(3)) >>> 0;
+}

@@ -1,0 +1,247 @@
+/**
+ * Runs a dedupe stage. The first record with a key passes unchanged, and the key is remembered when that record
+ * is settled. A duplicate of a record in flight waits here for the outcome, because its ack would promise what
+ * no sink has yet. If the first record is rejected or becomes a dead letter, the next duplicate takes its place.
+ */
+import { hash } from "node:crypto";
+import { RecordState } from "../../../../proto/messages/trace.ts";
+import { RecordJoin } from "../../../../proto/record_join.ts";
+import { returnBytes } from "../../../base/byte_pool.ts";
+import { log } from "../../../base/log.ts";
+import { PassingMap } from "../../../base/passing_map.ts";
+import { BatchView } from "../../../data/batch_view.ts";
+import { digestBytes, KeyTable } from "../../dedupe/key_table.ts";
+import {
+  identityReader,
+  keyReader,
+  type ReadKey,
+} from "../../dedupe/record_keys.ts";
+import { reachable } from "../../pipeline/graph.ts";
+import { targetsOf } from "../../pipeline/route.ts";
+import type { DedupeSettings } from "../../pipeline/types.ts";
+import { firstPositions } from "../calls/lane_batch.ts";
+import type { KeyMemory } from "../ports.ts";
+import type { RecordBuffer, Records } from "../record_buffer.ts";
+import type { Sighting } from "../tracing/sighting.ts";
+import type { StageScope } from "./stage_scope.ts";
+
+/** A record with the digest of its key. */
+interface Keyed {
+  readonly buffer: RecordBuffer;
+  readonly index: number;
+  readonly digest: string;
+}
+
+/** A record that has passed and is in flight. */
+interface First {
+  readonly slot: number;
+  readonly duplicates: Keyed[];
+}
+
+// Shared by all stages. A stage does not wait while it uses it.
+const join = new RecordJoin();
+
+export class DedupeRun {
+  /** Number of duplicates that wait. */
+  count = 0;
+  readonly #stage: StageScope;
+  readonly #settings: DedupeSettings;
+  readonly #readKey: ReadKey;
+  readonly #identityOf: ReturnType<typeof identityReader>;
+  /** This stage and all stages behind it. */
+  readonly #behind: ReadonlySet<object>;
+  /** By digest. */
+  #inFlight: PassingMap<string, First> = new PassingMap();
+  /** Duplicates whose first record has ended. */
+  #released: Keyed[] = [];
+  #memory: KeyMemory | undefined;
+  /** Keys that are in the table and not saved yet. */
+  #unsaved = 0;
+  #isDue = false;
+  #isClosed = false;
+  readonly #warnings: Set<string> = new Set();
+
+  constructor(stage: StageScope, settings: DedupeSettings) {
+    const { pipeline } = stage.run;
+    this.#stage = stage;
+    this.#settings = settings;
+    this.#readKey = keyReader(settings.key);
+    this.#identityOf = identityReader(pipeline);
+    const next = pipeline.stages.map(({ routes }) => targetsOf(routes));
+    this.#behind = new Set(
+      Array.from(
+        reachable(next, [stage.settings.index]),
+        (index) => pipeline.stages[index]!,
+      ),
+    );
+  }
+
+  /** Forwards, drops or holds each record. */
+  add(buffer: RecordBuffer, records: Records): void {
+    const { view } = buffer;
+    const indexes = records === "all" ? firstPositions(view.count) : records;
+    for (const index of indexes) join.add(view, index);
+    const bytes = join.batch("");
+    join.clear();
+    const batch = new BatchView(bytes);
+    const dropped: number[] = [];
+    const passed = indexes.filter((index, n) => {
+      const key = this.#readKey(batch, n);
+      if (typeof key !== "string") return this.#hasNoKey(key.reason);
+      const digest = hash("sha256", key, "latin1").slice(0, digestBytes);
+      return this.#passes({ buffer, index, digest }, dropped);
+    });
+    returnBytes(bytes);
+    this.#forward(buffer, passed);
+    this.#drop(dropped);
+  }
+
+  /** Finds the waiting duplicates in these slots. */
+  *find(slots: ReadonlySet<number>): Iterable<Sighting> {
+    for (const { buffer, index } of this.#waiting()) {
+      const slot = buffer.slots[index]!;
+      if (slots.has(slot)) yield { slot, state: RecordState.Waiting };
+    }
+  }
+
+  /** Removes all waiting duplicates for good, and calls `each` with their slots. */
+  takeUnfinished(each: (slot: number) => void): void {
+    const waiting = this.#waiting();
+    this.close();
+    this.#inFlight = new PassingMap();
+    this.#released = [];
+    this.count = 0;
+    for (const { buffer, index } of waiting) {
+      each(buffer.slots[index]!);
+      buffer.release();
+    }
+  }
+
+  /** The keys of records in flight are not remembered, as these records may start again. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  #waiting(): readonly Keyed[] {
+    return this.#inFlight.values().flatMap(({ duplicates }) => duplicates)
+      .concat(this.#released);
+  }
+
+  /** Opened at the first record, so that an older version keeps its limits until it has ended. */
+  get #keys(): KeyMemory {
+    const { run: { context, pipeline }, settings } = this.#stage;
+    return this.#memory ??=
+      context.ports.keys?.memoryOf(pipeline.id, settings.id, this.#settings) ??
+        { table: new KeyTable(this.#settings), save: () => {} };
+  }
+
+  /** If the record does not pass, it waits, or its slot is added to `dropped`. */
+  #passes(record: Keyed, dropped: number[]): boolean {
+    const { buffer, index, digest } = record;
+    const { tracker, ports: { clock } } = this.#stage.run.context;
+    const slot = buffer.slots[index]!;
+    const { batch, place } = tracker.originOf(slot);
+    const identity = this.#identityOf(batch.view, place);
+    const owner = this.#keys.table.ownerOf(digest, clock.nowMs());
+    const first = this.#inFlight.get(digest);
+    // The parts of one record share its ack, so they need not wait for each other.
+    if (owner !== undefined && owner !== identity || first?.slot === slot) {
+      dropped.push(slot);
+      return false;
+    }
+    if (first === undefined) this.#watch(slot, digest, identity);
+    else if (tracker.watched.waitFor(first.slot, slot)) {
+      buffer.retain();
+      first.duplicates.push(record);
+      this.count++;
+      return false;
+    }
+    return true;
+  }
+
+  #watch(slot: number, digest: string, identity: number): void {
+    const first: First = { slot, duplicates: [] };
+    let isDead = false;
+    this.#inFlight.set(digest, first);
+    this.#stage.run.context.tracker.watch(slot, {
+      deadLettered: (stage) => void (isDead ||= this.#behind.has(stage)),
+      ended: (isSettled) => {
+        if (this.#isClosed) return;
+        this.#inFlight.delete(digest);
+        if (isSettled && !isDead) this.#remember(digest, identity);
+        for (const each of first.duplicates) this.#released.push(each);
+        if (this.#isDue) return;
+        this.#isDue = true;
+        this.#stage.run.context.tracker.watched.later(() => this.#catchUp());
+      },
+    });
+  }
+
+  #remember(digest: string, identity: number): void {
+    const nowMs = this.#stage.run.context.ports.clock.nowMs();
+    const { table } = this.#keys;
+    if (table.ownerOf(digest, nowMs) !== undefined) return;
+    const { evicted } = table;
+    table.add(digest, identity, nowMs);
+    this.#unsaved++;
+    if (table.evicted === evicted) return;
+    this.#warn(
+      "Dedupe stage is full and forgets its oldest keys early: raise max_keys",
+      { maxKeys: table.limits.keysMax },
+    );
+  }
+
+  /** Saves the new keys, and decides again about the released duplicates. */
+  #catchUp(): void {
+    this.#isDue = false;
+    if (this.#unsaved > 0) this.#keys.save(this.#unsaved);
+    this.#unsaved = 0;
+    const dropped: number[] = [];
+    for (const record of this.#released.splice(0)) {
+      const { buffer, index } = record;
+      this.count--;
+      if (this.#passes(record, dropped)) {
+        this.#forward(buffer, Uint32Array.of(index));
+      }
+      buffer.release();
+    }
+    this.#drop(dropped);
+  }
+
+  #forward(buffer: RecordBuffer, indexes: Uint32Array): void {
+    const { run, settings, counters } = this.#stage;
+    const { length } = indexes;
+    if (length === 0) return;
+    counters.processed += length;
+    const isAll = length === buffer.view.count &&
+      indexes.every((index, n) => index === n);
+    run.forward(settings.index, buffer, isAll ? "all" : indexes);
+  }
+
+  #drop(slots: readonly number[]): void {
+    const { run, counters } = this.#stage;
+    if (slots.length === 0) return;
+    counters.processed += slots.length;
+    counters.filtered += slots.length;
+    run.context.counters.filtered += slots.length;
+    run.settle(Uint32Array.from(slots));
+  }
+
+  #hasNoKey(reason: string): true {
+    this.#stage.counters.errors++;
+    this.#warn("Record has no key and passes the dedupe stage", { reason });
+    return true;
+  }
+
+  /** Logs each message once for each version of the pipeline. */
+  #warn(message: string, fields: object): void {
+    if (this.#warnings.has(message)) return;
+    this.#warnings.add(message);
+    const { run: { context, pipeline }, settings } = this.#stage;
+    (context.ports.warn ?? log.warn)(message, {
+      pipeline: pipeline.id,
+      stage: settings.id,
+      ...fields,
+    });
+  }
+}

@@ -1,0 +1,68 @@
+import { assertEquals, assertNotEquals } from "@std/assert";
+import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
+import {
+  identityReader,
+  keyReader,
+} from "../../../../lib/records/dedupe/record_keys.ts";
+import { RecordView } from "../../../../proto/record_view.ts";
+import { batchCodec, batchOf } from "../../../fixtures/batches.ts";
+import { validPipeline } from "../../../fixtures/pipelines.ts";
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+const keyOf = (json: string, names = ["json.a"]) =>
+  keyReader(names)(batchOf([{ payload: bytes(json) }]), 0);
+
+Deno.test("keyReader() gives equal keys only for equal values of the same fields", () => {
+  assertEquals(keyOf('{"a":7,"b":1}'), keyOf('{ "b": 2, "a": 7.0 }'));
+  const both = ["json.a", "json.b"];
+  const keys = [
+    ...[
+      "0",
+      "false",
+      "7",
+      '"7"',
+      '"007"',
+      "9007199254740992",
+      "9007199254740993",
+      '"\\ud800"',
+      '"\\ud801"',
+    ].map((value) => keyOf(`{"a":${value}}`)),
+    keyOf('{"b":7}', ["json.b"]),
+    keyOf('{"a":"x,","b":"y"}', both),
+    keyOf('{"a":"x","b":",y"}', both),
+    ...[0xfe, 0xff].map((byte) =>
+      keyReader(["key"])(batchOf([{ key: Uint8Array.of(byte) }]), 0)
+    ),
+  ];
+  assertEquals(keys.filter((key) => typeof key !== "string"), []);
+  assertEquals(new Set(keys).size, keys.length);
+});
+
+Deno.test("keyReader() says why a record has no key", () => {
+  for (const json of ["{}", '{"a":null}', '{"a":""}']) {
+    assertEquals(keyOf(json), { reason: '"json.a" is missing or empty' });
+  }
+  assertEquals(typeof keyOf("no JSON"), "object");
+});
+
+Deno.test("identityReader() knows a connector's record by its idempotency key, and other records by their number", () => {
+  const { config } = readPipelines(
+    "p.yaml",
+    `{ id: p, edges: [file -> out, hook -> out, push -> out], stages: [
+      { id: file, connector: { file: { path: a.csv } } },
+      { id: hook, connector: { http: { listen: "127.0.0.1:1" } } },
+      { id: push, source: push }, { id: out, sink: out }] }`,
+  )[0]!;
+  const identityOf = identityReader(validPipeline(config));
+  const identity = (sourceId: string, sequenceNumber: bigint, key: string) => {
+    const id = { sourceId, sequenceNumber, idempotencyKey: bytes(key) };
+    const batch = batchCodec.encode({ records: [{ id }] });
+    return identityOf(new RecordView().reset(batch).addBatch(), 0);
+  };
+  assertEquals(identity("p/file", 1n, "a"), identity("p/file", 2n, "a"));
+  assertNotEquals(identity("p/file", 1n, "a"), identity("p/file", 1n, "b"));
+  for (const source of ["p/hook", "push"]) {
+    assertEquals(identity(source, 1n, "a"), identity(source, 1n, "b"));
+    assertNotEquals(identity(source, 1n, "a"), identity(source, 2n, "a"));
+  }
+});
