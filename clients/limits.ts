@@ -64,3 +64,6 @@ export const backupTimeoutMs = 10 * 60_000;
 export const pushChunksInFlightMax = 16;
 /** Reasons of dead letters that `push` and `once` print. Further ones are only counted. */
 export const letterReasonsShown = 5;
+/** The size of a write to a file of dead letters, and the lines that a replay stores together. */
+export const letterFileBytesAtOnce = 256 * 1024;
+export const letterFileLinesAtOnce = 100;

@@ -34,6 +34,7 @@ const long: readonly string[] = [
   "integration/met_stray",
   "integration/mutated_calls",
   "integration/npm_package",
+  "integration/once",
   "integration/pending_sink",
   "integration/proxies",
   "integration/pull_cluster",

@@ -76,7 +76,7 @@ async function pipelinesOf({ flags, read }: Call): Promise<FilePipeline[]> {
   return all;
 }
 
-async function applied(
+export async function applied(
   admin: AdminClient,
   { config }: FilePipeline,
   options: ChangePipelineOptions,

@@ -10,6 +10,7 @@ import { historyCommands } from "./history.ts";
 import * as letters from "./letters.ts";
 import { recopyCommand } from "./mirrors.ts";
 import * as offsets from "./offsets.ts";
+import { onceCommand } from "./once.ts";
 import { schemaCommand } from "./pipeline_schema.ts";
 import { disable, enable, get, list, remove } from "./pipelines.ts";
 import { pushCommand } from "./push.ts";
@@ -102,6 +103,7 @@ export const commands: readonly Command[] = [
     flags: [{ name: "rate", help: "measure records/s for one second" }],
     run: status,
   },
+  onceCommand,
   pushCommand,
   tailCommand,
   runCommand,

@@ -14,6 +14,11 @@ export const globalFlags: readonly Flag[] = [
     help: `routers of the cluster (default: ${routerDefault})`,
   },
   {
+    name: "data-dir",
+    value: "DIR",
+    help: 'use no router, but the state that "once" keeps in this directory',
+  },
+  {
     name: "tls-ca",
     value: "FILE",
     variable: "CONVEYOR_TLS_CA",

@@ -37,10 +37,11 @@ export async function runCtl(
       case "run": {
         const { command, words, flags } = line;
         const output = flags.text("output") ?? command.output ?? "table";
+        await using session = new Session(flags);
         const call: Call = {
           words,
           flags,
-          session: new Session(flags),
+          session,
           read: readText,
           say: (text) => tell("stdout", text),
           note: (text) => tell("stderr", text),

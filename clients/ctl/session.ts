@@ -2,6 +2,7 @@
  * The routers that the operator named, and clients of them. Client modules are imported only after
  * the permission check, as some read environment variables on import.
  */
+import process from "node:process";
 import type { AdminClient } from "../admin_client.ts";
 import type { BackupClient } from "../backup_client.ts";
 import type { ConnectOptions } from "../../lib/net/channel_options.ts";
@@ -13,12 +14,14 @@ import type { RegistryClient } from "../registry_client.ts";
 import type { SourceClient } from "../source_client.ts";
 import type { TailClient } from "../tail_client.ts";
 import type { VerifyClient } from "../verify_client.ts";
+import type { LocalRouter } from "../../lib/router/local/local_router.ts";
 import { dialUrl } from "../../lib/base/address_forms.ts";
 import {
   asConveyorError,
   Code,
   ConveyorError,
   invalidArgument,
+  notAccepted,
 } from "../../lib/base/errors.ts";
 import { callTimeoutMs } from "../../lib/net/limits.ts";
 import { operatorConnectTimeoutMs } from "../limits.ts";
@@ -26,14 +29,18 @@ import {
   needsOfAddress,
   permittedVariable,
 } from "../../lib/base/permissions.ts";
-import type { CallOptions } from "../../lib/net/transport.ts";
+import { denoVersion } from "../../lib/base/platform.ts";
+import { runInDeno } from "../../lib/cli/deno_launcher.ts";
+import type { CallOptions, Transport } from "../../lib/net/transport.ts";
 import type { Flag, Flags } from "../../lib/cli/flags.ts";
 import { omitUndefined } from "../../lib/cli/omit_undefined.ts";
 import { globalFlags, routerDefault } from "./global_flags.ts";
 import { requirePermissions } from "./require_permissions.ts";
 
-export class Session {
+export class Session implements AsyncDisposable {
   readonly #flags: Flags;
+  /** The router that this process runs for `--data-dir`. */
+  #local: Promise<LocalRouter> | undefined;
 
   constructor(flags: Flags) {
     this.#flags = flags;
@@ -41,6 +48,8 @@ export class Session {
 
   /** Router addresses without repeats: otherwise a router's own data would be printed twice. */
   get routers(): readonly string[] {
+    const dataDir = this.#flags.text("data-dir");
+    if (dataDir !== undefined) return [dataDir];
     const text = this.#value("router") ?? routerDefault;
     const urls = text.split(",")
       .map((each) => each.trim()).filter((each) => each !== "")
@@ -58,39 +67,34 @@ export class Session {
    * A client of `routers`: of all together, or of a single one for data that each router keeps for
    * itself.
    */
-  admin(routers = this.routers): Promise<AdminClient> {
-    return this.#connected(async (options) => {
-      const { AdminClient } = await import("../admin_client.ts");
-      return await AdminClient.connect(routers, options);
-    });
+  async admin(routers = this.routers): Promise<AdminClient> {
+    const transport = await this.#transport(routers);
+    const { AdminClient } = await import("../admin_client.ts");
+    return new AdminClient(transport);
   }
 
-  history(): Promise<HistoryClient> {
-    return this.#connected(async (options) => {
-      const { HistoryClient } = await import("../history_client.ts");
-      return await HistoryClient.connect(this.routers, options);
-    });
+  async history(): Promise<HistoryClient> {
+    const transport = await this.#transport();
+    const { HistoryClient } = await import("../history_client.ts");
+    return new HistoryClient(transport);
   }
 
-  cluster(): Promise<ClusterClient> {
-    return this.#connected(async (options) => {
-      const { ClusterClient } = await import("../cluster_client.ts");
-      return await ClusterClient.connect(this.routers, options);
-    });
+  async cluster(): Promise<ClusterClient> {
+    const transport = await this.#transport();
+    const { ClusterClient } = await import("../cluster_client.ts");
+    return new ClusterClient(transport);
   }
 
-  registry(): Promise<RegistryClient> {
-    return this.#connected(async (options) => {
-      const { RegistryClient } = await import("../registry_client.ts");
-      return await RegistryClient.connect(this.routers, options);
-    });
+  async registry(): Promise<RegistryClient> {
+    const transport = await this.#transport();
+    const { RegistryClient } = await import("../registry_client.ts");
+    return new RegistryClient(transport);
   }
 
-  checkpoints(): Promise<CheckpointClient> {
-    return this.#connected(async (options) => {
-      const { CheckpointClient } = await import("../checkpoint_client.ts");
-      return await CheckpointClient.connect(this.routers, options);
-    });
+  async checkpoints(): Promise<CheckpointClient> {
+    const transport = await this.#transport();
+    const { CheckpointClient } = await import("../checkpoint_client.ts");
+    return new CheckpointClient(transport);
   }
 
   source(sourceId: string): Promise<SourceClient> {
@@ -111,29 +115,26 @@ export class Session {
     });
   }
 
-  verifier(): Promise<VerifyClient> {
-    return this.#connected(async (options) => {
-      const { VerifyClient } = await import("../verify_client.ts");
-      return await VerifyClient.connect(this.routers, options);
-    });
+  async verifier(): Promise<VerifyClient> {
+    const transport = await this.#transport();
+    const { VerifyClient } = await import("../verify_client.ts");
+    return new VerifyClient(transport);
   }
 
   /** A client of one router: each keeps its own dead letters. */
-  letters(router: string): Promise<DeadLetterClient> {
-    return this.#connected(async (options) => {
-      const { DeadLetterClient } = await import("../dead_letter_client.ts");
-      return await DeadLetterClient.connect(router, options);
-    });
+  async letters(router: string): Promise<DeadLetterClient> {
+    const transport = await this.#transport([router]);
+    const { DeadLetterClient } = await import("../dead_letter_client.ts");
+    return new DeadLetterClient(transport);
   }
 
   /** A client of the first router: each keeps its own snapshots. */
   async backups(): Promise<BackupClient> {
     const [first, ...others] = this.routers;
     try {
-      return await this.#connected(async (options) => {
-        const { BackupClient } = await import("../backup_client.ts");
-        return await BackupClient.connect(first!, options);
-      });
+      const transport = await this.#transport([first!]);
+      const { BackupClient } = await import("../backup_client.ts");
+      return new BackupClient(transport);
     } catch (error) {
       const { code, message } = asConveyorError(error);
       if (code !== Code.Unavailable || others.length === 0) throw error;
@@ -146,10 +147,37 @@ export class Session {
     }
   }
 
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#local?.then((router) => router.close(), () => {});
+  }
+
+  async #transport(routers = this.routers): Promise<Transport> {
+    const dataDir = this.#flags.text("data-dir");
+    if (dataDir !== undefined) {
+      return (await (this.#local ??= this.#startLocal(dataDir))).transport;
+    }
+    return await this.#connected(async (options) => {
+      const { RouterChannel } = await import("../router_channel.ts");
+      return await RouterChannel.connect(routers, options);
+    });
+  }
+
+  async #startLocal(dataDir: string): Promise<LocalRouter> {
+    if (this.#flags.text("router") !== undefined) {
+      throw notAccepted("--data-dir", "it cannot be combined with --router");
+    }
+    if (denoVersion === undefined) process.exit(await runInDeno());
+    const local = await import("../../lib/router/local/local_router.ts");
+    return await local.LocalRouter.start({ dataDir });
+  }
+
   /** Translates errors about an option to the flag or variable that set it. */
   async #connected<Client>(
     connect: (options: ConnectOptions) => Promise<Client>,
   ): Promise<Client> {
+    if (this.#flags.text("data-dir") !== undefined) {
+      throw notAccepted("--data-dir", "this command needs a running router");
+    }
     try {
       return await connect(this.#options());
     } catch (error) {

@@ -147,6 +147,8 @@ export interface Lifecycle<Options> {
     stage: StageContext,
     storedCursor: StoredCursor,
   ): Promise<Inspector>;
+  /** True if the server has what `remove` would remove. A run that keeps no state must not take it over. */
+  exists?(options: Options, stage: StageContext): Promise<boolean>;
   /** Describes the records that `remove` would destroy. `delete` then needs `--force`. */
   holds?(options: Options, stage: StageContext): Promise<string | undefined>;
   /**
@@ -226,7 +228,12 @@ export type ReadEvent =
   /** The cursor moves without a record. */
   | { readonly kind: "progress"; readonly cursor: string }
   /** The server answers, and has nothing new. */
-  | { readonly kind: "idle" };
+  | { readonly kind: "idle" }
+  /**
+   * Only for a read with `until`: all is read. The host asks for the next event when the last cursor is
+   * stored. The driver can then report that cursor to its server, and must return.
+   */
+  | { readonly kind: "end" };
 
 /** With `stop`, a read waits at a gap until an operator has accepted it. */
 export type OnGap = "stop" | "continue";
@@ -275,6 +282,11 @@ export interface ReadStart {
    * options, or to another connector. The reader must notice that, and start at the beginning.
    */
   readonly cursor: string | undefined;
+  /**
+   * With "now", the read yields what the source has at its start, and then `end`. It may yield some later
+   * records too. If it has skipped something, it throws in place of `end`.
+   */
+  readonly until?: "now" | undefined;
   /** Aborts when the reader must end. */
   readonly signal: AbortSignal;
   /**

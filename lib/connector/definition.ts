@@ -32,7 +32,7 @@ export interface Spec<Options = unknown> {
   uses(options: Options): Uses;
   /**
    * Names what the connector creates on its server: `replication slot "orders"`. Only then are the
-   * driver's `update`, `kept`, `holds` and `remove` called. Secrets in `options` are not resolved.
+   * driver's `update`, `kept`, `exists`, `holds` and `remove` called. Secrets in `options` are not resolved.
    */
   creates?(options: Options, stage: StageName): string | undefined;
   /** What a source that fetches does at a gap by default. It gives the source the option `on_gap`. */
@@ -56,6 +56,8 @@ export interface Spec<Options = unknown> {
   cannotGoBack?(options: Options): string | undefined;
   /** For a sink with `schemaFields`: the name of its default subjects, without `-key` and `-value`. */
   subjectStart?(options: Options): string;
+  /** Says why a source cannot read `until` now. `conveyor once` is then refused. Secrets in `options` are not resolved. */
+  endless?(options: Options): string | undefined;
   /** True if all stages must share one Worker, because their driver orders their writes. */
   readonly oneWorker?: boolean;
 }

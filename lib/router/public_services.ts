@@ -61,6 +61,7 @@ import {
   reflectionHandlers,
   reflectionServices,
 } from "../net/rpc/reflection.ts";
+import type { ServiceHost } from "../net/rpc/handler.ts";
 import type { RpcServer } from "../net/rpc/server.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
@@ -151,7 +152,7 @@ export class PublicServices {
   }
 
   /** Adds the services for sources, services and operators. */
-  addPublic(server: RpcServer): void {
+  addPublic(server: ServiceHost): void {
     const { replicated, leases, flow, activity, leader } = this.#parts;
     const {
       backups,

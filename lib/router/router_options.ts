@@ -16,6 +16,7 @@ import {
 } from "./first_members.ts";
 import type { Access, AccessOptions } from "../net/access/access.ts";
 import { Guard } from "../net/access/guard.ts";
+import type { ServiceHost } from "../net/rpc/handler.ts";
 import type { Dial } from "../net/rpc/dial.ts";
 import type {
   ClientTlsOptions,
@@ -128,6 +129,11 @@ export interface ResolvedRouterOptions {
     & Dial
     & Required<Pick<ConnectOptions, "messageBytesMax">>;
   readonly drainTimeoutMs: number;
+  /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
+  readonly local?: {
+    readonly server: ServiceHost;
+    readonly reads: string | undefined;
+  };
 }
 
 /** Checks `options` and fills in the defaults. */

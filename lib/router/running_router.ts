@@ -3,6 +3,7 @@
  * in the order in which records flow. The router takes nothing new, waits for records in flight,
  * commits offsets, leaves its cluster, and closes the disk.
  */
+import { Code, ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { inTime } from "../base/pause.ts";
 import { FileBackups } from "../metadata/backup/file_backups.ts";
@@ -78,6 +79,10 @@ export class RunningRouter {
     return this.#addresses!;
   }
 
+  get records(): StartedRecords {
+    return this.#records!;
+  }
+
   /** Drains records until the deadline, if given, then stops. */
   async stop(drains = true): Promise<void> {
     this.#readiness?.drain();
@@ -114,7 +119,8 @@ export class RunningRouter {
     const node = await startNode(options, {
       store,
       membership,
-      onPeers: () => peers.peersFound(),
+      onPeers: () =>
+        options.local ? fail(inCluster(options)) : peers.peersFound(),
       fail,
     }, started);
     const { metadata } = node.replicated;
@@ -146,6 +152,7 @@ export class RunningRouter {
     await own.announce(signal);
     await started.add(records.supervisor).start();
 
+    if (options.local) return services.addPublic(options.local.server);
     const server = this.#newServer();
     services.addPublic(server);
     const grpc = await server.listen(options.grpcAddr, "grpcAddr");
@@ -188,7 +195,7 @@ export class RunningRouter {
       sidecars: holdingSidecars(state, dial),
       reachable,
       backups: await FileBackups.open(`${dataDir}/backups`),
-      messageBytesMax: dial.messageBytesMax,
+      messageBytesMax: this.#options.local ? Infinity : dial.messageBytesMax,
       caughtUp: () => supervisor.caughtUp(),
     });
   }
@@ -209,4 +216,11 @@ export class RunningRouter {
     }, "httpAddr");
     return this.#started.add(server).address;
   }
+}
+
+function inCluster({ dataDir }: ResolvedRouterOptions): ConveyorError {
+  return new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot use "${dataDir}" without its router: it belongs to a cluster; start the router, and use --router`,
+  );
 }

@@ -2,6 +2,7 @@
 import { systemClock } from "../base/clock.ts";
 import { systemRandom } from "../base/random.ts";
 import { systemScheduler } from "../base/scheduler.ts";
+import type { State } from "../metadata/state/state.ts";
 import { ProcessMetrics } from "../monitor/process_metrics.ts";
 import { ChannelPool } from "../net/channel_pool.ts";
 import { releaseBytes } from "../net/runtime/release_bytes.ts";
@@ -10,6 +11,7 @@ import { openKvDeadLetters } from "../records/dead_letters/open_kv_dead_letters.
 import { SinkLetters } from "../records/dead_letters/sink_letters.ts";
 import { Flow } from "../records/flow/flow.ts";
 import { serviceConnectTimeoutMs } from "../records/limits.ts";
+import type { LocalSource } from "../records/pull/local_source.ts";
 import { PullRelay } from "../records/pull/pull_relay.ts";
 import { PullSupervisor } from "../records/pull/pull_supervisor.ts";
 import { PulledStages } from "../records/pull/pulled_stages.ts";
@@ -24,6 +26,7 @@ import { logOpenGaps } from "./hosted/gap_log.ts";
 import { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
 import { HostedStages } from "./hosted/hosted_stages.ts";
 import { gapMetric } from "./hosted/open_gaps.ts";
+import type { ConnectorHost } from "./hosted/remote_driver.ts";
 import { replicatedCursors } from "./hosted/replicated_cursors.ts";
 import { ReplicatedGaps } from "./hosted/replicated_gaps.ts";
 import { SourceLags } from "./hosted/source_lags.ts";
@@ -48,6 +51,10 @@ export interface StartedRecords {
   readonly lags: SourceLags;
   /** Not started yet: the node must be a member of its cluster first. */
   readonly supervisor: PipelineSupervisor;
+  /** For a router without ports, whose caller reads the sources. */
+  readonly sources: () => Iterable<LocalSource>;
+  readonly host: ConnectorHost;
+  readonly state: State;
 }
 
 const time = { clock: systemClock, scheduler: systemScheduler };
@@ -86,7 +93,7 @@ export async function startRecords(
     spans: spans && started.add(spans),
   }, options.flow);
   started.add(new TroubleLog(flow, systemScheduler));
-  started.add(logOpenGaps(state, time));
+  if (!options.local) started.add(logOpenGaps(state, time));
   started.add(flow);
   const pulls: PullSupervisor = started.add(
     new PullSupervisor({
@@ -118,6 +125,9 @@ export async function startRecords(
     producers,
     lags,
     hosted: targets.lifecycle,
+    sources: () => targets.hosted.sources(),
+    host: targets.host,
+    state,
     activity: new FlowActivity(flow, directory.calls, pulls, {
       sidecars,
       letters,
@@ -143,7 +153,7 @@ export async function startRecords(
 
 /** Opens the places to which the flow sends records: services, consumers, hosted stages and dead letters. */
 async function openTargets(
-  { nodeId, dataDir, dial, grants }: ResolvedRouterOptions,
+  { nodeId, dataDir, dial, grants, local }: ResolvedRouterOptions,
   { replicated, store: { identity } }: StartedNode,
   started: StartedParts,
   pullsChanged: () => void,
@@ -159,6 +169,7 @@ async function openTargets(
   const values = new ValueCounts();
   const host = {
     values,
+    local,
     nodeId,
     grants,
     workers,
@@ -181,5 +192,14 @@ async function openTargets(
     await openKvDeadLetters({ directory: dataDir, identity, sinks }),
   );
   const lifecycle = new HostedLifecycle(host);
-  return { channels, outlets, hosted, lifecycle, directory, letters, values };
+  return {
+    channels,
+    outlets,
+    hosted,
+    lifecycle,
+    directory,
+    letters,
+    values,
+    host,
+  };
 }

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
 import { adminService } from "../../lib/router/handlers/admin_handler.ts";
 import { pipelinePageBytes } from "../../lib/router/limits.ts";
-import { Loopback } from "../fixtures/loopback.ts";
+import { Loopback } from "../../lib/net/rpc/loopback.ts";
 import { pipelineConfig } from "../fixtures/pipelines.ts";
 import { StateCluster } from "../fixtures/state_cluster.ts";
 

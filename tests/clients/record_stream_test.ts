@@ -7,7 +7,7 @@ import type { Handlers } from "../../lib/net/rpc/handler.ts";
 import type { SinkServiceMethods } from "../../proto/messages/sink.ts";
 import type { TransformServiceMethods } from "../../proto/messages/transform.ts";
 import { serviceOf } from "../../proto/service.ts";
-import { Loopback } from "../fixtures/loopback.ts";
+import { Loopback } from "../../lib/net/rpc/loopback.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import {
   recordOf,

@@ -7,7 +7,7 @@ import {
   WriteStatus,
 } from "../../proto/messages/sink.ts";
 import { type Service, serviceOf } from "../../proto/service.ts";
-import { Loopback } from "../fixtures/loopback.ts";
+import { Loopback } from "../../lib/net/rpc/loopback.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { recordOf } from "../fixtures/transform_server.ts";
 

@@ -16,7 +16,7 @@ import {
   type SidecarDataPlaneMethods,
 } from "../../proto/messages/sidecar.ts";
 import { serviceOf } from "../../proto/service.ts";
-import { Loopback } from "../fixtures/loopback.ts";
+import { Loopback } from "../../lib/net/rpc/loopback.ts";
 
 const router = serviceOf<SourceRouterMethods>("conveyor.source.SourceRouter");
 const dataPlane = serviceOf<SidecarDataPlaneMethods>(

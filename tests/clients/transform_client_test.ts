@@ -7,7 +7,7 @@ import {
   type TransformServiceMethods,
   TransformStatus,
 } from "../../proto/messages/transform.ts";
-import { Loopback } from "../fixtures/loopback.ts";
+import { Loopback } from "../../lib/net/rpc/loopback.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import {
   identityHandlers,

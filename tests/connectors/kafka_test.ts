@@ -173,6 +173,14 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
       await transaction.send({ messages: [{ topic, value: `${end} b` }] });
       await transaction[end]();
     }
+    // The partition ends with the marker of an aborted transaction, which is no record.
+    const bounded = readerOf(topic);
+    const { signal } = new AbortController();
+    const events = await Array.fromAsync(
+      bounded.read({ partition: 0, cursor: undefined, until: "now", signal }),
+    );
+    await bounded.close?.();
+    assertEquals(events.at(-1), { kind: "end" });
     await server.produce(topic, ["last"]);
     const records = [...await taking, ...await reading.take(1)];
     assertEquals(valuesOf(records), [

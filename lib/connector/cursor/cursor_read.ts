@@ -4,6 +4,7 @@
  * sends a record.
  */
 import { abortable } from "../../base/abortable.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import type { CursorSource, CursorStart } from "../kit/cursor_record.ts";
 import {
@@ -37,6 +38,8 @@ export class CursorRead {
   readonly ledger: CursorLedger;
   /** Aborts when the read takes no more records. Acks can still arrive. */
   readonly #ending = new AbortController();
+  /** Aborts when no more records come, so that a save need not wait for its turn. */
+  readonly #finishing = new AbortController();
   #saved: SavedCursor;
   /** The end of the numbers that earlier reads had reserved when this one started. */
   readonly #reservedBefore: bigint;
@@ -48,6 +51,7 @@ export class CursorRead {
     const { position } = parts;
     const first = saved.reserved > position ? saved.reserved : position;
     this.#parts = parts;
+    this.#ending.signal.onabort = () => this.#finishing.abort();
     this.#reservedBefore = saved.reserved;
     this.ledger = new CursorLedger(saved.cursor, first);
     this.#saved = { ...saved, reserved: first + cursorNumbers };
@@ -118,6 +122,16 @@ export class CursorRead {
     this.#saveSoon();
   }
 
+  /** Waits until all records are settled and their cursor is stored. Throws if it is not. */
+  async finish(): Promise<void> {
+    await this.#settledBut(0);
+    this.#finishing.abort();
+    await this.#saving;
+    if (this.isEnding || this.#isUnsaved) {
+      throw new ConveyorError(Code.Unavailable, "Cannot save the last cursor");
+    }
+  }
+
   /** Stops reading, and saves the cursor. Idempotent. */
   async close(): Promise<void> {
     this.#ending.abort();
@@ -153,7 +167,7 @@ export class CursorRead {
   }
 
   async #keepSaving(): Promise<void> {
-    const { signal } = this.#ending;
+    const { signal } = this.#finishing;
     let hasFailed = false;
     savers++;
     while (this.#isUnsaved) {

@@ -141,6 +141,11 @@ export class DriverHost implements DriverCalls {
     );
   }
 
+  async exists(): Promise<boolean> {
+    const { driver, options, stage } = this.#loaded;
+    return await driver.exists?.(options, stage) ?? false;
+  }
+
   async holds(): Promise<string | undefined> {
     const { driver, options, stage, hide } = this.#loaded;
     const held = await driver.holds?.(options, stage);

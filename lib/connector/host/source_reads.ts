@@ -88,9 +88,9 @@ export class SourceReads {
     const read = await CursorRead.start({ ...request, source, store, report });
     if (signal.aborted) return;
     this.#reads.set(request.read, read);
+    const more = { note, report: this.#parts.report, until: request.until };
     const gated = {
-      read: (at: ReadStart) =>
-        gatedEvents(source, { ...at, note, report: this.#parts.report }, gaps),
+      read: (at: ReadStart) => gatedEvents(source, { ...at, ...more }, gaps),
     };
     const noteForLag = this.lag.watch(request.partition, read);
     let isFirst = true;
@@ -104,11 +104,24 @@ export class SourceReads {
             .finally(() => admitted = this.#admitted);
         } else if (isFirst) this.#showWorking(request);
         if (event.kind === "progress") read.skip(event.cursor);
+        if (event.kind === "end") await this.#end(request, read, admitted);
         isFirst = false;
       }
     } finally {
       await admitted;
     }
+  }
+
+  /** The router learns of the end first, because a sink may wait for a full batch. */
+  async #end(
+    { read }: Request,
+    cursors: CursorRead,
+    admitted: Promise<unknown> | undefined,
+  ): Promise<void> {
+    await admitted;
+    const bytes = new Uint8Array(0);
+    await this.#admit({ read, bytes, count: 0, isEnd: true });
+    await cursors.finish();
   }
 
   async #listen(

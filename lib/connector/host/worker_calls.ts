@@ -100,6 +100,7 @@ export interface DriverCalls {
   kept(waitMs: number): Promise<string | undefined>;
   recopy(wanted: Recopy): Promise<readonly string[]>;
   inspect(request: InspectRequest): Promise<unknown>;
+  exists(): Promise<boolean>;
   holds(): Promise<string | undefined>;
   remove(): Promise<string | undefined>;
   /** Resolves with a serialized WriteBatchResponse, unless all records are written. */

@@ -89,6 +89,10 @@ export function portCannotGoBack(): string {
   return "a port keeps no records, so ask their senders to send them again";
 }
 
+export function portIsEndless(): string {
+  return "it listens on a port, and can only wait";
+}
+
 export const listenFields = {
   listen: required(
     address,

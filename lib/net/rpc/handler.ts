@@ -5,7 +5,11 @@
  */
 import type { CallMetadata } from "../../base/errors.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
-import type { MethodKind, MethodTypes } from "../../../proto/service.ts";
+import type {
+  MethodKind,
+  MethodTypes,
+  Service,
+} from "../../../proto/service.ts";
 
 /** Information about a call for its handler. */
 export interface CallContext {
@@ -58,3 +62,11 @@ type HandlerOf<K extends MethodKind, I, O> = {
 export type Handlers<M extends { readonly [P in keyof M]: MethodTypes }> = {
   readonly [P in keyof M]?: Handler<M[P]>;
 };
+
+/** Serves services, on a port or in this process. */
+export interface ServiceHost {
+  add<M extends { readonly [P in keyof M]: MethodTypes }>(
+    service: Service<M>,
+    handlers: Handlers<M>,
+  ): this;
+}

@@ -9,8 +9,7 @@ import {
   type HealthMethods,
 } from "../../../proto/messages/health.ts";
 import { type Service, serviceOf } from "../../../proto/service.ts";
-import type { CallContext, Handlers } from "./handler.ts";
-import type { RpcServer } from "./server.ts";
+import type { CallContext, Handlers, ServiceHost } from "./handler.ts";
 
 const healthService: Service<HealthMethods> = serviceOf(
   "grpc.health.v1.Health",
@@ -30,7 +29,7 @@ export class Health {
   }
 
   /** Adds the health service to `server`. */
-  addTo(server: RpcServer): void {
+  addTo(server: ServiceHost): void {
     server.add(healthService, this.handlers());
   }
 

@@ -303,6 +303,11 @@ export class Flow implements AsyncDisposable {
     return this.#committer.commitOf(sourceId);
   }
 
+  /** From now on, no stage waits for a full batch. */
+  endLingering(): void {
+    this.#pipelines.endIntake();
+  }
+
   /** Stops accepting records. Resolves when all records are settled and their offsets are committed. */
   async drain(): Promise<void> {
     this.#context.isDraining = true;

@@ -35,11 +35,14 @@ export interface LocalPull {
   readonly bounds: BudgetLimits;
   /** The committed offset of the partition. The read sees every commit that was answered. */
   readonly offset: (signal: AbortSignal) => Promise<bigint | undefined>;
+  readonly until?: ReadRequest["until"];
 }
 
 export class LocalAttempt implements Attempt, SourceListener {
   settled = 0;
   hasReceived = false;
+  /** True when all records of a read with `until` are in the flow. */
+  hasReachedEnd = false;
   readonly #target: PullTarget;
   readonly #local: LocalPull;
   readonly #intake: PullPorts["intake"];
@@ -121,9 +124,11 @@ export class LocalAttempt implements Attempt, SourceListener {
     this.#wakeBatch();
   }
 
-  readonly #admit = async ({ bytes, count }: SentBatch): Promise<void> => {
+  readonly #admit = async (batch: SentBatch): Promise<void> => {
+    const { bytes, count, isEnd = false } = batch;
     const { signal } = this.#reading;
     this.hasReceived = true;
+    this.hasReachedEnd ||= isEnd && !signal.aborted;
     if (count === 0) return;
     const { length } = bytes;
     this.#session.expect(count, length);
@@ -171,11 +176,12 @@ export class LocalAttempt implements Attempt, SourceListener {
 
   async #request(signal: AbortSignal): Promise<ReadRequest> {
     const { sourceId, partition = 0, inFlightMax } = this.#target;
-    const { source: { messageBytesMax }, bounds, offset } = this.#local;
+    const { source: { messageBytesMax }, bounds, offset, until } = this.#local;
     const next = (await offset(signal) ?? -1n) + 1n;
     return {
       sourceId,
       partition,
+      until,
       position: freshPosition(this.#target, this.#intake, this.#session, next),
       batchRecords: Math.min(
         batchRecordsWaiting,

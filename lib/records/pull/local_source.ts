@@ -45,12 +45,16 @@ export interface ReadRequest {
   readonly recordBytesMax: number;
   /** The largest record that the flow can hold, if only to make it a dead letter. */
   readonly heldBytesMax: number;
+  /** With "now", the read ends when it has sent what the source has. */
+  readonly until?: "now" | undefined;
 }
 
 export interface SentBatch {
   /** A serialized RecordBatch with consecutive numbers, at the start of a buffer of its own. */
   readonly bytes: Uint8Array;
   readonly count: number;
+  /** True for the empty batch that follows all records of a read with `until`. */
+  readonly isEnd?: boolean;
 }
 
 /** The settled records of a batch. */

@@ -130,6 +130,7 @@ export class HostedLifecycle {
 
   /** Waits until the servers keep new data for the sources of a stored pipeline, or warns. */
   async kept(config: PipelineConfig): Promise<readonly string[]> {
+    if (this.#host.local) return [];
     const waitMs = config.enabled ? keptWaitMs : 0;
     const found = await Promise.all(
       sourcesThatCreate(config).map(async (stage) => {

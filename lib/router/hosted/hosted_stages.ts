@@ -55,6 +55,8 @@ export class HostedStages {
       selector.hosted ? [keyOf(selector)] : []
     );
     this.#keepOnly(pipelineId, new Set(keys));
+    const { local } = this.#host;
+    if (local && local.reads !== pipelineId) return;
     for (const { id: stageId, selector } of sources) {
       const { hosted } = selector;
       if (hosted?.kind !== "connector") continue;

@@ -49,6 +49,8 @@ export interface ConnectorHost {
   readonly gaps: ReplicatedGaps;
   readonly workers: ConnectorWorkers;
   readonly values: ValueCounts;
+  /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
+  readonly local?: { readonly reads: string | undefined } | undefined;
 }
 
 export type ConnectorStage = StageName & ConnectorSettings;

@@ -10,6 +10,7 @@ import {
   stageOf,
   textOf,
 } from "../../connectors/direct_stage.ts";
+import { assertEnds } from "./end_of_input.ts";
 import { assertGapsReported } from "./gaps.ts";
 import { assertLag, lagRows } from "./lag.ts";
 import { assertRows, chunksOf, rowsTo } from "./rows.ts";
@@ -152,6 +153,9 @@ export const sourceSituations = {
     trial.receiver.limit = Infinity;
     await assertOnce(trial, rows);
   },
+
+  /** Each run of `once` ends by itself with all new rows, and leaves nothing behind. A port is refused. */
+  "end of input": assertEnds,
 
   /** The server loses unread rows twice: with `on_gap: continue`, and with `stop`. */
   async gap(trial, open): Promise<void> {

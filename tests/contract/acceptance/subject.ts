@@ -87,6 +87,8 @@ export interface Origin extends Place {
   readonly rowsIn?: (payload: Uint8Array) => readonly string[];
   /** True if the source listens on a port. */
   readonly listens?: boolean;
+  /** True if the server keeps rows for the source only after its first read. */
+  readonly keepsAfterRead?: boolean;
   /** The reason why a repeated record has another idempotency key. */
   readonly newKeys?: string;
 }

@@ -39,6 +39,8 @@ accept({
   start: () => NatsServer.start(`${natsUsers}\nmax_payload: 200000`),
   source: {
     exempt: {
+      "end of input":
+        "it needs a source before it: see tests/connectors/once_test.ts",
       "unreadable input": "the source does not read the payloads",
     },
     open(trial, server, { partitions = 1 }) {

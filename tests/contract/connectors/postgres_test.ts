@@ -47,6 +47,7 @@ const subject: Subject<PostgresServer> = {
         );
       return {
         ...placeOf(server, { tables, slot }),
+        keepsAfterRead: true,
         async put(rows) {
           await trial.until(async () =>
             (await sql`select from pg_replication_slots

@@ -6,7 +6,7 @@ import {
   type HealthMethods,
 } from "../../../proto/messages/health.ts";
 import { serviceOf } from "../../../proto/service.ts";
-import { Loopback } from "../../fixtures/loopback.ts";
+import { Loopback } from "../../../lib/net/rpc/loopback.ts";
 
 const service = serviceOf<HealthMethods>("grpc.health.v1.Health");
 

@@ -3,7 +3,7 @@ import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
 import { checkpointService } from "../../../lib/router/handlers/checkpoint_handler.ts";
 import { Code } from "../../../lib/base/errors.ts";
 import { sourceOffsets } from "../../../lib/sidecar/source_offsets.ts";
-import { Loopback } from "../../fixtures/loopback.ts";
+import { Loopback } from "../../../lib/net/rpc/loopback.ts";
 import { rejection } from "../../fixtures/rejection.ts";
 
 Deno.test("sourceOffsets() returns the positions of a source from the cluster, and skips refused records", async () => {

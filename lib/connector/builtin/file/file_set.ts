@@ -3,7 +3,12 @@
  * are bounded: if too many files match, the source opens them in steps and closes finished files.
  */
 import { messageOf } from "../../../base/errors.ts";
-import type { ReadEvent, ReadRecords, StageContext } from "../../contract.ts";
+import type {
+  ReadEvent,
+  ReadRecords,
+  ReadStart,
+  StageContext,
+} from "../../contract.ts";
 import {
   fileAwayMs,
   fileFaultsLoggedMax,
@@ -24,6 +29,7 @@ export class FileSet implements Disposable {
   readonly #options: FileSourceOptions;
   readonly #stage: StageContext;
   readonly #files: FileFinder;
+  readonly #until: ReadStart["until"];
   /** True from the end of a scan to the end of its read. */
   #isReading = false;
   #lastReadMs = -Infinity;
@@ -35,7 +41,13 @@ export class FileSet implements Disposable {
   #loggedFaults: ReadonlyMap<string, string> = new Map();
   #faultCount = 0;
 
-  constructor(options: FileSourceOptions, cursor: string, stage: StageContext) {
+  constructor(
+    options: FileSourceOptions,
+    cursor: string,
+    stage: StageContext,
+    until?: ReadStart["until"],
+  ) {
+    this.#until = until;
     this.#options = options;
     this.#stage = stage;
     this.#files = new FileFinder(options, cursor, stage);
@@ -58,6 +70,28 @@ export class FileSet implements Disposable {
     const { open, waiting, faults } = this.#files;
     return !this.#options.follow && waiting.size + faults.size === 0 &&
       open.values().every((file) => this.#ended.has(file));
+  }
+
+  /** True if each file was read to its present end, or cannot be read. */
+  get isAtEnd(): boolean {
+    const { open, waiting, faults } = this.#files;
+    return waiting.values().every(({ path }) => faults.has(path)) &&
+      open.values().every((file) =>
+        this.#options.follow ? !file.isOverwritten : this.#ended.has(file)
+      );
+  }
+
+  /** The last event of a read with `until`. Throws if a file cannot be read. */
+  end(): ReadEvent {
+    if (this.skipped) throw new Error(this.skipped);
+    for (const file of this.#files.open.values()) {
+      if (!file.hasUnfinishedRow) continue;
+      this.#stage.log.warn(
+        'Last line has no end yet, and is left for a later run: see "last_line_after"',
+        { file: file.found.path },
+      );
+    }
+    return { kind: "end" };
   }
 
   /** Describes the files that cannot be read now. */
@@ -122,6 +156,8 @@ export class FileSet implements Disposable {
       after = after.slice(texts[at++]!.length);
       const others = before + after;
       file.mayGrow = follow && this.#files.isLive(id);
+      // A single pass cannot watch a file for a minute.
+      file.countsAge ||= follow && this.#until !== undefined;
       let isOver = false;
       try {
         if (!this.#ended.has(file)) yield* file.read(nowMs, others);
@@ -189,9 +225,12 @@ export class FileSet implements Disposable {
   /** Throws if no file is readable. */
   #reportFaults(): void {
     const { faults, open, closed, matching } = this.#files;
+    const { follow, path } = this.#options;
     if (open.size === 0 && closed.text === "") {
       failOn(faults);
-      if (!this.#options.follow && matching.size === 0) {
+      // For a job that empties a folder, a day without files is no fault.
+      const mayBeEmpty = follow || this.#until && path.includes("*");
+      if (!mayBeEmpty && matching.size === 0) {
         throw new Error("no file matches");
       }
     }

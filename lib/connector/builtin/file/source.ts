@@ -70,13 +70,13 @@ async function warningsOf(
 
 async function* read(
   options: FileSourceOptions,
-  { cursor = "", signal }: ReadStart,
+  { cursor = "", signal, until }: ReadStart,
   stage: StageContext,
   running: Set<FileSet>,
 ): AsyncGenerator<ReadEvent> {
   const { path, follow } = options;
   try {
-    using files = new FileSet(options, cursor, stage);
+    using files = new FileSet(options, cursor, stage, until);
     running.add(files);
     using _entry = { [Symbol.dispose]: () => void running.delete(files) };
     await using _holder = follow ? holdNewFiles(files, stage) : undefined;
@@ -87,6 +87,7 @@ async function* read(
         isIdle = false;
         yield event;
       }
+      if (until && files.isAtEnd) return yield files.end();
       if (isIdle) yield { kind: "idle" };
       const pauseMs = (isIdle ? filePollMs : 0) + files.restMs;
       if (files.isDone) stage.log.info("Files read to their end", { path });

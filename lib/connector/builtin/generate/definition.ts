@@ -44,6 +44,7 @@ export const generateSource: Spec<GenerateOptions> = {
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses: () => ({}),
+  endless: ({ count }) => count === Infinity ? 'it has no "count"' : undefined,
 };
 
 export const generate: Connector = {

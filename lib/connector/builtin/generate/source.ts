@@ -25,7 +25,7 @@ export const driver: SourceDriver<GenerateOptions> = {
 
 async function* generate(
   { rate, count, template, key, record_type: recordType }: GenerateOptions,
-  { cursor, signal }: ReadStart,
+  { cursor, signal, until }: ReadStart,
   stage: StageName,
 ): AsyncGenerator<ReadEvent> {
   const keyStart = sourceKey(stage, "0/generate:");
@@ -56,8 +56,9 @@ async function* generate(
     const nowMs = systemClock.monotonicMs();
     // After backpressure the source catches up by one second at most.
     dueMs = Math.max(dueMs, nowMs - 1_000) + length * 1_000 / rate;
-    if (dueMs > nowMs) await pause(dueMs - nowMs, signal);
+    if (dueMs > nowMs && made < count) await pause(dueMs - nowMs, signal);
   }
+  if (until && made >= count) yield { kind: "end" };
 }
 
 const values: Record<Placeholder, (n: number) => string> = {

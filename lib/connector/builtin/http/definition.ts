@@ -26,6 +26,7 @@ import {
   headerName,
   listenFields,
   portCannotGoBack,
+  portIsEndless,
 } from "../../parts/http_options.ts";
 
 const sourceOptions = group({
@@ -78,6 +79,7 @@ export const httpSource: Spec<HttpSourceOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses: ({ listen }) => ({ hosts: [listen] }),
   cannotGoBack: portCannotGoBack,
+  endless: portIsEndless,
 };
 
 const sinkOptions = group({

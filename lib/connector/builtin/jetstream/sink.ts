@@ -70,6 +70,10 @@ export const driver: SinkDriver<BufferOptions> = {
       ? `stream "${options.stream}" holds ${info.state.bytes} bytes of records`
       : undefined;
   },
+  exists: async (options, stage) => {
+    await using connection = natsConnection(options);
+    return !!await connection.use((nats) => ownStream(nats, options, stage));
+  },
   remove: async (options, stage) => {
     await using connection = natsConnection(options);
     await connection.use(async (nats) => {

@@ -97,7 +97,7 @@ class BufferReader implements Reader {
   }
 
   async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
-    const { partition, signal } = start;
+    const { partition, signal, until } = start;
     const { stream, partitions } = this.#options;
     const first = yield* this.#begin(start);
     if (first === undefined) return;
@@ -111,11 +111,13 @@ class BufferReader implements Reader {
     let last: Cursor | undefined = first;
     const recent = new RecentKeys(bufferRepeatKeys / partitions);
     const subject = subjectOf(stream, this.#stage.stageId, partition);
+    const endSequence = until ? await this.#lastSequence(subject) : Infinity;
+    if (endSequence === 0) return yield* this.#end(partition);
     const selection = { stream, subject, firstSequence: 1, watches: true };
     const pulls = orderedMessages(this.#connection, selection, signal);
     let taken: Position | undefined;
     let wasHeld = false;
-    for await (const { messages, firstKept } of pulls) {
+    for await (const { messages, firstKept, end } of pulls) {
       // A message can be lost only between two pulls.
       if (taken && firstKept !== undefined) {
         if (await this.#isPurged(partition, taken, firstKept, wasHeld)) {
@@ -163,6 +165,9 @@ class BufferReader implements Reader {
         }
       }
       wasHeld ||= systemClock.monotonicMs() - startMs >= bufferHeldMs;
+      if (until && end || (messages.at(-1)?.sequence ?? 0) >= endSequence) {
+        return yield* this.#end(partition);
+      }
     }
   }
 
@@ -175,6 +180,25 @@ class BufferReader implements Reader {
     this.#closing.abort();
     await this.#trimming;
     await this.#connection.close();
+  }
+
+  /** Zero if the partition has no message. */
+  async #lastSequence(last_by_subj: string): Promise<number> {
+    const { stream } = this.#options;
+    const last = await this.#connection.use(({ manager }) =>
+      unlessMissing(manager.streams.getMessage(stream, { last_by_subj }))
+    );
+    return last?.seq ?? 0;
+  }
+
+  /** The process may end before the next regular deletion. */
+  async *#end(partition: number): AsyncGenerator<ReadEvent> {
+    yield { kind: "end" };
+    const cursor = this.#untrimmed.get(partition);
+    if (!cursor) return;
+    await this.#connection.use((nats) =>
+      unlessMissing(this.#trim(nats, partition, cursor))
+    );
   }
 
   /** Reports a gap, and returns the cursor to start from. Undefined if the read must start again. */

@@ -38,6 +38,8 @@ export class PartitionRead {
   /** This read's part of `decoded`. */
   #heldBytes = 0;
   #isClosed = false;
+  /** A read with `until` ends at this offset. The offset before it can be the marker of a transaction. */
+  #endOffset = Infinity;
   /** Ends the wait for an answer, and the wait for memory. */
   #wake = nothing;
   #decode = nothing;
@@ -48,8 +50,8 @@ export class PartitionRead {
   }
 
   async *events(): AsyncGenerator<ReadEvent> {
-    const { options, stage, fetcherOf, running } = this.#parts;
-    const { partition, cursor, signal } = this.#start;
+    const { options, stage, fetcherOf, lookups, running } = this.#parts;
+    const { partition, cursor, signal, until } = this.#start;
     if (signal.aborted) return;
     signal.addEventListener("abort", this.close);
     running.add(this);
@@ -64,6 +66,10 @@ export class PartitionRead {
         position = await this.#firstPosition(leader, options.since);
         yield { kind: "progress", cursor: cursorOf(origin, position) };
       }
+      if (until) {
+        const end = lookups.endPosition(partition, leader);
+        this.#endOffset = (await abortable(end, signal)).offset;
+      }
       while (!this.#isClosed) {
         this.#subscription = fetcherOf(leader.address, id).subscribe(
           { partition, leaderEpoch: leader.epoch, position },
@@ -73,11 +79,12 @@ export class PartitionRead {
           records,
           position,
         );
-        if (!missing) return;
         this.#subscription.close();
+        if (!missing) break;
         position = yield* this.#recover(leader, origin, missing);
         yield { kind: "progress", cursor: cursorOf(origin, position) };
       }
+      if (!this.#isClosed) yield { kind: "end" };
     } catch (error) {
       if (!this.#isClosed) throw brokerFault(options, error);
     } finally {
@@ -116,7 +123,7 @@ export class PartitionRead {
     return existing(options, found);
   }
 
-  /** Yields the events of the subscription, until the read is closed or its position is missing. */
+  /** Yields the events of the subscription, until the read is closed or at its end, or its position is missing. */
   async *#follow(
     records: FetchedRecords,
     position: Position,
@@ -130,12 +137,14 @@ export class PartitionRead {
           break;
         case "nothing":
           subscription.finish();
+          if (this.#start.until) return;
           yield { kind: "idle" };
           break;
         case "messages":
           records.load(answer, position);
           position = answer.next;
           yield* this.#decoded(records);
+          if (position.offset >= this.#endOffset) return;
           break;
         case "missing": {
           // If the broker has lost the whole epoch, the logs can differ before `shared`.

@@ -3,7 +3,11 @@
  * gap if the server has deleted a later message. With a filter, that message may have had another
  * subject. So an idle read moves its cursor over the messages of other subjects.
  */
-import { RetentionPolicy, type StreamInfo } from "@nats-io/jetstream";
+import {
+  RetentionPolicy,
+  type StreamInfo,
+  type StreamState,
+} from "@nats-io/jetstream";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { ReadEvent, ReadStart, StageName } from "../../contract.ts";
 import type { Redialer } from "../../parts/redialer.ts";
@@ -18,6 +22,12 @@ interface Cursor extends Position {
   readonly stream: string;
   readonly createdNs: bigint;
   readonly subject: string;
+}
+
+interface Start {
+  readonly last?: Position;
+  readonly firstSequence: number;
+  readonly state: StreamState;
 }
 
 export class StreamRead {
@@ -38,15 +48,21 @@ export class StreamRead {
   }
 
   async *events(
-    { cursor, signal }: ReadStart,
+    { cursor, signal, until }: ReadStart,
     stage: StageName,
   ): AsyncGenerator<ReadEvent> {
     const { stream, subject, record_type: recordType } = this.#options;
     // Unlike the cursor, the key stays the same if the option "subject" changes.
     const keyStart = sourceKey(stage, `${stream}:`);
-    const { last, firstSequence } = yield* this.#start(parseCursor(cursor));
+    const { last, firstSequence, state } = yield* this.#start(
+      parseCursor(cursor),
+    );
+    if (until && (state.messages === 0 || firstSequence > state.last_seq)) {
+      return yield { kind: "end" };
+    }
     const isFiltered = subject !== ">";
-    const selection = { stream, subject, firstSequence, watches: isFiltered };
+    const watches = isFiltered || until !== undefined;
+    const selection = { stream, subject, firstSequence, watches };
     for await (
       const pulled of orderedMessages(this.#connection, selection, signal)
     ) {
@@ -60,21 +76,25 @@ export class StreamRead {
         this.#position = { sequence, timeNs };
         this.#end = undefined;
         yield recordsOf(fresh, this.#identity, keyStart, recordType);
+        if (until && sequence >= state.last_seq) return yield { kind: "end" };
         continue;
       }
+      // The last message was deleted. The cursor stays, so that the next message shows the gap.
+      if (until && pulled.end && !isFiltered) return yield { kind: "end" };
       // A replica can lag, so the cursor moves to an end only after one more empty pull.
       const before = this.#end;
       this.#end = pulled.end ?? before;
       yield pulled.end && before && before.sequence > this.#position.sequence
         ? this.#moveTo(before)
         : { kind: "idle" };
+      if (until && pulled.end && before) return yield { kind: "end" };
     }
   }
 
   /** Compares the cursor with the stream. `last` is the cursor, if it belongs to this stream. */
   async *#start(
     given: Cursor | undefined,
-  ): AsyncGenerator<ReadEvent, { last?: Position; firstSequence: number }> {
+  ): AsyncGenerator<ReadEvent, Start> {
     const { stream, subject } = this.#options;
     const saved = given?.stream === stream ? given : undefined;
     const found = await this.#info();
@@ -102,7 +122,7 @@ export class StreamRead {
       const sequence = Math.max(0, state.first_seq - 1);
       // Without a cursor, a restart would not notice what was deleted in the meantime.
       yield this.#moveTo({ sequence, timeNs: 0n });
-      return { firstSequence: 1 };
+      return { firstSequence: 1, state };
     }
     this.#position = saved;
     if (!continues && (timeNs || state.last_seq < saved.sequence)) {
@@ -115,7 +135,11 @@ export class StreamRead {
     }
     yield* this.#skipTo(state.first_seq);
     // If the last message is gone, the server may have used the numbers below it again.
-    return { last: saved, firstSequence: continues ? saved.sequence + 1 : 1 };
+    return {
+      last: saved,
+      firstSequence: continues ? saved.sequence + 1 : 1,
+      state,
+    };
   }
 
   /** Yields a gap if the oldest message of the stream lies beyond the next one to read. */

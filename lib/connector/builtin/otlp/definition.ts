@@ -15,6 +15,7 @@ import {
   httpsField,
   listenFields,
   portCannotGoBack,
+  portIsEndless,
   tlsConflict,
 } from "../../parts/http_options.ts";
 
@@ -37,6 +38,7 @@ export const otlpSource: Spec<OtlpSourceOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses: ({ listen }) => ({ hosts: [listen] }),
   cannotGoBack: portCannotGoBack,
+  endless: portIsEndless,
 };
 
 const sinkOptions = group({

@@ -22,6 +22,7 @@ import {
 } from "./pgoutput.ts";
 import {
   advance,
+  commitLsnOf,
   commitLsnText,
   cursorOf,
   firstPosition,
@@ -151,6 +152,11 @@ export class ChangeRecords {
     return advance(this.#returned, this.#complete)
       ? { kind: "progress", cursor: cursorOf(this.#origin, this.#complete) }
       : { kind: "idle" };
+  }
+
+  /** True if all transactions that committed before this LSN are read. */
+  hasPassed(lsn: bigint): boolean {
+    return commitLsnOf(this.#complete) >= lsn;
   }
 
   /** The cursor after all that was read. */

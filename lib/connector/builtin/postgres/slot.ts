@@ -120,6 +120,19 @@ export function prepareSlot(
   });
 }
 
+export function hasSlot(
+  options: SourceOptions,
+  stage: StageName,
+): Promise<boolean> {
+  const name = slotOf(options, stage);
+  return withDatabase(
+    options,
+    async (sql) =>
+      (await sql`select from pg_replication_slots where slot_name = ${name}`)
+        .length > 0,
+  );
+}
+
 /** Does nothing if the slot is gone or usable, because an operator may have replaced it. */
 export async function dropLostSlot(
   options: SourceOptions,

@@ -56,7 +56,7 @@ import {
   positionOf,
 } from "./position.ts";
 import { PublicationKeeper } from "./publication_keeper.ts";
-import { dropLostSlot, prepareSlot, removeSlot } from "./slot.ts";
+import { dropLostSlot, hasSlot, prepareSlot, removeSlot } from "./slot.ts";
 import { checkSource } from "./source_check.ts";
 import { slotOf, type SourceOptions } from "./definition.ts";
 import { WalStream } from "./wal_stream.ts";
@@ -99,6 +99,7 @@ export const driver: SourceDriver<SourceOptions> = {
     const { PostgresSourceInspector } = await import("./copy/inspector.ts");
     return new PostgresSourceInspector(...request, mirrorText);
   },
+  exists: hasSlot,
   remove: removeSlot,
 };
 
@@ -107,6 +108,8 @@ interface Prepared {
   /** The positions of the cursor and of the slot. */
   readonly start: Position;
   readonly slotStart: Position;
+  /** The end of the WAL before the read began. */
+  readonly endLsn: bigint;
   /** True if the server does not check that texts are UTF-8. */
   readonly checksText: boolean;
   /** Set if the source also copies rows. */
@@ -170,7 +173,7 @@ class SlotReader implements Reader {
     socket: ReplicationSocket,
     read: ReadStart,
   ): AsyncGenerator<ReadEvent> {
-    const { cursor, signal, keepGap } = read;
+    const { cursor, signal, keepGap, until } = read;
     /** The gaps that were found beside the stream, and are not yielded yet. */
     const gaps: ReadGap[] = [];
     this.#keeper.report = async (found) => {
@@ -179,11 +182,8 @@ class SlotReader implements Reader {
       if (gaps.at(-1)?.id !== gap.id) gaps.push(gap);
     };
     await this.#keeper.resume(read.note);
-    const { origin, start, slotStart, checksText, copy } = yield* this.#prepare(
-      sql,
-      cursor,
-      signal,
-    );
+    const prepared = yield* this.#prepare(sql, cursor, signal);
+    const { origin, start, slotStart, endLsn, checksText, copy } = prepared;
     const slot = this.#slot;
     const { primaryKeys } = this.#keeper;
     const mirror = copy && new MirrorRead(
@@ -240,6 +240,11 @@ class SlotReader implements Reader {
         count = records?.batch.count ?? 0;
         if (records && checksText) this.#checkText(records);
         if (records) yield records;
+        if (until && changes.hasPassed(endLsn)) {
+          yield changes.progress(slotStart);
+          yield { kind: "end" };
+          return await wal.finish();
+        }
         if (systemClock.monotonicMs() >= progressDueMs) {
           progressDueMs = systemClock.monotonicMs() + postgresStatusMs;
           yield changes.progress(slotStart);
@@ -295,7 +300,14 @@ class SlotReader implements Reader {
         hasGap: !!gap,
       })
       : undefined;
-    return { origin, start, slotStart, checksText, copy };
+    return {
+      origin,
+      start,
+      slotStart,
+      endLsn: server.endLsn,
+      checksText,
+      copy,
+    };
   }
 
   #gap(gap: ReadGap): ReadGap {

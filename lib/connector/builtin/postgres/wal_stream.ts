@@ -119,6 +119,15 @@ export class WalStream {
     if (lsn > this.#confirmedLsn) this.#confirmedLsn = lsn;
   }
 
+  /** Sends the confirmed position, and waits until the server has read it. Further changes are dropped. */
+  async finish(): Promise<void> {
+    this.#tick();
+    this.#send(frame.done, new Uint8Array(0));
+    while (!this.#failure) {
+      await this.ready(0).then(() => this.read(() => true), () => {});
+    }
+  }
+
   /** Ends the stream. `ready` throws the error when the received frames are read. */
   fail(error: Error): void {
     this.#end(error);

@@ -32,6 +32,7 @@ import {
   beginning,
   cannotCount,
   countsOf,
+  orderOf,
   passedBefore,
   setBackTo,
 } from "./stream_counts.ts";
@@ -60,6 +61,14 @@ export const driver: SourceDriver<RedisSourceOptions> = {
     read: (start) => read(options, stage, start),
     lag: streamLag(options, parseCursor),
   }),
+  exists: async (options, stage) => {
+    const { stream } = options;
+    await using connection = redisConnection(options);
+    return await connection.use(async (redis) =>
+      await hasStream(redis, stream) &&
+      (await marksOf(redis, stream, stage)).length > 0
+    );
+  },
   remove: async (options, stage) => {
     const { stream } = options;
     await using connection = redisConnection(options);
@@ -75,8 +84,9 @@ export const driver: SourceDriver<RedisSourceOptions> = {
 async function* read(
   options: RedisSourceOptions,
   stage: StageContext,
-  { cursor, signal }: ReadStart,
+  readStart: ReadStart,
 ): AsyncGenerator<ReadEvent> {
+  const { cursor, signal } = readStart;
   const { stream } = options;
   await using connection = redisConnection(options);
   // Only the end of its connection ends a blocked read.
@@ -102,7 +112,7 @@ async function* read(
       throw new ConveyorError(Code.FailedPrecondition, missing(stream));
     }
     const start = continues ? saved : { mark: marks[0]!, after: beginning };
-    yield* follow(connection, options, stage, start, signal);
+    yield* follow(connection, options, stage, start, readStart);
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
@@ -116,7 +126,7 @@ async function* follow(
   { stream, record_type: recordType }: RedisSourceOptions,
   stage: StageContext,
   { mark, after, passed }: Cursor,
-  signal: AbortSignal,
+  { signal, until }: ReadStart,
 ): AsyncGenerator<ReadEvent> {
   // Unlike the cursor, the key stays the same if earlier entries are deleted.
   const keyStart = sourceKey(stage, `0/redis ${mark} `);
@@ -136,6 +146,8 @@ async function* follow(
   };
   let count = 1;
   let mayCount = true;
+  /** The last entry at the start of a read with `until`. */
+  let endId: string | undefined;
   for (let isFirst = true; !signal.aborted; isFirst = false) {
     const [answer, counts, marksNow] = await connection.use((redis) =>
       Promise.all([
@@ -143,7 +155,7 @@ async function* follow(
           "COUNT",
           count,
           "BLOCK",
-          redisBlockMs,
+          until ? 1 : redisBlockMs,
           "STREAMS",
           stream,
           after,
@@ -189,6 +201,7 @@ async function* follow(
       yield { kind: "progress", cursor: cursorOf(mark, after, passed) };
     }
     if (entries.length === 0) {
+      if (until) return yield { kind: "end" };
       yield { kind: "idle" };
       continue;
     }
@@ -200,6 +213,8 @@ async function* follow(
     yield { kind: "records", batch, cursorAfter: cursorsOf(mark, ids, passed) };
     after = ids.at(-1)!;
     if (passed !== undefined) passed += ids.length;
+    endId ??= until && counts?.lastId;
+    if (endId && orderOf(after) >= orderOf(endId)) return yield { kind: "end" };
   }
 }
 

@@ -90,7 +90,7 @@ export function entriesAfter(
   return Math.max(0, Math.min(length, added - passed));
 }
 
-function orderOf(id: string): bigint {
+export function orderOf(id: string): bigint {
   const [ms, sequence] = id.split("-");
   return BigInt(ms!) << 64n | BigInt(sequence!);
 }

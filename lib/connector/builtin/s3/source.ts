@@ -91,7 +91,7 @@ class ObjectReader implements Reader {
   }
 
   async *#read(
-    { cursor: stored, signal }: ReadStart,
+    { cursor: stored, signal, until }: ReadStart,
   ): AsyncGenerator<ReadEvent> {
     const options = this.#options;
     using bucket = new Bucket(options);
@@ -125,6 +125,11 @@ class ObjectReader implements Reader {
         yield { kind: "progress", cursor: cursor.text };
       }
       this.#refusals = refusals;
+      if (until && objects.length < objectsListedMax) {
+        const skipped = this.skipped();
+        if (skipped) throw new ConveyorError(Code.FailedPrecondition, skipped);
+        return yield { kind: "end" };
+      }
       if (objects.length === refusals.size) yield { kind: "idle" };
       if (objects.length < objectsListedMax) await pause(options.poll, signal);
     }

@@ -3,7 +3,7 @@ import { drainable } from "../../../../lib/connector/kit/drainable.ts";
 import { Code } from "../../../../lib/base/errors.ts";
 import type { SourceServiceMethods } from "../../../../proto/messages/source.ts";
 import { type Service, serviceOf } from "../../../../proto/service.ts";
-import { Loopback } from "../../../fixtures/loopback.ts";
+import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import { rejection } from "../../../fixtures/rejection.ts";
 import {
   identityHandlers,

@@ -6,7 +6,7 @@ import {
   type HealthMethods,
 } from "../../../../proto/messages/health.ts";
 import { type Service, serviceOf } from "../../../../proto/service.ts";
-import { Loopback } from "../../../fixtures/loopback.ts";
+import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import { rejection } from "../../../fixtures/rejection.ts";
 
 const { methods }: Service<HealthMethods> = serviceOf("grpc.health.v1.Health");

@@ -20,7 +20,7 @@ import {
 import { LeaseKind } from "../../../../proto/messages/state.ts";
 import { allOf, backupBytes, inPieces } from "../../../fixtures/backups.ts";
 import { Feed } from "../../../fixtures/feed.ts";
-import { Loopback } from "../../../fixtures/loopback.ts";
+import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import { bytesOf } from "../../../fixtures/machine.ts";
 import { until } from "../../../fixtures/metadata_cluster.ts";
 import { pipelineConfig } from "../../../fixtures/pipelines.ts";

@@ -11,7 +11,7 @@ import {
   offsetsPerTurn,
   watermarkIdleMs,
 } from "../../../../lib/router/limits.ts";
-import { Loopback } from "../../../fixtures/loopback.ts";
+import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import { pipelineConfig } from "../../../fixtures/pipelines.ts";
 import { rejection } from "../../../fixtures/rejection.ts";
 import { register } from "../../../fixtures/services.ts";

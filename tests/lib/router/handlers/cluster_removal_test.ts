@@ -8,7 +8,7 @@ import {
   clusterService,
 } from "../../../../lib/router/handlers/cluster_handler.ts";
 import { leaderKey } from "../../../../lib/base/metadata_keys.ts";
-import { Loopback } from "../../../fixtures/loopback.ts";
+import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import { steadyLead, until } from "../../../fixtures/metadata_cluster.ts";
 import { rejection } from "../../../fixtures/rejection.ts";
 import { StateCluster } from "../../../fixtures/state_cluster.ts";

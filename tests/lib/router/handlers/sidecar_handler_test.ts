@@ -22,7 +22,7 @@ import {
 } from "../../../../proto/messages/sidecar.ts";
 import type { Answer } from "../../../../proto/messages/state.ts";
 import { Feed } from "../../../fixtures/feed.ts";
-import { Loopback } from "../../../fixtures/loopback.ts";
+import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import { until } from "../../../fixtures/metadata_cluster.ts";
 import { edge, pipelineConfig, stage } from "../../../fixtures/pipelines.ts";
 import { rejection } from "../../../fixtures/rejection.ts";

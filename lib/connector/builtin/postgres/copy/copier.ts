@@ -76,6 +76,7 @@ export class Copier {
   /** The catalog that `state` is known to fit. */
   #followed: Step["tables"] | undefined;
   #hasMarked = false;
+  #isDone = false;
   #retryMs = 0;
   #failure: string | undefined;
   #wasRange = false;
@@ -93,12 +94,18 @@ export class Copier {
     return this.#step && isLate ? "earlier changes to be read" : this.#waitsFor;
   }
 
+  /** True if the last `advance` found all markers arrived, and nothing to copy. */
+  get isDone(): boolean {
+    return this.#isDone;
+  }
+
   get hasArrived(): boolean {
     return this.#arrived !== undefined;
   }
 
   /** Writes the next marker, if one is needed and none is on its way. */
   async advance(): Promise<Pause | undefined> {
+    this.#isDone = false;
     if (this.#step) return undefined;
     const { catalog, sql } = this.#parts, { state } = this;
     const { tables } = catalog;
@@ -112,6 +119,7 @@ export class Copier {
       step.read = read;
     } else if (fits && state.queue.length === 0) {
       this.#waitsFor = undefined;
+      this.#isDone = true;
       return void await this.#parts.reader.close();
     }
     this.#step = step;

@@ -141,6 +141,13 @@ export class MirrorRead {
         await this.#answer(copier.visibility.hidden());
       }
       const wait = await this.#answer(copier.advance());
+      // The first marker of this read follows all changes that the server had at its start.
+      if (stream.start.until && copier.isDone && gaps.length === 0) {
+        changes.progress(slotStart);
+        yield this.#progress(stream);
+        yield { kind: "end" };
+        return await wal.finish();
+      }
       if (wait?.holds) await pause(wait.ms, this.#signal);
       else {
         await wal.ready(count, wait?.ms);

@@ -1,0 +1,145 @@
+/** The steps of `once`. Only Deno can import this file. */
+import process from "node:process";
+import { systemClock } from "../../lib/base/clock.ts";
+import {
+  asConveyorError,
+  Code,
+  invalidArgument,
+  notAccepted,
+} from "../../lib/base/errors.ts";
+import { invariant } from "../../lib/base/invariant.ts";
+import { configureLog } from "../../lib/base/log.ts";
+import { onEndSignal } from "../../lib/base/platform.ts";
+import { msOf } from "../../lib/base/wire_time.ts";
+import type { Flags } from "../../lib/cli/flags.ts";
+import { endlessFaults } from "../../lib/connector/host/endless_stages.ts";
+import { runnableConfig } from "../../lib/connector/host/hosted_config.ts";
+import { compilePipeline } from "../../lib/records/pipeline/pipeline.ts";
+import { BorrowedPlaces } from "../../lib/router/local/borrowed_places.ts";
+import { LocalRouter } from "../../lib/router/local/local_router.ts";
+import { type OnceOptions, OnceRun } from "../../lib/router/local/once_run.ts";
+import { durationRule, readDuration } from "../../proto/time_text.ts";
+import { AdminClient } from "../admin_client.ts";
+import { DeadLetterClient } from "../dead_letter_client.ts";
+import { applied } from "./apply.ts";
+import { chosenPipeline } from "./chosen_pipeline.ts";
+import type { Call } from "./command.ts";
+import { loadLetters } from "./letter_file.ts";
+import { ProgressLine, reportRun } from "./once_report.ts";
+import type { FilePipeline } from "./pipeline_file.ts";
+import { changeOptions } from "./pipelines.ts";
+
+export async function runOnce(call: Call): Promise<void> {
+  const { flags, note } = call;
+  const startMs = systemClock.monotonicMs();
+  const dataDir = flags.text("data-dir"), replayed = flags.text("replay");
+  if (dataDir !== undefined && replayed !== undefined) {
+    throw notAccepted("--replay", 'with --data-dir, use "letters replay"');
+  }
+  const waitMs = waitOf(flags);
+  const file = await runnableFile(call);
+  const compiled = compilePipeline(runnableConfig(file.config), true);
+  invariant(compiled.kind === "valid", "a checked pipeline does not compile");
+  const { pipeline } = compiled, { id: pipelineId } = pipeline;
+
+  await using stack = new AsyncDisposableStack();
+  const line = stack.use(new ProgressLine());
+  const options: OnceOptions = {
+    waitMs,
+    signal: endSignal(stack),
+    progress: (...now) => line.show(...now),
+  };
+  const router = stack.use(
+    await LocalRouter.start({
+      dataDir: dataDir ?? await temporaryFolder(stack),
+      creates: true,
+      reads: replayed === undefined ? pipelineId : undefined,
+    }),
+  );
+  if (dataDir === undefined && replayed === undefined) {
+    const places = new BorrowedPlaces(pipeline, router.records.host);
+    await places.requireFree(options);
+    stack.defer(async () => {
+      for (const warning of await places.remove()) note(`Warning: ${warning}`);
+    });
+  }
+  const admin = new AdminClient(router.transport);
+  const letters = new DeadLetterClient(router.transport);
+  await store(call, admin, file);
+  await router.records.supervisor.caughtUp();
+
+  const run = new OnceRun(router, pipeline, options);
+  const loaded = replayed && await loadLetters(replayed, pipelineId, letters);
+  const working = replayed
+    ? run.watch(replay(letters, pipelineId))
+    : run.read();
+  const failure = await working.then(() => undefined, (error) => error);
+  line.clear();
+  await reportRun(call, {
+    pipelineId,
+    counts: { ...run.counts, ...loaded && { read: loaded } },
+    elapsedMs: systemClock.monotonicMs() - startMs,
+    gaps: (await admin.getPipeline(pipelineId))!.status.gaps,
+    letters,
+    failure,
+  });
+}
+
+/** The pipeline runs whatever its `enabled` says. Nothing would read a buffer during a replay. */
+async function runnableFile(call: Call): Promise<FilePipeline> {
+  const file = await chosenPipeline(call), { config, refusal } = file;
+  const faults = endlessFaults(config);
+  if (faults.length > 0) throw refusal(faults);
+  const buffer = call.flags.text("replay") ? undefined : config.buffer;
+  return { ...file, config: { ...config, buffer, enabled: true } };
+}
+
+async function store(
+  call: Call,
+  admin: AdminClient,
+  file: FilePipeline,
+): Promise<void> {
+  // The user has only run a file, so the audit line of this change would be noise.
+  configureLog({ level: "WARN" });
+  try {
+    await applied(admin, file, changeOptions(call));
+  } catch (thrown) {
+    const { code, details } = asConveyorError(thrown);
+    const isTold = code === Code.InvalidArgument && details.length > 0;
+    throw isTold ? file.refusal(details) : thrown;
+  } finally {
+    configureLog();
+  }
+}
+
+async function replay(
+  letters: DeadLetterClient,
+  pipelineId: string,
+): Promise<void> {
+  // The report lists the dead letters that stay.
+  for await (const _ of letters.replay({ pipelineId })) continue;
+}
+
+function waitOf(flags: Flags): number {
+  const text = flags.text("wait") ?? "1m";
+  const waitMs = msOf(readDuration(text)) ?? -1;
+  if (waitMs >= 0) return waitMs;
+  throw invalidArgument("--wait", durationRule, text);
+}
+
+/** The second signal ends the process at once. */
+function endSignal(stack: AsyncDisposableStack): AbortSignal {
+  const ending = new AbortController();
+  stack.defer(
+    onEndSignal(() =>
+      ending.signal.aborted ? process.exit(130) : ending.abort()
+    ),
+  );
+  return ending.signal;
+}
+
+async function temporaryFolder(stack: AsyncDisposableStack): Promise<string> {
+  const folder = await Deno.makeTempDir({ prefix: "conveyor-once-" });
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  return folder;
+}

@@ -1,0 +1,104 @@
+/**
+ * The slots, groups and buffers of a run that keeps no state. Their names follow from the id of the
+ * pipeline, so a router can have the same ones. Such a run must neither read nor remove those.
+ */
+import { systemClock } from "../../base/clock.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  messageOf,
+  quote,
+} from "../../base/errors.ts";
+import { pause } from "../../base/pause.ts";
+import {
+  resolvedOptions,
+  specOf,
+} from "../../connector/host/connector_options.ts";
+import { failureOf } from "../../records/flow/failure.ts";
+import { writerSuffix } from "../../records/pipeline/buffer_stages.ts";
+import type { CompiledPipeline } from "../../records/pipeline/types.ts";
+import { HostedConnector } from "../hosted/hosted_connector.ts";
+import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
+import { connectorStepMs, lastingTroubleMs } from "../limits.ts";
+import { errorOf, interrupted, type OnceOptions } from "./once_run.ts";
+import { isLasting } from "./stall.ts";
+
+interface Place {
+  readonly stage: ConnectorStage;
+  readonly name: string;
+}
+
+export class BorrowedPlaces {
+  readonly #places: readonly Place[];
+  readonly #host: ConnectorHost;
+
+  constructor({ id, stages }: CompiledPipeline, host: ConnectorHost) {
+    this.#host = host;
+    this.#places = stages.flatMap(({ id: stageId, kind, selector }) => {
+      if (selector.hosted?.kind !== "connector") return [];
+      if (kind !== "source" && !stageId.endsWith(writerSuffix)) return [];
+      const stage = { ...selector.hosted, pipelineId: id, stageId };
+      const name = specOf(stage)?.creates?.(resolvedOptions(stage), stage);
+      return name === undefined ? [] : [{ stage, name }];
+    });
+  }
+
+  /** Rejects with FailedPrecondition if a server has one of them already. */
+  async requireFree(options: OnceOptions): Promise<void> {
+    for (const { stage, name } of this.#places) {
+      if (!await this.#exists(stage, options)) continue;
+      throw new ConveyorError(
+        Code.FailedPrecondition,
+        `Cannot run stage ${
+          quote(stage.stageId)
+        } without --data-dir: ${name} exists already, and the run would remove it. ` +
+          "If a router or a data directory uses it, give this pipeline another id. If a killed run has left it, remove it",
+      );
+    }
+  }
+
+  /** Returns a warning for each one that stays. */
+  async remove(): Promise<readonly string[]> {
+    const warnings = await Promise.all(
+      this.#places.map(({ stage, name }) =>
+        this.#step(stage, "remove").catch((error) =>
+          `Cannot remove ${name}, so remove it by hand: ${messageOf(error)}`
+        )
+      ),
+    );
+    return warnings.filter((warning) => warning !== undefined);
+  }
+
+  async #exists(
+    stage: ConnectorStage,
+    { waitMs, signal }: OnceOptions,
+  ): Promise<boolean> {
+    const endMs = systemClock.monotonicMs() + waitMs;
+    while (!signal.aborted) {
+      try {
+        return await this.#step(stage, "exists");
+      } catch (error) {
+        const failure = failureOf(asConveyorError(error));
+        if (isLasting(failure) || systemClock.monotonicMs() >= endMs) {
+          throw errorOf({ ...failure, stageId: stage.stageId }, waitMs);
+        }
+      }
+      await pause(lastingTroubleMs, signal);
+    }
+    throw interrupted();
+  }
+
+  async #step<Name extends "exists" | "remove">(
+    stage: ConnectorStage,
+    name: Name,
+  ) {
+    const connector = new HostedConnector(stage, this.#host);
+    try {
+      const limits = { timeoutMs: connectorStepMs };
+      return await connector.call(name, undefined, limits);
+    } finally {
+      await connector.close();
+    }
+  }
+}

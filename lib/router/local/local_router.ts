@@ -1,0 +1,93 @@
+/**
+ * A router without ports, for one command. It has the data directory to itself, and clients reach its
+ * services in this process. It reads no source unless `OnceRun` does.
+ */
+import { existsSync } from "node:fs";
+import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
+import { StorageError } from "../../metadata/store/storage_error.ts";
+import { storeFile } from "../../metadata/store/store_file.ts";
+import { Loopback } from "../../net/rpc/loopback.ts";
+import type { Transport } from "../../net/transport.ts";
+import { resolveRouterOptions } from "../router_options.ts";
+import { RunningRouter } from "../running_router.ts";
+import type { StartedRecords } from "../start_records.ts";
+
+export interface LocalRouterOptions {
+  readonly dataDir: string;
+  /** True if the directory may be new. @default false */
+  readonly creates?: boolean;
+  /** The id of the pipeline whose sources it opens. @default none */
+  readonly reads?: string | undefined;
+}
+
+export class LocalRouter implements AsyncDisposable {
+  /** All clients share it, so its `close` does nothing. */
+  readonly transport: Transport;
+  /** Aborts if the router stops by itself, as after a failed write to its disk. */
+  readonly failed: AbortSignal;
+  readonly #running: RunningRouter;
+
+  private constructor(
+    running: RunningRouter,
+    server: Loopback,
+    failed: AbortSignal,
+  ) {
+    this.#running = running;
+    this.failed = failed;
+    this.transport = {
+      unary: (...call) => server.unary(...call),
+      stream: (...call) => server.stream(...call),
+      close: () => Promise.resolve(),
+    };
+  }
+
+  /** Rejects with Unavailable if another process uses the directory. */
+  static async start(
+    { dataDir, creates = false, reads }: LocalRouterOptions,
+  ): Promise<LocalRouter> {
+    if (!creates && !existsSync(`${dataDir}/${storeFile(dataDir).file}`)) {
+      const rule = 'must be the data directory of "once" or of a router';
+      throw invalidArgument("--data-dir", rule, dataDir);
+    }
+    const server = new Loopback(), failed = new AbortController();
+    // With this address, connectors may use all that the user may. Nothing listens on it.
+    const addresses = { grpcAddr: "127.0.0.1:0", httpAddr: "" };
+    try {
+      const running = await RunningRouter.start(
+        {
+          ...resolveRouterOptions({ ...addresses, dataDir }),
+          local: { server, reads },
+        },
+        (reason) => failed.abort(reason),
+        failed.signal,
+      );
+      return new LocalRouter(running, server, failed.signal);
+    } catch (error) {
+      throw failed.signal.reason ?? asTemporary(error);
+    }
+  }
+
+  get records(): StartedRecords {
+    return this.#running.records;
+  }
+
+  /** Records in flight were not acked, so the next run reads them again. Idempotent. */
+  close(): Promise<void> {
+    return this.#running.stop(false);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
+
+function asTemporary(error: unknown): unknown {
+  if (!(error instanceof StorageError) || error.fault !== "locked") {
+    return error;
+  }
+  return new ConveyorError(
+    Code.Unavailable,
+    error.message.replace(/;.*/, "; try again when it has ended"),
+    { cause: error },
+  );
+}

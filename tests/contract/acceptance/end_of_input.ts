@@ -1,0 +1,63 @@
+/** The runs of `conveyor once` on one source. They share a router in this process, which saves its start. */
+import { assertEquals } from "@std/assert";
+import { AdminClient } from "../../../clients/admin_client.ts";
+import { readPipelines } from "../../../clients/ctl/pipeline_file.ts";
+import { endlessFaults } from "../../../lib/connector/host/endless_stages.ts";
+import { compilePipeline } from "../../../lib/records/pipeline/pipeline.ts";
+import { BorrowedPlaces } from "../../../lib/router/local/borrowed_places.ts";
+import { LocalRouter } from "../../../lib/router/local/local_router.ts";
+import { OnceRun } from "../../../lib/router/local/once_run.ts";
+import { bytesOf } from "../../connectors/direct_stage.ts";
+import { OnceFolder } from "../../fixtures/once_folder.ts";
+import { assertRows, rowsTo } from "./rows.ts";
+import type { Origin, Plan } from "./subject.ts";
+import type { Trial } from "./trial.ts";
+
+export async function assertEnds(
+  trial: Trial,
+  open: (plan: Plan) => Promise<Origin>,
+): Promise<void> {
+  const rows = rowsTo(1_203);
+  // The partitions without a record must end too.
+  const origin = await open({ rows: rows.length, partitions: 3 });
+  using folder = new OnceFolder().write("out.jsonl", "");
+  folder.pipeline({
+    in: { connector: { [trial.connector]: origin.options } },
+    out: { connector: { file: { path: `${folder.path}/out.jsonl` } } },
+  }, { id: trial.id, enabled: true });
+  const { config } = readPipelines("p", folder.lines("p.yaml").join("\n"))[0]!;
+  assertEquals(endlessFaults(config).length, origin.listens ? 1 : 0);
+  const compiled = compilePipeline(config);
+  if (origin.listens || compiled.kind !== "valid") return;
+
+  await using router = await LocalRouter.start({
+    dataDir: `${folder.path}/data`,
+    creates: true,
+    reads: trial.id,
+  });
+  const places = new BorrowedPlaces(compiled.pipeline, router.records.host);
+  const options = {
+    waitMs: 60_000,
+    signal: new AbortController().signal,
+    progress: () => {},
+  };
+  const run = () => new OnceRun(router, compiled.pipeline, options).read();
+  const arrived = (): string[] =>
+    folder.lines("out.jsonl").flatMap((line) =>
+      trial.receiver.rowsIn(bytesOf(line))
+    );
+  await places.requireFree(options);
+  await new AdminClient(router.transport).putPipeline(config);
+  await router.records.supervisor.caughtUp();
+  if (origin.keepsAfterRead) await run();
+  await origin.put(rows.slice(0, -3));
+  await run();
+  assertRows(arrived().slice(0, rows.length - 3), rows.slice(0, -3));
+  await origin.put(rows.slice(-3));
+  await run();
+  assertRows(arrived(), rows);
+  await run();
+  assertRows(arrived(), rows);
+  assertEquals(await places.remove(), []);
+  await places.requireFree(options);
+}
