@@ -50,6 +50,24 @@ export const postgresNewRowsMin = 20_000;
 export const postgresPlainInsertRowsMin = 100;
 /** Bytes of parameters whose memory a sink keeps for its next batch. More are freed. */
 export const postgresKeptBytesMax = 2 * 1024 * 1024;
+/** Bytes of a name in PostgreSQL. `create` makes no column for a longer field. */
+export const postgresNameBytesMax = 63;
+/** Columns up to which `create` adds columns. Further fields count as fields without a column. */
+export const createdColumnsMax = 1_000;
+/** Changes of a table that `create` makes for one batch. If the batch needs more, it is tried again. */
+export const tableChangesMax = 5;
+/** Time for which a SQLite file may be locked, and the pause between two attempts. Then records wait. */
+export const sqliteLockWaitMs = 2_000;
+export const sqliteLockPollMs = 5;
+/** Values of one INSERT into SQLite. More go into the next statement. */
+export const sqliteStatementValues = 512;
+/** Prepared statements of a SQLite connection. With more, all are prepared again. */
+export const sqliteStatementsMax = 200;
+/** The page of a new SQLite file. Larger pages need fewer system calls, but a small commit writes more. */
+export const sqlitePageBytes = 16 * 1024;
+/** Records and bytes of a batch for `sqlite`, which flushes the disk for each. More go into the next batch. */
+export const sqliteBatchRecords = 10_000;
+export const sqliteBatchBytes = 4 * 1024 * 1024;
 /** Names of fields without a column that a sink remembers. Further names get no warning. */
 export const warnedNamesMax = 1_000;
 /** The length of such a name. A longer name is cut in the warning. */

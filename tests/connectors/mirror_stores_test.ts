@@ -1,10 +1,11 @@
 /**
- * The mirrors in ClickHouse and OpenSearch. The first steps make their own records, for repeats and races
+ * The mirrors in ClickHouse, OpenSearch and SQLite. The first steps make their own records, for repeats and races
  * that a source rarely shows. The last ones run a pipeline from PostgreSQL.
  */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { clickHouseSink } from "../../lib/connector/builtin/clickhouse/definition.ts";
 import { elasticsearchSink } from "../../lib/connector/builtin/elasticsearch/definition.ts";
+import { sqliteSink } from "../../lib/connector/builtin/sqlite/definition.ts";
 import type { Spec } from "../../lib/connector/definition.ts";
 import type { SinkDriver } from "../../lib/connector/contract.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
@@ -16,6 +17,7 @@ import { Changes } from "./mirror/changes.ts";
 import {
   clickHouseTarget,
   openSearchTarget,
+  sqliteTarget,
   type StoreTarget,
 } from "./mirror/stores.ts";
 import { difference } from "./mirror/targets.ts";
@@ -34,7 +36,7 @@ const stop = async (writing: Promise<unknown>): Promise<string> =>
 async function trialOf<T>(spec: Spec<T>, target: StoreTarget) {
   const { driver } = await spec.loadMirror!() as { driver: SinkDriver<T> };
   const options = (more: object) =>
-    optionsOf(spec, { url: target.url, mirror: true, ...more });
+    optionsOf(spec, { ...Object.values(target.connector)[0], ...more });
   return {
     open: (id: string, more = {}) =>
       openSink(driver, options(more), stageOf(id)),
@@ -251,6 +253,51 @@ async function pipelineSteps(
     await until(async () => !await difference(sql, target));
   });
 }
+
+testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
+  await using target = sqliteTarget();
+  const trial = await trialOf(sqliteSink, target), { file } = target;
+  const { open, rows } = trial;
+  await sharedSteps(t, trial);
+  await foreignStep(t, trial, () =>
+    Promise.resolve(file.exec(
+      "create table public_foreign (id integer primary key); insert into public_foreign values (9)",
+    )));
+
+  await t.step("writes nothing of a refused batch, and goes on", async () => {
+    const c = new Changes("refused");
+    await using sink = await open("refused");
+    await sink.write(c.start());
+    file.exec("create unique index one on public_refused (email)");
+    const records = [1, 2].map((id) => c.put({ id, email: "a" }));
+    assertMatch(
+      await stop(sink.write(records)),
+      /"public.refused" with the key {"id":2}.*UNIQUE/,
+    );
+    assertEquals(await rows("refused"), []);
+    file.exec("drop index one");
+    await sink.write(records);
+    assertEquals(await rows("refused", ["id"]), ["1", "2"]);
+  });
+
+  await t.step("keeps the 007 of a function, or stops for a key", async () => {
+    const c = new Changes("zeros");
+    c.table = { ...c.table, columns: [["id", "bigint"], ["n", "integer"]] };
+    await using sink = await open("zeros");
+    await sink.write(
+      [...c.start(), c.put({ id: 1, n: 7 }), c.put({ id: 2, n: "007" })],
+    );
+    assertEquals(await rows("zeros", ["id", "n"]), ["1,7", "2,007"]);
+    assertMatch(await stop(sink.write([c.put({ id: "07" })])), /cannot hold/);
+  });
+
+  await pipelineSteps(
+    t,
+    target,
+    undefined,
+    () => Promise.resolve(file.exec("drop table public_keys")),
+  );
+});
 
 testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
   await using target = await clickHouseTarget();

@@ -1,10 +1,11 @@
-/** `conveyor verify` for mirrors in ClickHouse and OpenSearch. The tests damage the targets. */
+/** `conveyor verify` for mirrors in ClickHouse, OpenSearch and SQLite. The tests damage the targets. */
 import { assertEquals } from "@std/assert";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { createEveryType, insertEveryValue } from "./mirror/all_types.ts";
 import {
   clickHouseTarget,
   openSearchTarget,
+  sqliteTarget,
   type StoreTarget,
 } from "./mirror/stores.ts";
 import { difference } from "./mirror/targets.ts";
@@ -69,6 +70,20 @@ async function steps(
     },
   );
 }
+
+testOrSkip(postgresMissing, "verify of SQLite", async (t) => {
+  await using target = sqliteTarget();
+  const run = (sql: string) => () => Promise.resolve(target.file.exec(sql));
+  await steps(t, target, {
+    rows: run(`
+      insert into public_orders (id) values (9999);
+      delete from public_orders where id = 7;
+      update public_orders set total = total || '1' where id = 8`),
+    tables: run(
+      "insert into public_orders (id) values (1099511627776); drop table public_Tags",
+    ),
+  });
+});
 
 testOrSkip(
   postgresMissing ?? pythonMissing,

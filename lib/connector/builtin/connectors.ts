@@ -14,6 +14,7 @@ import { otlp } from "./otlp/definition.ts";
 import { postgres } from "./postgres/definition.ts";
 import { redis } from "./redis/definition.ts";
 import { s3 } from "./s3/definition.ts";
+import { sqlite } from "./sqlite/definition.ts";
 import { stdout } from "./stdout/definition.ts";
 
 /** The connectors that a stage can name. */
@@ -30,6 +31,7 @@ export const connectors: readonly Connector[] = [
   postgres,
   redis,
   s3,
+  sqlite,
   stdout,
 ].map(withGapOption);
 

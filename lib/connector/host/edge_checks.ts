@@ -24,6 +24,7 @@ import {
   postgresSource,
 } from "../builtin/postgres/definition.ts";
 import { s3Sink, s3Source } from "../builtin/s3/definition.ts";
+import { sqliteSink } from "../builtin/sqlite/definition.ts";
 import { stdoutSink } from "../builtin/stdout/definition.ts";
 import type { Spec } from "../definition.ts";
 import { readOptions, specOf } from "./connector_options.ts";
@@ -140,7 +141,7 @@ function needsJson(sink: OptionsAs): boolean {
     ? sinkFormat(file)
     : (sink(s3Sink) ?? sink(httpSink) ?? sink(stdoutSink))?.format;
   if (format) return format !== "raw" && format !== "text";
-  const table = sink(clickHouseSink) ?? sink(postgresSink);
+  const table = sink(clickHouseSink) ?? sink(postgresSink) ?? sink(sqliteSink);
   if (!table) return sink(elasticsearchSink) !== undefined;
   return table.columns?.values().some(({ jsonPath }) => jsonPath) ?? true;
 }

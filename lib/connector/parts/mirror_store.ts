@@ -1,5 +1,5 @@
 /**
- * What a mirror needs from a target without transactions. Each row there has a version, and the higher
+ * What a mirror needs from a target that keeps no position of its own. Each row there has a version, and the higher
  * version wins. So a repeat or a late write changes nothing.
  */
 import type { SourceColumn, SourceTable } from "../../data/table_change.ts";
@@ -10,6 +10,8 @@ export interface MirrorStore extends Disposable {
   readonly noun: "table" | "index";
   /** Only for a target that forgets the versions of deleted rows. */
   readonly deletes?: DeleteLog;
+  /** Only for a target with transactions. It runs all steps of a batch as one. */
+  atomically?(work: () => Promise<void>): Promise<void>;
   targetOf(table: TableName): string;
   /** The text that the target gives back for the source's text of a value. */
   storedText(column: SourceColumn, text: string): string;

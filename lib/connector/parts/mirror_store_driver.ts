@@ -1,7 +1,6 @@
 /** The driver of a mirror whose target is a `MirrorStore`. */
 import { textIn } from "../../../proto/text_cache.ts";
 import { systemClock } from "../../base/clock.ts";
-import type { Log } from "../../base/log.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import {
   ChangeReader,
@@ -47,13 +46,14 @@ import {
   tableLabel,
 } from "./mirror_writer.ts";
 
-export function storeDriver<Options extends MirrorOptions & { url: string }>(
-  storeOf: (options: Options, log: Log) => MirrorStore,
+export function storeDriver<Options extends MirrorOptions>(
+  storeOf: (options: Options, stage: StageContext) => MirrorStore,
+  serverOf: (options: Options) => string,
 ): SinkDriver<Options> {
   const mirrorOf = (options: Options, stage: StageContext): StoreMirror => ({
     name: `${stage.pipelineId}/${stage.stageId}`,
     replacesRows: options.replace_rows,
-    store: storeOf(options, stage.log),
+    store: storeOf(options, stage),
   });
   return {
     check: async (options, stage, source) => {
@@ -63,7 +63,7 @@ export function storeDriver<Options extends MirrorOptions & { url: string }>(
     },
     open: (options, stage) =>
       mirrorWriter(
-        new URL(options.url).origin,
+        serverOf(options),
         () => new StoreSession(mirrorOf(options, stage)),
       ),
   };
@@ -104,9 +104,12 @@ class StoreSession implements MirrorSession {
 
   async write(batch: BatchView): Promise<void> {
     const records = new ChangeReader(batch);
-    for (let i = 0; i < batch.count;) {
-      i = await this.#writeOrigin(batch, records, i);
-    }
+    const writeAll = async (): Promise<void> => {
+      for (let i = 0; i < batch.count;) {
+        i = await this.#writeOrigin(batch, records, i);
+      }
+    };
+    await (this.#store.atomically?.(writeAll) ?? writeAll());
   }
 
   close(): void {

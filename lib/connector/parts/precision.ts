@@ -11,6 +11,11 @@ export interface Precision {
 
 const char = { quote: 34, minus: 45, dot: 46, zero: 48, colon: 58, e: 101 };
 
+export const exact: Precision = {
+  exactBytes: 2 ** 30 - 1,
+  rounds: () => false,
+};
+
 /** A number with `scale` digits after the point. */
 export function decimals(scale: number): Precision {
   return {

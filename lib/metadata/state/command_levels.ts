@@ -27,6 +27,7 @@ import { schema } from "../../../proto/schema.ts";
 import {
   dedupeStagesIn,
   hasNetworkFunction,
+  hasConnector,
   hasOption,
   hasOwnKeys,
   hostedCountIn,
@@ -71,7 +72,7 @@ const hostedLevel = 2;
 const dedupeLevel = 3;
 /** The level from which routers act on `own_keys`. An earlier version would send other keys. */
 const ownKeysLevel = 3;
-/** The level from which routers know these options. An earlier version would not run the pipeline. */
+/** The level from which routers know these options and connectors. An earlier version would not run the pipeline. */
 const laterOptionsLevel = 3;
 const laterOptions = [
   "on_gap",
@@ -84,7 +85,9 @@ const laterOptions = [
   "value_schema",
   "key_schema",
   "format=avro",
+  "create",
 ];
+const laterConnectors = ["sqlite"];
 
 type Levels = { readonly [part in CommandPart]?: number };
 
@@ -142,6 +145,7 @@ function levelOfConfig(config: Uint8Array): number {
   if (hasOwnKeys(config)) return ownKeysLevel;
   if (hasNetworkFunction(config)) return laterOptionsLevel;
   if (hasOption(config, laterOptions)) return laterOptionsLevel;
+  if (hasConnector(config, laterConnectors)) return laterOptionsLevel;
   return hostedCountIn(config) > 0 ? hostedLevel : 0;
 }
 

@@ -115,6 +115,15 @@ export function hasOption(
   });
 }
 
+/** True if a stage of a stored configuration has one of these connectors. */
+export function hasConnector(
+  config: Uint8Array,
+  names: readonly string[],
+): boolean {
+  return hostedCountIn(config) > 0 && codec.decode(config).stages
+    .some(({ connector }) => connector && names.includes(connector.name));
+}
+
 export function isHosted(stage: Stage): boolean {
   return stage.connector !== undefined || stage.function !== undefined ||
     stage.dedupe !== undefined;

@@ -1,6 +1,6 @@
 /** Reads the topics of a mirror with the library's own decoder, and is the target `kafka` of the random test. */
 import { Connection, fetchV13, metadataV12 } from "@platformatic/kafka";
-import { identifier } from "../../../lib/connector/builtin/postgres/database.ts";
+import { identifier } from "../../../lib/connector/parts/table/clauses.ts";
 import { KafkaServer } from "../servers/kafka.ts";
 import type { Target } from "./targets.ts";
 

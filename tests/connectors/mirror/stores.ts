@@ -1,16 +1,17 @@
 /**
- * ClickHouse and OpenSearch as targets of a mirror. The source's server reads each stored text as a value
+ * ClickHouse, OpenSearch and SQLite as targets of a mirror. The source's server reads each stored text as a value
  * of its column, so the comparison uses no conversion of the mirror.
  */
 import type postgres from "postgres";
+import { identifier } from "../../../lib/connector/parts/table/clauses.ts";
 import { OpenSearch } from "../servers/opensearch.ts";
 import { PythonServer } from "../servers/python_server.ts";
+import { SqliteFile } from "../sqlite_file.ts";
 import type { Table, Target } from "./targets.ts";
 
 type Texts = (string | null)[];
 
 export interface StoreTarget extends Target {
-  readonly url: string;
   /** The stored texts of a table of the schema `public`. */
   texts(table: Table): Promise<Texts[]>;
 }
@@ -36,7 +37,6 @@ export async function clickHouseTarget(): Promise<
       .split("\n").filter(Boolean).map((line) => JSON.parse(line));
   };
   return {
-    url,
     sql,
     texts,
     connector: { clickhouse: { url, mirror: true } },
@@ -82,13 +82,42 @@ export async function openSearchTarget(): Promise<
     return rows;
   };
   return {
-    url,
     server,
     texts,
     connector: { opensearch: { url, mirror: true } },
     crash: () => server.restart(),
     rows: async (table, source) => asSource(source, table, await texts(table)),
     [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
+  };
+}
+
+export function sqliteTarget(): StoreTarget & { readonly file: SqliteFile } {
+  const file = new SqliteFile();
+  const texts = ({ name, columns }: Table): Promise<Texts[]> =>
+    Promise.try(() =>
+      file.values(
+        `select ${columns.map(identifier)} from ${
+          identifier(`public_${name}`)
+        }`,
+      ).map((row) =>
+        row.map((value) =>
+          value instanceof Uint8Array
+            ? `\\x${value.toHex()}`
+            : value === null
+            ? null
+            : `${value}`
+        )
+      )
+    );
+  return {
+    file,
+    texts,
+    lacksNegativeZero: true,
+    connector: { sqlite: { path: file.path, mirror: true } },
+    // The file has no server. It crashes with the router.
+    crash: () => Promise.resolve(),
+    rows: async (table, source) => asSource(source, table, await texts(table)),
+    [Symbol.asyncDispose]: () => Promise.resolve(file[Symbol.dispose]()),
   };
 }
 

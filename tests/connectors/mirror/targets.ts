@@ -1,8 +1,8 @@
 /** The targets of the random test. A new mirror needs one more entry in `targets`. */
 import type postgres from "postgres";
-import { identifier } from "../../../lib/connector/builtin/postgres/database.ts";
+import { identifier } from "../../../lib/connector/parts/table/clauses.ts";
 import { PostgresServer } from "../servers/postgres.ts";
-import { clickHouseTarget, openSearchTarget } from "./stores.ts";
+import { clickHouseTarget, openSearchTarget, sqliteTarget } from "./stores.ts";
 import { kafkaTarget } from "./kafka.ts";
 import { constrainedTables } from "./workload.ts";
 
@@ -15,6 +15,8 @@ export interface Table {
 export interface Target extends AsyncDisposable {
   /** The value of `connector` in the stage. */
   readonly connector: object;
+  /** True if the target stores the float -0 as 0. */
+  readonly lacksNegativeZero?: boolean;
   /** Ends the server without a warning, and starts it again. */
   crash(): Promise<void>;
   /** The rows in any order, each as in `rowsOf`. It may reject while the table is missing. */
@@ -37,6 +39,7 @@ export const targets: Record<string, (version?: 18) => Promise<Target>> = {
   clickhouse: clickHouseTarget,
   opensearch: openSearchTarget,
   kafka: kafkaTarget,
+  sqlite: () => Promise.resolve(sqliteTarget()),
 };
 
 export async function tablesOf(sql: postgres.Sql): Promise<readonly Table[]> {
@@ -61,13 +64,15 @@ export async function rowsOf(
 /** Describes the first table that differs. Undefined if the target equals the source. */
 export async function difference(
   sql: postgres.Sql,
-  target: Pick<Target, "rows">,
+  target: Pick<Target, "rows" | "lacksNegativeZero">,
 ): Promise<string | undefined> {
+  const plain = (row: string): string =>
+    target.lacksNegativeZero ? row.replaceAll('"-0"', '"0"') : row;
   for (const table of await tablesOf(sql)) {
-    const wanted = new Set(await rowsOf(sql, table));
+    const wanted = new Set((await rowsOf(sql, table)).map(plain));
     const rows = await target.rows(table, sql).catch((error: Error) => error);
     if (rows instanceof Error) return `${table.name}: ${rows.message}`;
-    const found = new Set(rows);
+    const found = new Set(rows.map(plain));
     const missing = wanted.difference(found), extra = found.difference(wanted);
     if (missing.size + extra.size === 0 && rows.length === wanted.size) {
       continue;

@@ -184,11 +184,6 @@ export function misfit(message: string): ConveyorError {
   return new ConveyorError(Code.FailedPrecondition, message);
 }
 
-/** Quotes a name for places where SQL takes no parameter. */
-export function identifier(name: string): string {
-  return `"${name.replaceAll('"', '""')}"`;
-}
-
 export function wordsOf(error: unknown): string {
   if (!(error instanceof postgres.PostgresError)) return messageOf(error);
   const { message, detail, code } = error;

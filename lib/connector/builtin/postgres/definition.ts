@@ -8,7 +8,6 @@ import {
   type Uses,
 } from "../../definition.ts";
 import {
-  choice,
   flag,
   group,
   hostOf,
@@ -18,8 +17,13 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
-import { hasIdempotencyKey, recordFields } from "../../parts/field_option.ts";
-import { mirrorConflict, mirrorFields } from "../../parts/mirror_options.ts";
+import { mirrorFields } from "../../parts/mirror_options.ts";
+import {
+  keyScopeOf,
+  replayWarning,
+  rowFields,
+  tableConflict,
+} from "../../parts/table/options.ts";
 import { tls } from "../../parts/tls_option.ts";
 import { hasParts, hasWildcard } from "./table_patterns.ts";
 
@@ -53,56 +57,17 @@ const sinkOptions = group(
     ...server,
     table: optional(
       text(),
-      "An existing table. For a mirror, a template for the name of each copy.",
+      "The table. For a mirror, a template for the name of each copy.",
       { unset: "required; for a mirror `{{schema}}.{{table}}`", readAs: "" },
     ),
     ...mirrorFields,
-    columns: optional(recordFields, "The value of each column.", {
-      unset: "the payload's fields, by name",
-    }),
-    on_conflict: optional(
-      choice("error", "nothing", "update"),
-      "If the row exists, `nothing` keeps it, `update` changes it, and `error` makes a dead letter.",
-      { default: "error" },
-    ),
-    key: optional(
-      list(text()),
-      "The columns of the unique key for `on_conflict`.",
-      { unset: "by the table's unique keys" },
-    ),
-    version: optional(
-      text(),
-      "A column whose value grows with each change. `update` then keeps a row that is newer than the record.",
-    ),
-    unknown_fields: optional(
-      choice("warn", "ignore", "dead_letter"),
-      "What happens to a field without a column.",
-      { default: "warn" },
-    ),
+    ...rowFields,
   },
-  (options) => {
-    const { mirror, table, columns, key, on_conflict, version } = options;
-    const conflict = mirrorConflict(options, ["table", table], {
-      columns,
-      key,
-      version,
-      on_conflict: on_conflict !== "error",
-      unknown_fields: options.unknown_fields !== "warn",
-    });
-    if (conflict) return conflict;
-    if (mirror) {
-      return /^$|^[^.]+\..|\$\{/s.test(table)
-        ? undefined
-        : 'has a "table" without a schema: a mirror needs a template such as "copy.{{table}}"';
-    }
-    return table === ""
-      ? 'must have "table", or mirror: true'
-      : key && on_conflict === "error"
-      ? 'has "key", which needs on_conflict: nothing or update'
-      : version && on_conflict !== "update"
-      ? 'has "version", which needs on_conflict: update'
-      : undefined;
-  },
+  (options) =>
+    tableConflict(options) ??
+      (options.mirror && !/^$|^[^.]+\..|\$\{/s.test(options.table)
+        ? 'has a "table" without a schema: a mirror needs a template such as "copy.{{table}}"'
+        : undefined),
 );
 
 const sourceOptions = group(
@@ -172,14 +137,12 @@ export const postgresSink: Spec<SinkOptions> = {
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
   uses,
-  replayWarning: ({ on_conflict, version }) =>
-    on_conflict === "update" && !version
-      ? 'has on_conflict: update without "version", so a replayed record may overwrite a newer row'
-      : undefined,
-  keyScope: ({ table, columns }) =>
-    hasIdempotencyKey(columns)
-      ? `the table "${table.replace(/^public\./, "")}"`
-      : undefined,
+  replayWarning,
+  keyScope: (options) =>
+    keyScopeOf(
+      options,
+      `the table "${options.table.replace(/^public\./, "")}"`,
+    ),
 };
 
 export const postgresSource: Spec<SourceOptions> = {

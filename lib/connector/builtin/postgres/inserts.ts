@@ -2,7 +2,12 @@
  * Makes the text of INSERT statements. The values of each column are one parameter, which the server
  * splits and converts. That costs it much less than rows in JSON. No text of a record becomes SQL.
  */
-import { identifier } from "./database.ts";
+import {
+  conflictClause,
+  identifier,
+  keptColumns,
+  namesOf,
+} from "../../parts/table/clauses.ts";
 import type { Column, Table } from "./table.ts";
 
 /** The values of one column in one statement. */
@@ -22,51 +27,19 @@ export function insertOf(
   table: Table,
   onConflict: Table["onConflict"],
 ): string {
-  const { name, key, versionColumn } = table;
+  const { name, key } = table;
   const given = parameters.map(({ column }) => column);
-  const kept = onConflict === "update" ? keptColumns(given, table) : [];
+  const kept = keptColumns(given, table);
   const select = kept.length === 0
     ? selectOf(parameters)
     : `select given.*, ${namesOf(kept).map((name) => `stored.${name}`)}
       from (${selectOf(parameters)}) as given (${namesOf(given)})
       left join ${name} as stored using (${key.map(identifier)})`;
-  const insert = `insert into ${name} as target (${
+  return `insert into ${name} as target (${
     namesOf([...given, ...kept])
-  }) overriding system value ${select}`;
-  if (onConflict === "error") return insert;
-  const conflict = `${insert} on conflict ${
-    key.length > 0 ? `(${key.map(identifier)})` : ""
+  }) overriding system value ${select} ${
+    conflictClause(given, table, onConflict)
   }`;
-  // The server allows no update of a column that is GENERATED ALWAYS.
-  const assignments = namesOf(
-    given.filter((each) => !key.includes(each.name) && !each.isAlwaysIdentity),
-  ).map((name) => `${name} = excluded.${name}`);
-  if (onConflict === "nothing" || assignments.length === 0) {
-    return `${conflict} do nothing`;
-  }
-  const update = `${conflict} do update set ${assignments}`;
-  if (!versionColumn) return update;
-  const version = identifier(versionColumn.name);
-  return `${update} where target.${version} is null or target.${version} <= excluded.${version}`;
-}
-
-/**
- * The server checks NOT NULL before it looks for a conflict. So a partial update must take the
- * values of these columns from the stored row.
- */
-function keptColumns(
-  given: readonly Column[],
-  { requiredColumns, keyColumns }: Table,
-): readonly { readonly name: string }[] {
-  return keyColumns.every((column) => given.includes(column))
-    ? requiredColumns.filter(({ name }) =>
-      !given.some((each) => each.name === name)
-    )
-    : [];
-}
-
-function namesOf(columns: readonly { readonly name: string }[]): string[] {
-  return columns.map(({ name }) => identifier(name));
 }
 
 /** A query that converts the values, and does not use the table. */

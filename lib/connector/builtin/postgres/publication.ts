@@ -4,7 +4,8 @@
  */
 import { quote } from "../../../base/errors.ts";
 import { postgresLockTimeoutMs, postgresWarningsMax } from "../../limits.ts";
-import { identifier, misfit, type Sql } from "./database.ts";
+import { identifier } from "../../parts/table/clauses.ts";
+import { misfit, type Sql } from "./database.ts";
 import type { SourceOptions } from "./definition.ts";
 import { matchingTables } from "./matching_tables.ts";
 import {

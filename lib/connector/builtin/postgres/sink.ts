@@ -2,10 +2,10 @@
  * Writes each batch to a table in one transaction, with two round trips. If the server refuses a row,
  * the sink writes the batch in halves until that row fails alone.
  */
-import { Code, quote } from "../../../base/errors.ts";
+import { Code } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
-import type { SinkDriver } from "../../contract.ts";
+import type { SinkDriver, StageContext } from "../../contract.ts";
 import {
   postgresKeptBytesMax,
   postgresNewRowsMin,
@@ -16,6 +16,10 @@ import {
   type SessionCall,
   sessionWriter,
 } from "../../parts/session_writer.ts";
+import { FieldWarnings } from "../../parts/table/field_warnings.ts";
+import { keyWarnings } from "../../parts/table/table.ts";
+import { TableKeeper } from "../../parts/table/table_keeper.ts";
+import { requireCreate, tableStore } from "./created_table.ts";
 import {
   connect,
   disconnect,
@@ -29,33 +33,36 @@ import {
   writeFault,
 } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
-import { FieldWarnings } from "./field_warnings.ts";
 import {
   argumentOf,
   conversionOf,
   insertOf,
   type Parameter,
 } from "./inserts.ts";
+import { parametersOf } from "./parameters.ts";
 import { rightsWarnings } from "./rights.ts";
-import { Rows } from "./rows.ts";
-import { readTable, type Table, versionSql } from "./table.ts";
+import { type PostgresColumn, type Rows, versionSql } from "./table.ts";
 
 export const driver: SinkDriver<SinkOptions> = {
   check,
   open: async (options, stage) => {
-    await withDatabase(options, (sql) => readTable(sql, options));
+    await withDatabase(options, (sql) => keeperOf(sql, options, stage).check());
     const warnings = new FieldWarnings(stage);
     return sessionWriter(
       serverOf(options),
-      () => new TableSession(options, warnings),
+      () => new TableSession(options, stage, warnings),
       Code.DeadlineExceeded,
     );
   },
 };
 
-async function check(options: SinkOptions): Promise<readonly string[]> {
+async function check(
+  options: SinkOptions,
+  stage: StageContext,
+): Promise<readonly string[]> {
   return await withDatabase(options, async (sql) => {
-    const table = await readTable(sql, options);
+    const table = await keeperOf(sql, options, stage).check();
+    if (!table) return await requireCreate(sql, options).then(() => []);
     return [
       ...await rightsWarnings(sql, table),
       ...keyWarnings(options, table),
@@ -63,19 +70,12 @@ async function check(options: SinkOptions): Promise<readonly string[]> {
   });
 }
 
-function keyWarnings(options: SinkOptions, table: Table): readonly string[] {
-  if (options.on_conflict !== "nothing" || table.detectsRepeats) return [];
-  const id = table.columns.find(({ isAlwaysIdentity }) => isAlwaysIdentity);
-  return [
-    `Table ${quote(options.table)} has no unique key for on_conflict` +
-    (id
-      ? ` on other columns than ${
-        quote(id.name)
-      }, so a record without that field`
-      : ", so a record") +
-    " becomes a second row if it is sent again. " +
-    "Add a primary key or a unique index on columns that the stage writes",
-  ];
+function keeperOf(
+  sql: Sql,
+  options: SinkOptions,
+  { log }: StageContext,
+): TableKeeper<PostgresColumn> {
+  return new TableKeeper(options, tableStore(sql, options), log);
 }
 
 /** The timeouts make the server release the locks of a sink that has lost its connection. */
@@ -96,8 +96,7 @@ class TableSession implements Session {
   readonly #options: SinkOptions;
   readonly #warnings: FieldWarnings;
   readonly #sql: Sql;
-  /** The table as the last batch found it. */
-  #table: Table | undefined;
+  readonly #keeper: TableKeeper<PostgresColumn>;
   #parameterBytes = new ByteWriter();
   /** The rows since the last conflict, and the number from which no conflict is expected. */
   #newRows = 0;
@@ -105,19 +104,24 @@ class TableSession implements Session {
   /** True if the current batch has keys that only the server knows to be equal. */
   #oneRowEach = false;
 
-  constructor(options: SinkOptions, warnings: FieldWarnings) {
+  constructor(
+    options: SinkOptions,
+    stage: StageContext,
+    warnings: FieldWarnings,
+  ) {
     this.#warnings = warnings;
     this.#options = options;
     this.#sql = connect(options);
+    this.#keeper = keeperOf(this.#sql, options, stage);
   }
 
   async write(batch: BatchView, call: SessionCall): Promise<void> {
     this.#oneRowEach = false;
     try {
-      let rows = this.#table && new Rows(batch, this.#table);
+      let rows = this.#keeper.rowsAsBefore(batch);
       if (!rows || !await this.#writeAsBefore(rows, call)) {
-        this.#table = await readTable(this.#sql, this.#options);
-        rows = new Rows(batch, this.#table);
+        rows = await this.#keeper.rows(batch, call);
+        if (!rows) return;
         await this.#writeInHalves(rows, rows.accepted, call);
       }
       for (const [i, refusal] of rows.refusals) call.refuse(i, refusal);
@@ -222,7 +226,7 @@ class TableSession implements Session {
     const sql = this.#sql;
     const out = this.#parameterBytes;
     out.length = 0;
-    const statements = rows.cells.statements(indexes, out, this.#oneRowEach);
+    const statements = parametersOf(rows, indexes, out, this.#oneRowEach);
     if (out.length > postgresKeptBytesMax) {
       this.#parameterBytes = new ByteWriter();
     }

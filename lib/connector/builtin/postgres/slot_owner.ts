@@ -4,7 +4,8 @@
  * the id of the pipeline.
  */
 import { crc32c } from "../../../base/crc32c.ts";
-import { identifier, misfit, type Sql } from "./database.ts";
+import { identifier } from "../../parts/table/clauses.ts";
+import { misfit, type Sql } from "./database.ts";
 
 /** The comment that names the owner of the slot, if it has one. */
 async function markOf(sql: Sql, slot: string): Promise<string | undefined> {

@@ -33,10 +33,10 @@ import {
   originOf,
   type ServerIdentity,
 } from "./cursor_gap.ts";
+import { identifier } from "../../parts/table/clauses.ts";
 import {
   connect,
   disconnect,
-  identifier,
   serverFault,
   serverOf,
   type Sql,

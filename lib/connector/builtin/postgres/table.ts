@@ -1,66 +1,37 @@
-/** Reads the table of a sink from the catalog, and compares it with the options. */
-import { quote } from "../../../base/errors.ts";
-import { payloadJson, type RecordField } from "../../../data/field.ts";
-import { unknownName } from "../../option.ts";
+/** Reads the table of a sink from the catalog. */
 import {
   days,
   decimals,
+  exact,
   float32,
   float64,
   type Precision,
   seconds,
 } from "../../parts/precision.ts";
-import { hidesDeletes } from "../../parts/removals.ts";
-import { misfit, type Sql, textParameter } from "./database.ts";
+import type { Rows as AnyRows } from "../../parts/table/rows.ts";
+import {
+  type Catalog,
+  type StoredColumn,
+  tableMisfit,
+} from "../../parts/table/table.ts";
+import { type Sql, textParameter } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 
-export interface Table {
-  /** The name, quoted for SQL by the server. */
-  readonly name: string;
-  /** Changes with the columns and the unique keys. */
-  readonly version: string;
-  readonly onConflict: SinkOptions["on_conflict"];
-  /** The columns that the sink writes. */
-  readonly columns: readonly Column[];
-  /** The columns that are NOT NULL and have no default, if the user may read and insert them. */
-  readonly requiredColumns: readonly CatalogColumn[];
-  /** The unique key that `on_conflict` uses. Empty if it uses all of them. */
-  readonly key: readonly string[];
-  readonly keyColumns: readonly Column[];
-  /** True if the key is NULLS NOT DISTINCT. */
-  readonly keyMatchesNulls: boolean;
-  /** The column that the option `version` names. */
-  readonly versionColumn: Column | undefined;
-  /** True without the option `columns`. */
-  readonly matchesByName: boolean;
-  readonly unknownFields: SinkOptions["unknown_fields"];
-  /** True if the columns take the new row of a change, and nothing that would show a delete. */
-  readonly hidesDeletes: boolean;
-  /** False if a repeated record cannot conflict with its first row, or only if it has an id. */
-  readonly detectsRepeats: boolean;
-}
+export type Rows = AnyRows<PostgresColumn>;
+export type Table = Rows["table"];
+export type Column = Table["columns"][number];
 
-export interface Column extends CatalogColumn {
-  readonly index: number;
-  /** The part of the record that the option `columns` names. */
-  readonly field: RecordField | undefined;
-  /** The path of the value, if it is in the JSON of the payload. */
-  readonly jsonPath: readonly string[] | undefined;
+export interface PostgresColumn extends StoredColumn, CatalogColumn {
   /**
    * How the server gets a value: it casts plain `text` or `json`, or it reads the value as a `member`
    * of a JSON object. The last is the slowest, and works for all types.
    */
   readonly input: "text" | "json" | "member";
-  /** True if the type takes each way to write a JSON number or document. */
-  readonly keepsSpelling: boolean;
-  /** True if the type has no value for an empty text, such as an empty cell of CSV. */
-  readonly emptyIsNull: boolean;
-  /** True for a time without a time zone. */
-  readonly dropsOffset: boolean;
-  readonly precision: Precision;
-  /** True if a key without this value can still find its row, by a default or a trigger. */
-  readonly hasFixedDefault: boolean;
 }
+
+/** Marks a column whose type `create` has chosen. Tables store it, so it never changes. */
+export const madeComment =
+  "Conveyor makes this column text if a value needs that";
 
 interface CatalogColumn {
   readonly name: string;
@@ -90,6 +61,7 @@ interface CatalogColumn {
   readonly mayCopy: boolean;
   readonly isIdentity: boolean;
   readonly isAlwaysIdentity: boolean;
+  readonly comment: string | null;
 }
 
 /** For these types, a cast from text gives the same value as a literal. */
@@ -112,115 +84,52 @@ export const versionSql = `
     from pg_index where indrelid = to_regclass($1) and indisunique order by indexrelid
   )::text`;
 
-interface CatalogEntry {
-  readonly name: string;
-  readonly version: string;
+interface CatalogEntry extends Omit<Catalog, "columns"> {
   readonly mayInsert: boolean;
   readonly columns: readonly CatalogColumn[];
-  /** The primary key is first. A plain key has no condition and no expression. */
-  readonly keys: readonly {
-    columns: string[];
-    isPlain: boolean;
-    matchesNulls: boolean;
-  }[];
 }
 
-/** Throws FailedPrecondition if no record could be written with these options. */
-export async function readTable(
+/** Undefined if the table does not exist. */
+export async function readCatalog(
   sql: Sql,
   options: SinkOptions,
-): Promise<Table> {
-  const refuse = (reason: string): Error =>
-    misfit(`Cannot write to table ${quote(options.table)}: ${reason}`);
+): Promise<Catalog<PostgresColumn> | undefined> {
   const entry = await catalogEntry(sql, options.table);
-  if (!entry) throw refuse("it does not exist");
-  if (!entry.mayInsert) throw refuse("the user lacks the INSERT privilege");
-
-  const writable = entry.columns.map(({ name }) => name);
-  const written = [...options.columns?.keys() ?? writable];
-  const { key: wanted, version } = options;
-  for (
-    const name of [...written, ...wanted ?? [], ...version ? [version] : []]
-  ) {
-    if (writable.includes(name)) continue;
-    throw refuse(
-      `${quote(name)} ${unknownName("a writable column", name, writable)}`,
-    );
+  if (!entry) return undefined;
+  if (!entry.mayInsert) {
+    throw tableMisfit(options, "the user lacks the INSERT privilege");
   }
-  const keys = entry.keys.filter(({ columns }) => isSubset(columns, written));
-  // Records may have no ids, so a key on other columns comes first.
-  const ids = entry.columns.filter((each) =>
-    each.isAlwaysIdentity && !options.columns
-  ).map(({ name }) => name);
-  const dataKeys = keys.filter(({ columns }) =>
-    !columns.some((name) => ids.includes(name))
-  );
-  const key = wanted || options.on_conflict === "update"
-    ? [...dataKeys, ...keys].find(({ columns, isPlain }) =>
-      isPlain &&
-      (!wanted || isSubset(columns, wanted) && isSubset(wanted, columns))
-    )
-    : { columns: [] as string[], matchesNulls: false };
-  if (!key) {
-    const which = wanted ? ` (${wanted.join(", ")})` : "";
-    throw refuse(
-      `on_conflict: ${options.on_conflict} needs a unique key${which} among the columns that the stage writes`,
-    );
-  }
-  if (
-    version && (!written.includes(version) || key.columns.includes(version))
-  ) {
-    throw refuse(
-      `version must be a column that the stage writes and that is not in the key, found ${
-        quote(version)
-      }`,
-    );
-  }
-  const columns = entry.columns.filter(({ name }) => written.includes(name))
-    .map((column, index) => columnOf(column, index, options));
-  return {
-    name: entry.name,
-    version: entry.version,
-    onConflict: options.on_conflict,
-    columns,
-    requiredColumns: entry.columns.filter((each) =>
-      each.isNotNull && !each.hasDefault && each.mayCopy
-    ),
-    key: key.columns,
-    keyColumns: columns.filter(({ name }) => key.columns.includes(name)),
-    keyMatchesNulls: key.matchesNulls,
-    versionColumn: columns.find(({ name }) => name === version),
-    matchesByName: !options.columns,
-    unknownFields: options.unknown_fields,
-    hidesDeletes: hidesDeletes(columns.map(({ field }) => field)),
-    detectsRepeats: dataKeys.length > 0,
-  };
+  const columns = entry.columns.map((each) => columnOf(each, options));
+  return { ...entry, columns };
 }
 
 function columnOf(
   column: CatalogColumn,
-  index: number,
-  options: SinkOptions,
-): Column {
-  const { name, bareType, isEnum, category, output } = column;
-  const field = options.columns?.get(name);
+  { create }: SinkOptions,
+): PostgresColumn {
+  const { type, bareType, isEnum, category, output } = column;
   const isCast = isEnum || castTypes.test(bareType);
+  const madeFor = !create || column.comment !== madeComment
+    ? undefined
+    : type === "numeric"
+    ? "number"
+    : type === "boolean"
+    ? type
+    : undefined;
+  const isNeverEmpty = neverEmptyOutputs.test(output) ||
+    neverEmptyCategories.includes(category) && !column.hasEmptyLabel;
   return {
-    index,
-    field,
-    jsonPath: !field ? [name] : field === payloadJson ? [] : field.jsonPath,
     input: isCast ? "text" : bareType === "jsonb" ? "json" : "member",
     keepsSpelling: spellingOutputs.test(output),
-    emptyIsNull: neverEmptyOutputs.test(output) ||
-      neverEmptyCategories.includes(category) && !column.hasEmptyLabel,
+    emptyIsNull: isNeverEmpty && !madeFor,
     dropsOffset: output === "timestamp_out" || output === "time_out",
     precision: precisionOf(column.baseType),
+    madeFor,
     hasFixedDefault: hasFixedDefault(column),
+    isRequired: column.isNotNull && !column.hasDefault && column.mayCopy,
     ...column,
   };
 }
-
-const exact: Precision = { exactBytes: 2 ** 30 - 1, rounds: () => false };
 
 function precisionOf(type: string): Precision {
   const scale = /^numeric\(\d+,(-?\d+)\)$/.exec(type)?.[1];
@@ -240,10 +149,6 @@ function hasFixedDefault(column: CatalogColumn): boolean {
   if (defaultSql === null || column.hasVolatileDefault) return false;
   return !clockSql.test(defaultSql) || roundingSql.test(defaultSql) ||
     output === "date_out";
-}
-
-function isSubset(some: readonly string[], all: readonly string[]): boolean {
-  return some.every((name) => all.includes(name));
 }
 
 async function catalogEntry(
@@ -279,7 +184,8 @@ async function catalogEntry(
           'mayCopy', has_column_privilege(c.oid, attnum, 'select')
             and has_column_privilege(c.oid, attnum, 'insert'),
           'isIdentity', attidentity <> '',
-          'isAlwaysIdentity', attidentity = 'a')
+          'isAlwaysIdentity', attidentity = 'a',
+          'comment', col_description(c.oid, attnum))
         from pg_attribute join pg_type t on t.oid = atttypid
           left join pg_type base on base.oid = t.typbasetype
           left join pg_type e on e.oid = coalesce(base.typelem, t.typelem) and t.typcategory = 'A'
@@ -287,6 +193,7 @@ async function catalogEntry(
           and (attidentity <> 'a' or has_column_privilege(c.oid, attnum, 'insert'))
         order by attnum
       )) as columns,
+      to_json(array(select attname from pg_attribute where attrelid = c.oid and attnum > 0)) as names,
       to_json(array(
         select json_build_object(
           'isPlain', indpred is null and indexprs is null,

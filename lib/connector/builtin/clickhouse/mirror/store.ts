@@ -32,7 +32,10 @@ import {
 import { MirrorServer } from "./server.ts";
 
 export const driver: SinkDriver<ClickHouseOptions> = {
-  ...storeDriver((options, log) => new ClickHouseStore(options, log)),
+  ...storeDriver(
+    (options, { log }) => new ClickHouseStore(options, log),
+    ({ url }) => new URL(url).origin,
+  ),
   inspect: async (options) =>
     (await import("./inspector.ts")).clickHouseInspector(
       new ClickHouseStore(options),

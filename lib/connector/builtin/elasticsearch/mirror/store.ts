@@ -36,7 +36,10 @@ import {
 import { errorOf, MirrorServer } from "./server.ts";
 
 export const driver: SinkDriver<ElasticsearchOptions> = {
-  ...storeDriver((options) => new ElasticsearchStore(options)),
+  ...storeDriver(
+    (options) => new ElasticsearchStore(options),
+    ({ url }) => new URL(url).origin,
+  ),
   inspect: async (options) =>
     (await import("./inspector.ts")).elasticsearchInspector(
       new ElasticsearchStore(options),

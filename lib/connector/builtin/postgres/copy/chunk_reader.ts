@@ -8,7 +8,8 @@ import {
   postgresChunkLockTimeoutMs,
   postgresChunkRowsMax,
 } from "../../../limits.ts";
-import { identifier, type Settings } from "../database.ts";
+import { identifier } from "../../../parts/table/clauses.ts";
+import type { Settings } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
 import type { CatalogTable } from "./catalog_tables.ts";
 import type { Rows } from "./chunk.ts";

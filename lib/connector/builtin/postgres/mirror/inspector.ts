@@ -14,10 +14,10 @@ import { inspectionKeys, inspectionLockMs } from "../../../limits.ts";
 import { ExpectedRows } from "../../../parts/mirror_expected.ts";
 import { holds } from "../../../parts/mirror_types.ts";
 import { mirrorStop } from "../../../parts/mirror_writer.ts";
+import { identifier } from "../../../parts/table/clauses.ts";
 import {
   connect,
   disconnect,
-  identifier,
   serverFault,
   type Sql,
   textParameter,

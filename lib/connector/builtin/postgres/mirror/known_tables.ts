@@ -5,7 +5,7 @@ import type {
   SourceTable,
 } from "../../../../data/table_change.ts";
 import { refusedChange } from "../../../parts/mirror_writer.ts";
-import { identifier } from "../database.ts";
+import { identifier } from "../../../parts/table/clauses.ts";
 import { oldKeysOf } from "./ledger.ts";
 import { requireKeyIndex, typeSql } from "./migrations.ts";
 import {

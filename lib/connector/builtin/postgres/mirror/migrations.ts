@@ -6,7 +6,8 @@ import type { SourceTable, SourceType } from "../../../../data/table_change.ts";
 import type { TableName } from "../../../contract.ts";
 import { columnChanges } from "../../../parts/mirror_types.ts";
 import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
-import { identifier, type Sql } from "../database.ts";
+import { identifier } from "../../../parts/table/clauses.ts";
+import type { Sql } from "../database.ts";
 import {
   keyIndexOf,
   sqlNameOf,

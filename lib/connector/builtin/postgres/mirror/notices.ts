@@ -6,13 +6,8 @@
 import postgres from "postgres";
 import type { Notice, SourceTable } from "../../../../data/table_change.ts";
 import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
-import {
-  databaseIdOf,
-  identifier,
-  isTemporary,
-  type Sql,
-  wordsOf,
-} from "../database.ts";
+import { identifier } from "../../../parts/table/clauses.ts";
+import { databaseIdOf, isTemporary, type Sql, wordsOf } from "../database.ts";
 import {
   type Claim,
   claimOf,

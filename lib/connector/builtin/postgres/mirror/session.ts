@@ -22,10 +22,10 @@ import {
   refusedChange,
   tableLabel,
 } from "../../../parts/mirror_writer.ts";
+import { identifier } from "../../../parts/table/clauses.ts";
 import {
   connect,
   disconnect,
-  identifier,
   isTemporary,
   serverFault,
   type Sql,

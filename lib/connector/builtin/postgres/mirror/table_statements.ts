@@ -15,7 +15,7 @@ import {
   type Operation,
   RowReader,
 } from "../../../parts/mirror_rows.ts";
-import { identifier } from "../database.ts";
+import { identifier } from "../../../parts/table/clauses.ts";
 import { type CellRows, copyPieces, writeArray } from "./cell_texts.ts";
 import {
   alone,

@@ -2,7 +2,8 @@
 import type { TableName } from "../../../contract.ts";
 import { targetName } from "../../../parts/mirror_options.ts";
 import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
-import { identifier, type Sql } from "../database.ts";
+import { identifier } from "../../../parts/table/clauses.ts";
+import type { Sql } from "../database.ts";
 
 export interface TargetTable {
   readonly id: number;

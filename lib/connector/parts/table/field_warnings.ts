@@ -5,7 +5,7 @@ import {
   rounded,
   unknownField,
   ValueWarnings,
-} from "../../parts/value_warnings.ts";
+} from "../value_warnings.ts";
 import type { Rows } from "./rows.ts";
 import type { Column } from "./table.ts";
 

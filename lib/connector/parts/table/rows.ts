@@ -5,8 +5,8 @@ import { fieldJson, notJson } from "../../../data/field.ts";
 import { readJson } from "../../../data/json_reader.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../../data/json_scan.ts";
 import { warnedNamesMax } from "../../limits.ts";
-import { deleteRefusal, refuseTombstone } from "../../parts/removals.ts";
-import { encodingFault } from "../../parts/write_encoded.ts";
+import { deleteRefusal, refuseTombstone } from "../removals.ts";
+import { encodingFault } from "../write_encoded.ts";
 import { Cells, char, hasEscape } from "./cells.ts";
 import { type Member, payloadOf } from "./members.ts";
 import {
@@ -16,7 +16,7 @@ import {
   unknownFieldRefusal,
   versionRefusal,
 } from "./row_refusals.ts";
-import type { Column, Table } from "./table.ts";
+import type { Column, StoredColumn, Table } from "./table.ts";
 import { doubtOf, isPlainTime } from "./times.ts";
 
 const encoder = new TextEncoder();
@@ -31,8 +31,8 @@ interface LastField {
   readonly member: Member | undefined;
 }
 
-export class Rows {
-  readonly table: Table;
+export class Rows<C extends StoredColumn = StoredColumn> {
+  readonly table: Table<C>;
   readonly cells: Cells;
   /** The indexes of the records that are rows, and the reasons why the others are not. */
   readonly accepted: number[] = [];
@@ -56,7 +56,7 @@ export class Rows {
   /** The strays of the current record are at the start. */
   readonly #strays: Member[] = [];
 
-  constructor(batch: BatchView, table: Table) {
+  constructor(batch: BatchView, table: Table<C>) {
     this.table = table;
     this.cells = new Cells(batch, table);
     this.#batch = batch;

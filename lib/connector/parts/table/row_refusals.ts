@@ -1,7 +1,9 @@
 /** The reasons for which a record becomes a dead letter before the server has seen it. */
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
-import { removalRefusal } from "../../parts/removals.ts";
+import { notJson } from "../../../data/field.ts";
+import { scanJson } from "../../../data/json_scan.ts";
+import { removalRefusal } from "../removals.ts";
 import type { Column, Table } from "./table.ts";
 
 export function emptyRefusal({ name, columns }: Table): Error {
@@ -9,6 +11,22 @@ export function emptyRefusal({ name, columns }: Table): Error {
   return refusal(
     `The record must have a value for a column of ${name}: ${names}`,
   );
+}
+
+/** For a record from which `create` cannot make a table. */
+export function noFieldRefusal(
+  { bytes, view, payloads }: BatchView,
+  i: number,
+  table: string,
+): Error {
+  const start = payloads.starts[i]!, end = payloads.ends[i]!;
+  return scanJson(view, start, end) === 0
+    ? notJson(bytes, start, end)
+    : refusal(
+      `The record must be a JSON object with a field for the new table ${
+        quote(table)
+      }`,
+    );
 }
 
 export function keyRefusal({ name }: Column): Error {

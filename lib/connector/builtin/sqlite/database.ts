@@ -1,0 +1,232 @@
+/**
+ * A connection to a SQLite file. SQLite's calls block, and stages share a thread. So a lock is awaited
+ * with timers. If the path leads to another file than before, the connection is replaced, because SQLite
+ * would go on writing to the deleted file.
+ */
+import { dirname, resolve } from "node:path";
+import {
+  DatabaseSync,
+  type SQLInputValue,
+  type StatementSync,
+} from "node:sqlite";
+import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
+import { pause } from "../../../base/pause.ts";
+import type { StageContext } from "../../contract.ts";
+import {
+  sqliteLockPollMs,
+  sqliteLockWaitMs,
+  sqlitePageBytes,
+  sqliteStatementsMax,
+} from "../../limits.ts";
+import { grantedPath } from "../../parts/granted_path.ts";
+
+/** With `create`, the first write makes a missing file. */
+export type Access = "read" | "write" | "create";
+
+/** SQLite's result code for an error that has no code of its own. */
+const failedExpression = 1;
+/** A value is too large, breaks a constraint, or is no integer for the row id. */
+const ofRow = [18, 19, 20];
+
+export class Database {
+  /** Names the file in errors. */
+  readonly label: string;
+  readonly #path: string;
+  readonly #stage: StageContext;
+  readonly #access: Access;
+  readonly #pragma: string;
+  readonly #closing = new AbortController();
+  readonly #statements = new Map<string, StatementSync>();
+  #connection: DatabaseSync | undefined;
+  #fileId: string | undefined;
+  #openings = 0;
+
+  constructor(
+    path: string,
+    stage: StageContext,
+    access: Access,
+    pragma = "foreign_keys = on",
+  ) {
+    this.#pragma = pragma;
+    this.label = labelOf(path);
+    this.#path = resolve(path);
+    this.#stage = stage;
+    this.#access = access;
+  }
+
+  get exists(): boolean {
+    return this.#currentId() !== undefined;
+  }
+
+  /** False after an error that has rolled back the whole transaction. */
+  get isInTransaction(): boolean {
+    return this.#connection?.isTransaction ?? false;
+  }
+
+  /** Runs `work` on one state of the file, or in the running transaction. It may run several times. */
+  async read<T>(work: () => T): Promise<T> {
+    if (this.isInTransaction) return work();
+    return await this.#whenFree(() => {
+      this.#connect(false).exec("begin");
+      try {
+        return work();
+      } finally {
+        this.#rollBack();
+      }
+    });
+  }
+
+  /** Runs `work` once, in a transaction. Resolves when the commit is on the disk. */
+  async write<T>(work: () => T | Promise<T>): Promise<T> {
+    await this.#whenFree(() =>
+      this.#connect(this.#access === "create").exec("begin immediate")
+    );
+    try {
+      const value = await work();
+      // Without WAL, a commit waits for the readers.
+      await this.#whenFree(() => this.prepared("commit").run());
+      return value;
+    } finally {
+      this.#rollBack();
+    }
+  }
+
+  /** Changes with each change of the schema. Like the next methods, it needs a transaction. */
+  version(): string {
+    const [row] = this.all<{ schema_version: bigint }>("pragma schema_version");
+    return `${this.#openings}/${row!.schema_version}`;
+  }
+
+  exec(sql: string): void {
+    this.#connection!.exec(sql);
+  }
+
+  all<Row>(sql: string, ...values: SQLInputValue[]): Row[] {
+    return this.prepared(sql).all(...values) as Row[];
+  }
+
+  /** The statement reads integers as `bigint`. If it is not valid, no record is to blame. */
+  prepared(sql: string): StatementSync {
+    let statement = this.#statements.get(sql);
+    if (statement) return statement;
+    if (this.#statements.size >= sqliteStatementsMax) this.#statements.clear();
+    try {
+      statement = this.#connection!.prepare(sql);
+    } catch (error) {
+      throw isLocked(error) ? error : this.fault(error);
+    }
+    statement.setReadBigInts(true);
+    this.#statements.set(sql, statement);
+    return statement;
+  }
+
+  /** Converts an error for which no record is to blame. */
+  fault(error: unknown): ConveyorError {
+    if (error instanceof ConveyorError) return error;
+    return new ConveyorError(
+      isLocked(error) ? Code.Unavailable : Code.FailedPrecondition,
+      `Cannot use ${this.label}: ${messageOf(error)}`,
+      { cause: error },
+    );
+  }
+
+  /** Also rolls back, and ends a wait for a lock. Idempotent. */
+  close(): void {
+    this.#closing.abort();
+    this.#disconnect();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  async #whenFree<T>(work: () => T): Promise<T> {
+    const { signal } = this.#closing;
+    for (let waitedMs = 0; !signal.aborted; waitedMs += sqliteLockPollMs) {
+      try {
+        return work();
+      } catch (error) {
+        if (!isLocked(error) || waitedMs >= sqliteLockWaitMs) throw error;
+      }
+      await pause(sqliteLockPollMs, signal);
+    }
+    throw new ConveyorError(Code.Unavailable, `${this.label} was closed`);
+  }
+
+  #connect(creates: boolean): DatabaseSync {
+    const id = this.#currentId();
+    if (this.#connection && id === this.#fileId) return this.#connection;
+    this.#disconnect();
+    if (id === undefined && !creates) throw new Error("it does not exist");
+    const path = grantedPath(this.#path, this.#stage);
+    if (id === undefined) Deno.mkdirSync(dirname(path), { recursive: true });
+    const connection = new DatabaseSync(path, {
+      readOnly: this.#access === "read",
+    });
+    try {
+      // EXTRA also makes the removal of a rollback journal durable, which is the commit without WAL.
+      connection.exec(
+        `pragma busy_timeout = 0; pragma synchronous = extra; pragma ${this.#pragma}`,
+      );
+      // With WAL, readers do not wait for the sink. An existing file keeps its mode.
+      if (creates && Deno.statSync(path).size === 0) {
+        connection.exec(
+          `pragma page_size = ${sqlitePageBytes}; pragma journal_mode = wal`,
+        );
+      }
+      this.#fileId = id ?? this.#currentId();
+    } catch (error) {
+      connection.close();
+      throw error;
+    }
+    this.#openings++;
+    return this.#connection = connection;
+  }
+
+  #currentId(): string | undefined {
+    try {
+      const { dev, ino } = Deno.statSync(this.#path);
+      return `${dev}/${ino}`;
+    } catch (error) {
+      if (error instanceof Deno.errors.NotFound) return undefined;
+      throw error;
+    }
+  }
+
+  #rollBack(): void {
+    if (this.isInTransaction) this.exec("rollback");
+  }
+
+  #disconnect(): void {
+    this.#statements.clear();
+    this.#connection?.close();
+    this.#connection = undefined;
+  }
+}
+
+export function labelOf(path: string): string {
+  return `SQLite file ${quote(path)}`;
+}
+
+/** The reason for a dead letter, if a row caused the error. */
+export function rowFault(error: unknown): ConveyorError | undefined {
+  if (!ofRow.includes(resultOf(error))) return undefined;
+  return new ConveyorError(
+    Code.InvalidArgument,
+    `SQLite refused the row: ${messageOf(error)}`,
+  );
+}
+
+/** True if an expression has failed while a statement ran. A value can be the cause, or a broken trigger. */
+export function isFailedExpression(error: unknown): boolean {
+  return resultOf(error) === failedExpression;
+}
+
+/** The runtime gives the errors of `exec` no code. */
+function isLocked(error: unknown): boolean {
+  return /^database (table |schema )?is locked/.test(messageOf(error));
+}
+
+function resultOf(error: unknown): number {
+  return ((error as { readonly errcode?: number }).errcode ?? 0) & 0xff;
+}

@@ -1,0 +1,63 @@
+/** Defines `sqlite`. */
+import { dirname, normalize } from "node:path";
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+  type Uses,
+} from "../../definition.ts";
+import { sqliteBatchBytes, sqliteBatchRecords } from "../../limits.ts";
+import { group, optional, required, text, type ValueOf } from "../../option.ts";
+import { mirrorFields } from "../../parts/mirror_options.ts";
+import {
+  keyScopeOf,
+  replayWarning,
+  rowFields,
+  tableConflict,
+} from "../../parts/table/options.ts";
+
+const path = required(
+  text(
+    'must be the path of a file, such as "data/shop.db"',
+    (path) => /[^/]$/.test(path) && !/^(:memory:$|file:)/.test(path),
+  ),
+  "The file of the database.",
+);
+
+const sinkOptions = group({
+  path,
+  table: optional(
+    text(),
+    "The table. For a mirror, a template for the name of each copy.",
+    { unset: "required; for a mirror `{{schema}}_{{table}}`", readAs: "" },
+  ),
+  ...mirrorFields,
+  ...rowFields,
+}, tableConflict);
+
+export type SinkOptions = ValueOf<typeof sinkOptions>;
+
+export const sqliteSink: Spec<SinkOptions> = {
+  options: sinkOptions,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
+  loadMirror: driverAt(new URL("./mirror/store.ts", import.meta.url)),
+  uses,
+  batch: () => ({ maxRecords: sqliteBatchRecords, maxBytes: sqliteBatchBytes }),
+  replayWarning,
+  keyScope: (options) =>
+    keyScopeOf(
+      options,
+      `the table "${options.table}" of "${normalize(options.path)}"`,
+    ),
+};
+
+export const sqlite: Connector = {
+  name: "sqlite",
+  summary: "Writes rows to a SQLite file.",
+  sink: sqliteSink,
+};
+
+/** SQLite keeps its journal beside the file. */
+function uses({ path }: { readonly path: string }): Uses {
+  return { paths: [dirname(path), path] };
+}

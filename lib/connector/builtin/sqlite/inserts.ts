@@ -1,0 +1,137 @@
+/**
+ * Inserts rows with statements of many rows, because each call of the runtime costs more than SQLite's
+ * work for a row. No text of a record becomes SQL.
+ */
+import type { SQLInputValue } from "node:sqlite";
+import { textIn } from "../../../../proto/text_cache.ts";
+import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import { fieldJson } from "../../../data/field.ts";
+import { JsonFlag } from "../../../data/json_scan.ts";
+import { sqliteStatementValues } from "../../limits.ts";
+import { bufferOf } from "../../parts/node_buffer.ts";
+import { type Cells, char, hasEscape } from "../../parts/table/cells.ts";
+import {
+  conflictClause,
+  keptColumns,
+  namesOf,
+} from "../../parts/table/clauses.ts";
+import type { Rows } from "../../parts/table/rows.ts";
+import type { Column, Table } from "../../parts/table/table.ts";
+import type { Database } from "./database.ts";
+import { exactNumber } from "./numbers.ts";
+import type { SqliteColumn } from "./table.ts";
+
+export class Inserts {
+  readonly #database: Database;
+  readonly #table: Table<SqliteColumn>;
+  readonly #cells: Cells;
+  /** The batch with a character for each byte. A value in ASCII is a slice of it. */
+  readonly #chars: string;
+
+  constructor(database: Database, { table, cells }: Rows<SqliteColumn>) {
+    this.#database = database;
+    this.#table = table;
+    this.#cells = cells;
+    this.#chars = bufferOf(cells.batch.bytes).toString("latin1");
+  }
+
+  /** It needs a transaction. Throws InvalidArgument for a value that SQLite cannot hold. */
+  run(indexes: readonly number[]): void {
+    const table = this.#table;
+    for (const run of this.#cells.runs(indexes, false)) {
+      const given = this.#cells.given(table.columns, run);
+      const many = keptColumns(given, table).length > 0
+        ? 1
+        : Math.ceil(sqliteStatementValues / given.length);
+      const rest = this.#insert(given, run, 0, many);
+      this.#insert(given, run, rest, 1);
+    }
+  }
+
+  /** Inserts `count` rows at a time, from `from` on. Returns the start of the rest. */
+  #insert(
+    given: readonly Column<SqliteColumn>[],
+    run: readonly number[],
+    from: number,
+    count: number,
+  ): number {
+    if (from + count > run.length) return from;
+    const statement = this.#database.prepared(
+      insertOf(given, this.#table, count),
+    );
+    const width = given.length;
+    const values = new Array<SQLInputValue>(count * width).fill(null);
+    for (; from + count <= run.length; from += count) {
+      for (let n = 0; n < width; n++) {
+        const column = given[n]!;
+        for (let r = 0; r < count; r++) {
+          values[r * width + n] = this.#valueOf(column, run[from + r]!);
+        }
+      }
+      statement.run(...values);
+    }
+    return from;
+  }
+
+  #valueOf(column: Column<SqliteColumn>, i: number): SQLInputValue {
+    const cells = this.#cells, cell = cells.cell(column, i);
+    const start = cells.ranges[cell]!, end = cells.ranges[cell + 1]!;
+    if (end === 0) return null;
+    const source = end < 0 ? cells.made : cells.batch, size = Math.abs(end);
+    const first = source.view.getUint8(start);
+    if (first === char.n) return null;
+    const flags = cells.flags[i]!, quotes = first === char.quote ? 1 : 0;
+    if (
+      quotes && flags & JsonFlag.Escapes && hasEscape(source.view, start, size)
+    ) {
+      return wellFormed(fieldJson(source, start, size) as string, column);
+    }
+    const text = end < 0 || flags & JsonFlag.NonAscii
+      ? textIn(source.bytes, start + quotes, size - quotes)
+      : this.#chars.slice(start + quotes, size - quotes);
+    if (quotes || column.isText) return text;
+    if (first > 0x39) {
+      return text === "true" ? 1n : text === "false" ? 0n : text;
+    }
+    if (end < 0 || flags & JsonFlag.OddNumbers) {
+      return exactNumber(text) ?? text;
+    }
+    const number = Number(text);
+    return column.affinity === "blob" && Number.isInteger(number)
+      ? BigInt(number)
+      : number;
+  }
+}
+
+function insertOf(
+  given: readonly Column[],
+  table: Table,
+  count: number,
+): string {
+  const kept = keptColumns(given, table);
+  const finds = table.keyColumns.map((column) =>
+    `${namesOf([column])} = ?${given.indexOf(column) + 1}`
+  );
+  const row = [
+    ...given.map(() => "?"),
+    ...namesOf(kept).map((name) =>
+      `(select ${name} from ${table.name} where ${finds.join(" and ")})`
+    ),
+  ];
+  return `insert into ${table.name} as target (${
+    namesOf([...given, ...kept])
+  }) values ${Array(count).fill(`(${row})`)} ${
+    conflictClause(given, table, table.onConflict)
+  }`;
+}
+
+/** The runtime would replace half of a surrogate pair. */
+function wellFormed(text: string, { name }: Column): string {
+  if (text.isWellFormed()) return text;
+  throw new ConveyorError(
+    Code.InvalidArgument,
+    `The value for column ${
+      quote(name)
+    } must be Unicode text, found half of a surrogate pair`,
+  );
+}

@@ -1,0 +1,60 @@
+/** Reads a SQLite mirror for `verify`. */
+import type { SourceTable } from "../../../../data/table_change.ts";
+import type { KeyPage, MirrorInspector } from "../../../inspection.ts";
+import { inspectionKeys } from "../../../limits.ts";
+import { storeInspector } from "../../../parts/mirror_store_inspector.ts";
+import { identifier } from "../../../parts/table/clauses.ts";
+import { textOf, type Value, valueOf } from "./layout.ts";
+import type { SqliteStore } from "./store.ts";
+
+export function sqliteInspector(store: SqliteStore): MirrorInspector {
+  const { database } = store;
+  return storeInspector(store, {
+    readable: async (target, columns) => {
+      if (!database.exists) return undefined;
+      const found = await database.read(() => store.affinities(target));
+      return found.size > 0
+        ? columns.filter((name) => found.has(name))
+        : undefined;
+    },
+    keys: (...page) => database.read(() => keysOf(store, ...page)),
+  });
+}
+
+function keysOf(
+  store: SqliteStore,
+  target: string,
+  { key }: SourceTable,
+  after?: string,
+): KeyPage {
+  const found = store.affinities(target), names = key.map(identifier);
+  const from = `select ${names} from ${identifier(target)} where`;
+  const hasNull = names.map((name) => `${name} is null`).join(" or ");
+  const rowsOf = (condition: string, values: Value[] = []) => {
+    const select = store.database.prepared(
+      `${from} ${condition} order by ${names} limit ${inspectionKeys}`,
+    );
+    select.setReturnArrays(true);
+    return (select.all(...values) as unknown as Value[][]).map((row) =>
+      row.map(textOf)
+    );
+  };
+  const last: string[] = JSON.parse(after ?? "[]");
+  const keys = rowsOf(
+    `not (${hasNull})` +
+      (after ? `and (${names}) > (${names.map(() => "?")})` : ""),
+    last.map((text, k) => valueOf(found.get(key[k]!)!, text) ?? text),
+  ) as string[][];
+  return {
+    keys,
+    // SQLite allows NULL in a primary key.
+    strays: after
+      ? []
+      : rowsOf(hasNull).map((row) =>
+        JSON.stringify(Object.fromEntries(key.map((name, k) => [name, row[k]])))
+      ),
+    next: keys.length < inspectionKeys
+      ? undefined
+      : JSON.stringify(keys.at(-1)),
+  };
+}

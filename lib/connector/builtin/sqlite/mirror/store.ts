@@ -1,0 +1,331 @@
+/**
+ * The tables of `sqlite` with `mirror: true`. A batch is one transaction. Two tables of the file hold the
+ * claims, and the position of each mirror's last delete.
+ */
+import { quote } from "../../../../base/errors.ts";
+import type { Log } from "../../../../base/log.ts";
+import type { SourceTable } from "../../../../data/table_change.ts";
+import type { SinkDriver, StageContext, TableName } from "../../../contract.ts";
+import { targetName } from "../../../parts/mirror_options.ts";
+import type {
+  Claim,
+  DeleteLog,
+  Key,
+  MirrorStore,
+  Refusal,
+  StoredRow,
+} from "../../../parts/mirror_store.ts";
+import { storeDriver } from "../../../parts/mirror_store_driver.ts";
+import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
+import { identifier } from "../../../parts/table/clauses.ts";
+import { Database, labelOf, rowFault } from "../database.ts";
+import type { SinkOptions } from "../definition.ts";
+import { type Affinity, creationOf, readCatalog } from "../table.ts";
+import {
+  storedText,
+  textOf,
+  typeOf,
+  type Value,
+  valueOf,
+  versionColumn,
+  versionOf,
+  versionText,
+} from "./layout.ts";
+
+export const driver: SinkDriver<SinkOptions> = {
+  ...storeDriver(
+    (options, stage) => new SqliteStore(options, stage),
+    ({ path }) => labelOf(path),
+  ),
+  inspect: async (options, stage) =>
+    (await import("./inspector.ts")).sqliteInspector(
+      new SqliteStore(options, stage),
+    ),
+};
+
+const ledger = `
+  create table if not exists _conveyor_claims (target text collate nocase primary key, claim text not null);
+  create table if not exists _conveyor_deletes (mirror text, origin text, position text not null, primary key (mirror, origin))`;
+const versionDefinition = `${versionColumn} text not null default ''`;
+
+export class SqliteStore implements MirrorStore {
+  readonly noun = "table";
+  readonly storedText = storedText;
+  readonly database: Database;
+  readonly #template: string;
+  readonly #log: Log;
+
+  readonly deletes: DeleteLog = {
+    position: (mirror, origin) =>
+      this.database.read(() =>
+        this.database.all<{ position: string }>(
+          "select position from _conveyor_deletes where mirror = ? and origin = ?",
+          mirror,
+          origin,
+        )[0]?.position ?? ""
+      ),
+    advance: (...row) =>
+      this.#run("replace into _conveyor_deletes values (?, ?, ?)", ...row),
+  };
+
+  constructor({ path, table }: SinkOptions, stage: StageContext) {
+    // Tables are copied one after the other, so a foreign key would refuse rows.
+    this.database = new Database(path, stage, "create", "foreign_keys = off");
+    this.#template = table || "{{schema}}_{{table}}";
+    this.#log = stage.log;
+  }
+
+  targetOf(table: TableName): string {
+    return targetName(this.#template, table);
+  }
+
+  async atomically(work: () => Promise<void>): Promise<void> {
+    const { database } = this;
+    await database.write(() => {
+      database.exec(ledger);
+      return work();
+    }).catch((error) => Promise.reject(database.fault(error)));
+  }
+
+  async check(): Promise<void> {
+    await this.#ifThere("sqlite_schema", () => {});
+  }
+
+  claimOf(target: string): Promise<Claim | undefined> {
+    return this.#ifThere(target, () => {
+      const [row] = this.affinities("_conveyor_claims").size === 0
+        ? []
+        : this.database.all<{ claim: string }>(
+          "select claim from _conveyor_claims where target = ?",
+          target,
+        );
+      // A table that someone has created again lacks the version.
+      const isCopy = row && this.affinities(target).has(versionColumn);
+      return isCopy ? JSON.parse(row.claim) : undefined;
+    });
+  }
+
+  highestVersion(target: string): Promise<bigint | undefined> {
+    return this.#ifThere(target, () => {
+      const version = this.affinities(target).has(versionColumn)
+        ? versionColumn
+        : "''";
+      const { highest } = this.database.all<{ highest: string | null }>(
+        `select max(${version}) as highest from ${identifier(target)}`,
+      )[0]!;
+      return highest === null ? undefined : versionOf(highest);
+    });
+  }
+
+  /** An update leaves the columns alone that only the target has, so it returns none. */
+  async fit(
+    target: string,
+    source: SourceTable,
+    claim: Claim,
+  ): Promise<string[]> {
+    const { database } = this, { columns, key } = source;
+    const definitions = columns.map((column) =>
+      `${identifier(column[0])} ${typeOf(column)}`
+    );
+    const creation = creationOf(
+      target,
+      [...definitions, versionDefinition],
+      key,
+    );
+    if (!readCatalog(database, target)) database.exec(creation);
+    const [primary] = readCatalog(database, target)!.keys;
+    const found = this.affinities(target);
+    const misfits = columns.flatMap((column) =>
+      [undefined, "text", "blob", typeOf(column)].includes(found.get(column[0]))
+        ? []
+        : [column[0]]
+    );
+    if (
+      !primary?.isPlain || primary.columns.length !== key.length ||
+      key.some((name) =>
+        !primary.columns.includes(name) || misfits.includes(name)
+      )
+    ) {
+      throw mirrorStop(
+        `The mirror stops at table ${tableLabel(source)}: ${
+          quote(target)
+        } has ` +
+          `another key than a copy needs. Rename or drop it, and the mirror runs: ${creation}`,
+      );
+    }
+    const add = `alter table ${identifier(target)} add column`;
+    columns.forEach(([name], n) => {
+      if (!found.has(name)) database.exec(`${add} ${definitions[n]}`);
+    });
+    if (!found.has(versionColumn)) database.exec(`${add} ${versionDefinition}`);
+    for (const name of misfits) this.#makeText(target, name);
+    await this.#run(
+      "replace into _conveyor_claims values (?, ?)",
+      target,
+      JSON.stringify(claim),
+    );
+    return [];
+  }
+
+  read(
+    target: string,
+    { key }: SourceTable,
+    columns: readonly string[],
+    keys: readonly Key[],
+    bytesMax: number,
+  ): Promise<readonly StoredRow[] | undefined> {
+    return this.database.read(() => {
+      const found = this.affinities(target), rows: StoredRow[] = [];
+      const version = found.has(versionColumn) ? versionColumn : "''";
+      const select = this.database.prepared(
+        `select ${[version, ...columns.map(identifier)]} from ${
+          identifier(target)
+        } where ${matching(key)}`,
+      );
+      select.setReturnArrays(true);
+      let bytes = 0;
+      for (const texts of keys) {
+        const wanted = keyValues(found, key, texts);
+        const row = wanted && select.get(...wanted) as unknown as Value[];
+        if (!row) continue;
+        const [version, ...values] = row.map(textOf);
+        for (const value of values) bytes += value?.length ?? 0;
+        if (bytes > bytesMax) return undefined;
+        rows.push({ key: texts, version: versionOf(version!), values });
+      }
+      return rows;
+    });
+  }
+
+  write(
+    target: string,
+    { key }: SourceTable,
+    columns: readonly string[],
+    rows: readonly StoredRow[],
+  ): Promise<Refusal | undefined> {
+    return Promise.try(() => this.#write(target, key, columns, rows));
+  }
+
+  removeBelow(
+    target: string,
+    _source: SourceTable,
+    version: bigint,
+  ): Promise<void> {
+    return this.#run(
+      `delete from ${identifier(target)} where ${versionColumn} < ?`,
+      versionText(version),
+    );
+  }
+
+  /** The columns of a table. Empty if it is missing. It needs a transaction. */
+  affinities(target: string): ReadonlyMap<string, Affinity> {
+    const { columns = [] } = readCatalog(this.database, target) ?? {};
+    return new Map(columns.map(({ name, affinity }) => [name, affinity]));
+  }
+
+  [Symbol.dispose](): void {
+    this.database.close();
+  }
+
+  #write(
+    target: string,
+    key: readonly string[],
+    columns: readonly string[],
+    rows: readonly StoredRow[],
+  ): Refusal | undefined {
+    const table = identifier(target), found = this.affinities(target);
+    const types = columns.map((name) => found.get(name)!);
+    const names = [...columns, versionColumn].map(identifier);
+    const changed = [...columns, versionColumn]
+      .filter((name) => !key.includes(name)).map(identifier);
+    const put = this.database.prepared(
+      `insert into ${table} as target (${names}) values (${
+        names.map(() => "?")
+      }) on conflict (${key.map(identifier)}) do update set ${
+        changed.map((name) => `${name} = excluded.${name}`)
+      } where target.${versionColumn} <= excluded.${versionColumn}`,
+    );
+    const remove = this.database.prepared(
+      `delete from ${table} where ${matching(key)} and ${versionColumn} <= ?`,
+    );
+    // Deletes come first, so that a unique value can move to another row.
+    const ordered = [
+      ...rows.filter(({ values }) => !values),
+      ...rows.filter(({ values }) => values),
+    ];
+    for (const row of ordered) {
+      const values = row.values?.map((text, n) =>
+        text === null ? null : valueOf(types[n]!, text)
+      );
+      const misfit = columns[values?.indexOf(undefined) ?? -1];
+      if (misfit !== undefined && key.includes(misfit)) {
+        const reason = `the key column ${
+          quote(misfit)
+        } cannot hold this key, and needs the type text`;
+        return { row, reason };
+      }
+      if (misfit !== undefined) {
+        this.#makeText(target, misfit);
+        return this.#write(target, key, columns, rows);
+      }
+      const bound = values as Value[] ?? keyValues(found, key, row.key);
+      try {
+        if (bound) {
+          (values ? put : remove).run(...bound, versionText(row.version));
+        }
+      } catch (error) {
+        const refusal = rowFault(error);
+        if (!refusal) throw error;
+        return { row, reason: refusal.message };
+      }
+    }
+  }
+
+  /** SQLite cannot change the type of a column, so a new column takes its place. */
+  #makeText(target: string, name: string): void {
+    const table = identifier(target), column = identifier(name);
+    this.database.exec(`
+      alter table ${table} add column _conveyor_text text;
+      update ${table} set _conveyor_text = ${column};
+      alter table ${table} drop column ${column};
+      alter table ${table} rename column _conveyor_text to ${column}`);
+    this.#log.warn("Column of a mirror became text, to keep its values exact", {
+      table: target,
+      column: name,
+    });
+  }
+
+  /** Undefined if the file or the table is missing. */
+  async #ifThere<T>(target: string, work: () => T): Promise<T | undefined> {
+    const { database } = this;
+    try {
+      if (!database.exists) return undefined;
+      return await database.read(() =>
+        this.affinities(target).size > 0 ? work() : undefined
+      );
+    } catch (error) {
+      throw database.fault(error);
+    }
+  }
+
+  /** Runs a statement in the transaction of `atomically`. */
+  #run(sql: string, ...values: Value[]): Promise<void> {
+    return Promise.try(() => void this.database.prepared(sql).run(...values));
+  }
+}
+
+function matching(key: readonly string[]): string {
+  return key.map((name) => `${identifier(name)} = ?`).join(" and ");
+}
+
+/** Undefined if no row can have this key. */
+function keyValues(
+  found: ReadonlyMap<string, Affinity>,
+  key: readonly string[],
+  texts: Key,
+): Value[] | undefined {
+  const values = key.map((name, k) =>
+    valueOf(found.get(name) ?? "text", texts[k]!)
+  );
+  return values.includes(undefined) ? undefined : values as Value[];
+}

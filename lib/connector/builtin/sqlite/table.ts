@@ -1,0 +1,183 @@
+/** Reads the table of a sink from the schema, and makes the changes of `create: true`. */
+import { textIn } from "../../../../proto/text_cache.ts";
+import { exact, float64, type Precision } from "../../parts/precision.ts";
+import { identifier } from "../../parts/table/clauses.ts";
+import type { NewColumn } from "../../parts/table/new_columns.ts";
+import type { Catalog, StoredColumn } from "../../parts/table/table.ts";
+import type { TableStore } from "../../parts/table/table_keeper.ts";
+import type { Database } from "./database.ts";
+import type { SinkOptions } from "./definition.ts";
+import { exactNumber } from "./numbers.ts";
+
+/** How a column converts its values, by the rules of "Datatypes In SQLite". `blob` converts nothing. */
+export type Affinity = "integer" | "text" | "blob" | "real" | "numeric";
+
+export interface SqliteColumn extends StoredColumn {
+  readonly affinity: Affinity;
+}
+
+interface ColumnInfo {
+  readonly name: string;
+  readonly type: string;
+  readonly notnull: bigint;
+  readonly dflt_value: string | null;
+  /** The place in the primary key, from 1. */
+  readonly pk: bigint;
+  readonly hidden: bigint;
+}
+
+const changingDefault = /random|current_time|'now'|unixepoch\(\)/i;
+
+/** INTEGER and NUMERIC keep an integer of 64 bits, and make other numbers binary. */
+const numeric: Precision = {
+  exactBytes: 15,
+  rounds(bytes, start, end) {
+    const text = textIn(bytes, start, end).replace(/^"|"$/g, "");
+    return /^-?\d+(\.\d+)?(e[-+]?\d+)?$/i.test(text) &&
+      exactNumber(text) === undefined;
+  },
+};
+const precisions: Readonly<Record<Affinity, Precision>> = {
+  integer: numeric,
+  numeric,
+  real: float64,
+  text: exact,
+  blob: exact,
+};
+
+export function tableStore(
+  database: Database,
+  { table, create }: SinkOptions,
+): TableStore<SqliteColumn> {
+  return {
+    read: async () =>
+      create && !database.exists
+        ? undefined
+        : await database.read(() => readCatalog(database, table)),
+    change: ({ key = [], added }) =>
+      database.write(() => {
+        const name = identifier(table);
+        const { names } = readCatalog(database, table) ?? {};
+        const columns = added.filter((each) => canName(each.name, names ?? []))
+          .map((column) => definitionOf(column, key));
+        if (!names) return database.exec(creationOf(table, columns, key));
+        for (const column of columns) {
+          database.exec(`alter table ${name} add column ${column}`);
+        }
+      }),
+    canName,
+  };
+}
+
+export function creationOf(
+  table: string,
+  columns: readonly string[],
+  key: readonly string[],
+): string {
+  const primary = key.length > 0
+    ? [`primary key (${key.map(identifier).join(", ")})`]
+    : [];
+  return `create table ${identifier(table)} (${
+    [...columns, ...primary].join(", ")
+  })`;
+}
+
+/** A numeric type would turn a later "007" into 7. A column without a type keeps each value as it is. */
+function definitionOf(
+  { name, kind }: NewColumn,
+  key: readonly string[],
+): string {
+  return identifier(name) +
+    (kind === "text" || kind === "json" ? " text" : "") +
+    (key.includes(name) ? " not null" : "");
+}
+
+/** SQLite ignores the case of ASCII letters in names. */
+function canName(name: string, others: readonly string[]): boolean {
+  const folded = (text: string) =>
+    text.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
+  const wanted = folded(name);
+  return !others.some((other) =>
+    other.length === name.length && folded(other) === wanted
+  );
+}
+
+/** Undefined if the table does not exist. It needs a transaction. */
+export function readCatalog(
+  database: Database,
+  table: string,
+): Catalog<SqliteColumn> | undefined {
+  const all = database.all<ColumnInfo>(
+    "select * from pragma_table_xinfo(?)",
+    table,
+  );
+  if (all.length === 0) return undefined;
+  const indexes = database.all<
+    { name: string; origin: string; partial: bigint }
+  >(
+    `select * from pragma_index_list(?) where "unique" order by origin = 'pk' desc, seq desc`,
+    table,
+  );
+  const keys = indexes.map(({ name, partial }) => {
+    const parts = database.all<{ name: string | null }>(
+      "select name from pragma_index_info(?) order by seqno",
+      name,
+    );
+    const columns = parts.flatMap(({ name }) => name ?? []);
+    const isPlain = !partial && columns.length === parts.length;
+    return { columns, isPlain, matchesNulls: false };
+  });
+  // An INTEGER PRIMARY KEY is the id of the row, so it has no index.
+  const id = indexes[0]?.origin === "pk" ? undefined : all.find(({ pk }) => pk);
+  if (id) {
+    keys.unshift({ columns: [id.name], isPlain: true, matchesNulls: false });
+  }
+  const isStrict =
+    database.all("select 1 from pragma_table_list(?) where strict", table)
+      .length > 0;
+  return {
+    name: identifier(table),
+    version: database.version(),
+    names: all.map(({ name }) => name),
+    columns: all.filter(({ hidden }) => !hidden)
+      .map((info) => columnOf(info, info === id, isStrict)),
+    keys,
+  };
+}
+
+function columnOf(
+  { name, type, notnull, dflt_value }: ColumnInfo,
+  isIdentity: boolean,
+  isStrict: boolean,
+): SqliteColumn {
+  const affinity = isStrict && /^any$/i.test(type) ? "blob" : affinityOf(type);
+  const hasDefault = dflt_value !== null || isIdentity;
+  return {
+    name,
+    type,
+    affinity,
+    isArray: false,
+    isText: affinity === "text",
+    isTime: false,
+    dropsOffset: false,
+    keepsSpelling: true,
+    emptyIsNull: affinity !== "text" && affinity !== "blob",
+    precision: precisions[affinity],
+    madeFor: undefined,
+    hasDefault,
+    hasFixedDefault: dflt_value !== null && !isIdentity &&
+      !changingDefault.test(dflt_value),
+    hasTrigger: false,
+    isNotNull: notnull !== 0n,
+    isRequired: notnull !== 0n && !hasDefault,
+    isIdentity,
+    isAlwaysIdentity: false,
+  };
+}
+
+function affinityOf(type: string): Affinity {
+  if (/int/i.test(type)) return "integer";
+  if (/char|clob|text/i.test(type)) return "text";
+  if (/blob|^$/i.test(type)) return "blob";
+  return /real|floa|doub/i.test(type) ? "real" : "numeric";
+}

@@ -1,0 +1,69 @@
+/** `sqlite` on the local disk. In an outage, another connection holds the lock of the file. */
+import type { DatabaseSync } from "node:sqlite";
+import { bytesOf, textOf } from "../../connectors/direct_stage.ts";
+import { SqliteFile } from "../../connectors/sqlite_file.ts";
+import { accept } from "../acceptance/accept.ts";
+import { rowOf } from "../acceptance/rows.ts";
+
+accept({
+  connector: "sqlite",
+  sink: {
+    open({ stack, name }) {
+      const file = stack.use(new SqliteFile());
+      file.exec(
+        `create table ${name} (once text primary key, amount text, text text,
+        n integer check (n <> -13 and (n <> -7 or json('odd' || n))))`,
+      );
+      let holder: DatabaseSync | undefined;
+      return {
+        options: {
+          path: file.path,
+          table: name,
+          columns: {
+            once: "idempotency_key",
+            n: "json.n",
+            amount: "json.amount",
+            text: "json.text",
+          },
+          on_conflict: "nothing",
+        },
+        outage: {
+          kill: () => (holder = file.open()).exec("begin immediate"),
+          restart: () => holder!.close(),
+        },
+        // The runtime reads a text only up to a zero byte.
+        read: () =>
+          file.values(
+            `select n, amount, cast('.' || text as blob) from ${name} order by rowid`,
+          ).map(([n, amount, text]) =>
+            rowOf(
+              `${n}`,
+              `${amount}`,
+              text === null ? null : textOf(text as Uint8Array).slice(1),
+            )
+          ),
+        repeats: "dropped",
+        unexplained: { row: rowOf(-7), reason: /malformed JSON/ },
+        bad: {
+          record: { payload: bytesOf(rowOf(-13)) },
+          reason: /CHECK constraint/,
+        },
+      };
+    },
+  },
+  table: {
+    exempt: { "rounded values": "a column of SQLite has no scale" },
+    open({ stack }) {
+      const file = stack.use(new SqliteFile());
+      file.exec("create table target (n int, price numeric(9, 2))");
+      return Promise.resolve({
+        options: { path: file.path, table: "target" },
+        read: () =>
+          Promise.resolve(
+            file.values("select * from target order by n")
+              .map(([n, price]) => `${n} ${price}`),
+          ),
+      });
+    },
+  },
+});
