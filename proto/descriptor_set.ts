@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "8a3c01407da6e79a3ed8e1d134a41f5bbe273006758c50343a5204ea3fb1a057";
+  "e5b06cd0901253a7103c2d8f9aabbb6aacfee29c77263fcd2f65fa5bb9b3b944";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

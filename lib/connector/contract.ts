@@ -22,7 +22,7 @@ import type { BatchView } from "../data/batch_view.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { LagMeter } from "./lag.ts";
 
-export type Role = "source" | "sink";
+export type Role = "source" | "sink" | "lookup";
 
 export interface StageName {
   readonly pipelineId: string;
@@ -165,6 +165,23 @@ export interface Driver<Options, Open> extends Lifecycle<Options> {
 
 export type SinkDriver<Options> = Driver<Options, Writer>;
 export type SourceDriver<Options> = Driver<Options, Reader | Listener>;
+export type LookupDriver<Options> = Driver<Options, Finder>;
+
+/** Finds rows for a lookup stage. The host reads the keys from the records, and keeps the cache. */
+export interface Finder {
+  /** Resolves with an answer for each key. There is at least one key, and no key comes twice. */
+  find(keys: readonly LookupKey[], call: WriteCall): Promise<readonly Found[]>;
+  close(): void | Promise<void>;
+}
+
+/** The value of each of `key_fields`, for `JSON.stringify`. A missing value is null. */
+export type LookupKey = readonly unknown[];
+
+/** The columns of the row, undefined for a miss, or the reason why the records with this key fail. */
+export type Found =
+  | readonly (readonly [name: string, text: string | null])[]
+  | undefined
+  | Error;
 
 export interface Writer {
   /**

@@ -17,6 +17,8 @@ export interface Connector {
   readonly libraries?: readonly string[];
   readonly source?: Spec;
   readonly sink?: Spec;
+  /** Its options have a `query`, with a parameter for each of the stage's `key_fields`. */
+  readonly lookup?: Spec;
 }
 
 /** Describes a connector in one role. */
@@ -83,5 +85,7 @@ export function namesOf({ name, aliases = [] }: Connector): readonly string[] {
 }
 
 export function rolesOf(connector: Connector): readonly Role[] {
-  return (["source", "sink"] as const).filter((role) => connector[role]);
+  return (["source", "sink", "lookup"] as const).filter((role) =>
+    connector[role]
+  );
 }

@@ -68,6 +68,10 @@ export const sqlitePageBytes = 16 * 1024;
 /** Records and bytes of a batch for `sqlite`, which flushes the disk for each. More go into the next batch. */
 export const sqliteBatchRecords = 10_000;
 export const sqliteBatchBytes = 4 * 1024 * 1024;
+/** Time for which a lookup in SQLite runs queries in a row. Then the other stages of its Worker get a turn. */
+export const sqliteLookupSliceMs = 20;
+/** Bytes of a row that a connector finds for a lookup. With a larger row, the record fails. */
+export const lookupRowBytesMax = 64 * 1024;
 /** Names of fields without a column that a sink remembers. Further names get no warning. */
 export const warnedNamesMax = 1_000;
 /** The length of such a name. A longer name is cut in the warning. */

@@ -178,8 +178,8 @@ export interface Stage {
    */
   ownKeys?: boolean | undefined;
   /**
-   * A connector that the router hosts. It is a sink if an edge leads to it,
-   * else a source.
+   * A connector that the router hosts. It is a source if no edge leads to it.
+   * Otherwise it is a lookup if the stage has `lookup`, and else a sink.
    */
   connector?: ConnectorConfig | undefined;
   /** A transform that the router hosts, or a source if it has "every". */

@@ -6,6 +6,7 @@ import { connectorNamed, connectors } from "../builtin/connectors.ts";
 import { pollingFunction } from "../builtin/function/definition.ts";
 import { namesOf, type Spec } from "../definition.ts";
 import { unknownName, withoutValue } from "../option.ts";
+import { checkKeyFields } from "./lookup_checks.ts";
 import { type Secrets, withSecrets } from "./secret_references.ts";
 
 export type NamedConnector = Omit<ConnectorSettings, "kind">;
@@ -27,11 +28,15 @@ export function readOptions(
   const spec = specOf(connector);
   if (spec === undefined) {
     const names = connectors.flatMap(namesOf).sort();
-    const edge = role === "sink" ? "an edge" : "no edge";
+    const reason = {
+      source: "no edge leads to it",
+      sink: "an edge leads to it",
+      lookup: 'it has "lookup"',
+    }[role];
     return faults.addDescription(
       at,
       names.includes(name)
-        ? `cannot be a ${role}; a stage is a ${role} if ${edge} leads to it`
+        ? `cannot be a ${role}; a stage is a ${role} if ${reason}`
         : unknownName("a connector", name, names),
     );
   }
@@ -51,6 +56,9 @@ export function resolvedOptions(
 ): unknown {
   const faults = new Faults();
   const options = readOptions(connector, "connector", faults, secrets);
+  if (faults.none && connector.lookup) {
+    checkKeyFields(connector.lookup.keyFields, options, "lookup", faults);
+  }
   if (faults.none) return options;
   const rules = faults.list().map(({ field, description }) =>
     `${field} ${withoutValue(description)}`

@@ -9,12 +9,14 @@ import type {
 } from "../../records/pull/local_source.ts";
 import type {
   Driver,
+  Finder,
   Listener,
   Reader,
   Recopy,
   SinkMemory,
   SourceTables,
   StageContext,
+  WriteCall,
   Writer,
 } from "../contract.ts";
 import { type CursorStore, firstNumber } from "../cursor/cursor_store.ts";
@@ -24,6 +26,7 @@ import { writeTimeoutShare } from "../limits.ts";
 import { loadDriver } from "./load_driver.ts";
 import { resolvedOptions } from "./connector_options.ts";
 import { Link, type LinkPort } from "./link.ts";
+import type { LookupCalls } from "./lookup_calls.ts";
 import { secretHider } from "./secret_references.ts";
 import { SourceReads } from "./source_reads.ts";
 import type {
@@ -41,9 +44,10 @@ import type {
 import { writeResults } from "./write_results.ts";
 
 type Router = Link<DriverCalls, RouterCalls>;
+type Opened = Writer | SourceReads | LookupCalls;
 
 interface Loaded {
-  readonly driver: Driver<unknown, Writer | Reader | Listener>;
+  readonly driver: Driver<unknown, Writer | Reader | Listener | Finder>;
   readonly setup: DriverSetup;
   readonly options: unknown;
   readonly stage: StageContext;
@@ -53,7 +57,7 @@ interface Loaded {
 export class DriverHost implements DriverCalls {
   readonly #router: Router;
   #loaded!: Loaded;
-  #opening: Promise<Writer | SourceReads> | undefined;
+  #opening: Promise<Opened> | undefined;
   #reads: SourceReads | undefined;
   #inspector: Promise<Inspector> | undefined;
   #isClosed = false;
@@ -164,28 +168,34 @@ export class DriverHost implements DriverCalls {
   ): Promise<Uint8Array | undefined> {
     const writer = await this.#opened() as Writer;
     const batch = BatchView.ofRequest(request.bytes);
-    const timeoutMs = Math.ceil(request.timeoutMs * writeTimeoutShare);
-    const deadlineMs = systemClock.monotonicMs() + timeoutMs;
     // The retry of a call that has timed out may have been written already.
     signal.throwIfAborted();
-    const failures = await writer.write(batch, {
-      signal,
-      timeoutMs,
-      deadlineMs,
-    }).catch((thrown) => {
-      if (thrown instanceof ConveyorError) throw thrown;
-      return [{
-        from: 0,
-        to: batch.count,
-        error: new Error(messageOf(thrown)),
-      }];
-    });
+    const failures = await writer.write(batch, callOf(request, signal)).catch(
+      (thrown) => {
+        if (thrown instanceof ConveyorError) throw thrown;
+        return [{
+          from: 0,
+          to: batch.count,
+          error: new Error(messageOf(thrown)),
+        }];
+      },
+    );
     if (failures.length > 0) {
       return writeResults(batch, failures, this.#loaded.hide);
     }
     // Frees the memory at once. A sink makes little garbage, so collections are rare.
     (request.bytes.buffer as ArrayBuffer).transfer(0);
     return undefined;
+  }
+
+  async lookUp(
+    request: WriteRequest,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const calls = await this.#opened() as LookupCalls;
+    // The request has its records in the same field as a batch.
+    const batch = new BatchView(request.bytes);
+    return await calls.answer(batch, callOf(request, signal));
   }
 
   async sharing(): Promise<Sharing> {
@@ -223,7 +233,7 @@ export class DriverHost implements DriverCalls {
     await this.#inspector?.then((open) => open.close(), () => {});
   }
 
-  #opened(): Promise<Writer | SourceReads> {
+  #opened(): Promise<Opened> {
     if (this.#isClosed) throw stopped();
     return this.#opening ??= this.#open().catch((error) => {
       this.#opening = undefined;
@@ -234,10 +244,14 @@ export class DriverHost implements DriverCalls {
     });
   }
 
-  async #open(): Promise<Writer | SourceReads> {
-    const { driver, options, stage } = this.#loaded;
+  async #open(): Promise<Opened> {
+    const { driver, options, stage, setup, hide } = this.#loaded;
     const open = await driver.open(options, stage);
     if ("write" in open) return open;
+    if ("find" in open) {
+      const { LookupCalls } = await import("./lookup_calls.ts");
+      return new LookupCalls(open, setup.lookup!, hide);
+    }
     return this.#reads = new SourceReads(open, {
       store: cursorsOf(this.#router),
       gaps: {
@@ -255,6 +269,12 @@ export class DriverHost implements DriverCalls {
       admit: (batch) => this.#router.call("admit", batch),
     });
   }
+}
+
+function callOf(request: WriteRequest, signal: AbortSignal): WriteCall {
+  const timeoutMs = Math.ceil(request.timeoutMs * writeTimeoutShare);
+  const deadlineMs = systemClock.monotonicMs() + timeoutMs;
+  return { signal, timeoutMs, deadlineMs };
 }
 
 function stopped(): ConveyorError {

@@ -16,6 +16,7 @@ import { compilePipeline } from "../../records/pipeline/pipeline.ts";
 import { isMirror, mirrorBatch } from "../parts/mirror_options.ts";
 import { bufferFaults } from "./buffer_checks.ts";
 import { readOptions, resolvedOptions, specOf } from "./connector_options.ts";
+import { checkKeyFields } from "./lookup_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
 import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
 
@@ -58,7 +59,12 @@ function hostedFaults({ stages }: PipelineConfig): readonly FieldViolation[] {
       const advice =
         'is no connector: write "function:" in place of "connector:"';
       faults.addDescription(`${path}.function`, advice);
-    } else if (connector) readOptions(connector, path, faults);
+    } else if (connector) {
+      const options = readOptions(connector, path, faults);
+      if (connector.role !== "lookup" || !options) return;
+      const { keyFields = [] } = stage.lookup ?? {};
+      checkKeyFields(keyFields, options, `stages[${at}].lookup`, faults);
+    }
   });
   return faults.list();
 }

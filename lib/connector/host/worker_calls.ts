@@ -4,6 +4,7 @@
  */
 import type { Log } from "../../base/log.ts";
 import type { ConnectorConfig } from "../../../proto/messages/router.ts";
+import type { LookupSettings } from "../../records/pipeline/types.ts";
 import type {
   ReadRequest,
   SentBatch,
@@ -47,6 +48,7 @@ export interface DriverSetup extends StageName {
   /** JSON, with references to secrets. */
   readonly options: string;
   readonly secrets: Secrets;
+  readonly lookup?: LookupSettings;
   /** As in StageContext. */
   readonly dirs?: readonly string[] | undefined;
 }
@@ -58,7 +60,7 @@ export type Sharing = number | "local";
 export type OfRead<T> = T & { readonly read: number };
 
 export interface WriteRequest {
-  /** A serialized WriteBatchRequest. */
+  /** A serialized WriteBatchRequest, or BatchLookupRequest. */
   readonly bytes: Uint8Array;
   readonly timeoutMs: number;
 }
@@ -108,6 +110,8 @@ export interface DriverCalls {
     request: WriteRequest,
     signal: AbortSignal,
   ): Promise<Uint8Array | undefined>;
+  /** Resolves with a serialized BatchLookupResponse. */
+  lookUp(request: WriteRequest, signal: AbortSignal): Promise<Uint8Array>;
   skipped(): string | undefined;
   sharing(): Promise<Sharing>;
   lag(request: LagRequest, signal: AbortSignal): Promise<Lag | undefined>;

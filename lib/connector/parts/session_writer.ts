@@ -1,13 +1,10 @@
-/**
- * A sink that gives each batch a session of its own: a connection with its state. A session that
- * fails is closed and never used again, so a write that timed out cannot disturb its retry. There
- * are at most as many sessions as the stage has lanes.
- */
+/** A sink that gives each batch one of its `Sessions`, and a time for the answer. */
 import { abortable } from "../../base/abortable.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { Failure, Writer } from "../contract.ts";
+import { Sessions } from "./sessions.ts";
 import { failureAt } from "./write_encoded.ts";
 
 export interface Session {
@@ -38,12 +35,9 @@ export function sessionWriter(
   open: () => Session,
   lateCode: Code = Code.Unavailable,
 ): Writer {
-  const idle: Session[] = [];
-  const all = new Set<Session>();
+  const sessions = new Sessions(open);
   return {
     write: async (batch, { timeoutMs, signal }) => {
-      const session = idle.pop() ?? open();
-      all.add(session);
       const settled: (readonly number[])[] = [];
       const refusals: Failure[] = [];
       const call: SessionCall = {
@@ -55,22 +49,19 @@ export function sessionWriter(
         },
       };
       try {
-        const writing = session.write(batch, call);
-        await answerOf(server, timeoutMs, abortable(writing, signal), lateCode);
-        idle.push(session);
+        await sessions.use((session) => {
+          const writing = abortable(session.write(batch, call), signal);
+          return answerOf(server, timeoutMs, writing, lateCode);
+        });
         return refusals;
       } catch (error) {
-        all.delete(session);
-        await session.close();
         const done = new Set(settled.flat());
         if (done.size === 0) throw error;
         const rest = [...Array(batch.count).keys()].filter((i) => !done.has(i));
         return refusals.concat(rest.map((i) => failureAt(i)));
       }
     },
-    close: async () => {
-      await Promise.all(Array.from(all, (session) => session.close()));
-    },
+    close: () => sessions.close(),
   };
 }
 

@@ -86,6 +86,7 @@ const laterOptions = [
   "key_schema",
   "format=avro",
   "create",
+  "query",
 ];
 const laterConnectors = ["sqlite"];
 

@@ -26,7 +26,7 @@ export function hostedSelection(
     ? ["function", "transform"]
     : stage.dedupe
     ? ["dedupe stage", "transform"]
-    : ["connector", "source", "sink"];
+    : ["connector", "source", "sink", "lookup"];
   const type = StageType[stage.stageType]?.toLowerCase() ?? "";
   if (!types.includes(type)) {
     faults.add(
@@ -62,7 +62,11 @@ export function connectorOf(stage: Stage): ConnectorSettings | undefined {
   return connector && {
     kind: "connector",
     name: connector.name,
-    role: stageType === StageType.Source ? "source" : "sink",
+    role: stageType === StageType.Source
+      ? "source"
+      : stageType === StageType.Lookup
+      ? "lookup"
+      : "sink",
     options: connector.options,
   };
 }

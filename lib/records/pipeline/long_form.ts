@@ -87,7 +87,8 @@ function longStage(
   faults: Faults,
 ): Stage {
   if (stage.function || stage.connector || stage.dedupe) {
-    const end = hasInput ? StageType.Sink : StageType.Source;
+    const later = stage.lookup ? StageType.Lookup : StageType.Sink;
+    const end = hasInput ? later : StageType.Source;
     const implied = stage.connector
       ? end
       : stage.function?.every

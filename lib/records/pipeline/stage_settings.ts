@@ -88,8 +88,16 @@ export function stageSettings(
       return { ...settings, kind };
     case "transform":
       return { ...settings, kind, config: { ...stage.config } };
-    case "lookup":
-      return { ...settings, kind, lookup };
+    case "lookup": {
+      const { selector } = settings, { hosted } = selector;
+      if (hosted?.kind !== "connector") return { ...settings, kind, lookup };
+      return {
+        ...settings,
+        kind,
+        selector: { ...selector, hosted: { ...hosted, lookup } },
+        lookup: { ...lookup, cache: undefined },
+      };
+    }
     case "sink":
       return { ...settings, kind, delivery };
     default:

@@ -101,9 +101,11 @@ export interface ServiceSelection {
 export interface ConnectorSettings {
   readonly kind: "connector";
   readonly name: string;
-  readonly role: "source" | "sink";
+  readonly role: "source" | "sink" | "lookup";
   /** A JSON object, with references to secrets. */
   readonly options: string;
+  /** The settings of a lookup. Its Worker keeps the cache, so the stage has none. */
+  readonly lookup?: LookupSettings;
 }
 
 /** A function that the router hosts. */

@@ -40,6 +40,7 @@ import {
 } from "../../metadata/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import { runnablePipeline } from "../../records/flow/pipelines/runnable_pipeline.ts";
+import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
 import type {
   Recopy,
@@ -348,8 +349,11 @@ function sinksAfter(
 ): readonly ConnectorConfig[] {
   return edges.flatMap(({ fromStage, toStage, condition }) => {
     if (fromStage !== stageId || condition) return [];
-    const { connector } = stages.find(({ id }) => id === toStage) ?? {};
-    return connector?.name === name ? [connector] : [];
+    const stage = stages.find(({ id }) => id === toStage);
+    const connector = stage && connectorOf(stage);
+    return connector?.name === name && connector.role === "sink"
+      ? [stage!.connector!]
+      : [];
   });
 }
 

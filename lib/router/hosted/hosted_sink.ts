@@ -1,4 +1,4 @@
-/** A hosted connector as the sink of a stage. */
+/** A hosted connector as the sink or the lookup of a stage. */
 import { WriteStatus } from "../../../proto/messages/sink.ts";
 import {
   asConveyorError,
@@ -24,9 +24,11 @@ const written = Uint8Array.of(0x10, WriteStatus.Success);
 
 export class HostedSink {
   readonly #connector: HostedConnector;
+  readonly #method: "write" | "lookUp";
 
   constructor(stage: ConnectorStage, host: ConnectorHost) {
     this.#connector = new HostedConnector(stage, host);
+    this.#method = stage.role === "lookup" ? "lookUp" : "write";
   }
 
   async call(bytes: Uint8Array, limits: CallLimits): Promise<Uint8Array> {
@@ -35,7 +37,8 @@ export class HostedSink {
         bytes,
         timeoutMs: limits.timeoutMs ?? attemptTimeoutMs,
       };
-      return await this.#connector.call("write", request, limits) ?? written;
+      return await this.#connector.call(this.#method, request, limits) ??
+        written;
     } catch (thrown) {
       const { code, message, retryDelayMs } = asConveyorError(thrown);
       // The stage halves a batch that timed out. A single record waits, and is tested against others much later.

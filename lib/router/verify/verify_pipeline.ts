@@ -69,10 +69,14 @@ function checkedPaths(
     throw refusal(`it is disabled. Run: conveyor enable ${id}`);
   }
   return paths.map(({ mirror, path }) => {
-    const service = path.find(({ selector }) => !selector.hosted);
+    const service = path.find(({ kind, selector }) =>
+      !selector.hosted || kind === "lookup"
+    );
     if (!service) return path.toReversed();
     throw refusal(
-      `the rows of the mirror ${quote(mirror.id)} pass the service of stage ${
+      `the rows of the mirror ${quote(mirror.id)} pass the ${
+        service.selector.hosted ? "lookup" : "service"
+      } of stage ${
         quote(service.id)
       }, and only functions can run over them again`,
     );

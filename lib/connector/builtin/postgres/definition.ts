@@ -17,6 +17,7 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
+import { queryField } from "../../parts/lookup_options.ts";
 import { mirrorFields } from "../../parts/mirror_options.ts";
 import {
   keyScopeOf,
@@ -128,6 +129,9 @@ const sourceOptions = group(
       : undefined,
 );
 
+const lookupOptions = group({ ...server, query: queryField });
+
+export type LookupOptions = ValueOf<typeof lookupOptions>;
 export type SourceOptions = ValueOf<typeof sourceOptions>;
 export type SinkOptions = ValueOf<typeof sinkOptions>;
 export type ServerOptions = Pick<SinkOptions, keyof typeof server>;
@@ -158,12 +162,20 @@ export const postgresSource: Spec<SourceOptions> = {
   creates: (options, stage) => `replication slot "${slotOf(options, stage)}"`,
 };
 
+export const postgresLookup: Spec<LookupOptions> = {
+  options: lookupOptions,
+  load: driverAt(new URL("./lookup.ts", import.meta.url)),
+  uses,
+};
+
 export const postgres: Connector = {
   name: "postgres",
-  summary: "Reads the changes of PostgreSQL tables, and writes rows.",
+  summary:
+    "Reads the changes of PostgreSQL tables, writes rows, and looks them up.",
   libraries: ["postgres"],
   source: postgresSource,
   sink: postgresSink,
+  lookup: postgresLookup,
 };
 
 /** The name of the slot. The checksum separates ids that differ only in case or punctuation. */

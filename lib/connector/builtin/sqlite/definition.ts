@@ -8,6 +8,7 @@ import {
 } from "../../definition.ts";
 import { sqliteBatchBytes, sqliteBatchRecords } from "../../limits.ts";
 import { group, optional, required, text, type ValueOf } from "../../option.ts";
+import { queryField } from "../../parts/lookup_options.ts";
 import { mirrorFields } from "../../parts/mirror_options.ts";
 import {
   keyScopeOf,
@@ -35,6 +36,9 @@ const sinkOptions = group({
   ...rowFields,
 }, tableConflict);
 
+const lookupOptions = group({ path, query: queryField });
+
+export type LookupOptions = ValueOf<typeof lookupOptions>;
 export type SinkOptions = ValueOf<typeof sinkOptions>;
 
 export const sqliteSink: Spec<SinkOptions> = {
@@ -51,10 +55,17 @@ export const sqliteSink: Spec<SinkOptions> = {
     ),
 };
 
+export const sqliteLookup: Spec<LookupOptions> = {
+  options: lookupOptions,
+  load: driverAt(new URL("./lookup.ts", import.meta.url)),
+  uses,
+};
+
 export const sqlite: Connector = {
   name: "sqlite",
-  summary: "Writes rows to a SQLite file.",
+  summary: "Writes rows to a SQLite file, and looks them up.",
   sink: sqliteSink,
+  lookup: sqliteLookup,
 };
 
 /** SQLite keeps its journal beside the file. */

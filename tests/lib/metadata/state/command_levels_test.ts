@@ -92,6 +92,18 @@ Deno.test("levelsOf() is 2 for a pipeline with a connector, a function or a buff
   ]);
 });
 
+Deno.test("levelsOf() is 3 for sqlite, create, and a lookup in a database", () => {
+  const levels = [
+    { name: "sqlite", options: "" },
+    { name: "postgres", options: '{"create":true}' },
+    { name: "postgres", options: '{"query":"select $1"}' },
+  ].map((connector) => {
+    const config = configCodec.encode({ stages: [{ connector }] });
+    return levelsOf({ createPipeline: { config } }).least;
+  });
+  assertEquals(levels, [3, 3, 3]);
+});
+
 Deno.test("levelsOf() is 3 for a pipeline that sets on_gap, is a mirror or has a schema", () => {
   const named = (options: string) => ({ name: "any", options });
   const levels = [
