@@ -67,3 +67,11 @@ export const letterReasonsShown = 5;
 /** The size of a write to a file of dead letters, and the lines that a replay stores together. */
 export const letterFileBytesAtOnce = 256 * 1024;
 export const letterFileLinesAtOnce = 100;
+
+/** Equal lines around a change in `apply --diff`, and the length of a line. A longer one is cut. */
+export const diffContextLines = 3;
+export const diffLineCharsMax = 200;
+/** Changed lines before, times changed lines after. Above it, a diff replaces all of them. */
+export const diffCellsMax = 4_000_000;
+/** Attempts of `serve` to store a pipeline that another router changes at the same time. */
+export const serveAttempts = 3;

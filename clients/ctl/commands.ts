@@ -1,5 +1,5 @@
 /** All commands, in the order of the help. */
-import { apply } from "./apply.ts";
+import { applyCommand } from "./apply.ts";
 import type { Flag } from "../../lib/cli/flags.ts";
 import type { Command } from "./command.ts";
 import * as backups from "./backups.ts";
@@ -45,22 +45,7 @@ const partition: Flag = {
 const all: Flag = { name: "all", help: "select all dead letters" };
 
 export const commands: readonly Command[] = [
-  {
-    name: "apply",
-    help: "create or update pipelines from files (YAML or JSON)",
-    flags: [
-      {
-        name: "file",
-        short: "f",
-        value: "FILE",
-        repeated: true,
-        required: true,
-        help: "file with pipelines; - for standard input",
-      },
-      { name: "dry-run", help: "check the files only; needs no router" },
-    ],
-    run: apply,
-  },
+  applyCommand,
   { name: "list", help: "list all pipelines", run: list },
   {
     name: "get",

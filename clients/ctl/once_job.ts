@@ -102,7 +102,7 @@ async function store(
   // The user has only run a file, so the audit line of this change would be noise.
   configureLog({ level: "WARN" });
   try {
-    await applied(admin, file, changeOptions(call));
+    await applied(admin, file.config, changeOptions(call));
   } catch (thrown) {
     const { code, details } = asConveyorError(thrown);
     const isTold = code === Code.InvalidArgument && details.length > 0;

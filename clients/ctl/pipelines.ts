@@ -50,34 +50,33 @@ export async function enable(call: Call): Promise<void> {
 export async function disable(call: Call): Promise<void> {
   const id = call.words[0]!;
   await using admin = await call.session.admin();
-  if (call.flags.isSet("drain")) return await drain(call, admin, id);
-  const pending = await found(id, admin.disablePipeline(id));
+  const pending = call.flags.isSet("drain")
+    ? await drain(call, admin, id).then(() => 0n)
+    : await found(id, admin.disablePipeline(id));
   const rest = pending === 0n
     ? ""
     : `: ${pending} records still in flight; --drain waits for them`;
   call.say(`pipeline "${id}" disabled${rest}`);
 }
 
-/** Disables the pipeline, and lists the records still in flight when the time is up. */
-async function drain(
-  { say, fail, session }: Call,
+/** Disables the pipeline. If records are still in flight when the time is up, the error lists them. */
+export async function drain(
+  { session }: Call,
   admin: AdminClient,
   id: string,
 ): Promise<void> {
   const pending = await found(id, admin.drainPipeline(id, session.patient));
-  if (pending.length === 0) return say(`pipeline "${id}" disabled`);
+  if (pending.length === 0) return;
   const lines = pending.map(({ place, records, error }) =>
     `  ${place}: ${error || `${records} records in flight`}`
   );
-  fail(
-    new ConveyorError(
-      Code.Unavailable,
-      [
-        `Pipeline "${id}" is disabled, but its sinks may still get records:`,
-        ...lines,
-        "Run the command again to continue waiting; --timeout-ms sets how long",
-      ].join("\n"),
-    ),
+  throw new ConveyorError(
+    Code.Unavailable,
+    [
+      `Pipeline "${id}" is disabled, but its sinks may still get records:`,
+      ...lines,
+      "Run the command again to continue waiting; --timeout-ms sets how long",
+    ].join("\n"),
   );
 }
 

@@ -2,7 +2,7 @@
  * Starts this program again under Deno. npm starts every program with Node.js, but a router needs
  * Deno.
  */
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { realpathSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -46,6 +46,12 @@ export async function runInDeno(): Promise<number> {
     );
     return exitCodes.configuration;
   }
+}
+
+/** True if `runInDeno` would find Deno. */
+export function hasDeno(): boolean {
+  return packagedDeno() !== undefined ||
+    spawnSync("deno", ["--version"]).status === 0;
 }
 
 /** Sends this process SIGTERM if its launcher is killed, so that it frees its ports and files. */

@@ -162,7 +162,10 @@ export function usageOf({ name, words = [], flags = [] }: Subcommand): string {
     .map(({ name, short, value }) =>
       `${short ? `-${short}` : `--${name}`} ${value}`
     );
-  return [name, ...words, ...required].join(" ");
+  // The arguments of a command with a repeated flag are more values of that flag.
+  const areValues = flags.some((flag) => flag.required && flag.repeated);
+  const parts = areValues ? [required, words] : [words, required];
+  return [name, ...parts.flat()].join(" ");
 }
 
 function unknownCommand(

@@ -23,6 +23,7 @@ Deno.test("apply does not try further pipelines once no router answers", async (
     close: () => Promise.resolve(),
   };
   const call = {
+    words: [],
     flags: { texts: () => ["-"], isSet: () => false },
     session: { admin: () => new AdminClient(transport as Transport) },
     read: () => JSON.stringify(forms),

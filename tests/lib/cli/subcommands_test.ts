@@ -78,7 +78,7 @@ for (
     ],
     [
       ["apply"],
-      'Cannot accept "apply": a flag is missing; usage: apply -f FILE',
+      'Cannot accept "apply": a flag is missing; usage: apply -f FILE [FILE…]',
     ],
     [["letters", "lst"], 'Cannot accept "lst": did you mean "letters list"?'],
     [
