@@ -11,6 +11,6 @@
  * @module
  */
 import { runCommand } from "./lib/cli/command.ts";
-import { routerCommand } from "./lib/cli/router_command.ts";
+import { routerCommand } from "./clients/ctl/serve.ts";
 
 if (import.meta.main) Deno.exit(await runCommand(routerCommand, Deno.args));

@@ -26,6 +26,7 @@ const long: readonly string[] = [
   "integration/dashboard",
   "integration/dead_letters",
   "integration/demo",
+  "integration/deploy_folder",
   "integration/flow_kills",
   "integration/function_pipeline",
   "integration/function_sandbox",

@@ -38,8 +38,8 @@ interface Server {
 const servers: readonly Server[] = [
   serverOf(
     "serve",
-    "run a router",
-    async () => (await import("../../lib/cli/router_command.ts")).routerCommand,
+    "run a router, with the pipelines of a file or a folder if one is named",
+    async () => (await import("./serve.ts")).routerCommand,
   ),
   serverOf(
     "sidecar",
@@ -98,8 +98,9 @@ function serverOf<Options>(
     run: async (args) => {
       if (denoVersion === undefined) return await runInDeno();
       const { runCommand } = await import("../../lib/cli/command.ts");
-      const usage = `conveyor ${name} [flags]`;
-      return await runCommand({ ...await load(), usage }, args);
+      const command = await load();
+      const usage = command.usage.replace(/^\S+/, `conveyor ${name}`);
+      return await runCommand({ ...command, usage }, args);
     },
   };
 }

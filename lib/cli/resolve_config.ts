@@ -52,10 +52,16 @@ export function parseCommandLine(
   settings: readonly Setting[],
   args: readonly string[],
 ): CommandLine {
-  const { words: [word], flags } = readFlags(flagsOf(settings), args);
-  if (word !== undefined) {
-    const rule = "this command takes flags only, each as --name value";
-    throw notAccepted(word, rule);
+  const { words, flags } = readFlags(flagsOf(settings), args);
+  const argument = settings.find(({ flag, isArgument }) =>
+    isArgument && flags.text(flag) === undefined
+  );
+  const extra = words[argument ? 1 : 0];
+  if (extra !== undefined) {
+    const rule = settings.some(({ isArgument }) => isArgument)
+      ? "this command takes one file or folder, and flags as --name value"
+      : "this command takes flags only, each as --name value";
+    throw notAccepted(extra, rule);
   }
   if (flags.isSet("help")) return { kind: "help" };
   if (flags.isSet("version")) return { kind: "version" };
@@ -65,7 +71,7 @@ export function parseCommandLine(
     flags: valuesAt(
       settings,
       ({ flag }) => `--${flag}`,
-      ({ flag }) => flags.text(flag),
+      (setting) => setting === argument ? words[0] : flags.text(setting.flag),
     ),
   };
 }

@@ -183,6 +183,13 @@ export const serverSettings: readonly Setting[] = [
     fallback: drainTimeoutMs,
     help: "time for records in flight to settle when the router stops",
   },
+  {
+    key: "pipelines.path",
+    flag: "pipelines",
+    isArgument: true,
+    rule: text,
+    help: "file or folder with pipelines to apply at the start and on SIGHUP",
+  },
   ...connectorSettings,
   ...logSettings,
 ];

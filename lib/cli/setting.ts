@@ -30,6 +30,8 @@ export interface Setting {
   readonly flag: string;
   /** One letter, without a dash. */
   readonly short?: string;
+  /** True if a word without a flag sets it too. */
+  readonly isArgument?: boolean;
   /** Its variable, if the name does not follow from the flag. */
   readonly variable?: string;
   /** The option that it sets. Errors of the program use this name. */

@@ -125,12 +125,21 @@ export class PublicServices {
   readonly #parts: PublicServicesParts;
   /** Health of the server for clients. */
   readonly health: Health = new Health(names);
+  readonly admin: AdminHandler;
   readonly #letters: DeadLetterHandler;
   #raft: RaftHandler | undefined;
 
   constructor(parts: PublicServicesParts) {
     this.#parts = parts;
     const { letters, replays, replicated, messageBytesMax } = parts;
+    const { activity, pending, hosted, leader } = parts;
+    this.admin = new AdminHandler(
+      replicated,
+      activity,
+      pending,
+      hosted,
+      leader,
+    );
     this.#letters = new DeadLetterHandler({
       letters,
       flow: replays,
@@ -153,27 +162,17 @@ export class PublicServices {
 
   /** Adds the services for sources, services and operators. */
   addPublic(server: ServiceHost): void {
-    const { replicated, leases, flow, activity, leader } = this.#parts;
+    const { replicated, leases, flow, activity } = this.#parts;
     const {
       backups,
       caughtUp,
-      pending,
       sidecars,
       producers,
     } = this.#parts;
     const source = new SourceHandler(flow, caughtUp);
     for (const service of pushServices) server.add(service, source);
     server.add(pullService, new PullHandler(this.#parts.supply, replicated))
-      .add(
-        adminService,
-        new AdminHandler(
-          replicated,
-          activity,
-          pending,
-          this.#parts.hosted,
-          leader,
-        ),
-      )
+      .add(adminService, this.admin)
       .add(
         sourceAdminService,
         new SourceAdminHandler(replicated, this.#parts.hosted),

@@ -9,7 +9,18 @@ import {
   resolveRouterOptions,
   type RouterServerOptions,
 } from "./router_options.ts";
-import { type RouterAddresses, RunningRouter } from "./running_router.ts";
+import {
+  type RouterAddresses,
+  type RouterParts,
+  RunningRouter,
+} from "./running_router.ts";
+
+const started: WeakMap<RouterServer, RunningRouter> = new WeakMap();
+
+/** The parts of a started router. They are not in its class, because they are no public API. */
+export function partsOf(router: RouterServer): RouterParts {
+  return started.get(router)!.parts;
+}
 
 /**
  * A router of records, in this process.
@@ -58,7 +69,9 @@ export class RouterServer implements AsyncDisposable {
       this.#stopping.signal,
     );
     try {
-      return (await this.#starting).addresses;
+      const running = await this.#starting;
+      started.set(this, running);
+      return running.addresses;
     } catch (error) {
       // Other errors of the start are consequences of this one.
       throw this.#failure ?? error;

@@ -7,6 +7,7 @@ import { Code, ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { inTime } from "../base/pause.ts";
 import { FileBackups } from "../metadata/backup/file_backups.ts";
+import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
 import { openKvStore } from "../metadata/store/open_kv_store.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
 import { HttpServer } from "../monitor/http_server.ts";
@@ -14,6 +15,7 @@ import type { RpcServer } from "../net/rpc/server.ts";
 import { ClusterTraces } from "./cluster_traces.ts";
 import { Dashboard, type DashboardParts } from "./dashboard/dashboard.ts";
 import type { FlowActivity } from "./flow_activity.ts";
+import type { AdminHandler } from "./handlers/admin_handler.ts";
 import { TailHandler } from "./handlers/tail_handler.ts";
 import { holdingSidecars } from "./holding_sidecars.ts";
 import { LetterReplays } from "./letter_replays.ts";
@@ -43,6 +45,12 @@ export interface RouterAddresses {
   readonly http: string | undefined;
 }
 
+/** What a command in the router's own process can use. It needs no token. */
+export interface RouterParts {
+  readonly admin: AdminHandler;
+  readonly replicated: ReplicatedState;
+}
+
 /** A running router. */
 export class RunningRouter {
   readonly #options: ResolvedRouterOptions;
@@ -51,6 +59,8 @@ export class RunningRouter {
   #records: StartedRecords | undefined;
   #services: PublicServices | undefined;
   #readiness: Readiness | undefined;
+  /** Set once the router has started. */
+  parts!: RouterParts;
 
   private constructor(options: ResolvedRouterOptions) {
     this.#options = options;
@@ -158,6 +168,7 @@ export class RunningRouter {
     const grpc = await server.listen(options.grpcAddr, "grpcAddr");
     this.#addresses = { grpc, raft, http };
     started.add(options.guard).start(this.#addresses);
+    this.parts = { admin: services.admin, replicated: node.replicated };
     readiness.started();
     records.pulls.start(() => reachedAt(grpc, own.url));
   }
