@@ -42,6 +42,7 @@ const long: readonly string[] = [
   "integration/pull_kills",
   "integration/raft_process",
   "integration/readme",
+  "integration/references",
   "integration/replay_from_source",
   "integration/router_backup",
   "integration/router_cluster",

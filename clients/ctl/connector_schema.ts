@@ -15,9 +15,12 @@ export interface JsonSchema {
   readonly [keyword: string]: unknown;
 }
 
+/** A number or a time can be a reference. */
+export const referencePattern = "\\$\\{(env|file):[^}]+\\}";
+
 export const durationSchema: JsonSchema = {
   type: "string",
-  pattern: durationPattern.source,
+  pattern: `${durationPattern.source}|${referencePattern}`,
 };
 
 /** One name with its options, or only the name if no option is required. */
@@ -95,7 +98,12 @@ function typeSchema(type: OptionType): JsonSchema {
         pattern: `^((json|metadata)\\..+|${plainFieldNames.join("|")})$`,
       };
     case "integer":
-      return { type: "integer", minimum: type.min, maximum: type.max };
+      return {
+        type: ["integer", "string"],
+        minimum: type.min,
+        maximum: type.max,
+        pattern: referencePattern,
+      };
     case "choice":
       return { enum: type.names };
     case "list":

@@ -11,6 +11,7 @@ import {
   durationSchema,
   type JsonSchema,
   orNull,
+  referencePattern,
 } from "./connector_schema.ts";
 import { fieldName, isRequired, valueNames } from "./form_names.ts";
 import { pipelineType } from "./pipeline_file.ts";
@@ -110,10 +111,14 @@ function valueSchema(
     case "bool":
       return { type: "boolean" };
     case "float":
-      return { type: "number" };
+      return { type: ["number", "string"], pattern: referencePattern };
     case "uint32":
     case "uint64":
-      return { type: ["integer", "string"], minimum: 0, pattern: "^\\d+$" };
+      return {
+        type: ["integer", "string"],
+        minimum: 0,
+        pattern: `^\\d+$|${referencePattern}`,
+      };
     default:
       invariant(resolvedType instanceof Type, `the type ${type} has no schema`);
       return referenceTo(resolvedType, definitions);

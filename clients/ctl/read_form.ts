@@ -4,7 +4,8 @@
  * typing errors.
  */
 import { Enum, type Field, MapField, Type } from "protobufjs";
-import type { FieldViolation } from "../../lib/base/errors.ts";
+import { type FieldViolation, messageOf } from "../../lib/base/errors.ts";
+import { hasReference } from "../../lib/connector/host/secret_references.ts";
 import { messageDepthMax } from "../../proto/limits.ts";
 import { nearest } from "../../lib/base/nearest.ts";
 import { Faults } from "../../lib/records/pipeline/faults.ts";
@@ -22,6 +23,7 @@ import {
   readTimestamp,
 } from "../../proto/time_text.ts";
 import { readBeside } from "./files.ts";
+import { type RequireGrant, withLocalValues } from "./setting_references.ts";
 import { fieldsOf, isMapping } from "./short_forms.ts";
 
 /** The message, or the faults of the form. */
@@ -39,9 +41,10 @@ export function readForm<T>(
   form: unknown,
   sourceOf: SourceOf = () => undefined,
   file = "",
+  requireGrant?: RequireGrant,
 ): ReadResult<T> {
   const faults = new Faults();
-  const init = new FormReader(faults, sourceOf, file).message(
+  const init = new FormReader(faults, sourceOf, file, requireGrant).message(
     type,
     form,
     "",
@@ -60,9 +63,16 @@ class FormReader {
   readonly #faults: Faults;
   readonly #sourceOf: SourceOf;
   readonly #file: string;
+  readonly #requireGrant: RequireGrant | undefined;
 
-  constructor(faults: Faults, sourceOf: SourceOf, file: string) {
+  constructor(
+    faults: Faults,
+    sourceOf: SourceOf,
+    file: string,
+    requireGrant?: RequireGrant,
+  ) {
     this.#file = file;
+    this.#requireGrant = requireGrant;
     this.#faults = faults;
     this.#sourceOf = sourceOf;
   }
@@ -137,6 +147,14 @@ class FormReader {
     path: string,
     depth: number,
   ): unknown {
+    const isTime = resolvedType?.name === "Duration";
+    if (
+      typeof value === "string" && hasReference(value) &&
+      (isTime || /^(float|double|u?int\d+)$/.test(type))
+    ) {
+      value = this.#referred(value, isTime, path);
+      if (value === undefined) return undefined;
+    }
     if (resolvedType instanceof Type) {
       const fields = fieldsOf(
         resolvedType,
@@ -178,6 +196,19 @@ class FormReader {
       default:
         return this.#integer(type, value, path);
     }
+  }
+
+  /** A fault shows the reference and not its value, which may be a secret. */
+  #referred(written: string, isTime: boolean, path: string): unknown {
+    try {
+      const text = withLocalValues(written, this.#requireGrant);
+      if (isTime && readDuration(text)) return text;
+      if (!isTime && /^\d+(\.\d+)?$/.test(text)) return Number(text);
+    } catch (error) {
+      return this.#faults.addDescription(path, messageOf(error));
+    }
+    const what = isTime ? 'time such as "5s"' : "number";
+    return this.#fault(path, `must refer to a ${what}`, written);
   }
 
   /** The advice quotes the text of the file: 01234 and 1.10 must not become "1234" and "1.1". */

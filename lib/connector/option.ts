@@ -19,7 +19,8 @@ export interface Option<T> {
 }
 
 export type OptionType =
-  | { readonly kind: "text" | "flag" | "duration" | "scalar" }
+  | { readonly kind: "text" | "flag" | "scalar" }
+  | { readonly kind: "duration"; readonly minMs: number }
   /** The name of a part of the record, such as `json.id`. */
   | { readonly kind: "part" }
   | { readonly kind: "integer"; readonly min: number; readonly max: number }
@@ -235,7 +236,7 @@ export function duration(minMs: number, maxMs: number): Option<number> {
     return typeof ms === "number" && ms >= minMs && ms <= maxMs
       ? ms
       : undefined;
-  }, { kind: "duration" });
+  }, { kind: "duration", minMs });
 }
 
 const anyList = reader<readonly unknown[]>(

@@ -37,6 +37,12 @@ export function bufferFaults(
   if (buffer === undefined) return faults.list();
   if (buffer.name === bufferName) {
     readOptions({ ...buffer, role: "sink" }, "buffer", faults);
+    const { partitions } = faults.none && JSON.parse(buffer.options) || {};
+    if (typeof partitions === "string") {
+      const rule =
+        "must be written as a number, because all routers must have the same";
+      faults.add(`buffer.${bufferName}.partitions`, rule, partitions);
+    }
   } else {
     faults.addDescription(
       `buffer.${buffer.name}`,

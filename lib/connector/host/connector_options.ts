@@ -7,6 +7,7 @@ import { pollingFunction } from "../builtin/function/definition.ts";
 import { namesOf, type Spec } from "../definition.ts";
 import { unknownName, withoutValue } from "../option.ts";
 import { checkKeyFields } from "./lookup_checks.ts";
+import { withAssumedNumbers } from "./number_references.ts";
 import { type Secrets, withSecrets } from "./secret_references.ts";
 
 export type NamedConnector = Omit<ConnectorSettings, "kind">;
@@ -46,7 +47,8 @@ export function readOptions(
   } catch {
     return faults.add(`${path}.options`, "must be a JSON object", options);
   }
-  return spec.options.read(value, at, faults);
+  const { read, type } = spec.options;
+  return read(withAssumedNumbers(value, type), at, faults);
 }
 
 /** The options of a stored pipeline. Throws FailedPrecondition, without the values. */

@@ -18,6 +18,7 @@ import { bufferFaults } from "./buffer_checks.ts";
 import { readOptions, resolvedOptions, specOf } from "./connector_options.ts";
 import { checkKeyFields } from "./lookup_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
+import { referenceWarnings } from "./reference_checks.ts";
 import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
 
 const batchCodec = codecOf<BatchPolicy>(
@@ -78,6 +79,7 @@ export function connectorWarnings(config: PipelineConfig): readonly string[] {
   });
   return [
     ...edgeWarnings(config),
+    ...referenceWarnings(config),
     ...withPassword.map(({ id }) =>
       `Stage ${
         quote(id)

@@ -18,6 +18,7 @@ import type { ReplicatedState } from "../../metadata/consensus/replicated_state.
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
 import { requiredString } from "../../base/options.ts";
+import { levelOfReferences } from "../../connector/host/reference_checks.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../hosted/open_gaps.ts";
 import { mirrorStatuses } from "../hosted/copy_reports.ts";
@@ -107,6 +108,7 @@ export class AdminHandler implements AdminHandlers {
             pipelineId,
             config: bytes,
             enabled: named.enabled,
+            leastLevel: levelOfReferences(named),
             author: authorOf(context),
             restoredVersion: versionOf("restored_version", restoredVersion),
           },
@@ -155,6 +157,7 @@ export class AdminHandler implements AdminHandlers {
             pipelineId,
             config: bytes,
             enabled: checked.enabled,
+            leastLevel: levelOfReferences(named),
             author: authorOf(context),
             restoredVersion: versionOf("restored_version", restoredVersion),
             expectedVersion: versionOf("expected_version", expectedVersion),

@@ -21,6 +21,7 @@ import {
   needsOfAddress,
   processPermits,
 } from "../../base/permissions.ts";
+import type { Reference } from "../../connector/host/secret_references.ts";
 import { isInside } from "../../connector/parts/granted_path.ts";
 
 /**
@@ -90,6 +91,11 @@ export class Grants {
   /** The folders that a driver must stay in, because links can appear later. Undefined if all are granted. */
   get dirs(): readonly string[] | undefined {
     return this.#granted.dirs.includes("*") ? undefined : this.#granted.dirs;
+  }
+
+  requireReference({ kind, name }: Reference): void {
+    if (kind === "env") this.requireVariable(name);
+    else this.requirePath(name);
   }
 
   requireVariable(name: string): void {

@@ -18,7 +18,7 @@ import {
   type ConnectorStage,
   RemoteDriver,
 } from "./remote_driver.ts";
-import { readSecrets } from "./secrets.ts";
+import { resolveConnector } from "./secrets.ts";
 
 const policy = resolveRetryPolicy({ maxBackoffMs: connectorBackoffMsMax });
 
@@ -103,9 +103,9 @@ export class HostedConnector {
 
   async #start(): Promise<RemoteDriver> {
     try {
-      const secrets = await readSecrets(this.#stage.options, this.#host.grants);
+      const { stage, secrets } = await this.#resolved();
       return new RemoteDriver(
-        this.#stage,
+        stage,
         secrets,
         this.#host,
         this.#group,
@@ -115,6 +115,10 @@ export class HostedConnector {
       this.#driver = undefined;
       throw error;
     }
+  }
+
+  #resolved(): ReturnType<typeof resolveConnector<ConnectorStage>> {
+    return resolveConnector(this.#stage, this.#host.grants);
   }
 
   #crashed(error: ConveyorError, { group, isShared }: Crash): void {
@@ -136,9 +140,7 @@ export class HostedConnector {
   async #followSecrets(driver: RemoteDriver, error: unknown): Promise<void> {
     if (asConveyorError(error).code === Code.Canceled) return;
     const started = this.#driver;
-    const now = await readSecrets(this.#stage.options, this.#host.grants).catch(
-      () => driver.secrets,
-    );
+    const { secrets: now } = await this.#resolved().catch(() => driver);
     if ([...now].every(([name, value]) => driver.secrets.get(name) === value)) {
       return;
     }

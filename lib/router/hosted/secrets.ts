@@ -1,12 +1,34 @@
 /** Reads the secrets that the options of a connector refer to, on the router that hosts it. */
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import {
+  type NamedConnector,
+  specOf,
+} from "../../connector/host/connector_options.ts";
+import { withNumbers } from "../../connector/host/number_references.ts";
+import {
   type Reference,
   referencesIn,
   type Secrets,
 } from "../../connector/host/secret_references.ts";
 import { secretBytesMax } from "../limits.ts";
 import type { Grants } from "./grants.ts";
+
+/** A connector with the values of its numbers, and the secrets of its texts. */
+export async function resolveConnector<Connector extends NamedConnector>(
+  connector: Connector,
+  grants: Grants,
+): Promise<{ readonly stage: Connector; readonly secrets: Secrets }> {
+  const values = await readSecrets(connector.options, grants);
+  if (values.size === 0) return { stage: connector, secrets: values };
+  const { type } = specOf(connector)!.options;
+  const options = JSON.stringify(
+    withNumbers(JSON.parse(connector.options), type, values),
+  );
+  const secrets = new Map(
+    referencesIn(options).map(({ text }) => [text, values.get(text)!]),
+  );
+  return { stage: { ...connector, options }, secrets };
+}
 
 /** Rejects with PermissionDenied, or with FailedPrecondition if a secret is missing. */
 export async function readSecrets(
@@ -15,9 +37,8 @@ export async function readSecrets(
 ): Promise<Secrets> {
   const secrets = new Map<string, string>();
   for (const reference of referencesIn(options)) {
-    const { text, kind, name } = reference;
-    if (kind === "env") grants.requireVariable(name);
-    else grants.requirePath(name);
+    const { text } = reference;
+    grants.requireReference(reference);
     try {
       secrets.set(text, await valueOf(reference));
     } catch (error) {
@@ -30,9 +51,10 @@ export async function readSecrets(
   return secrets;
 }
 
-async function valueOf({ kind, name }: Reference): Promise<string> {
+async function valueOf({ kind, name, fallback }: Reference): Promise<string> {
   if (kind === "env") {
     const value = Deno.env.get(name);
+    if (!value && fallback !== undefined) return fallback;
     if (value === undefined) throw new Error("the variable is not set");
     return value;
   }

@@ -314,3 +314,22 @@ Deno.test("readPipelines refuses a pipeline that is nested deeper than a message
   );
   assert(said.includes("deep"), said);
 });
+
+Deno.test("readPipelines() resolves references in the numbers and times of a stage, and shows no value in a fault", () => {
+  const stageWith = (settings: string) =>
+    readPipelines(
+      "a.yaml",
+      `{ id: a, stages: [{ id: a, source: a }, { id: b, sink: b, ${settings} }], edges: [a -> b] }`,
+    )[0]!.config.stages[1]!;
+  const { parallelism, batch } = stageWith(
+    'parallelism: "${env:NOT_SET_HERE:-4}", batch: { linger: "${env:NOT_SET_HERE:-2}s" }',
+  );
+  assertEquals([parallelism, batch!.linger!.seconds], [4, 2n]);
+  const faults = {
+    "${env:NOT_SET_HERE}": "the variable is not set where the file is read",
+    "${env:PATH}": 'must refer to a number, found "${env:PATH}"',
+  };
+  for (const [value, fault] of Object.entries(faults)) {
+    assertThrows(() => stageWith(`parallelism: "${value}"`), Error, fault);
+  }
+});

@@ -53,3 +53,13 @@ Deno.test("secretHider() hides the password of a URL as the server gets it", () 
     );
   }
 });
+
+Deno.test("only a variable has a default, and a default is not hidden", () => {
+  const json = '["${env:A:-http://a:-b}", "${env:B:-}", "${file:c:-d}"]';
+  assertEquals(
+    referencesIn(json).map(({ name, fallback }) => [name, fallback]),
+    [["A", "http://a:-b"], ["B", ""], ["c:-d", undefined]],
+  );
+  const hide = secretHider([["${env:A:-db}", "db"], ["${env:B:-db}", "s3"]]);
+  assertEquals(hide("db s3"), "db ${env:B:-db}");
+});

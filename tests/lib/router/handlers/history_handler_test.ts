@@ -84,3 +84,18 @@ Deno.test("a request that is repeated with another author is carried out once", 
   }
   assertEquals(replicated.state.history.size, 1);
 });
+
+Deno.test("a cluster with an earlier version refuses references that it would misread", async () => {
+  await using mixed = await StateCluster.start(3, {}, [3, 2, 3]);
+  const { admin } = clientsOf(mixed);
+  const options = '{"max_bytes":"${env:NOT_SET:-5}"}';
+  const stages = [
+    { id: "in", source: "in" },
+    { id: "out", connector: { name: "log", options } },
+  ];
+  const refusal = await rejection(
+    admin.createPipeline({ id: "p", stages, edges: ["in -> out"] }),
+    Code.FailedPrecondition,
+  );
+  assertStringIncludes(refusal.message, "node 2 must be updated");
+});
