@@ -75,3 +75,5 @@ export const diffLineCharsMax = 200;
 export const diffCellsMax = 4_000_000;
 /** Attempts of `serve` to store a pipeline that another router changes at the same time. */
 export const serveAttempts = 3;
+/** Lines of the diff of one sink in a failed case. Further lines are only counted. */
+export const caseDiffLinesMax = 40;

@@ -3,6 +3,7 @@ import { applyCommand } from "./apply.ts";
 import type { Flag } from "../../lib/cli/flags.ts";
 import type { Command } from "./command.ts";
 import * as backups from "./backups.ts";
+import { testCommand } from "./cases/command.ts";
 import * as cluster from "./cluster.ts";
 import { connectorsCommand } from "./connectors.ts";
 import { gapCommands } from "./gaps.ts";
@@ -92,6 +93,7 @@ export const commands: readonly Command[] = [
   pushCommand,
   tailCommand,
   runCommand,
+  testCommand,
   {
     name: "trace",
     words: ["SOURCE", "NUMBER"],

@@ -1,0 +1,165 @@
+/** Runs one case in a new trial of its pipeline, so that no case sees the variables or keys of another. */
+import { codecOf, type MessageInit } from "../../../proto/codec.ts";
+import type { Record, RecordBatch } from "../../../proto/messages/common.ts";
+import {
+  type LookupServiceMethods,
+  LookupStatus,
+} from "../../../proto/messages/lookup.ts";
+import { schema } from "../../../proto/schema.ts";
+import { serviceOf } from "../../../proto/service.ts";
+import { messageOf, quote } from "../../../lib/base/errors.ts";
+import { readFlags } from "../../../lib/cli/flags.ts";
+import { BatchView } from "../../../lib/data/batch_view.ts";
+import { fieldNamed } from "../../../lib/data/field.ts";
+import {
+  PipelineTrial,
+  type TrialEvent,
+} from "../../../lib/function/pipeline_trial.ts";
+import type { LookupPort } from "../../../lib/records/flow/ports.ts";
+import { reachableTwice } from "../../../lib/records/pipeline/graph.ts";
+import { targetsOf } from "../../../lib/records/pipeline/route.ts";
+import type { CompiledPipeline } from "../../../lib/records/pipeline/types.ts";
+import { inputFlags, readRecords } from "../record_input.ts";
+import { sourceReading } from "../source_reading.ts";
+import type { Case } from "./case_file.ts";
+import type { LookupStandIn } from "./case_reader.ts";
+import { type Actual, differences, matches } from "./comparison.ts";
+import { type Mapping, scalarText } from "./values.ts";
+
+const batchCodec = codecOf<RecordBatch>(
+  schema.lookupType("conveyor.common.RecordBatch"),
+);
+const { batchLookup } =
+  serviceOf<LookupServiceMethods>("conveyor.lookup.LookupService").methods;
+
+/** Returns the lines that say why the case fails. Empty if it passes. */
+export async function runCase(
+  given: Case,
+  note: (text: string) => void,
+): Promise<readonly string[]> {
+  try {
+    await using trial = await PipelineTrial.start(withStandIns(given), {
+      standIn: ({ kind, id }) =>
+        kind === "lookup" ? lookupPort(given.lookups.get(id) ?? []) : undefined,
+    });
+    for (const id of trial.skippedStages) {
+      note(`Stage "${id}" needs a service, so records pass it unchanged`);
+    }
+    const events: TrialEvent[] = [];
+    for await (const records of inputOf(given)) {
+      for await (const event of trial.run(given.source, records)) {
+        events.push(event);
+      }
+    }
+    return diffOf(given, events);
+  } catch (error) {
+    return messageOf(error).split("\n");
+  }
+}
+
+/** A function has no network, even without a stand-in. A lookup's answer never changes, so its retries do not pause. */
+function withStandIns({ pipeline, fetch: standIns }: Case): CompiledPipeline {
+  const stages = pipeline.stages.map((stage) => {
+    if (stage.kind === "lookup") {
+      const retry = { ...stage.retry, initialBackoffMs: 1, maxBackoffMs: 1 };
+      return { ...stage, retry };
+    }
+    const { hosted } = stage.selector;
+    if (hosted?.kind !== "function") return stage;
+    const selector = { ...stage.selector, hosted: { ...hosted, standIns } };
+    return { ...stage, selector };
+  });
+  return { ...pipeline, stages };
+}
+
+/** The first stand-in that matches a record answers. Without one, the lookup finds nothing. */
+function lookupPort(standIns: readonly LookupStandIn[]): LookupPort {
+  const encoder = new TextEncoder();
+  const answer = (record: Record) => {
+    const actual = fieldsOf(record);
+    const { found } = standIns.find(({ when }) => matches(when, actual)) ?? {};
+    const data = Object.entries(found ?? {})
+      .map(([name, text]) => [name, encoder.encode(text)]);
+    return {
+      originalId: record.id,
+      status: found ? LookupStatus.Found : LookupStatus.NotFound,
+      lookupData: Object.fromEntries(data),
+    };
+  };
+  return {
+    call: (request) => {
+      const results = batchLookup.request.decode(request).records.map(answer);
+      return Promise.resolve(batchLookup.response.encode({ results }));
+    },
+  };
+}
+
+/** A file is read as its source would read it. */
+async function* inputOf(
+  { input, source: { selector: { serviceName: sourceId, hosted } } }: Case,
+): AsyncGenerator<readonly MessageInit<Record>[]> {
+  const reading = hosted?.kind === "connector"
+    ? sourceReading(hosted)
+    : undefined;
+  const chunks = typeof input === "string"
+    ? readRecords(input, readFlags(inputFlags, []).flags, reading)
+    : [input.map((record, at) => ({
+      line: at + 1,
+      record: {
+        ...record,
+        recordType: record.recordType || (reading?.recordType ?? ""),
+      },
+    }))];
+  for await (const chunk of chunks) {
+    yield chunk.map(({ line, record }) => ({
+      ...record,
+      id: { sourceId, sequenceNumber: BigInt(line) },
+    }));
+  }
+}
+
+function diffOf(given: Case, events: readonly TrialEvent[]): readonly string[] {
+  const { pipeline: { stages, sinks }, source } = given;
+  const under = (heading: string, lines: readonly string[]) =>
+    lines.length > 0 ? [heading, ...lines] : [];
+  // Records that come on several paths have no order.
+  const next = stages.map(({ routes }) => targetsOf(routes));
+  const joins = new Set(reachableTwice(next, source.index));
+  const lines = sinks.flatMap(({ id, index }) => {
+    const arrived = events.flatMap((event) =>
+      event.kind === "arrived" && event.stage === id
+        ? [fieldsOf(event.record)]
+        : []
+    );
+    const expected = given.sinks.get(id) ?? [];
+    const diff = differences(expected, arrived, !joins.has(index));
+    return under(`sink ${quote(id)} (- expected, + arrived):`, diff);
+  });
+  const letters = events.flatMap((event) =>
+    event.kind === "failed"
+      ? [fieldsOf(event.record, { stage: event.stage, reason: event.reason })]
+      : []
+  );
+  const diff = differences(given.deadLetters, letters, false);
+  lines.push(...under("dead letters (- expected, + made):", diff));
+  for (const event of lines.length > 0 ? events : []) {
+    if (event.kind !== "undecided") continue;
+    lines.push(
+      `A condition behind "${event.stage}" failed and counts as false: ${event.reason}`,
+    );
+  }
+  return lines;
+}
+
+function fieldsOf(record: Record, more: Mapping = {}): Actual {
+  const batch = new BatchView(batchCodec.encode({ records: [record] }));
+  return (name) => {
+    try {
+      const value = more[name] ?? fieldNamed(name)?.(batch, 0);
+      return name.startsWith("json") ? value : scalarText(value) ?? value;
+    } catch {
+      // The payload is not JSON, or not text.
+      return undefined;
+    }
+  };
+}
