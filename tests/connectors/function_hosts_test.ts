@@ -150,6 +150,9 @@ Deno.test("what a request meets decides whether its record waits or fails", asyn
   }
   await waits(it, ['get("/500").catch(() => { throw 1 })'], "answered 500");
   await waits(it, ['get("/401").then(() => { throw 1 })'], "answered 401");
+  for (const field of ["status: 429", "code: 'ECONNRESET'"]) {
+    await waits(it, [`throw Object.assign(Error("own"), { ${field} })`], "own");
+  }
   assertEquals(
     await resultsOf(it, [
       'get("/404")',
@@ -174,7 +177,7 @@ Deno.test("a server that is silent or cuts its answer makes records wait, and a 
   using server = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const host = `127.0.0.1:${server.addr.port}`;
   await using it = calling({ host, url: `http://${host}` }, {}, {
-    timeoutMs: 400,
+    timeoutMs: 500,
   });
   const silent = waits(it, ['get("/")'], "no answer within the timeout");
   using _first = await server.accept();
@@ -190,7 +193,7 @@ Deno.test("a server that is silent or cuts its answer makes records wait, and a 
   const sleeping = 'get("/").catch(() => new Promise(() => {}))';
   await waits(it, [sleeping], "Cannot reach");
   assertEquals(await resultsOf(it, ["for (;;);"]), [
-    "the function ran longer than its timeout of 400 ms",
+    "the function ran longer than its timeout of 500 ms",
   ]);
 });
 

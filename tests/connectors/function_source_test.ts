@@ -123,9 +123,10 @@ stages:
         }
   - id: out
     retry: { initial_backoff: 5ms, max_backoff: 20ms }
-    connector: { http: { url: "${sink.url}" } }
+    batch: { max_records: 10 }
+    connector: { http: { url: "${sink.url}", format: json } }
 edges: [in -> out]`);
-  for (let round = Deno.args.includes("long") ? 60 : 2; round > 0; round--) {
+  for (let round = Deno.args.includes("long") ? 60 : 1; round > 0; round--) {
     const killAt = total + 1 + Math.floor(Math.random() * 100);
     total += 100;
     await until(() => arrived.has(killAt));

@@ -106,6 +106,7 @@ Deno.test("code that does not load is refused with its line, and its records wai
       "\nthrow new Error('early')": "early (line 2 of the function)",
       "(record) => record": "the default export must be a function",
       "import './other.ts'": "cannot import files",
+      "import 'zod'": '"npm:NAME@VERSION"',
     })
   ) {
     const error = await assertRejects(

@@ -59,6 +59,10 @@ export function describeError(error: unknown): string {
       "a function cannot import files unless it comes from a pipeline file, whose imports are bundled",
     )
     .replace(
+      /^(Import "[^"]+" not a dependency).*/s,
+      '$1: write a package as "npm:NAME@VERSION"',
+    )
+    .replace(
       /, run again with the --allow-\w+ flag|[,;] but --no-\w+ is specified\.?/,
       ", but a function has no network, files or environment",
     ) || "an error without a message";

@@ -97,6 +97,7 @@ export class ConcurrentBatches {
       const result = results[i] = this.#takeKept(batch, i) ??
         await this.#runRecord(batch, i, context);
       running--;
+      endMs = Math.min(endMs, systemClock.monotonicMs() + functionBatchMsMax);
       if (isResult(result)) bytes += sizeOf(result);
       else endMs = 0;
       const next = successors.get(i);
@@ -110,7 +111,6 @@ export class ConcurrentBatches {
       if (ready.length > 0 && running < this.#concurrency && isOpen()) {
         await this.#requests.ready();
         if (!isOpen()) continue;
-        endMs = Math.min(endMs, systemClock.monotonicMs() + functionBatchMsMax);
         void run(ready.pop()!);
       } else if (running === 0) return results;
       else await new Promise<void>((resolve) => wake = resolve);

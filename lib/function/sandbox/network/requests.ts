@@ -8,9 +8,13 @@ import { retryAfterMs } from "../../../base/retry_after.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import { JsonDocument } from "../../../data/json_document.ts";
 import type { NetworkSetup, Note } from "../../network_protocol.ts";
+import { describeError } from "../load_function.ts";
 
 const realFetch = globalThis.fetch;
-const temporary: ReadonlySet<number> = new Set([408, 425, 429]);
+const networkCodes: ReadonlySet<unknown> = new Set([
+  ...["ECONNABORTED", "ECONNREFUSED", "ECONNRESET", "EPIPE", "ETIMEDOUT"],
+  ...["EAI_AGAIN", "EHOSTUNREACH", "ENETUNREACH", "ENOTFOUND"],
+]);
 
 /** A server cannot work now. A message names no path or query, as these can hold a secret. */
 export class Outage extends Error {
@@ -78,9 +82,13 @@ export class Requests {
 
   /** The outage that explains an error of work that began when `before` was the last one. */
   outageOf(error: unknown, before: Outage | undefined): Outage | undefined {
-    if (Object(error).permanent === true) return undefined;
+    const { permanent, statusCode, status = statusCode, code } = Object(error);
+    if (permanent === true) return undefined;
     if (this.lastOutage !== before) return this.lastOutage;
-    return error instanceof Outage ? error : undefined;
+    if (error instanceof Outage) return error;
+    // Many packages use `node:http` in place of `fetch`.
+    if (!isTemporary(status) && !networkCodes.has(code)) return undefined;
+    return this.lastOutage = new Outage(describeError(error));
   }
 
   /** Timers have a coarse step, so each turn is counted from the time that the previous one was due. */
@@ -132,7 +140,7 @@ export class Requests {
     const { status, headers } = response;
     const asked = headers.get("retry-after");
     const message = `${origin} answered ${status}`;
-    if (status >= 500 || temporary.has(status) || status === 403 && asked) {
+    if (isTemporary(status) || status === 403 && asked) {
       const untilMs = systemClock.monotonicMs() +
         retryAfterMs(asked, systemClock.nowMs());
       const outage = new Outage(message, status, untilMs);
@@ -149,6 +157,11 @@ export class Requests {
 }
 
 const timerStepMs = 5;
+
+function isTemporary(status: unknown): boolean {
+  return typeof status === "number" &&
+    (status >= 500 && status < 600 || [408, 425, 429].includes(status));
+}
 
 /** Reads JSON as `record.json` does, so that a large id is not rounded. */
 export function valueOf(bytes: Uint8Array): unknown {
