@@ -44,3 +44,5 @@ export const functionRequestsMsMax = 3_600_000;
 export const functionKeptBytesMax = 8 * 1024 * 1024;
 /** The cursor of a source's page, as JSON. With more, the poll fails. */
 export const functionCursorBytesMax = 64 * 1024;
+/** The pause after failed polls grows up to this time, or to the interval of the source if that is shorter. */
+export const functionPollBackoffMsMax = 30_000;

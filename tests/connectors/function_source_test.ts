@@ -12,7 +12,7 @@ import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { LoopbackApi } from "../fixtures/loopback_api.ts";
 import { until } from "../fixtures/until.ts";
 
-/** One poll, as `payload key cursor` for each record and as a cursor for each page without records. */
+/** One poll, with payload, key and cursor for each record, and with each cursor that has no record. */
 async function polled(code: string, cursor?: string): Promise<string[][]> {
   const reader = await driver.open({
     code: encodeURIComponent(`export default ${code}`),
@@ -25,10 +25,11 @@ async function polled(code: string, cursor?: string): Promise<string[][]> {
   const { signal } = new AbortController();
   const found: string[][] = [];
   const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
-  for await (const event of reader.read({ partition: 0, cursor, signal })) {
+  for await (
+    const event of reader.read({ partition: 0, cursor, signal, until: "now" })
+  ) {
     if (event.kind === "progress") found.push([event.cursor]);
-    else if (event.kind !== "records") break;
-    else {
+    else if (event.kind === "records") {
       const id = { sourceId: "s", partition: 0, sequenceNumber: 1n };
       const view = new BatchView(event.batch.serialize(id));
       for (let i = 0; i < view.count; i++) {
@@ -52,8 +53,9 @@ Deno.test("only the last record of a page has its cursor, and a null cursor keep
   assertEquals(found.map((each) => each.toSpliced(1, 1).join(" ")), [
     "9007199254740993 function:7:9007199254740993",
     'a function:8:{"id":9007199254740994}',
-    'function:8:"b"',
+    'function:9:"b"',
     'c function:9:"b"',
+    'function:10:"b"',
   ]);
 });
 
@@ -63,7 +65,7 @@ Deno.test("a record keeps its idempotency key if its page has changed, and no ot
       for (const page of ${JSON.stringify(pages)}) {
         yield { records: [...page].map((text) => ({ text })) };
       }
-    }`)).map(([, key]) => key);
+    }`)).flatMap(([, key]) => key ?? []);
   const first = await keys("aab", "a"), again = await keys("cab");
   assertEquals(again.slice(1), [first[0], first[2]]);
   assertEquals(new Set([...first, again[0]]).size, 5);

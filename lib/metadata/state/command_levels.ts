@@ -26,8 +26,8 @@ import type { Command } from "../../../proto/messages/state.ts";
 import { schema } from "../../../proto/schema.ts";
 import {
   dedupeStagesIn,
-  hasNetworkFunction,
   hasConnector,
+  hasNetworkFunction,
   hasOption,
   hasOwnKeys,
   hostedCountIn,

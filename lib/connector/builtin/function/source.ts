@@ -6,10 +6,15 @@ import { createHash } from "node:crypto";
 import { systemClock } from "../../../base/clock.ts";
 import { asConveyorError } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
+import { systemRandom } from "../../../base/random.ts";
+import { backoffMs, resolveRetryPolicy } from "../../../base/retry.ts";
 import { BatchBuilder } from "../../../data/batch_builder.ts";
 import { BatchView } from "../../../data/batch_view.ts";
 import { FunctionConsole } from "../../../function/function_console.ts";
-import { functionIdleMsMax } from "../../../function/limits.ts";
+import {
+  functionIdleMsMax,
+  functionPollBackoffMsMax,
+} from "../../../function/limits.ts";
 import { NetworkProcess } from "../../../function/network_process.ts";
 import type { PageRequest } from "../../../function/network_protocol.ts";
 import type { PollOptions } from "../../../records/pipeline/types.ts";
@@ -32,9 +37,12 @@ export const driver: SourceDriver<PollOptions> = {
   },
 };
 
-/** The number of pages with records so far, and the function's own cursor as JSON. */
+const retries = resolveRetryPolicy({ maxBackoffMs: functionPollBackoffMsMax });
+
 interface Position {
-  readonly pages: number;
+  /** Counts the moves, so that a later poll with the same records gives them other idempotency keys. */
+  readonly step: number;
+  /** The function's own cursor, as JSON. */
   readonly cursor: string;
 }
 
@@ -44,18 +52,20 @@ class Poller implements Reader {
   #process: NetworkProcess | undefined;
   /** After a failure, the pause of the server and the rate still hold. */
   #notBeforeMs = 0;
+  /** Polls that have failed since the cursor moved. */
+  #failures = 0;
 
   constructor(options: PollOptions, stage: StageContext) {
     this.#options = options;
     this.#stage = stage;
   }
 
-  async *read({ cursor, signal }: ReadStart): AsyncGenerator<ReadEvent> {
+  async *read({ cursor, signal, until }: ReadStart): AsyncGenerator<ReadEvent> {
     const { everyMs, network: { rate } } = this.#options;
-    const [, pages = 0, own = ""] =
+    const [, step = 0, own = ""] =
       /^function:(\d+):(.*)$/s.exec(cursor ?? "") ??
         [];
-    let position = { pages: Number(pages), cursor: own };
+    let position = { step: Number(step), cursor: own };
     let process: NetworkProcess | undefined;
     const end = (): void => void process?.close();
     signal.addEventListener("abort", end);
@@ -69,14 +79,21 @@ class Poller implements Reader {
           await process.load();
         }
         position = yield* this.#poll(process, position);
-        yield { kind: "idle" };
+        this.#failures = 0;
+        yield { kind: until ? "end" : "idle" };
+        if (until) return;
         if (everyMs > functionIdleMsMax) await process.close();
       }
     } catch (error) {
       if (signal.aborted) return;
       const { retryDelayMs = 0 } = asConveyorError(error);
+      const backoff = backoffMs(retries, ++this.#failures, systemRandom);
       this.#notBeforeMs = systemClock.monotonicMs() +
-        Math.max(retryDelayMs, rate && 1_000 / rate);
+        Math.max(
+          retryDelayMs,
+          rate && 1_000 / rate,
+          Math.min(backoff, everyMs),
+        );
       throw error;
     } finally {
       signal.removeEventListener("abort", end);
@@ -94,27 +111,33 @@ class Poller implements Reader {
   ): AsyncGenerator<ReadEvent, Position> {
     const { config } = this.#options;
     let request: PageRequest = { start: { cursor: from.cursor, config } };
-    for (let position = from;; request = {}) {
-      const { body, note } = await process.page(request);
-      if (note.isDone) return position;
+    // Pages without a cursor come again after a failure, so the position stays until the poll ends.
+    for (let position = from, open = 0;; request = {}) {
+      const { body, note: { cursor, isDone } } = await process.page(request);
       const before = textOf(position);
-      const batch = batchOf(new BatchView(body), before, this.#stage);
-      const { count } = batch;
-      position = {
-        pages: position.pages + Math.sign(count),
-        cursor: note.cursor ?? position.cursor,
-      };
+      const page = new BatchView(body), { count } = page;
+      const batch = batchOf(page, `${open}:${before}`, this.#stage);
+      if (count > 0) open++;
+      const hasMoved = cursor !== undefined && cursor !== position.cursor;
+      if (hasMoved || isDone && open > 0) {
+        position = {
+          step: position.step + 1,
+          cursor: cursor ?? position.cursor,
+        };
+        open = this.#failures = 0;
+      }
       const after = textOf(position);
       if (count > 0) {
         const cursorAfter = (i: number) => i === count - 1 ? after : before;
         yield { kind: "records", batch, cursorAfter };
       } else if (after !== before) yield { kind: "progress", cursor: after };
+      if (isDone) return position;
     }
   }
 }
 
-function textOf({ pages, cursor }: Position): string {
-  return `function:${pages}:${cursor}`;
+function textOf({ step, cursor }: Position): string {
+  return `function:${step}:${cursor}`;
 }
 
 /**
@@ -123,11 +146,11 @@ function textOf({ pages, cursor }: Position): string {
  */
 function batchOf(
   page: BatchView,
-  before: string,
+  name: string,
   stage: StageContext,
 ): BatchBuilder {
   const batch = new BatchBuilder();
-  const ofPage = createHash("sha256").update(`${before}\0`);
+  const ofPage = createHash("sha256").update(`${name}\0`);
   const repeats = new Map<string, number>();
   for (let i = 0; i < page.count; i++) {
     const record = page.record(i);
