@@ -59,8 +59,8 @@ export const tableChangesMax = 5;
 /** Time for which a SQLite file may be locked, and the pause between two attempts. Then records wait. */
 export const sqliteLockWaitMs = 2_000;
 export const sqliteLockPollMs = 5;
-/** Values of one INSERT into SQLite. More go into the next statement. */
-export const sqliteStatementValues = 512;
+/** Values of one INSERT into SQLite. More go into the next statement, as a larger one is slower. */
+export const sqliteStatementValues = 120;
 /** Prepared statements of a SQLite connection. With more, all are prepared again. */
 export const sqliteStatementsMax = 200;
 /** The page of a new SQLite file. Larger pages need fewer system calls, but a small commit writes more. */

@@ -2,6 +2,7 @@
  * Inserts rows with statements of many rows, because each call of the runtime costs more than SQLite's
  * work for a row. No text of a record becomes SQL.
  */
+import type { Buffer } from "node:buffer";
 import type { SQLInputValue } from "node:sqlite";
 import { textIn } from "../../../../proto/text_cache.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
@@ -21,18 +22,22 @@ import type { Database } from "./database.ts";
 import { exactNumber } from "./numbers.ts";
 import type { SqliteColumn } from "./table.ts";
 
+const notPlain = JsonFlag.Escapes | JsonFlag.NonAscii;
+
 export class Inserts {
   readonly #database: Database;
   readonly #table: Table<SqliteColumn>;
   readonly #cells: Cells;
-  /** The batch with a character for each byte. A value in ASCII is a slice of it. */
-  readonly #chars: string;
+  readonly #buffer: Buffer;
+  /** The records of one statement, with a character for each byte. A value in ASCII is a slice of it. */
+  #chars = "";
+  #charsStart = 0;
 
   constructor(database: Database, { table, cells }: Rows<SqliteColumn>) {
     this.#database = database;
     this.#table = table;
     this.#cells = cells;
-    this.#chars = bufferOf(cells.batch.bytes).toString("latin1");
+    this.#buffer = bufferOf(cells.batch.bytes);
   }
 
   /** It needs a transaction. Throws InvalidArgument for a value that SQLite cannot hold. */
@@ -59,18 +64,43 @@ export class Inserts {
     const statement = this.#database.prepared(
       insertOf(given, this.#table, count),
     );
-    const width = given.length;
-    const values = new Array<SQLInputValue>(count * width).fill(null);
+    const values = new Array<SQLInputValue>(count * given.length).fill(null);
     for (; from + count <= run.length; from += count) {
-      for (let n = 0; n < width; n++) {
-        const column = given[n]!;
-        for (let r = 0; r < count; r++) {
-          values[r * width + n] = this.#valueOf(column, run[from + r]!);
-        }
-      }
+      this.#fill(values, given, run, from);
       statement.run(...values);
     }
     return from;
+  }
+
+  /** Takes the values of as many rows as fit. The usual value is a text in a record that is plain ASCII. */
+  #fill(
+    values: SQLInputValue[],
+    given: readonly Column<SqliteColumn>[],
+    run: readonly number[],
+    from: number,
+  ): void {
+    const cells = this.#cells;
+    const { ranges, flags, batch: { bytes, records } } = cells;
+    const last = run[from + values.length / given.length - 1]!;
+    const shift = this.#charsStart = records.starts[run[from]!]!;
+    const chars = this.#chars = this.#buffer.toString(
+      "latin1",
+      shift,
+      records.ends[last],
+    );
+    for (let n = 0; n < given.length; n++) {
+      const column = given[n]!, firstCell = cells.cell(column, 0);
+      for (let at = n, r = from; at < values.length; at += given.length, r++) {
+        const i = run[r]!;
+        const start = ranges[firstCell + 2 * i]!,
+          end = ranges[firstCell + 2 * i + 1]!;
+        const isPlain = end > 0 && bytes[start] === char.quote &&
+          (flags[i]! & notPlain) === 0;
+        values[at] = isPlain
+          ? chars.slice(start + 1 - shift, end - 1 - shift)
+          : this.#valueOf(column, i);
+      }
+    }
   }
 
   #valueOf(column: Column<SqliteColumn>, i: number): SQLInputValue {
@@ -88,7 +118,10 @@ export class Inserts {
     }
     const text = end < 0 || flags & JsonFlag.NonAscii
       ? textIn(source.bytes, start + quotes, size - quotes)
-      : this.#chars.slice(start + quotes, size - quotes);
+      : this.#chars.slice(
+        start + quotes - this.#charsStart,
+        size - quotes - this.#charsStart,
+      );
     if (quotes || column.isText) return text;
     if (first > 0x39) {
       return text === "true" ? 1n : text === "false" ? 0n : text;
