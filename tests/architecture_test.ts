@@ -38,6 +38,9 @@ const layers: readonly (readonly string[])[] = [
   ["proto/"],
   ["lib/base/"],
 ];
+/** These files of `ctl` write messages as users see them. The dashboard uses them too. */
+const forms =
+  /^clients\/ctl\/(form_names|letter_form|short_forms|write_form)\.ts$/;
 /** All files in these folders are pure. Other pure files say so in their first line. */
 const pureFolders =
   /^lib\/(data|metadata\/(raft|registry|state)|records\/pipeline|net\/http2\/(hpack|protocol))\//;
@@ -92,6 +95,7 @@ function importsOf(path: string, text: string): Import[] {
 
 /** Index of a file's layer in `layers`, or -1 if it has none. */
 function layerOf(path: string): number {
+  if (forms.test(path)) return layerOf("clients/");
   return layers.findIndex((prefixes) =>
     prefixes.some((prefix) => path.startsWith(prefix))
   );

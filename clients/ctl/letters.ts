@@ -10,7 +10,6 @@ import {
 } from "../../lib/base/errors.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import {
-  type DeadLetter,
   type DeadLetterFilter,
   ReplayStatus,
 } from "../../proto/messages/dead_letters.ts";
@@ -21,11 +20,11 @@ import type { Flags } from "../../lib/cli/flags.ts";
 import type { Call } from "./command.ts";
 import { noteUnasked, onEachRouter } from "./each_router.ts";
 import { readTimestamp } from "../../proto/time_text.ts";
+import { letterForm } from "./letter_form.ts";
 import { type Column, rowsOf } from "./output.ts";
 import { replayWarnings } from "./replay_warnings.ts";
 import { type Form, writeForm } from "./write_form.ts";
 
-const letterType = schema.lookupType("conveyor.router.DeadLetter");
 const countType = schema.lookupType("conveyor.router.DeadLetterCount");
 /** Default of `--limit`. */
 const limitDefault = 100;
@@ -78,7 +77,7 @@ export async function list(call: Call): Promise<void> {
     // Asks for one more, to learn whether there are more.
     const pageSize = limit - forms.length + 1;
     for await (const letter of letters.list(filter, { pageSize })) {
-      forms.push(formOf(letter));
+      forms.push(letterForm(letter));
     }
   });
   if (answered === 0) return;
@@ -96,7 +95,7 @@ export async function get(call: Call): Promise<void> {
   const answered = await onEach(call, async (letters) => {
     if (found.length > 0) return;
     try {
-      found.push(formOf(await letters.get(id)));
+      found.push(letterForm(await letters.get(id)));
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }
@@ -166,24 +165,6 @@ export async function discard(call: Call): Promise<void> {
   if (answered === 0) return;
   call.say(`${discarded} dead letters discarded`);
   await noteUnasked(call);
-}
-
-/** The dead letter as printed; with `payload_text` if its payload is text. */
-function formOf(letter: DeadLetter): Form {
-  const form = writeForm(letterType, letter, true) as {
-    readonly [name: string]: Form;
-  };
-  const text = textOf(letter.record?.payload);
-  if (text === undefined) return form;
-  return { ...form, record: { ...form.record as object, payload_text: text } };
-}
-
-function textOf(bytes: Uint8Array | undefined): string | undefined {
-  try {
-    return bytes && new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-  } catch {
-    return undefined;
-  }
 }
 
 function filterOf({ words, flags }: Call): MessageInit<DeadLetterFilter> {

@@ -259,6 +259,10 @@ export const replayedSourcesMax = 50_000;
 export const lookupPathsMax = 1_000;
 /** Characters of an error message in a dead letter. The rest is cut. */
 export const letterMessageCharsMax = 4_096;
+/** The start of an error message that decides the group of its dead letter. */
+export const letterReasonCharsMax = 200;
+/** Reasons whose dead letters share one text in memory. With more, the sharing starts again. */
+export const letterReasonsSharedMax = 1_000;
 /** Time between checks for expired dead letters. */
 export const letterSweepMs = 10_000;
 /** Dead letters that are checked or deleted before other work gets its turn. */

@@ -40,6 +40,15 @@ export interface DeadLettersMethods {
     kind: "unary";
   };
   /**
+   * Finds dead letters, and sends their ids grouped by reason. A group can come
+   * in several messages.
+   */
+  search: {
+    request: SearchDeadLettersRequest;
+    response: FoundDeadLetters;
+    kind: "server_stream";
+  };
+  /**
    * Stores dead letters of stages on a sidecar, all of them before the answer.
    * If they have ids, repeated calls store them only once. If a sidecar gets no
    * answer, it calls another router, so two routers may store the same dead
@@ -224,6 +233,42 @@ export interface DeadLetterCount {
   errorCode: string;
   /** Number of these dead letters. */
   count: bigint;
+}
+
+/** Dead letters to find. All fields that are set must match. */
+export interface SearchDeadLettersRequest {
+  /** Selects dead letters; absent: all. */
+  filter?: DeadLetterFilter | undefined;
+  /** The reason of a group; empty: all. */
+  reason: string;
+  /**
+   * A part of the id, the error message or the record, in any case; empty: all.
+   */
+  text: string;
+}
+
+/** Some of the dead letters that a search has found. */
+export interface FoundDeadLetters {
+  /** Each dead letter is in one group. */
+  groups: DeadLetterGroup[];
+}
+
+/** Dead letters with the same pipeline, stage, kind of failure and reason. */
+export interface DeadLetterGroup {
+  /** Pipeline of the records. */
+  pipelineId: string;
+  /** Stage that failed. */
+  stageId: string;
+  /** Kind of failure, as in DeadLetter. */
+  errorCode: string;
+  /**
+   * The error message without the parts that usually differ between records.
+   */
+  reason: string;
+  /** The latest of their last failures. */
+  lastFailure?: Timestamp | undefined;
+  /** Their ids, ascending. */
+  deadLetterIds: string[];
 }
 
 /** Dead letters to store. */

@@ -8,8 +8,10 @@ import type { Page } from "playwright-core";
 import { tmpdir } from "node:os";
 import {
   browserMissing,
+  click,
   launchBrowser,
   openPage,
+  shows,
 } from "../fixtures/browser.ts";
 import { newToken, tokenLine } from "../../lib/net/access/tokens_file.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
@@ -19,24 +21,6 @@ import { RouterCluster } from "../fixtures/router_cluster.ts";
 import { markup, Shop } from "../fixtures/shop.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
-
-/** Waits until the page has an element with this text. */
-function shows(
-  page: Page,
-  selector: string,
-  hasText: string | RegExp,
-): Promise<void> {
-  return page.locator(selector, { hasText }).first().waitFor().catch(
-    async (cause) => {
-      const text = await page.innerText("body");
-      throw new Error(`no ${selector} has ${hasText} in:\n${text}`, { cause });
-    },
-  );
-}
-
-function click(page: Page, name: string): Promise<void> {
-  return page.getByRole("button", { name, exact: true }).first().click();
-}
 
 const deno = [
   "--allow-net=127.0.0.1",
@@ -108,7 +92,7 @@ testOrSkip(
         ...["--tokens-file", `${folder}/tokens`],
         ...["--node-token-file", `${folder}/node`],
       ]);
-      await makeDeadLetter(cluster.urls[1]!, tokens.operator);
+      await makeDeadLetters(cluster.urls[1]!, tokens.operator);
       await using browser = await launchBrowser();
       const { page, faults } = await openPage(
         browser,
@@ -123,21 +107,24 @@ testOrSkip(
           Promise.all(
             [
               fetch("api/live"),
+              fetch("api/file?pipeline=p&version=1"),
               fetch("api/letters"),
+              fetch("api/download"),
+              fetch("api/discard?pipeline=p", { method: "POST" }),
               fetch("api/replay?pipeline=p", { method: "POST" }),
             ].map(async (answer) => (await answer).status),
           )
         );
       await logIn("wrong");
       await shows(page, ".notice", "does not know this token");
-      assertEquals(await statuses(), [401, 401, 401]);
+      assertEquals(await statuses(), [401, 401, 401, 401, 401, 401]);
 
       await logIn(tokens.viewer);
       await shows(page, "h2", markup);
-      await page.getByRole("link", { name: "1 dead letter", exact: true })
+      await page.getByRole("link", { name: "2 dead letters", exact: true })
         .click();
       await shows(page, ".notice", "log in as an operator");
-      assertEquals(await statuses(), [200, 403, 403]);
+      assertEquals(await statuses(), [200, 404, 403, 403, 403, 403]);
 
       await click(page, "Log out viewer");
       await logIn(tokens.operator);
@@ -145,6 +132,10 @@ testOrSkip(
       await page.reload();
       await click(page, "Replay");
       await shows(page, ".toast", /1 failed.* reaches service "absent"/);
+      page.once("dialog", (dialog) => dialog.accept());
+      await click(page, "Discard");
+      await shows(page, ".toast", "1 dead letter discarded");
+      await shows(page, "article", "router 2");
 
       await allow("node");
       await shows(page, "h1", "Log in");
@@ -153,7 +144,10 @@ testOrSkip(
 );
 
 /** The id of the pipeline is markup, and its sink does not exist. */
-async function makeDeadLetter(url: string, bearerToken: string): Promise<void> {
+async function makeDeadLetters(
+  url: string,
+  bearerToken: string,
+): Promise<void> {
   await using admin = await AdminClient.connect(url, { bearerToken });
   await admin.createPipeline({
     id: markup,
@@ -168,7 +162,7 @@ async function makeDeadLetter(url: string, bearerToken: string): Promise<void> {
   await using source = await SourceClient.connect(url, "numbers", {
     bearerToken,
   });
-  await source.push(numbers(1));
+  await source.push(numbers(2));
 }
 
 async function seesFlow(page: Page, shop: Shop, router: number): Promise<void> {

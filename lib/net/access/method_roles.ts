@@ -80,12 +80,13 @@ export const methodRoles: Readonly<
   },
   "conveyor.router.DeadLetters": {
     Stats: viewers,
-    // The dashboard of one router shows and replays the dead letters of all.
+    // The dashboard of one router shows, replays and discards the dead letters of all.
     List: nodes,
+    Search: nodes,
     Replay: nodes,
+    Discard: nodes,
     Keep: nodes,
     Get: operators,
-    Discard: operators,
   },
   "conveyor.trace.RecordTraces": { TraceRecord: viewers },
   // A router merges the tails of the others.

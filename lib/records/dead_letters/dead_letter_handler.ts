@@ -8,10 +8,14 @@ import type {
   DeadLetter,
   DeadLetterFilter,
   DeadLettersMethods,
+  DiscardDeadLettersRequest,
+  DiscardResult,
+  FoundDeadLetters,
   GetDeadLetterRequest,
   ListDeadLettersRequest,
   ReplayDeadLettersRequest,
   ReplayResult,
+  SearchDeadLettersRequest,
 } from "../../../proto/messages/dead_letters.ts";
 import type { Timestamp } from "../../../proto/messages/google.ts";
 import { schema } from "../../../proto/schema.ts";
@@ -33,6 +37,7 @@ import { integerOption, requiredString } from "../../base/options.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { KvDeadLetters } from "./kv_dead_letters.ts";
 import type { LetterFilter } from "./letter.ts";
+import { letterGroups } from "./letter_groups.ts";
 import { encodeLetter } from "./letter_message.ts";
 import {
   LetterReplay,
@@ -74,7 +79,7 @@ export const deadLetterService: Service<ServedMethods> = {
 export interface DeadLetterParts extends LetterReplayParts {
   readonly letters:
     & ReplayedLetters
-    & Pick<KvDeadLetters, "discard" | "list" | "put" | "stats">;
+    & Pick<KvDeadLetters, "discard" | "list" | "put" | "slices" | "stats">;
   /** Stores the dead letters of a pipeline. */
   readonly boundsOf: (pipelineId: string) => LetterBounds;
   /** Largest message that may be sent. */
@@ -130,7 +135,21 @@ export class DeadLetterHandler implements DeadLetterHandlers {
     return new LetterReplay(this.#parts, fromSource, signal).run(selected);
   }
 
-  discard: DeadLetterHandlers["discard"] = async ({ filter }) => {
+  async *search(
+    { filter, reason, text }: SearchDeadLettersRequest,
+    { signal }: Pick<CallContext, "signal">,
+  ): AsyncGenerator<FoundDeadLetters, void, void> {
+    const query = { filter: filterOf(filter), reason, text };
+    for await (
+      const groups of letterGroups(this.#parts.letters, query, signal)
+    ) {
+      yield { groups };
+    }
+  }
+
+  discard = async (
+    { filter }: DiscardDeadLettersRequest,
+  ): Promise<DiscardResult> => {
     const selected = selective("discard", filterOf(filter));
     return { discarded: BigInt(await this.#parts.letters.discard(selected)) };
   };

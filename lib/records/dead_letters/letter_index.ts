@@ -4,7 +4,9 @@
  * slices, so that other work is not blocked.
  */
 import { OrderedTable } from "../../metadata/state/ordered_table.ts";
+import { letterReasonsSharedMax } from "../limits.ts";
 import type { LetterCount, LetterFilter, LetterHead } from "./letter.ts";
+import { reasonOf } from "./letter_reason.ts";
 import { type LetterBody, storedBytes } from "./letter_record.ts";
 
 /** Data that many dead letters share, stored once. */
@@ -18,6 +20,7 @@ export interface LetterKind {
 export interface IndexedLetter {
   readonly id: string;
   readonly kind: LetterKind;
+  readonly reason: string;
   readonly lastFailureMs: number;
   readonly expiresAtMs: number;
   readonly body: LetterBody;
@@ -42,6 +45,7 @@ export class LetterIndex {
   readonly #letters: OrderedTable<IndexedLetter> = new OrderedTable();
   readonly #kinds: Map<string, Kind> = new Map();
   readonly #pipelines: Map<string, number> = new Map();
+  readonly #reasons: Map<string, string> = new Map();
   /** Held dead letters, and whether they were stored again meanwhile. */
   readonly #held: Map<string, boolean> = new Map();
   #bytes = 0;
@@ -88,6 +92,7 @@ export class LetterIndex {
     const letter = {
       id,
       kind,
+      reason: this.#reasonOf(head),
       lastFailureMs,
       expiresAtMs,
       body,
@@ -199,6 +204,13 @@ export class LetterIndex {
 
   #isOver({ id, expiresAtMs }: IndexedLetter, nowMs: number): boolean {
     return expiresAtMs <= nowMs && !this.#held.has(id);
+  }
+
+  #reasonOf({ errorMessage }: LetterHead): string {
+    const reason = reasonOf(errorMessage);
+    if (this.#reasons.size >= letterReasonsSharedMax) this.#reasons.clear();
+    if (!this.#reasons.has(reason)) this.#reasons.set(reason, reason);
+    return this.#reasons.get(reason)!;
   }
 
   #kindOf({ pipelineId, stageId, errorCode }: LetterHead): Kind {

@@ -1,55 +1,46 @@
-/** Lists and replays the dead letters of all routers. Each router stores its own. */
+/** Lists, replays, discards and downloads the dead letters of all routers. Each router stores its own. */
+import { letterForm } from "../../../clients/ctl/letter_form.ts";
 import {
   type DeadLetter,
-  type DeadLetterFilter,
   ReplayStatus,
 } from "../../../proto/messages/dead_letters.ts";
-import { abortable } from "../../base/abortable.ts";
-import { invalidArgument, messageOf } from "../../base/errors.ts";
-import { inTime } from "../../base/pause.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { msOf } from "../../base/wire_time.ts";
 import {
-  lettersPerPage,
-  lettersTimeoutMs,
-  rowsMax,
-  shownBytesMax,
-} from "./limits.ts";
+  filtersOf,
+  onRouters,
+  routerFailure,
+  type Selection,
+  selectLetters,
+} from "./letter_selection.ts";
+import { lettersPerPage, rowsMax, shownBytesMax } from "./limits.ts";
 import type { Places } from "./places.ts";
 import type { Query } from "./query.ts";
-import type { Letter, LetterPage, ReplayTally } from "./types.ts";
+import type { DiscardTally, Letter, LetterPage, ReplayTally } from "./types.ts";
 
-/** The oldest dead letters that the query selects. */
+/** The groups of the dead letters that the query selects, and the newest of these before the id `before`. */
 export async function listLetters(
   places: Places,
   query: Query,
   closing: AbortSignal,
 ): Promise<LetterPage> {
-  const request = {
-    filter: filterOf(query),
-    pageSize: lettersPerPage + 1,
-    pageToken: query.text("after"),
-  };
+  const { ids, groups, warnings } = await selectLetters(places, query, closing);
+  const before = query.text("before");
   const found: Letter[] = [];
-  const warnings = await onRouters(
-    places.routerIds,
-    closing,
-    async (nodeId, signal) => {
-      for await (const letter of places.letters(nodeId, request, signal)) {
-        found
-          .push(letterOf(letter, nodeId));
-      }
-    },
-  );
-  found.sort((a, b) => a.id < b.id ? -1 : 1);
-  for (const [id, letters] of Map.groupBy(found, ({ pipeline }) => pipeline)) {
-    warnings.push(
-      ...places.replayWarnings(id, letters.map(({ stage }) => stage)),
-    );
-  }
+  const failures = await onRouters(ids.keys(), closing, async (id, signal) => {
+    const newest = ids.get(id)!.filter((each) => !before || each < before)
+      .slice(-lettersPerPage - 1);
+    for await (const letter of lettersAt(places, id, newest, signal)) {
+      found.push(letterOf(letter, id));
+    }
+  });
+  found.sort((a, b) => a.id < b.id ? 1 : -1);
   return {
+    groups: { rows: groups.slice(0, rowsMax), total: groups.length },
+    count: groups.reduce((sum, { count }) => sum + count, 0),
     letters: found.slice(0, lettersPerPage),
     hasMore: found.length > lettersPerPage,
-    warnings,
+    warnings: [...warnings, ...failures, ...replayWarnings(places, found)],
   };
 }
 
@@ -59,61 +50,108 @@ export async function replayLetters(
   query: Query,
   closing: AbortSignal,
 ): Promise<ReplayTally> {
-  const request = { filter: filterOf(query), fromSource: false };
-  if (query.text("pipeline") === "") {
-    throw invalidArgument("pipeline", "must name a pipeline", "");
-  }
-  const only = query.integer("node");
+  const { ids, groups, warnings } = await ofPipeline(places, query, closing);
   const tally = { settled: 0, failed: 0 };
   const reasons = new Map<number, string>();
-  const warnings = await onRouters(
-    only === 0 ? places.routerIds : [only],
-    closing,
-    async (nodeId, signal) => {
-      for await (const result of places.replay(nodeId, request, signal)) {
+  const failures = await onRouters(ids.keys(), closing, async (id, signal) => {
+    for (const filter of filtersOf(ids.get(id))) {
+      if (signal.aborted) return;
+      const request = { filter, fromSource: false };
+      for await (const result of places.replay(id, request, signal)) {
         const isSettled = result.status === ReplayStatus.Settled;
         tally[isSettled ? "settled" : "failed"]++;
-        if (isSettled || reasons.has(nodeId)) continue;
-        reasons.set(nodeId, result.errorMessage || "The dead letter is gone");
+        if (isSettled || reasons.has(id)) continue;
+        reasons.set(id, result.errorMessage || "The dead letter is gone");
       }
-    },
-  );
-  warnings.push(
-    ...places.replayWarnings(query.text("pipeline"), [query.text("stage")]),
-  );
-  return { ...tally, warnings: [...new Set(reasons.values()), ...warnings] };
-}
-
-/** Runs `work` for all routers at once. Resolves with a warning for each router that failed or took too long. */
-async function onRouters(
-  nodeIds: readonly number[],
-  closing: AbortSignal,
-  work: (nodeId: number, signal: AbortSignal) => Promise<void>,
-): Promise<string[]> {
-  const over = new AbortController();
-  const warnings = await Promise.all(nodeIds.map(async (nodeId) => {
-    const ended = abortable(work(nodeId, over.signal), closing).then(
-      () => [],
-      (error) => [`Router ${nodeId} failed: ${messageOf(error)}`],
-    );
-    const seconds = lettersTimeoutMs / 1_000;
-    return await inTime(lettersTimeoutMs, ended) ??
-      [`Router ${nodeId} did not finish in ${seconds} s. It keeps each dead letter until its record is settled`];
-  }));
-  over.abort();
-  return warnings.flat();
-}
-
-function filterOf(query: Query): DeadLetterFilter {
-  const id = query.text("id");
+    }
+  });
   return {
-    pipelineId: query.text("pipeline"),
-    stageId: query.text("stage"),
-    errorCode: query.text("code"),
-    deadLetterIds: id === "" ? [] : [id],
-    failedFrom: undefined,
-    failedBefore: undefined,
+    ...tally,
+    warnings: [
+      ...new Set(reasons.values()),
+      ...warnings,
+      ...failures,
+      ...replayWarnings(places, groups),
+    ],
   };
+}
+
+/** Deletes the dead letters that the query selects, as `replayLetters` does. */
+export async function discardLetters(
+  places: Places,
+  query: Query,
+  closing: AbortSignal,
+): Promise<DiscardTally> {
+  const { ids, warnings } = await ofPipeline(places, query, closing);
+  let discarded = 0;
+  const failures = await onRouters(ids.keys(), closing, async (id, signal) => {
+    for (const filter of filtersOf(ids.get(id))) {
+      if (signal.aborted) return;
+      const result = await places.discard(id, { filter });
+      discarded += Number(result.discarded);
+    }
+  });
+  return { discarded, warnings: [...warnings, ...failures] };
+}
+
+/** One line of JSON for each selected dead letter. For each router that failed, a line has only `error`. */
+export async function* letterLines(
+  places: Places,
+  { ids, warnings }: Selection,
+  closing: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const encoder = new TextEncoder();
+  const line = (value: unknown): Uint8Array =>
+    encoder.encode(
+      JSON.stringify(value, (_, v) => typeof v === "bigint" ? `${v}` : v) +
+        "\n",
+    );
+  for (const error of warnings) yield line({ error });
+  for (const [nodeId, own] of ids) {
+    try {
+      for await (const letter of lettersAt(places, nodeId, own, closing)) {
+        yield line(letterForm(letter));
+      }
+    } catch (error) {
+      yield line({ error: routerFailure(nodeId, error) });
+    }
+  }
+}
+
+/** A change must name a pipeline, so that a forgotten parameter does not mean all. */
+function ofPipeline(
+  places: Places,
+  query: Query,
+  closing: AbortSignal,
+): Promise<Selection> {
+  if (query.text("pipeline") !== "") {
+    return selectLetters(places, query, closing);
+  }
+  throw invalidArgument("pipeline", "must name a pipeline", "");
+}
+
+async function* lettersAt(
+  places: Places,
+  nodeId: number,
+  ids: readonly string[],
+  signal: AbortSignal,
+): AsyncGenerator<DeadLetter> {
+  for (const filter of filtersOf(ids)) {
+    yield* places.letters(
+      nodeId,
+      { filter, pageSize: 0, pageToken: "" },
+      signal,
+    );
+  }
+}
+
+function replayWarnings(
+  places: Places,
+  found: readonly Pick<Letter, "pipeline" | "stage">[],
+): string[] {
+  return [...Map.groupBy(found, ({ pipeline }) => pipeline)].flatMap((
+    [id, some],
+  ) => places.replayWarnings(id, some.map(({ stage }) => stage)));
 }
 
 function letterOf(letter: DeadLetter, nodeId: number): Letter {

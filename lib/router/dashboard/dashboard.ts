@@ -3,11 +3,19 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
-import { listLetters, replayLetters } from "./cluster_letters.ts";
+import type { State } from "../../metadata/state/state.ts";
+import {
+  discardLetters,
+  letterLines,
+  listLetters,
+  replayLetters,
+} from "./cluster_letters.ts";
+import { selectLetters } from "./letter_selection.ts";
 import { surveyMs } from "./limits.ts";
 import { LiveStreams } from "./live_streams.ts";
 import { Logins, type LoginsParts, requireOwnOrigin } from "./logins.ts";
 import { pageFiles } from "./page_files.ts";
+import { pipelineText } from "./pipeline_text.ts";
 import { Places, type PlacesParts } from "./places.ts";
 import { Query } from "./query.ts";
 import { Survey } from "./survey.ts";
@@ -37,6 +45,7 @@ const statuses: Partial<Record<Code, number>> = {
   [Code.InvalidArgument]: 400,
   [Code.Unauthenticated]: 401,
   [Code.PermissionDenied]: 403,
+  [Code.NotFound]: 404,
   [Code.ResourceExhausted]: 429,
 };
 
@@ -46,6 +55,7 @@ export class Dashboard {
   readonly #closing = new AbortController();
   readonly #logins: Logins;
   readonly #places: Places;
+  readonly #state: State;
   readonly #streams: LiveStreams;
   readonly #running: Promise<void>;
 
@@ -53,6 +63,7 @@ export class Dashboard {
     const clock = systemClock;
     const places = this.#places = new Places(parts, this.#closing.signal);
     const { state } = parts.replicated;
+    this.#state = state;
     const survey = new Survey({ state, clock, places: () => places.refresh() });
     this.#logins = new Logins({ ...parts, clock });
     this.#streams = new LiveStreams((search) =>
@@ -93,7 +104,6 @@ export class Dashboard {
     // A live stream reads the headers after the request has ended.
     const headers = new Headers(request.headers);
     const session = () => this.#logins.sessionOf(headers);
-    const { signal } = this.#closing;
     if (method === "POST" && pathname.startsWith("/api/")) {
       requireOwnOrigin(headers);
     }
@@ -110,23 +120,50 @@ export class Dashboard {
           "text/event-stream",
           this.#streams.open(search, () => session().mayRead),
         );
+      case "GET /api/file":
+        requireFileReader(session());
+        return json(pipelineText(this.#state, new Query(search)));
       case "GET /api/letters":
-        requireOperator(session());
-        return json(await listLetters(this.#places, new Query(search), signal));
-      case "POST /api/replay": {
-        requireOperator(session());
-        const tally = await replayLetters(
-          this.#places,
-          new Query(search),
-          signal,
-        );
+      case "GET /api/download":
+      case "POST /api/replay":
+      case "POST /api/discard":
+        return await this.#letters(pathname, search, session());
+      default:
+        return undefined;
+    }
+  }
+
+  async #letters(
+    pathname: string,
+    search: string,
+    session: Session,
+  ): Promise<Response> {
+    requireOperator(session);
+    const places = this.#places, { signal } = this.#closing;
+    const query = new Query(search), by = session.name ?? "loopback";
+    switch (pathname) {
+      case "/api/replay": {
+        const tally = await replayLetters(places, query, signal);
         const { settled, failed } = tally;
-        const by = session().name ?? "loopback";
         log.info("Dead letters replayed", { by, search, settled, failed });
         return json(tally);
       }
+      case "/api/discard": {
+        const tally = await discardLetters(places, query, signal);
+        const { discarded } = tally;
+        log.info("Dead letters discarded", { by, search, discarded });
+        return json(tally);
+      }
+      case "/api/download": {
+        const selection = await selectLetters(places, query, signal);
+        const lines = letterLines(places, selection, signal);
+        const file = respond("application/jsonl", ReadableStream.from(lines));
+        const disposition = 'attachment; filename="dead-letters.jsonl"';
+        file.headers.set("content-disposition", disposition);
+        return file;
+      }
       default:
-        return undefined;
+        return json(await listLetters(places, query, signal));
     }
   }
 
@@ -153,12 +190,22 @@ function requireViewer({ mayRead }: Session): void {
   );
 }
 
+/** Options can hold secrets. A token that may read the status may also call GetPipeline. */
+function requireFileReader(session: Session): void {
+  requireViewer(session);
+  if (session.mayOperate || session.name !== undefined) return;
+  throw new ConveyorError(
+    Code.PermissionDenied,
+    "Reading the file of a pipeline needs a login with the role viewer or operator",
+  );
+}
+
 function requireOperator(session: Session): void {
   requireViewer(session);
   if (session.mayOperate) return;
   throw new ConveyorError(
     Code.PermissionDenied,
-    "Reading and replaying dead letters needs the role operator",
+    "Reading, replaying and discarding dead letters needs the role operator",
   );
 }
 

@@ -30,8 +30,11 @@ export const heartbeatsAskedMax = 500;
 export const lettersPerPage = 20;
 /** Bytes of a payload, key or other field that are shown. The rest is cut. */
 export const shownBytesMax = 4_096;
-/** Time for a router to list or replay dead letters. A replay then starts no further ones. */
+/** Time for a router to find, list, replay or discard dead letters. It then starts with no further ones. */
 export const lettersTimeoutMs = 20_000;
+
+/** Characters of a line in the file of a pipeline. The rest is cut, as a bundled function has very long lines. */
+export const fileLineCharsMax = 500;
 
 /** Open live streams. Further ones are refused. */
 export const streamsMax = 100;

@@ -1,6 +1,7 @@
 /** Makes the overview and the view of one pipeline, from the state and the last survey. */
 import type { Pipeline } from "../../../proto/messages/state.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { changeText, earlierVersions } from "../../metadata/state/history.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
@@ -13,6 +14,7 @@ import type { Query } from "./query.ts";
 import type { Survey } from "./survey.ts";
 import { PipelineTraffic, StageTraffic } from "./traffic.ts";
 import type {
+  ChangeRow,
   LetterGroup,
   Overview,
   PipelineGraph,
@@ -89,11 +91,32 @@ export async function pipelineView(
     graph,
     trend: (series ?? idleStage).trend,
     sources,
+    history: historyOf(state, pipeline),
     mirrors: copyReports(state, id).map(({ tables, tableCount, ...rest }) => ({
       ...rest,
       tables: { rows: tables.slice(0, rowsMax), total: tableCount },
     })),
   };
+}
+
+/** A pipeline that was created again counts from 1 again, and a number names its newest version. */
+function historyOf(
+  { history }: State,
+  { pipelineId, version: present }: Readonly<Pipeline>,
+): ChangeRow[] {
+  const kept = new Set([
+    present,
+    ...earlierVersions(history, pipelineId).map(({ version }) => version),
+  ]);
+  const changes = history.of(pipelineId);
+  const deleted = changes.findIndex(({ kind }) => kind === "deleted");
+  return changes.map((change, at) => ({
+    version: change.version,
+    change: changeText(change),
+    atMs: change.atMs,
+    author: change.author,
+    isKept: kept.has(change.version) && (deleted < 0 || at < deleted),
+  }));
 }
 
 export function letterCount(groups: readonly LetterGroup[]): number {

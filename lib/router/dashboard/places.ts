@@ -3,9 +3,13 @@ import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   DeadLetter,
   DeadLettersMethods,
+  DiscardDeadLettersRequest,
+  DiscardResult,
+  FoundDeadLetters,
   ListDeadLettersRequest,
   ReplayDeadLettersRequest,
   ReplayResult,
+  SearchDeadLettersRequest,
 } from "../../../proto/messages/dead_letters.ts";
 import type {
   GetActivityRequest,
@@ -29,9 +33,13 @@ import {
 } from "../../records/dead_letters/dead_letter_handler.ts";
 import { dataPlaneService } from "../handlers/data_plane_handler.ts";
 import { registryService } from "../handlers/registry_handler.ts";
-import { heartbeatsAskedMax, surveyTimeoutMs } from "./limits.ts";
+import {
+  heartbeatsAskedMax,
+  lettersTimeoutMs,
+  surveyTimeoutMs,
+} from "./limits.ts";
 
-const { list, replay } =
+const { discard, list, replay, search } =
   serviceOf<DeadLettersMethods>(deadLetterService.name).methods;
 const { getActivity } = dataPlaneService.methods;
 
@@ -42,7 +50,10 @@ export type Heartbeats = (serviceId: string) => number | undefined;
 export interface OwnRouter {
   readonly activity: Place["activity"];
   readonly heartbeats: Heartbeats;
-  readonly letters: Pick<DeadLetterHandler, "list" | "replay">;
+  readonly letters: Pick<
+    DeadLetterHandler,
+    "discard" | "list" | "replay" | "search"
+  >;
 }
 
 export interface PlacesParts extends RouterPlace {
@@ -164,6 +175,25 @@ export class Places {
       : this.#stream(nodeId, replay, request, signal);
   }
 
+  search(
+    nodeId: number,
+    request: SearchDeadLettersRequest,
+    signal: AbortSignal,
+  ): AsyncIterable<FoundDeadLetters> {
+    return nodeId === this.#parts.nodeId
+      ? this.#parts.own.letters.search(request, { signal })
+      : this.#stream(nodeId, search, request, signal);
+  }
+
+  discard(
+    nodeId: number,
+    request: DiscardDeadLettersRequest,
+  ): Promise<DiscardResult> {
+    return nodeId === this.#parts.nodeId
+      ? this.#parts.own.letters.discard(request)
+      : this.#call(this.#urlOf(nodeId), discard, request, lettersTimeoutMs);
+  }
+
   close(): Promise<void> {
     return this.#channels.close();
   }
@@ -178,12 +208,13 @@ export class Places {
     url: string,
     method: Method<I, O, "unary">,
     request: MessageInit<I>,
+    timeoutMs = surveyTimeoutMs,
   ): Promise<O> {
     const answer = await this.#channels.call(
       permitted(url),
       rawMethod(method),
       method.request.encode(request),
-      { signal: this.#closing, timeoutMs: surveyTimeoutMs },
+      { signal: this.#closing, timeoutMs },
     );
     return method.response.decode(answer);
   }

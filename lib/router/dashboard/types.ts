@@ -5,7 +5,7 @@ export interface Session {
   /** The name of its token. Undefined if it is not logged in. */
   readonly name: string | undefined;
   readonly mayRead: boolean;
-  /** True if it may read records and replay dead letters. */
+  /** True if it may read records, and replay and discard dead letters. */
   readonly mayOperate: boolean;
   /** True if the router has tokens to log in with. */
   readonly hasTokens: boolean;
@@ -154,6 +154,22 @@ export interface PipelineView {
   readonly trend: Trend;
   readonly sources: readonly string[];
   readonly mirrors: readonly MirrorRow[];
+  /** Newest first. */
+  readonly history: readonly ChangeRow[];
+}
+
+export interface ChangeRow {
+  readonly version: number;
+  readonly change: string;
+  readonly atMs: number;
+  readonly author: string;
+  /** True if the file of this version can be shown. */
+  readonly isKept: boolean;
+}
+
+/** One version of a pipeline, as YAML. */
+export interface PipelineText {
+  readonly text: string;
 }
 
 /** The latest report of a source that feeds a mirror. */
@@ -183,7 +199,19 @@ export interface LetterGroup {
   readonly count: number;
 }
 
+/** The dead letters of a group that have the same reason. */
+export interface ReasonGroup extends LetterGroup {
+  readonly reason: string;
+  /** The id of the newest one. An action on the group leaves later dead letters alone. */
+  readonly upTo: string;
+  readonly failedAtMs: number;
+}
+
+/** Groups and dead letters are listed newest first. */
 export interface LetterPage {
+  readonly groups: Rows<ReasonGroup>;
+  /** The number of dead letters in all groups. */
+  readonly count: number;
   readonly letters: readonly Letter[];
   readonly hasMore: boolean;
   /** Routers that did not answer, with the reason, and the harm that a replay can do. */
@@ -205,6 +233,11 @@ export interface ReplayTally {
   readonly settled: number;
   readonly failed: number;
   /** The first failure at each router. */
+  readonly warnings: readonly string[];
+}
+
+export interface DiscardTally {
+  readonly discarded: number;
   readonly warnings: readonly string[];
 }
 

@@ -39,6 +39,10 @@ export const letterWalks: readonly Walk[] = [
         pipelineId,
       });
       await here.answers(letters.stats, { filter }, { count: 2n });
+      const found = await here.stream(letters.search, [{ filter }]);
+      assertEquals(found[0]!.groups[0]!.deadLetterIds, ids);
+      const none = { filter, text: "in no record" };
+      assertEquals(await here.stream(letters.search, [none]), []);
       // Each node stores its own dead letters.
       await there.answers(letters.stats, { filter }, { count: 0n });
       const replayed = await here.stream(letters.replay, [{ filter }]);

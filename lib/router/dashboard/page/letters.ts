@@ -1,148 +1,171 @@
-/**
- * The view of dead letters. Their counts are live. Their records can be large, so they are loaded only when the page
- * of records may have changed.
- */
+/** The view of dead letters. An operator sees reasons and records. Others see only counts, as a reason can quote a record. */
 import type {
   Letter,
   LetterGroup,
   LetterPage,
   LettersView,
-  ReplayTally,
+  ReasonGroup,
 } from "../types.ts";
-import { call, changed, live } from "./connection.ts";
+import { live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import { ago, count, plural } from "./format.ts";
+import { act, listing, refresh } from "./letter_listing.ts";
 import { type Route, searchOf } from "./route.ts";
 import {
   badge,
+  type Column,
   empty,
   heading,
   leftOut,
   link,
   notice,
+  searchField,
   table,
 } from "./widgets.ts";
 
-/** The records of one route. */
-interface Listing {
-  readonly search: string;
-  /** The number of dead letters in the last frame. */
-  total: number;
-  isStale: boolean;
-  isLoading: boolean;
-  page?: LetterPage;
-  replay?: ReplayTally | "running";
-}
+const placeColumns: readonly Column<LetterGroup>[] = [
+  [
+    "Pipeline",
+    ({ pipeline }) => link({ view: "pipeline", pipeline }, pipeline),
+  ],
+  ["Stage", (row) => row.stage],
+];
+const countColumn: Column<LetterGroup> = [
+  "Records",
+  (row) => count(row.count),
+  "number",
+];
 
-let listing: Listing | undefined;
-
-/** Loads the records that the present frame needs. Forgets them if it needs none. */
-export function followLetters(): void {
-  const { frame, session, route } = live;
-  if (frame?.view.kind !== "letters" || !session?.mayOperate) {
-    listing = undefined;
-    return;
-  }
-  const search = searchOf(route);
-  const total = frame.deadLetters;
-  if (listing?.search !== search) {
-    listing = { search, total, isStale: true, isLoading: false };
-  }
-  // New dead letters come last, so they do not change a full page.
-  listing.isStale ||= total < listing.total ||
-    total > listing.total && !listing.page?.hasMore;
-  listing.total = total;
-  if (listing.isStale && !listing.isLoading) void load(listing, route);
-}
-
-async function load(into: Listing, route: Route): Promise<void> {
-  into.isStale = false;
-  into.isLoading = true;
-  into.page = await call<LetterPage>("letters", route).catch(({ message }) => ({
-    letters: [],
-    hasMore: false,
-    warnings: [message],
-  }));
-  into.isLoading = false;
-  changed();
-}
-
-async function replay(shown: Listing, selection: Route): Promise<void> {
-  shown.replay = "running";
-  changed();
-  shown.replay = await call<ReplayTally>("replay", selection, {
-    method: "POST",
-  }).catch(({ message }) => ({ settled: 0, failed: 0, warnings: [message] }));
-  shown.isStale = true;
-  changed();
-}
-
-export function lettersView({ groups }: LettersView, nowMs: number): Child {
-  const { pipeline, stage, code, after } = live.route;
-  const filter = [pipeline, stage, code].filter(Boolean).join(" / ");
-  const { letters = [], warnings = [], hasMore } = listing?.page ?? {};
+export function lettersView(view: LettersView, nowMs: number): Child {
+  const { pipeline, stage, code, reason, before } = live.route;
+  const filter = [pipeline, stage, code, reason].filter(Boolean).join(" / ");
+  const { outcome, page } = listing ?? {};
   return [
     heading(
       "Dead letters",
       filter && badge("calm", filter),
-      (filter || after) && link({ view: "letters" }, "Show all"),
+      (filter || before) && link({ view: "letters" }, "Show all"),
+      listing && searchField("find", "Find a text"),
     ),
-    h("div.toast", { role: "status" }, replayNotice()),
+    h(
+      "div.toast",
+      { role: "status" },
+      outcome &&
+        notice(
+          outcome.tone,
+          h("b", {}, `${outcome.title} `),
+          outcome.warnings.join(". "),
+        ),
+    ),
+    listing === undefined
+      ? counts(view)
+      : page
+      ? records(page, nowMs)
+      : empty("Looking for dead letters…"),
+  ];
+}
+
+function counts({ groups }: LettersView): Child {
+  return [
     groups.total === 0 ? empty("No dead letters.") : table(groups.rows, [
-      [
-        "Pipeline",
-        ({ pipeline }) => link({ view: "pipeline", pipeline }, pipeline),
-      ],
-      ["Stage", (row) => row.stage],
-      [
-        "Failure",
-        ({ count: _, ...group }) =>
-          link({ view: "letters", ...group }, group.code),
-      ],
-      ["Records", (row) => count(row.count), "number"],
-      ["Action", replayAllButton, "number"],
+      ...placeColumns,
+      ["Failure", (row) => row.code],
+      countColumn,
     ]),
     leftOut(groups),
-    listing === undefined &&
     notice(
       "calm",
-      "To read and replay the records, ",
+      "To read, replay and discard the records, ",
       live.session?.hasTokens
         ? "log in as an operator."
         : "start the router with --tokens-file, or with --http-addr on 127.0.0.1.",
     ),
-    h("div.stack", {}, warnings.map((text) => notice("bad", text))),
-    h("div.stack", {}, letters.map((each) => letterCard(each, nowMs))),
-    hasMore &&
-    link({ ...live.route, after: letters.at(-1)!.id }, "Newer dead letters"),
   ];
 }
 
-function replayNotice(): Child {
-  if (listing?.replay === undefined) return false;
-  if (listing.replay === "running") return notice("calm", "Replaying…");
-  const { settled, failed, warnings } = listing.replay;
-  return notice(
-    warnings.length > 0 ? "bad" : "good",
-    h("b", {}, `Replay: ${count(settled)} settled, ${count(failed)} failed. `),
-    warnings.join(". "),
+function records(page: LetterPage, nowMs: number): Child {
+  const { groups, letters, warnings, hasMore } = page;
+  const { find = "" } = live.route;
+  const added = live.frame!.deadLetters - listing!.total;
+  return [
+    h("div.stack", {}, warnings.map((text) => notice("bad", text))),
+    groups.total === 0
+      ? empty(find ? "No dead letter has this text." : "No dead letters.")
+      : table<ReasonGroup>(groups.rows, [
+        ...placeColumns,
+        [
+          "Reason",
+          ({ pipeline, stage, code, reason }) =>
+            h(
+              "span.reason",
+              {},
+              link(
+                { view: "letters", pipeline, stage, code, reason, find },
+                reason,
+              ),
+              h("small.dim", {}, ` ${code}`),
+            ),
+        ],
+        countColumn,
+        ["Latest", (row) => ago(row.failedAtMs, nowMs), "number"],
+        ["Actions", groupActions, "number"],
+      ]),
+    leftOut(groups),
+    h(
+      "div.bar",
+      {},
+      page.count > 0 &&
+        h("h2", {}, `${plural(page.count, "record")}, newest first`),
+      added > 0 &&
+        h(
+          "button",
+          { onclick: refresh },
+          `Refresh: ${count(added)} more in the cluster`,
+        ),
+      page.count > 0 && h("span.end", {}, download(live.route, "Download all")),
+    ),
+    h("div.stack", {}, letters.map((each) => letterCard(each, nowMs))),
+    hasMore &&
+    link({ ...live.route, before: letters.at(-1)!.id }, "Older dead letters"),
+  ];
+}
+
+function groupActions(group: ReasonGroup): Child {
+  const { pipeline, stage, code, reason, upTo } = group;
+  const { find = "" } = live.route;
+  const selection = { pipeline, stage, code, reason, upTo, find };
+  const what = `${
+    plural(group.count, "dead letter")
+  } at stage ${stage} of ${pipeline}`;
+  return h(
+    "span.actions",
+    {},
+    button("Replay all", "replay", selection, `Replay ${what}?\n\n${reason}`),
+    button(
+      "Discard all",
+      "discard",
+      selection,
+      `Delete ${what} for good?\n\n${reason}`,
+    ),
+    download(selection, "Download"),
   );
 }
 
-function replayAllButton({ count, ...group }: LetterGroup): Child {
-  const question = `Replay ${
-    plural(count, "dead letter")
-  } at stage ${group.stage} of ${group.pipeline}?`;
-  return replayButton("Replay all", group, question);
+function download(selection: Route, text: string): Element {
+  const href = `api/download?${searchOf(selection)}`;
+  return h("a", { href, download: "" }, text);
 }
 
-function replayButton(text: string, selection: Route, question = ""): Element {
+function button(
+  text: string,
+  action: "replay" | "discard",
+  selection: Route,
+  question = "",
+): Element {
   return h("button", {
-    disabled: listing === undefined || listing.replay === "running",
+    disabled: listing?.isActing,
     onclick: () => {
-      if (listing && (question === "" || confirm(question))) {
-        void replay(listing, selection);
-      }
+      if (question === "" || confirm(question)) void act(action, selection);
     },
   }, text);
 }
@@ -154,6 +177,7 @@ function letterCard(letter: Letter, nowMs: number): Element {
     plural(letter.attempts, "attempt"),
     `router ${nodeId}`,
   ];
+  const selection = { pipeline, id, node: `${nodeId}` };
   const fields = [...letter.fields, ["dead letter", id]];
   return h(
     "article.card",
@@ -164,7 +188,17 @@ function letterCard(letter: Letter, nowMs: number): Element {
       h("b", {}, `${pipeline} / ${stage}`),
       badge("warn", letter.code),
       h("span.dim.end", {}, history.join(" · ")),
-      replayButton("Replay", { pipeline, id, node: `${nodeId}` }),
+      h(
+        "span.actions",
+        {},
+        button("Replay", "replay", selection),
+        button(
+          "Discard",
+          "discard",
+          selection,
+          `Delete this dead letter for good?\n\n${letter.reason}`,
+        ),
+      ),
     ),
     h("p", {}, letter.reason),
     h("pre", {}, letter.payload || "(no payload)"),

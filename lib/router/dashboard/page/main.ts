@@ -4,8 +4,10 @@ import { nodesView, servicesView, sourceView } from "./cluster.ts";
 import { connect, live, narrowScreen, watch } from "./connection.ts";
 import { type Child, h, render } from "./dom.ts";
 import { rough, timeOfDay } from "./format.ts";
-import { followLetters, lettersView } from "./letters.ts";
+import { followLetters } from "./letter_listing.ts";
+import { lettersView } from "./letters.ts";
 import { loginButton, loginForm } from "./login.ts";
+import { followFile } from "./pipeline_file.ts";
 import { overview, pipelineView } from "./pipelines.ts";
 import { hrefOf } from "./route.ts";
 import { badge, empty, notice } from "./widgets.ts";
@@ -140,6 +142,7 @@ function onKey(event: KeyboardEvent): void {
 }
 
 addEventListener("changed", followLetters);
+addEventListener("changed", followFile);
 addEventListener("changed", draw);
 addEventListener("keydown", onKey);
 addEventListener("hashchange", watch);

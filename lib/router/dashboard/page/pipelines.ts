@@ -13,6 +13,7 @@ import { live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import { ago, count, duration, lag, plural, rate, size } from "./format.ts";
 import { graph, lateMs } from "./graph.ts";
+import { fileAndHistory } from "./pipeline_file.ts";
 import { plots } from "./plots.ts";
 import {
   badge,
@@ -77,15 +78,14 @@ export function overview(
   ];
 }
 
-export function pipelineView(
-  { graph: shown, trend, sources, mirrors }: PipelineView,
-  nowMs: number,
-): Child {
+export function pipelineView(view: PipelineView, nowMs: number): Child {
+  const { graph: shown, trend, sources, mirrors } = view;
   const { id: pipeline, stages } = shown;
   const selected = stages.find(({ id }) => id === live.route.stage);
   return [
     heading(pipeline, summary(shown)),
-    headline(shown.lags, shown),
+    // The lag of a disabled pipeline is not measured.
+    shown.enabled && headline(shown.lags, shown),
     h(
       "section.card",
       {},
@@ -125,6 +125,7 @@ export function pipelineView(
       h("h2", {}, "Offsets of sources"),
       sources.map((source) => link({ view: "source", source }, source)),
     ),
+    fileAndHistory(view, nowMs),
   ];
 }
 

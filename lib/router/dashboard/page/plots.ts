@@ -100,7 +100,7 @@ function plot({ title, field, format }: Plot, timeline: Timeline): Element {
       {},
       h("strong", {}, value === null ? "–" : format(value)),
       isLatency && value !== null &&
-        h("span.dim", {}, ` p99 · median ${duration(selected.p50Ms)}`),
+        h("small.dim", {}, ` p99 · median ${duration(selected.p50Ms)}`),
     ),
     drawing,
     h("div.axis.dim", {}, axis.map((text) => h("span", {}, text))),

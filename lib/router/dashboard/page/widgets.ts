@@ -46,7 +46,8 @@ export function searchField(
       history.replaceState(
         null,
         "",
-        hrefOf({ ...currentRoute(), [parameter]: value }),
+        // A new search begins on its first page.
+        hrefOf({ ...currentRoute(), before: "", [parameter]: value }),
       );
       watch();
     },

@@ -1,0 +1,120 @@
+/**
+ * Finds the dead letters that a request of the page selects, at all routers. Each action then names them by
+ * their ids. So a router of another version cannot misread the selection, and take more.
+ */
+import type { DeadLetterFilter } from "../../../proto/messages/dead_letters.ts";
+import { abortable } from "../../base/abortable.ts";
+import { asConveyorError, Code } from "../../base/errors.ts";
+import { inTime } from "../../base/pause.ts";
+import { msOf } from "../../base/wire_time.ts";
+import { letterIdsMax } from "../../records/limits.ts";
+import { lettersTimeoutMs } from "./limits.ts";
+import type { Places } from "./places.ts";
+import type { Query } from "./query.ts";
+import type { ReasonGroup } from "./types.ts";
+
+export interface Selection {
+  /** By node id, oldest first. */
+  readonly ids: ReadonlyMap<number, readonly string[]>;
+  /** Newest first. */
+  readonly groups: readonly ReasonGroup[];
+  readonly warnings: readonly string[];
+}
+
+export async function selectLetters(
+  places: Places,
+  query: Query,
+  closing: AbortSignal,
+): Promise<Selection> {
+  const id = query.text("id"), upTo = query.text("upTo");
+  const request = {
+    filter: {
+      ...filterOf(id === "" ? [] : [id]),
+      pipelineId: query.text("pipeline"),
+      stageId: query.text("stage"),
+      errorCode: query.text("code"),
+    },
+    reason: query.text("reason"),
+    text: query.text("find"),
+  };
+  const ids = new Map<number, string[]>();
+  const groups = new Map<string, ReasonGroup>();
+  const only = query.integer("node");
+  const warnings = await onRouters(
+    only === 0 ? places.routerIds : [only],
+    closing,
+    async (nodeId, signal) => {
+      const own: string[] = [];
+      ids.set(nodeId, own);
+      for await (const found of places.search(nodeId, request, signal)) {
+        if (signal.aborted) return;
+        for (const group of found.groups) {
+          const some = group.deadLetterIds.filter((id) => !upTo || id <= upTo);
+          if (some.length === 0) continue;
+          own.push(...some);
+          const { pipelineId: pipeline, stageId: stage, reason } = group;
+          const name = { pipeline, stage, code: group.errorCode, reason };
+          const key = JSON.stringify(name), newest = some.at(-1)!;
+          const { count = 0, upTo: known = "", failedAtMs = 0 } =
+            groups.get(key) ?? {};
+          groups.set(key, {
+            ...name,
+            count: count + some.length,
+            upTo: known > newest ? known : newest,
+            failedAtMs: Math.max(failedAtMs, msOf(group.lastFailure) ?? 0),
+          });
+        }
+      }
+    },
+  );
+  for (const own of ids.values()) own.sort();
+  const sorted = [...groups.values()].sort((a, b) => a.upTo < b.upTo ? 1 : -1);
+  return { ids, groups: sorted, warnings };
+}
+
+/** Filters that together select exactly these ids. An empty list has none, as an empty filter selects all. */
+export function* filtersOf(
+  ids: readonly string[] = [],
+): Generator<DeadLetterFilter> {
+  for (let at = 0; at < ids.length; at += letterIdsMax) {
+    yield filterOf(ids.slice(at, at + letterIdsMax));
+  }
+}
+
+function filterOf(deadLetterIds: string[]): DeadLetterFilter {
+  return {
+    pipelineId: "",
+    stageId: "",
+    errorCode: "",
+    deadLetterIds,
+    failedFrom: undefined,
+    failedBefore: undefined,
+  };
+}
+
+/** Runs `work` for all routers at once. Resolves with a warning for each router that failed or took too long. */
+export async function onRouters(
+  nodeIds: Iterable<number>,
+  closing: AbortSignal,
+  work: (nodeId: number, signal: AbortSignal) => Promise<void>,
+): Promise<string[]> {
+  const over = new AbortController();
+  const warnings = await Promise.all(Array.from(nodeIds, async (nodeId) => {
+    const ended = abortable(work(nodeId, over.signal), closing).then(
+      () => [],
+      (error) => [routerFailure(nodeId, error)],
+    );
+    const seconds = lettersTimeoutMs / 1_000;
+    return await inTime(lettersTimeoutMs, ended) ??
+      [`Router ${nodeId} did not finish in ${seconds} s. It keeps the remaining dead letters`];
+  }));
+  over.abort();
+  return warnings.flat();
+}
+
+export function routerFailure(nodeId: number, error: unknown): string {
+  const { code, message } = asConveyorError(error);
+  return code === Code.Unimplemented
+    ? `Router ${nodeId} runs an older version: use "ctl letters" for its dead letters`
+    : `Router ${nodeId} failed: ${message}`;
+}

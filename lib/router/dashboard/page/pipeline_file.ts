@@ -1,0 +1,82 @@
+/** The history of a pipeline, and the file of one version. A file can be large, so it is loaded only once. */
+import type { PipelineText, PipelineView } from "../types.ts";
+import { call, changed, live } from "./connection.ts";
+import { type Child, h } from "./dom.ts";
+import { ago } from "./format.ts";
+import { searchOf } from "./route.ts";
+import { link, notice, table } from "./widgets.ts";
+
+let file: { readonly key: string; text?: string; error?: string } | undefined;
+
+/** The version in the URL, or else the present one. */
+function shownVersion({ graph }: PipelineView): string {
+  return live.route.version ?? `${graph.version}`;
+}
+
+function mayReadFiles(): boolean {
+  return live.session?.mayOperate || live.session?.name !== undefined;
+}
+
+/** Loads the file that the present frame needs. Forgets it if it needs none. */
+export function followFile(): void {
+  const view = live.frame?.view;
+  if (view?.kind !== "pipeline" || !mayReadFiles()) {
+    file = undefined;
+    return;
+  }
+  const route = { pipeline: view.graph.id, version: shownVersion(view) };
+  // To enable or disable a pipeline changes its file, but not its version.
+  const key = `${searchOf(route)} ${view.graph.enabled} ${
+    view.history[0]?.atMs
+  }`;
+  if (file?.key === key) return;
+  const into: typeof file = file = { key };
+  void call<PipelineText>("file", route)
+    .then(({ text }) => into.text = text, ({ message }) => into.error = message)
+    .then(changed);
+}
+
+export function fileAndHistory(view: PipelineView, nowMs: number): Child {
+  const { graph: { id: pipeline, version: present }, history } = view;
+  const version = shownVersion(view);
+  return [
+    history.length > 0 && [
+      h("h2", {}, "History"),
+      table(history, [
+        [
+          "Version",
+          ({ version, isKept }) =>
+            isKept
+              ? link(
+                { view: "pipeline", pipeline, version: `${version}` },
+                `version ${version}`,
+              )
+              : `version ${version}`,
+        ],
+        ["Change", (row) => row.change],
+        ["By", (row) => row.author],
+        [
+          "When",
+          ({ atMs }) =>
+            h(
+              "span",
+              { title: new Date(atMs).toLocaleString() },
+              ago(atMs, nowMs),
+            ),
+          "number",
+        ],
+      ]),
+    ],
+    h(
+      "div.bar",
+      {},
+      h("h2", {}, `File of version ${version}`),
+      version !== `${present}` &&
+        link({ view: "pipeline", pipeline }, "Show the present version"),
+    ),
+    file?.error && notice("bad", file.error),
+    mayReadFiles()
+      ? h("div.card", {}, h("pre.file", {}, file?.text ?? "…"))
+      : notice("calm", "A file can hold secrets, so it needs a login."),
+  ];
+}

@@ -1,0 +1,36 @@
+/** Writes a kept version of a pipeline as its file. References to secrets stay references. */
+import { stringify } from "yaml";
+import { writeForm } from "../../../clients/ctl/write_form.ts";
+import { schema } from "../../../proto/schema.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { configAt } from "../../metadata/state/history.ts";
+import type { State } from "../../metadata/state/state.ts";
+import { configOf } from "../handlers/admin_handler.ts";
+import { configCodec } from "../hosted/open_gaps.ts";
+import { fileLineCharsMax } from "./limits.ts";
+import type { Query } from "./query.ts";
+import type { PipelineText } from "./types.ts";
+
+const pipelineType = schema.lookupType("conveyor.router.PipelineConfig");
+
+export function pipelineText(state: State, query: Query): PipelineText {
+  const id = query.text("pipeline"), version = query.integer("version");
+  const present = state.pipelines.get(id);
+  const bytes = configAt(state, id, version);
+  if (bytes === undefined) {
+    throw new ConveyorError(
+      Code.NotFound,
+      `Version ${version} of pipeline ${quote(id)} is not kept`,
+    );
+  }
+  const config = present?.version === version
+    ? configOf(present)
+    : configCodec.decode(bytes);
+  const lines = stringify(writeForm(pipelineType, config), { lineWidth: 0 })
+    .split("\n").map((line) =>
+      line.length > fileLineCharsMax
+        ? `${line.slice(0, fileLineCharsMax)}…`
+        : line
+    );
+  return { text: lines.join("\n") };
+}
