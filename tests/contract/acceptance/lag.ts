@@ -47,6 +47,7 @@ export async function assertLag(trial: Trial, origin: Origin): Promise<void> {
   assert((await admin.metrics())[`conveyor_source_lag{${labels}}`]! > before);
 
   receiver.limit = Infinity;
+  await trial.until(() => receiver.rows.length >= rows.length);
   await reaches(() => 0);
   assertRows(receiver.rows, rows);
   assertEquals([lag!.ageMs, (await trial.stages())["out"]!.oldestMs], [0n, 0n]);

@@ -1,6 +1,7 @@
 /** The lag of a `file` source: the bytes of its files after their bookmarks. It opens no file. */
 import type { StageContext } from "../../contract.ts";
 import type { Distance, LagMeter } from "../../lag.ts";
+import { bytesAfter, isCompressed } from "../../parts/unread_bytes.ts";
 import { ClosedFiles } from "./closed_files.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { diskError } from "./disk.ts";
@@ -56,9 +57,8 @@ function unreadBytes(
   bookmark: Bookmark | undefined,
   follow: boolean,
 ): number {
-  const { byte = 0, isOwed = !follow } = bookmark ?? {};
-  if (!isOwed && bookmark?.modifiedMs === modifiedMs) return 0;
-  // The position in a compressed file counts other bytes, so the file counts whole until its end.
-  if (/\.gz$/i.test(path)) return isOwed || !follow ? size : 0;
-  return byte <= size ? size - byte : size;
+  // Without a bookmark, a source that follows its files skips a compressed one.
+  if (bookmark === undefined) return follow && isCompressed(path) ? 0 : size;
+  const isRead = !bookmark.isOwed && bookmark.modifiedMs === modifiedMs;
+  return isRead ? 0 : bytesAfter(bookmark, path, size);
 }

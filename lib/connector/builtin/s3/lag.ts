@@ -1,5 +1,6 @@
 /** The lag of an `s3` source: the bytes of its unread objects. Each measurement lists the prefix. */
 import type { LagMeter } from "../../lag.ts";
+import { bytesAfter } from "../../parts/unread_bytes.ts";
 import { Bucket } from "./bucket.ts";
 import { bucketUrl, type S3SourceOptions } from "./definition.ts";
 import { ObjectCursor, versionOf } from "./object_cursor.ts";
@@ -19,9 +20,7 @@ export function objectsLag(options: S3SourceOptions): LagMeter {
           if (!key.endsWith(suffix)) continue;
           end += size;
           if (!cursor.see(object)) continue;
-          // The position in a compressed object counts other bytes.
-          const { byte } = cursor.startOf(versionOf(object));
-          amount += byte > size || /\.gz$/i.test(key) ? size : size - byte;
+          amount += bytesAfter(cursor.startOf(versionOf(object)), key, size);
         }
       }
       return { amount, end };
