@@ -7,7 +7,9 @@ import { type FilePipeline, loadPipelines } from "./pipeline_file.ts";
 import { requirePermissions } from "./require_permissions.ts";
 
 /** Hidden names include the copies that Kubernetes keeps beside the files of a ConfigMap. */
-const otherNames = /^\.|^node_modules$|^conveyor\.ya?ml$|\.test\.ya?ml$/;
+const otherNames = /^\.|^node_modules$|^conveyor\.ya?ml$/;
+/** The end of the name of a file with cases for `test`. */
+export const casesSuffix = /\.test(\.ya?ml)$/;
 
 /** All pipelines at `paths`, in order. One error lists the faults of all files. */
 export async function pipelinesIn(
@@ -47,7 +49,7 @@ export function pipelineFilesIn(paths: readonly string[]): string[] {
     requirePermissions({ read: [path] });
     try {
       if (!isFolder(path)) return [path];
-      const files = filesBelow(path, new Set());
+      const files = filesBelow(path).filter((file) => !casesSuffix.test(file));
       if (files.length > 0) return files;
     } catch (cause) {
       const text = `Cannot read "${path}": ${systemReasonOf(cause)}`;
@@ -58,8 +60,11 @@ export function pipelineFilesIn(paths: readonly string[]): string[] {
   });
 }
 
-/** `seen` has the real paths of folders, because a link can lead back. */
-function filesBelow(folder: string, seen: Set<string>): string[] {
+/** The YAML files below a folder. `seen` has the real paths of folders, because a link can lead back. */
+export function filesBelow(
+  folder: string,
+  seen: Set<string> = new Set(),
+): string[] {
   const real = realpathSync(folder);
   if (seen.has(real)) return [];
   seen.add(real);
@@ -71,7 +76,7 @@ function filesBelow(folder: string, seen: Set<string>): string[] {
   });
 }
 
-function isFolder(path: string): boolean {
+export function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 

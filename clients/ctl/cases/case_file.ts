@@ -14,10 +14,9 @@ import type { CompiledPipeline } from "../../../lib/records/pipeline/types.ts";
 import { readText } from "../files.ts";
 import { FormNodes } from "../form_nodes.ts";
 import { loadPipelines } from "../pipeline_file.ts";
+import { casesSuffix } from "../pipeline_folders.ts";
 import { type CaseForm, CaseReader } from "./case_reader.ts";
 import { numberOf } from "./values.ts";
-
-export const casesSuffix = /\.test(\.ya?ml)$/;
 
 export interface Case extends CaseForm {
   /** The file and the line. */

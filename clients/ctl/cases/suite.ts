@@ -1,14 +1,13 @@
 /** Finds the files with cases, runs each case, and reports. All files are checked before the first case runs. */
-import { readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
 import {
   Code,
   ConveyorError,
   invalidArgument,
 } from "../../../lib/base/errors.ts";
 import type { Call } from "../command.ts";
+import { casesSuffix, filesBelow, isFolder } from "../pipeline_folders.ts";
 import { requirePermissions } from "../require_permissions.ts";
-import { type Case, casesSuffix, readCases } from "./case_file.ts";
+import { type Case, readCases } from "./case_file.ts";
 import { runCase } from "./case_run.ts";
 
 export async function runSuite(call: Call): Promise<void> {
@@ -46,24 +45,15 @@ export async function runSuite(call: Call): Promise<void> {
 /** A pipeline file stands for the cases beside it. A folder without cases is refused, so that CI cannot pass on nothing. */
 function filesAt(path: string): readonly string[] {
   requirePermissions({ read: [path] });
-  if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) {
+  if (!isFolder(path)) {
     return [
       casesSuffix.test(path) ? path : path.replace(/\.ya?ml$/, ".test$&"),
     ];
   }
-  const files = filesIn(path);
+  const files = filesBelow(path).filter((file) => casesSuffix.test(file));
   if (files.length > 0) return files;
   throw new ConveyorError(
     Code.InvalidArgument,
     `Cannot find cases in "${path}": write them into NAME.test.yaml, beside the pipeline NAME.yaml`,
   );
-}
-
-function filesIn(folder: string): readonly string[] {
-  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-    const { name } = entry, path = join(folder, name);
-    if (name.startsWith(".") || name === "node_modules") return [];
-    if (entry.isDirectory()) return filesIn(path);
-    return casesSuffix.test(name) ? [path] : [];
-  }).sort();
 }
