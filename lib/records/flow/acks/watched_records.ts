@@ -4,10 +4,11 @@
  * so that no two records wait for each other.
  */
 import { PassingMap } from "../../../base/passing_map.ts";
+import type { CompiledStage } from "../../pipeline/types.ts";
 
 export interface Watcher {
-  /** A stage, which is given as any object that stands for it, has made a dead letter of the record. */
-  deadLettered(stage: object): void;
+  /** The stage has made a dead letter of the record. */
+  deadLettered(stage: CompiledStage): void;
   /** The record is settled or rejected. The watcher must leave all work on other records to `later`. */
   ended(isSettled: boolean): void;
 }
@@ -44,7 +45,7 @@ export class WatchedRecords {
     return true;
   }
 
-  deadLettered(slot: number, stage: object): void {
+  deadLettered(slot: number, stage: CompiledStage): void {
     for (const watcher of this.#watched.get(slot)?.watchers ?? []) {
       watcher.deadLettered(stage);
     }

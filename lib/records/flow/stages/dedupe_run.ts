@@ -18,7 +18,7 @@ import {
 } from "../../dedupe/record_keys.ts";
 import { reachable } from "../../pipeline/graph.ts";
 import { targetsOf } from "../../pipeline/route.ts";
-import type { DedupeSettings } from "../../pipeline/types.ts";
+import type { CompiledStage, DedupeSettings } from "../../pipeline/types.ts";
 import { firstPositions } from "../calls/lane_batch.ts";
 import type { KeyMemory } from "../ports.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
@@ -49,9 +49,11 @@ export class DedupeRun {
   readonly #readKey: ReadKey;
   readonly #identityOf: ReturnType<typeof identityReader>;
   /** This stage and all stages behind it. */
-  readonly #behind: ReadonlySet<object>;
+  readonly #behind: ReadonlySet<CompiledStage>;
   /** By digest. */
-  #inFlight: PassingMap<string, First> = new PassingMap();
+  readonly #inFlight: PassingMap<string, First> = new PassingMap();
+  /** The first records that have duplicates. A status need not look at the others. */
+  readonly #awaited: Set<First> = new Set();
   /** Duplicates whose first record has ended. */
   #released: Keyed[] = [];
   #memory: KeyMemory | undefined;
@@ -106,9 +108,9 @@ export class DedupeRun {
 
   /** Removes all waiting duplicates for good, and calls `each` with their slots. */
   takeUnfinished(each: (slot: number) => void): void {
-    const waiting = this.#waiting();
+    const waiting = [...this.#waiting()];
     this.close();
-    this.#inFlight = new PassingMap();
+    this.#awaited.clear();
     this.#released = [];
     this.count = 0;
     for (const { buffer, index } of waiting) {
@@ -122,9 +124,9 @@ export class DedupeRun {
     this.#isClosed = true;
   }
 
-  #waiting(): readonly Keyed[] {
-    return this.#inFlight.values().flatMap(({ duplicates }) => duplicates)
-      .concat(this.#released);
+  *#waiting(): Iterable<Keyed> {
+    yield* this.#released;
+    for (const { duplicates } of this.#awaited) yield* duplicates;
   }
 
   /** Opened at the first record, so that an older version keeps its limits until it has ended. */
@@ -153,6 +155,7 @@ export class DedupeRun {
     else if (tracker.watched.waitFor(first.slot, slot)) {
       buffer.retain();
       first.duplicates.push(record);
+      this.#awaited.add(first);
       this.count++;
       return false;
     }
@@ -169,7 +172,10 @@ export class DedupeRun {
         if (this.#isClosed) return;
         this.#inFlight.delete(digest);
         if (isSettled && !isDead) this.#remember(digest, identity);
-        for (const each of first.duplicates) this.#released.push(each);
+        this.#awaited.delete(first);
+        for (const each of first.duplicates.splice(0)) {
+          this.#released.push(each);
+        }
         if (this.#isDue) return;
         this.#isDue = true;
         this.#stage.run.context.tracker.watched.later(() => this.#catchUp());
