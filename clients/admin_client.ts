@@ -16,7 +16,11 @@ import type {
 } from "../proto/messages/router.ts";
 import { type Service, serviceOf } from "../proto/service.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
-import { type PipelineInit, pipelineMessage } from "./pipeline_init.ts";
+import {
+  type PipelineInit,
+  pipelineMessage,
+  requireSupport,
+} from "./pipeline_init.ts";
 import { RouterChannel } from "./router_channel.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
 import type {
@@ -134,25 +138,17 @@ export class AdminClient extends Client {
     return message.version;
   }
 
-  /** A router of the first release would accept a buffer, and then run the pipeline without it. */
+  /** An earlier router would accept fields that it does not know, and run the pipeline without them. */
   async #supported(
     written: PipelineInit,
     options: CallOptions,
   ): Promise<MessageInit<PipelineConfig>> {
     const config = pipelineMessage(written);
-    const isHosted = config?.buffer || Array.isArray(config?.stages) &&
-        config.stages.some((stage) =>
-          stage?.connector || stage?.function || stage?.dedupe
-        );
-    if (!isHosted) return config;
-    const { hostsStages } = await this.call(methods.getPipeline, {
-      pipelineId: "any",
-    }, options);
-    if (hostsStages) return config;
-    throw new ConveyorError(
-      Code.FailedPrecondition,
-      "Cannot apply a pipeline with a connector, a function or a buffer: the router must be updated to this version",
+    await requireSupport(
+      config,
+      () => this.call(methods.getPipeline, { pipelineId: "any" }, options),
     );
+    return config;
   }
 
   /**

@@ -1,6 +1,11 @@
 /** A pipeline as a program writes it, and its message for the router. */
+import { Code, ConveyorError } from "../lib/base/errors.ts";
 import type { MessageInit } from "../proto/codec.ts";
-import type { Edge, PipelineConfig } from "../proto/messages/router.ts";
+import type {
+  Edge,
+  GetPipelineResponse,
+  PipelineConfig,
+} from "../proto/messages/router.ts";
 import { schema } from "../proto/schema.ts";
 import { refuseUnknownFields } from "../proto/unknown_fields.ts";
 
@@ -26,4 +31,32 @@ export function pipelineMessage(
     : config as MessageInit<PipelineConfig>;
   refuseUnknownFields(configType, message, "config");
   return message;
+}
+
+/** Throws FailedPrecondition if the router that `ask` calls is too old for the pipeline. */
+export async function requireSupport(
+  config: MessageInit<PipelineConfig>,
+  ask: () => Promise<GetPipelineResponse>,
+): Promise<void> {
+  const stages: NonNullable<typeof config.stages> =
+    Array.isArray(config?.stages) ? config.stages : [];
+  const isHosted = config?.buffer ||
+    stages.some((stage) =>
+      stage?.connector || stage?.function || stage?.dedupe
+    );
+  if (!isHosted) return;
+  const isLater = stages.some((stage) => {
+    const { hosts, every, secrets } = stage?.function ?? {};
+    return stage?.dedupe || every || hosts?.length ||
+      Object.keys(secrets ?? {}).length;
+  });
+  const { hostsStages, level } = await ask();
+  if (isLater ? level >= 3 : hostsStages) return;
+  const what = isLater
+    ? "dedupe, or a function with hosts, every or secrets"
+    : "a connector, a function or a buffer";
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot apply a pipeline with ${what}: the router must be updated to this version`,
+  );
 }

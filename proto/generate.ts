@@ -28,6 +28,7 @@ const addedInputs: ReadonlySet<string> = new Set([
   ".conveyor.router.FunctionConfig.hosts",
   ".conveyor.router.FunctionConfig.concurrency",
   ".conveyor.router.FunctionConfig.rate",
+  ".conveyor.router.FunctionConfig.secrets",
 ]);
 
 /** The modules of proto/messages by name, one for each `.proto` of `root`. */

@@ -28,6 +28,7 @@ import { codecOf } from "../../proto/codec.ts";
 import { schema } from "../../proto/schema.ts";
 import { readForm } from "./read_form.ts";
 import { FormNodes } from "./form_nodes.ts";
+import type { RequireGrant } from "./setting_references.ts";
 import { optionsText } from "./short_forms.ts";
 import { writeForm } from "./write_form.ts";
 
@@ -46,9 +47,10 @@ export interface FilePipeline {
 export async function loadPipelines(
   file: string,
   text: string,
+  requireGrant?: RequireGrant,
 ): Promise<FilePipeline[]> {
   const loaded: FilePipeline[] = [];
-  for (const pipeline of readPipelines(file, text)) {
+  for (const pipeline of readPipelines(file, text, requireGrant)) {
     const stages = [...pipeline.config.stages];
     const faults: FieldViolation[] = [];
     for (const [at, stage] of stages.entries()) {
@@ -75,7 +77,11 @@ export async function loadPipelines(
 }
 
 /** Reads all pipelines in a file's text, in order. InvalidArgument lists every fault. */
-export function readPipelines(file: string, text: string): FilePipeline[] {
+export function readPipelines(
+  file: string,
+  text: string,
+  requireGrant?: RequireGrant,
+): FilePipeline[] {
   const lines = new LineCounter();
   // A lone CR ends a line in YAML, but the library reads it as part of the line.
   const documents = parseAllDocuments(text.replace(/\r(?!\n)/g, "\n"), {
@@ -92,7 +98,7 @@ export function readPipelines(file: string, text: string): FilePipeline[] {
   }) as Document.Parsed[];
   const pipelines = documents.flatMap((document) =>
     rootsOf(file, lines, document).map(({ nodes, form }) =>
-      readPipeline(file, lines, nodes, form)
+      readPipeline(file, lines, nodes, form, requireGrant)
     )
   );
   const refused = pipelines.filter((each) => each instanceof ConveyorError);
@@ -204,6 +210,7 @@ function readPipeline(
   lines: LineCounter,
   nodes: FormNodes,
   form: unknown,
+  requireGrant: RequireGrant | undefined,
 ): FilePipeline | ConveyorError {
   const { id } = { ...form as { readonly id?: unknown } };
   const what = typeof id === "string" && id !== ""
@@ -225,6 +232,7 @@ function readPipeline(
     form,
     (path) => nodes.sourceOf(path),
     file,
+    requireGrant,
   );
   if (read.kind === "faulty") return refusal(read.faults);
   const { config, faults } = checkPipeline(read.message);

@@ -5,6 +5,7 @@ import { Code, ConveyorError, invalidArgument } from "../../lib/base/errors.ts";
 import { systemReasonOf } from "../../lib/base/platform.ts";
 import { type FilePipeline, loadPipelines } from "./pipeline_file.ts";
 import { requirePermissions } from "./require_permissions.ts";
+import type { RequireGrant } from "./setting_references.ts";
 
 /** Hidden names include the copies that Kubernetes keeps beside the files of a ConfigMap. */
 const otherNames = /^\.|^node_modules$|^conveyor\.ya?ml$/;
@@ -15,6 +16,7 @@ export const casesSuffix = /\.test(\.ya?ml)$/;
 export async function pipelinesIn(
   paths: readonly string[],
   read: (path: string) => Promise<string>,
+  requireGrant?: RequireGrant,
 ): Promise<FilePipeline[]> {
   const all: FilePipeline[] = [];
   const errors: ConveyorError[] = [];
@@ -22,7 +24,7 @@ export async function pipelinesIn(
   for (const path of pipelineFilesIn(paths)) {
     const file = path === "-" ? "standard input" : path;
     try {
-      const found = await loadPipelines(file, await read(path));
+      const found = await loadPipelines(file, await read(path), requireGrant);
       if (found.length === 0) {
         throw invalidArgument(file, "must contain a pipeline", "none");
       }

@@ -62,7 +62,13 @@ async function run(call: Call): Promise<void> {
   const { PipelineTrial } = await import(
     "../../lib/function/pipeline_trial.ts"
   );
-  await using trial = await PipelineTrial.start(pipeline);
+  const { functionSecrets } = await import(
+    "../../lib/router/hosted/secrets.ts"
+  );
+  const { Grants } = await import("../../lib/router/hosted/grants.ts");
+  await using trial = await PipelineTrial.start(pipeline, {
+    readSecrets: (written) => functionSecrets(written, new Grants(true)),
+  });
   if (config.stages.some(({ connector }) => connector)) {
     const from = path === "-" ? "standard input" : `"${path}"`;
     note(

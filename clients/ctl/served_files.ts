@@ -80,7 +80,11 @@ export class ServedFiles {
     const errors: ConveyorError[] = [];
     try {
       const parts = partsOf(this.#router);
-      const pipelines = await pipelinesIn([this.#path], readText);
+      const pipelines = await pipelinesIn(
+        [this.#path],
+        readText,
+        (each) => parts.grants.requireReference(each),
+      );
       for (const { config, refusal } of pipelines) {
         await this.#store(parts, config).catch((thrown) => {
           const error = asConveyorError(thrown);

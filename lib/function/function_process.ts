@@ -12,7 +12,7 @@ import {
   functionSilenceMsMax,
 } from "./limits.ts";
 import type { FunctionConsole } from "./function_console.ts";
-import { LimitExit } from "./sandbox/protocol.ts";
+import { type FunctionSecrets, LimitExit } from "./sandbox/protocol.ts";
 import { watchProgram, workerProgram } from "./sandbox_bundle.ts";
 
 /** Up to this size, a copy of a message costs less than a write of its own for its length. */
@@ -41,7 +41,9 @@ const plain: ProcessKind = {
   silenceMs: functionSilenceMsMax,
 };
 
-type Settings = Pick<FunctionSettings, "code" | "timeoutMs" | "memoryMib">;
+type Settings =
+  & Pick<FunctionSettings, "code" | "timeoutMs" | "memoryMib">
+  & FunctionSecrets;
 
 export class FunctionProcess {
   readonly #settings: Settings;
@@ -75,7 +77,12 @@ export class FunctionProcess {
 
   /** Loads the code. If that fails, closes the process and rejects with InvalidArgument. */
   async load(): Promise<void> {
-    const texts = [...this.#kind.frames, this.#settings.code];
+    const { code, secrets, hidden } = this.#settings;
+    const texts = [
+      ...this.#kind.frames,
+      code,
+      JSON.stringify({ secrets, hidden }),
+    ];
     const answer = await this.#exchange(
       texts.map((text) => new TextEncoder().encode(text)),
       functionLoadTimeoutMs,

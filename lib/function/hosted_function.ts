@@ -22,6 +22,7 @@ import { functionIdleMsMax, functionProcessesMax } from "./limits.ts";
 import { FunctionConsole } from "./function_console.ts";
 import { FunctionProcess } from "./function_process.ts";
 import type { NetworkSetup } from "./network_protocol.ts";
+import type { FunctionSecrets } from "./sandbox/protocol.ts";
 import { runOneByOne } from "./crash_search.ts";
 
 const restarts = resolveRetryPolicy();
@@ -39,6 +40,10 @@ interface Runner {
 export interface FunctionHost {
   /** Throws PermissionDenied for a `host:port` that the operator does not grant. @default grants none */
   readonly grants?: { requireHost(address: string): void };
+  /** Resolves the references of `secrets`, for each new process. @default they stay as they are written */
+  readonly readSecrets?:
+    | ((written: Readonly<Record<string, string>>) => Promise<FunctionSecrets>)
+    | undefined;
   /** A process without records for this long ends. @default 30 s */
   readonly idleMs?: number | undefined;
 }
@@ -58,6 +63,7 @@ export class HostedFunction implements TransformPort {
   readonly #runners: readonly Runner[];
   readonly #idleMs: number;
   readonly #grants: FunctionHost["grants"];
+  readonly #readSecrets: FunctionHost["readSecrets"];
   #processes: FunctionProcess[] = [];
   /** Starts that failed in a row. Until `untilMs`, calls get `error` without a new start. */
   #failed: { count: number; untilMs: number; error: Error } | undefined;
@@ -67,9 +73,10 @@ export class HostedFunction implements TransformPort {
   constructor(
     name: string,
     settings: FunctionSettings,
-    { grants, idleMs = functionIdleMsMax }: FunctionHost = {},
+    { grants, readSecrets, idleMs = functionIdleMsMax }: FunctionHost = {},
   ) {
     this.#grants = grants;
+    this.#readSecrets = readSecrets;
     this.#idleMs = idleMs;
     this.#name = name;
     this.#settings = settings;
@@ -171,11 +178,16 @@ export class HostedFunction implements TransformPort {
     const { NetworkProcess } = this.#settings.network
       ? await import("./network_process.ts")
       : {};
+    const { secrets } = this.#settings;
+    const settings = {
+      ...this.#settings,
+      ...secrets && await this.#readSecrets?.(secrets),
+    };
     if (this.#isClosed) throw unsent(`Function "${this.#name}" is stopped`);
     try {
       const process = NetworkProcess
-        ? new NetworkProcess(this.#settings, this.#granted(), this.#console)
-        : new FunctionProcess(this.#settings, this.#console);
+        ? new NetworkProcess(settings, this.#granted(), this.#console)
+        : new FunctionProcess(settings, this.#console);
       this.#processes = this.#processes.filter(({ isClosed }) => !isClosed);
       this.#processes.push(process);
       await process.load();

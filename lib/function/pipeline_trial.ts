@@ -36,7 +36,11 @@ import type {
   CompiledStage,
   SourceStage,
 } from "../records/pipeline/types.ts";
-import { HostedFunction, ownGrants } from "./hosted_function.ts";
+import {
+  type FunctionHost,
+  HostedFunction,
+  ownGrants,
+} from "./hosted_function.ts";
 import { trialWaitMs } from "./limits.ts";
 
 const recordCodec = codecOf<Record>(
@@ -68,7 +72,7 @@ export type TrialEvent =
     | { readonly kind: "undecided"; readonly reason: string }
   );
 
-export interface TrialOptions {
+export interface TrialOptions extends Pick<FunctionHost, "readSecrets"> {
   /** Returns the port that answers for a transform or a lookup. The caller closes the port. */
   readonly standIn?: (stage: CompiledStage) => TransformPort | undefined;
 }
@@ -151,14 +155,17 @@ export class PipelineTrial implements AsyncDisposable {
   }
 
   /** Gives the stage its port. With one lane and no linger, a trial is quick and has one order. */
-  #serve(given: CompiledStage, { standIn }: TrialOptions): CompiledStage {
+  #serve(
+    given: CompiledStage,
+    { standIn, readSecrets }: TrialOptions,
+  ): CompiledStage {
     const batch = { ...given.batch, lingerMs: 0 };
     const stage = { ...given, batch, parallelism: 1 };
     const isDedupe = stage.selector.hosted?.kind === "dedupe";
     if (stage.kind === "source" || isDedupe) return stage;
     const port = stage.kind === "sink"
       ? this.#sink(stage.id)
-      : standIn?.(given) ?? this.#function(stage);
+      : standIn?.(given) ?? this.#function(stage, readSecrets);
     this.#ports.set(stage.id, port ?? unchanged);
     if (port) return stage;
     this.skippedStages.push(stage.id);
@@ -166,10 +173,14 @@ export class PipelineTrial implements AsyncDisposable {
     return { ...stage, kind: "transform", config: {}, selector };
   }
 
-  #function({ id, selector: { hosted } }: CompiledStage) {
+  #function(
+    { id, selector: { hosted } }: CompiledStage,
+    readSecrets: TrialOptions["readSecrets"],
+  ) {
     if (hosted?.kind !== "function") return undefined;
     const loaded = new HostedFunction(`${this.#pipeline.id}/${id}`, hosted, {
       grants: ownGrants,
+      readSecrets,
     });
     this.#functions.push(loaded);
     return loaded;

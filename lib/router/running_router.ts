@@ -18,6 +18,7 @@ import type { FlowActivity } from "./flow_activity.ts";
 import type { AdminHandler } from "./handlers/admin_handler.ts";
 import { TailHandler } from "./handlers/tail_handler.ts";
 import { holdingSidecars } from "./holding_sidecars.ts";
+import type { Grants } from "./hosted/grants.ts";
 import { LetterReplays } from "./letter_replays.ts";
 import { becomeMember, type Membership, membershipOf } from "./membership.ts";
 import { OwnAddress } from "./own_address.ts";
@@ -49,6 +50,7 @@ export interface RouterAddresses {
 export interface RouterParts {
   readonly admin: AdminHandler;
   readonly replicated: ReplicatedState;
+  readonly grants: Grants;
 }
 
 /** A running router. */
@@ -168,7 +170,11 @@ export class RunningRouter {
     const grpc = await server.listen(options.grpcAddr, "grpcAddr");
     this.#addresses = { grpc, raft, http };
     started.add(options.guard).start(this.#addresses);
-    this.parts = { admin: services.admin, replicated: node.replicated };
+    this.parts = {
+      admin: services.admin,
+      replicated: node.replicated,
+      grants: options.grants,
+    };
     readiness.started();
     records.pulls.start(() => reachedAt(grpc, own.url));
   }

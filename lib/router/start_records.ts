@@ -28,6 +28,7 @@ import { HostedStages } from "./hosted/hosted_stages.ts";
 import { gapMetric } from "./hosted/open_gaps.ts";
 import type { ConnectorHost } from "./hosted/remote_driver.ts";
 import { replicatedCursors } from "./hosted/replicated_cursors.ts";
+import { functionSecrets } from "./hosted/secrets.ts";
 import { ReplicatedGaps } from "./hosted/replicated_gaps.ts";
 import { SourceLags } from "./hosted/source_lags.ts";
 import { ValueCounts } from "./hosted/value_counts.ts";
@@ -172,6 +173,8 @@ async function openTargets(
     local,
     nodeId,
     grants,
+    readSecrets: (written: Readonly<Record<string, string>>) =>
+      functionSecrets(written, grants),
     workers,
     cursors: replicatedCursors(replicated),
     gaps: new ReplicatedGaps(replicated),

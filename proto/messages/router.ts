@@ -250,6 +250,11 @@ export interface FunctionConfig {
   rate?: number | undefined;
   /** Makes the function a source, which is polled at this interval. */
   every?: Duration | undefined;
+  /**
+   * Texts with ${env:NAME} or ${file:PATH}, by name. The hosting router
+   * resolves them, and the function gets them as context.secrets.
+   */
+  secrets?: { [key: string]: string } | undefined;
 }
 
 /** Type of a stage. */
@@ -595,6 +600,8 @@ export interface GetPipelineResponse {
    * release does not.
    */
   hostsStages: boolean;
+  /** The command level that this router knows; 0 if that is below 3. */
+  level: number;
 }
 
 /** Status of a pipeline. */

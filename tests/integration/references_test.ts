@@ -41,3 +41,62 @@ Deno.test("the router resolves the numbers of a connector, within its grants", a
   assertStringIncludes(stdout, "count: ${env:JOB_COUNT}");
   assertStringIncludes(stdout, "parallelism: 2");
 });
+
+function signed(token: string): string {
+  return `id: signed
+enabled: true
+stages:
+  - { id: in, source: in }
+  - id: poll
+    function:
+      every: 1h
+      secrets: { token: "${token}" }
+      code: |
+        export default (_, { secrets }) => {
+          console.log("polls with", secrets.token);
+          return { records: [{ text: "polled " + secrets.token.length }] };
+        };
+  - id: sign
+    config: { old: "\${env:JOB_KEY}" }
+    function:
+      secrets: { token: "Bearer ${token}", pem: "\${file:keys/pem}" }
+      code: |
+        export default ({ text }, { config, secrets }) => {
+          console.log("signs with", secrets.token.slice(7), secrets.pem);
+          if (text === "bad") throw new Error(secrets.token);
+          return { text: [text, secrets.token.length, config.old].join() };
+        };
+  - { id: out, connector: log }
+edges: [in -> sign -> out, poll -> out]
+`;
+}
+
+Deno.test("a function gets its secrets within the grants, and they are in no log, store or dead letter", async () => {
+  await using router = await HostedRouter.start({
+    args: ["--connector-env", "JOB_*", "--connector-dirs", "keys"],
+    env: { JOB_KEY: "hunter2", OTHER: "hunter2" },
+  });
+  const { folder } = router;
+  Deno.mkdirSync(`${folder}/keys`);
+  Deno.writeTextFileSync(`${folder}/keys/pem`, "hunter3\nhunter4\n");
+  Deno.writeTextFileSync(`${folder}/lines`, "good\nbad\n");
+  const { stderr } = await router.tryApply(signed("${env:OTHER}"));
+  assertEquals(stderr.match(/--connector-env=OTHER/g)?.length, 2, stderr);
+  const warnings = await router.apply(signed("${env:JOB_KEY}"));
+  assertStringIncludes(warnings, 'config "old" as text, not its value: move');
+
+  await router.ctl("push", "in", "-f", "lines");
+  await until(() => router.logged.length === 2);
+  assertEquals(router.logged.sort(), ["good,14,${env:JOB_KEY}", "polled 7"]);
+  await router.process.line("signs with ${env:JOB_KEY} ${file:keys/pem}");
+  await router.process.line("polls with ${env:JOB_KEY}");
+  const { stdout } = await router.ctl("letters", "list");
+  assertStringIncludes(stdout, "Bearer ${env:JOB_KEY}");
+  const stored = [...Deno.readDirSync(`${folder}/data`)]
+    .filter(({ isFile }) => isFile)
+    .map(({ name }) => Deno.readTextFileSync(`${folder}/data/${name}`)).join();
+  assertStringIncludes(stored, "${env:JOB_KEY}");
+  assert(
+    ![stored, ...router.process.lines].some((it) => it.includes("hunter")),
+  );
+});

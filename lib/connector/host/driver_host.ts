@@ -27,7 +27,7 @@ import { loadDriver } from "./load_driver.ts";
 import { resolvedOptions } from "./connector_options.ts";
 import { Link, type LinkPort } from "./link.ts";
 import type { LookupCalls } from "./lookup_calls.ts";
-import { secretHider } from "./secret_references.ts";
+import { secretHider } from "../../base/secret_hider.ts";
 import { SourceReads } from "./source_reads.ts";
 import type {
   CheckRequest,

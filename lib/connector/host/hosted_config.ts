@@ -18,7 +18,7 @@ import { bufferFaults } from "./buffer_checks.ts";
 import { readOptions, resolvedOptions, specOf } from "./connector_options.ts";
 import { checkKeyFields } from "./lookup_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
-import { referenceWarnings } from "./reference_checks.ts";
+import { referenceWarnings, secretFaults } from "./reference_checks.ts";
 import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
 
 const batchCodec = codecOf<BatchPolicy>(
@@ -47,6 +47,7 @@ export function checkPipeline(written: PipelineConfig): {
       ...distinct.values(),
       ...hostedFaults(config),
       ...edgeFaults(config),
+      ...secretFaults(config),
     ],
   };
 }

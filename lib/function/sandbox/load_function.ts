@@ -1,22 +1,36 @@
 /** Loads the code of a function, prepares its globals, and puts its errors into words. */
 import { messageOf, quote } from "../../base/errors.ts";
+import { secretHider } from "../../base/secret_hider.ts";
 import { linesOf, originAt, type Span } from "../bundle_lines.ts";
 import type { ViewedRecord } from "../payload_views.ts";
+import { type FunctionSecrets, readFrame } from "./protocol.ts";
 
 export type LoadedFunction = (record: ViewedRecord, context: object) => unknown;
 
 /** Defined if the function is a bundle. */
 let spans: readonly Span[] | undefined;
 
+/** Replaces the function's secrets in a message by their references. */
+export let hide = (message: string): string => message;
+
 export async function loadFunction(code: Uint8Array): Promise<LoadedFunction> {
+  const { secrets, hidden = [] }: FunctionSecrets = JSON.parse(
+    new TextDecoder().decode(readFrame()),
+  );
+  hide = secretHider(hidden);
   spans = linesOf(new TextDecoder().decode(code));
   const type = spans ? "text/javascript" : "application/typescript";
   const blob = new Blob([code.slice()], { type });
   const module = await import(URL.createObjectURL(blob));
-  if (typeof module.default === "function") return module.default;
+  const loaded = module.default;
+  if (typeof loaded === "function") {
+    if (secrets === undefined) return loaded;
+    const added = { secrets: Object.freeze(secrets) };
+    return (record, context) => loaded(record, Object.assign(context, added));
+  }
   throw new TypeError(
     `the default export must be a function, as in "export default (record) => record", found ${
-      quote(module.default)
+      quote(loaded)
     }`,
   );
 }
@@ -28,7 +42,7 @@ export async function prepareGlobals(): Promise<void> {
   stdout.writeSync = stderr.writeSync.bind(stderr);
   const { error: print } = console;
   const { Console } = await import("node:console");
-  const stream = { write: (text: string) => print(text.trimEnd()) };
+  const stream = { write: (text: string) => print(hide(text).trimEnd()) };
   Object.assign(console, new Console(stream as never, undefined, false));
   const report = (event: Event, error: unknown): void => {
     event.preventDefault();
@@ -51,7 +65,7 @@ export function describeError(error: unknown): string {
   ) =>
     spans ? originAt(spans, +line!, +column!) : `line ${line} of the function`
   ).find(Boolean);
-  const message = messageOf(error).slice(0, 2000)
+  const message = hide(messageOf(error)).slice(0, 2000)
     .replace(/(\n +\|\n|\s+at blob:null\/).*/s, "")
     .replaceAll(/blob:null\/[\w-]+/g, "the function")
     .replace(

@@ -2,10 +2,16 @@
  * What the router and the two threads of a function's process agree on.
  *
  * They exchange frames on standard input and output: a length of four bytes, then the message. The
- * first message is the program of the Worker. The second is the function's code, and its answer is an
+ * first message is the program of the Worker. Then come the function's code and its FunctionSecrets. Their answer is an
  * error text or empty. All others are ProcessBatchRequests, each with a FunctionAnswer. The function's
  * console is standard error. The arguments of the process are `timeoutMs` and `memoryMib`.
  */
+
+/** What a function gets as `context.secrets`, and the values that must not leave its process in a message. */
+export interface FunctionSecrets {
+  readonly secrets?: Readonly<Record<string, string>> | undefined;
+  readonly hidden?: readonly (readonly [reference: string, value: string])[];
+}
 
 /** The exit codes for the two limits. */
 export const LimitExit = { time: 90, memory: 91 } as const;

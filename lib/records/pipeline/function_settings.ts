@@ -28,7 +28,7 @@ export function functionSettings(
   path: string,
   faults: Faults,
 ): FunctionSettings {
-  const { code, timeout, memoryMib } = config;
+  const { code, timeout, memoryMib, secrets = {} } = config;
   const read = new SettingReader(faults);
   if (code.trim() === "") faults.add(`${path}.code`, "must not be empty", code);
   const network = networkSettings(config, path, faults);
@@ -50,6 +50,7 @@ export function functionSettings(
       functionMemoryMibMax,
     ),
     ...network && { network },
+    ...Object.keys(secrets).length > 0 && { secrets },
   };
 }
 
@@ -60,7 +61,7 @@ export function pollSettings(
   faults: Faults,
 ): ConnectorSettings {
   const { every, concurrency } = stage.function!;
-  const { code, timeoutMs, memoryMib, network } = functionSettings(
+  const { code, timeoutMs, memoryMib, network, secrets } = functionSettings(
     { ...stage.function!, concurrency: 0 },
     path,
     faults,
@@ -82,6 +83,7 @@ export function pollSettings(
       functionEveryMsMax,
     ),
     config: stage.config,
+    secrets,
   };
   return {
     kind: "connector",

@@ -115,6 +115,8 @@ export interface FunctionSettings {
   /** Longest time for one record. */
   readonly timeoutMs: number;
   readonly memoryMib: number;
+  /** Texts with references, by name. Absent if there are none. */
+  readonly secrets?: Readonly<Record<string, string>> | undefined;
   /** Absent if the function has no `hosts`. */
   readonly network?: NetworkSettings;
   /** For a test: these answer the requests of the function, which then has no network. */
@@ -140,7 +142,7 @@ export interface FetchStandIn {
 
 /** The options of the connector that runs a function with `every`. */
 export interface PollOptions
-  extends Pick<FunctionSettings, "timeoutMs" | "memoryMib"> {
+  extends Pick<FunctionSettings, "timeoutMs" | "memoryMib" | "secrets"> {
   /** Percent-encoded, so that no part of it counts as a reference to a secret. */
   readonly code: string;
   readonly network: NetworkSettings;

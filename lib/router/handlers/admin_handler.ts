@@ -16,6 +16,7 @@ import { schema } from "../../../proto/schema.ts";
 import { type Service, serviceOf } from "../../../proto/service.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
+import { commandLevel } from "../../metadata/state/command_levels.ts";
 import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
 import { requiredString } from "../../base/options.ts";
 import { levelOfReferences } from "../../connector/host/reference_checks.ts";
@@ -237,11 +238,12 @@ export class AdminHandler implements AdminHandlers {
     requiredString("pipeline_id", pipelineId);
     const state = await this.#replicated.upToDate(signal);
     const pipeline = state.pipelines.get(pipelineId);
-    if (pipeline === undefined) return { found: false, hostsStages: true };
+    const known = { hostsStages: true, level: commandLevel };
+    if (pipeline === undefined) return { found: false, ...known };
     const lags = includeLag ? await this.#activity.lags(signal) : undefined;
     return {
       found: true,
-      hostsStages: true,
+      ...known,
       config: configOf(pipeline),
       status: await this.#statusOf(pipeline, includeSidecars, lags),
     };

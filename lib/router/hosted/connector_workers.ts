@@ -11,10 +11,8 @@ import { inTime } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
 import { Link } from "../../connector/host/link.ts";
-import {
-  secretHider,
-  type Secrets,
-} from "../../connector/host/secret_references.ts";
+import { secretHider } from "../../base/secret_hider.ts";
+import type { Secrets } from "../../connector/host/secret_references.ts";
 import {
   requireWorkerPermissions,
   startThread,

@@ -10,16 +10,15 @@ import {
 } from "../../connector/host/connector_options.ts";
 import type { StageName } from "../../connector/contract.ts";
 import { Link } from "../../connector/host/link.ts";
-import {
-  secretHider,
-  type Secrets,
-} from "../../connector/host/secret_references.ts";
+import { secretHider } from "../../base/secret_hider.ts";
+import type { Secrets } from "../../connector/host/secret_references.ts";
 import type {
   DriverCalls,
   OfRead,
   RouterCalls,
 } from "../../connector/host/worker_calls.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
+import type { FunctionHost } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { ConnectorSettings } from "../../records/pipeline/types.ts";
 import type {
@@ -42,7 +41,7 @@ import { explained } from "./plain_errors.ts";
 import type { ValueCounts } from "./value_counts.ts";
 
 /** The router, as far as its connectors need it. */
-export interface ConnectorHost {
+export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly nodeId: number;
   readonly grants: Grants;
   readonly cursors: CursorStore;

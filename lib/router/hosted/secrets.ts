@@ -1,4 +1,4 @@
-/** Reads the secrets that the options of a connector refer to, on the router that hosts it. */
+/** Reads the secrets that a connector or a function refers to, on the router that hosts it. */
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import {
   type NamedConnector,
@@ -9,7 +9,9 @@ import {
   type Reference,
   referencesIn,
   type Secrets,
+  withSecrets,
 } from "../../connector/host/secret_references.ts";
+import type { FunctionSecrets } from "../../function/sandbox/protocol.ts";
 import { secretBytesMax } from "../limits.ts";
 import type { Grants } from "./grants.ts";
 
@@ -30,8 +32,21 @@ export async function resolveConnector<Connector extends NamedConnector>(
   return { stage: { ...connector, options }, secrets };
 }
 
+/** The values of a function's `secrets`. */
+export async function functionSecrets(
+  written: Readonly<Record<string, string>>,
+  grants: Grants,
+): Promise<FunctionSecrets> {
+  const json = JSON.stringify(written);
+  const values = await readSecrets(json, grants);
+  return {
+    secrets: withSecrets(json, values) as Record<string, string>,
+    hidden: [...values],
+  };
+}
+
 /** Rejects with PermissionDenied, or with FailedPrecondition if a secret is missing. */
-export async function readSecrets(
+async function readSecrets(
   options: string,
   grants: Grants,
 ): Promise<Secrets> {

@@ -333,3 +333,20 @@ Deno.test("readPipelines() resolves references in the numbers and times of a sta
     assertThrows(() => stageWith(`parallelism: "${value}"`), Error, fault);
   }
 });
+
+Deno.test("readPipelines() refuses a secret without a reference, and a reference that is not granted", () => {
+  const read = (stage: string) => () =>
+    readPipelines(
+      "a.yaml",
+      `{ id: a, stages: [{ id: a, source: a }, { id: b, ${stage} }, { id: c, sink: c }], edges: [a -> b -> c] }`,
+      ({ name }) => assert(false, `${name} is not granted`),
+    );
+  const { message } = assertThrows(
+    read("function: { code: x, secrets: { key: hunter2 } }"),
+    Error,
+    'secrets["key"] must have ${env:NAME}',
+  );
+  assert(!message.includes("hunter2"));
+  const lanes = 'transform: b, parallelism: "${env:LANES:-2}"';
+  assertThrows(read(lanes), Error, "LANES is not granted");
+});

@@ -8,6 +8,7 @@ import { functionLoadTimeoutMs, functionWatchMs } from "../../limits.ts";
 import type { NetworkSetup, Reply } from "../../network_protocol.ts";
 import {
   describeError,
+  hide,
   type LoadedFunction,
   loadFunction,
   prepareGlobals,
@@ -59,7 +60,10 @@ async function serve(timeoutMs: number): Promise<void> {
     );
     const out = frame().raw(body);
     const start = out.length;
-    out.text(JSON.stringify(note)).reserve(4);
+    // The reason of an outage can have the URL of a request.
+    const failure = note.failure &&
+      { ...note.failure, message: hide(note.failure.message) };
+    out.text(JSON.stringify({ ...note, failure })).reserve(4);
     out.view.setUint32(out.length, out.length - start, true);
     out.length += 4;
     send(out);

@@ -1,0 +1,15 @@
+import { assertRejects } from "@std/assert";
+import { requireSupport } from "../../clients/pipeline_init.ts";
+
+Deno.test("requireSupport() refuses a router that would ignore the secrets of a function", async () => {
+  const stages = [{ function: { code: "x", secrets: { a: "${env:A}" } } }];
+  const router = (level: number) => () =>
+    Promise.resolve({ found: false, hostsStages: true, level });
+  await requireSupport({ stages }, router(3));
+  await requireSupport({ stages: [{ function: { code: "x" } }] }, router(0));
+  await assertRejects(
+    () => requireSupport({ stages }, router(0)),
+    Error,
+    "the router must be updated",
+  );
+});
