@@ -15,7 +15,7 @@ import { resolveRouterOptions } from "../../lib/router/router_options.ts";
 import { freePorts } from "../fixtures/free_ports.ts";
 import { runBesideStubs, stubsMissing } from "../fixtures/python.ts";
 import { line, numbers, RouterSetup } from "../fixtures/router_setup.ts";
-import type { Ended } from "../fixtures/server_process.ts";
+import { type Ended, ServerProcess } from "../fixtures/server_process.ts";
 import { signalled } from "../fixtures/signalled.ts";
 
 const root = new URL("../../", import.meta.url).pathname;
@@ -424,4 +424,26 @@ Deno.test("a sidecar registers with the command in the manual", async () => {
       GRPC_PORT: `${grpc}`,
     },
   );
+});
+
+Deno.test("the pipeline of the README's router runs with the named permissions for functions", async () => {
+  const readme = await Deno.readTextFile(`${root}README.md`);
+  const [, pipeline] = /greetings\.yaml <<'EOF'\n([^]*?)EOF/.exec(readme)!;
+  const cwd = await clone();
+  try {
+    await Deno.mkdir(`${cwd}/pipelines`);
+    await Deno.writeTextFile(`${cwd}/pipelines/greetings.yaml`, pipeline!);
+    await using router = new ServerProcess(
+      ["pipelines", "--listen-addr", "127.0.0.1:0", "--http-addr", "off"],
+      { deno: ["-P=functions"], package: `${cwd}/` },
+    );
+    await using people = await SourceClient.connect(
+      await router.url(),
+      "people",
+    );
+    await people.push([{ payload: new TextEncoder().encode("hello") }]);
+    await router.line("payload=HELLO");
+  } finally {
+    await Deno.remove(cwd, { recursive: true });
+  }
 });
