@@ -2,6 +2,9 @@
  * Goal: the commands and examples in the README and in docs/ work as written. Method: they run in their own
  * processes. Only the ports are changed, so that another router on this machine does not interfere.
  */
+import { DatabaseSync } from "node:sqlite";
+import { fileURLToPath } from "node:url";
+import "vega-datasets";
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient, RouterServer, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
@@ -13,6 +16,7 @@ import {
 } from "../../lib/cli/server_settings.ts";
 import { resolveRouterOptions } from "../../lib/router/router_options.ts";
 import { freePorts } from "../fixtures/free_ports.ts";
+import { inFolder } from "../fixtures/in_folder.ts";
 import { runBesideStubs, stubsMissing } from "../fixtures/python.ts";
 import { line, numbers, RouterSetup } from "../fixtures/router_setup.ts";
 import { type Ended, ServerProcess } from "../fixtures/server_process.ts";
@@ -76,10 +80,33 @@ async function walkThrough(
   return { code: 0, stdout: new TextDecoder().decode(output.stdout), stderr };
 }
 
-Deno.test("the first pipeline of the README works as written, without a warning", async () => {
+Deno.test("the first pipeline of the README works as written, with the file of the npm package", () =>
+  inFolder(async (cwd) => {
+    const csv = fileURLToPath(
+      new URL(
+        "../data/seattle-weather.csv",
+        import.meta.resolve("vega-datasets"),
+      ),
+    );
+    const script = `curl() { cp "${csv}" .; }
+      conveyor() { deno run -A "${root}clients/ctl/conveyor.ts" "$@"; }
+      ${await blockUnder("README.md", "Your first pipeline")}`;
+    const { code, stderr } = await new Deno.Command("bash", {
+      args: ["-ec", script],
+      cwd,
+    }).output();
+    const printed = new TextDecoder().decode(stderr);
+    assertEquals(code, 0, printed);
+    const [counts] = /\d+ read.*refused/.exec(printed)!;
+    assert(Deno.readTextFileSync(`${root}README.md`).includes(counts), printed);
+    using database = new DatabaseSync(`${cwd}/weather.db`);
+    assertEquals(database.prepare("select * from rain").all().length, 623);
+  }));
+
+Deno.test("the router of the README works as written, without a warning", async () => {
   const { stderr } = await walkThrough(
     "README.md",
-    "Your first pipeline",
+    "Keep it running",
     "echo again | ctl push people",
   );
   assertEquals(stderr.match(/payload=.*|.*warn.*/gi), [

@@ -15,8 +15,9 @@ const lastingCodes: ReadonlySet<string> = new Set([
   "UNAUTHENTICATED",
 ]);
 
-export function isLasting({ code }: Failure): boolean {
-  return lastingCodes.has(code);
+export function isLasting({ code, message }: Failure): boolean {
+  // A router retries a connector without its library, because someone can install it meanwhile.
+  return lastingCodes.has(code) || message.includes("library is not installed");
 }
 
 export class Stall {
