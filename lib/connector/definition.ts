@@ -57,7 +57,7 @@ export interface Spec<Options = unknown> {
    */
   cannotGoBack?(options: Options): string | undefined;
   /** For a sink with `schemaFields`: the name of its default subjects, without `-key` and `-value`. */
-  subjectStart?(options: Options): string;
+  subjectStart?(options: Options, stage: StageName): string;
   /** Says why a source cannot read `until` now. `conveyor once` is then refused. Secrets in `options` are not resolved. */
   endless?(options: Options): string | undefined;
   /** True if all stages must share one Worker, because their driver orders their writes. */

@@ -1,6 +1,7 @@
 /** Avro through a router, in the other connectors of messages. The recipe of the manual has Kafka. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { DeadLetterClient } from "../../clients/dead_letter_client.ts";
+import { freePort } from "../fixtures/free_ports.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { MockRegistry } from "../fixtures/mock_registry.ts";
 import { schemaSamples } from "../fixtures/schema_samples.ts";
@@ -12,7 +13,7 @@ import { redisMissing, RedisServer } from "./servers/redis.ts";
 
 testOrSkip(
   natsMissing ?? redisMissing,
-  "nats and redis carry Avro, and records wait for the registry",
+  "nats, redis and http carry Avro, and records wait for the registry",
   async () => {
     await using nats = await NatsServer.start();
     await using redis = await RedisServer.start();
@@ -28,6 +29,7 @@ testOrSkip(
       stream: "orders",
       registry,
     };
+    const listen = `127.0.0.1:${freePort()}`;
     const lines = [
       [{ file: { path: "in.jsonl" } }, {
         nats: {
@@ -41,7 +43,12 @@ testOrSkip(
       [{ nats: { servers, stream: "orders", registry } }, {
         redis: { ...stream, value_schema },
       }],
-      [{ redis: stream }, { file: { path: "out.jsonl" } }],
+      [{ redis: stream }, {
+        http: { url: `http://${listen}`, registry, value_schema },
+      }],
+      [{ http: { listen, format: "raw", registry } }, {
+        file: { path: "out.jsonl" },
+      }],
     ];
     const text = `${payloads.join("\n")}\n`;
     Deno.writeTextFileSync(`${router.folder}/in.jsonl`, text);

@@ -1,5 +1,5 @@
 /** Imports the driver that a stage's options ask for. */
-import type { Driver } from "../contract.ts";
+import type { Driver, StageName } from "../contract.ts";
 import { isMirror } from "../parts/mirror_options.ts";
 import { hasSchema } from "../schemas/options.ts";
 import { type NamedConnector, specOf } from "./connector_options.ts";
@@ -7,7 +7,7 @@ import { type NamedConnector, specOf } from "./connector_options.ts";
 const schemas = new URL("../schemas/driver.ts", import.meta.url);
 
 export async function loadDriver(
-  connector: NamedConnector,
+  connector: NamedConnector & StageName,
   options: unknown,
 ): Promise<Driver<unknown, unknown>> {
   const spec = specOf(connector)!;
@@ -19,6 +19,6 @@ export async function loadDriver(
   }
   const { withDecoding, withEncoding } = await import(schemas.href);
   return connector.role === "sink"
-    ? withEncoding(driver, spec.subjectStart!(options))
+    ? withEncoding(driver, spec.subjectStart!(options, connector))
     : withDecoding(driver);
 }

@@ -3,11 +3,14 @@
  * be decoded keeps its bytes, and is marked as unreadable.
  */
 import { Buffer } from "node:buffer";
+import type { MessageInit } from "../../../proto/codec.ts";
+import type { Record } from "../../../proto/messages/common.ts";
 import { textIn } from "../../../proto/text_cache.ts";
 import { abortable } from "../../base/abortable.ts";
 import type { Log } from "../../base/log.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
 import { BatchBuilder, sharedFields } from "../../data/batch_builder.ts";
+import { BatchView } from "../../data/batch_view.ts";
 import { type ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import { ByteReader } from "../../formats/byte_reader.ts";
 import { Misfit } from "../../formats/misfit.ts";
@@ -49,14 +52,27 @@ export class DecodedRecords {
   ): AsyncGenerator<ReadEvent> {
     for await (const event of events) {
       if (event.kind !== "records" || event.batch.count === 0) yield event;
-      else yield* this.split(event, signal);
+      else yield* this.#split(event, signal);
     }
   }
 
+  /** For the records of a request. */
+  async list(given: readonly MessageInit<Record>[]): Promise<Record[]> {
+    const batch = new BatchBuilder(), records: Record[] = [];
+    for (const record of given) batch.add(record);
+    const first = { sourceId: "", partition: 0, sequenceNumber: 0n };
+    for await (const part of this.#split({ batch, cursorAfter: String })) {
+      const view = new BatchView(part.batch.serialize(first));
+      part.batch.release();
+      for (let i = 0; i < view.count; i++) records.push(view.record(i));
+    }
+    return records;
+  }
+
   /** JSON can be much larger than its bytes, so one event can become several. */
-  async *split(
-    { batch, cursorAfter }: ReadRecords,
-    signal: AbortSignal,
+  async *#split(
+    { batch, cursorAfter }: Omit<ReadRecords, "kind">,
+    signal?: AbortSignal,
   ): AsyncGenerator<ReadRecords> {
     const { key, value } = this.#decoders, { count } = batch;
     key?.forgetOldFaults();
@@ -69,7 +85,7 @@ export class DecodedRecords {
     for (let from = 0; from < count;) {
       const out = new BatchBuilder();
       for (let loading; (loading = this.#fill(out, input, from));) {
-        await abortable(loading, signal);
+        await (signal ? abortable(loading, signal) : loading);
       }
       const cursors = shifted(cursorAfter, from);
       if ((from += out.count) === count) batch.release();

@@ -6,6 +6,7 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import type { RecordField } from "../../data/field.ts";
 import type {
   Driver,
+  Listener,
   Reader,
   SinkDriver,
   StageContext,
@@ -20,9 +21,9 @@ import { Registry } from "./registry.ts";
 
 type Options = SchemaOptions & { readonly key?: RecordField | undefined };
 
-export function withDecoding(
-  driver: Driver<Options, Reader>,
-): Driver<Options, Reader> {
+export function withDecoding<Source extends Reader | Listener>(
+  driver: Driver<Options, Source>,
+): Driver<Options, Source> {
   return {
     ...driver,
     check: (options, stage, ...rest) =>
@@ -33,10 +34,9 @@ export function withDecoding(
       withRegistry(options, async (registry) => {
         const decoders = await decodersOf(options, registry, stage);
         const records = new DecodedRecords(decoders, stage.log);
-        const reader = await driver.open(options, stage);
-        const read = reader.read.bind(reader);
-        reader.read = (start) => records.events(read(start), start.signal);
-        return reader;
+        const source = await driver.open(options, stage);
+        decodeAll(source, records);
+        return source;
       }),
   };
 }
@@ -69,6 +69,18 @@ export function withEncoding(
         return writer;
       }),
   };
+}
+
+/** Changes the source itself, so that it keeps its other members. */
+function decodeAll(source: Reader | Listener, records: DecodedRecords): void {
+  if ("listen" in source) {
+    const listen = source.listen.bind(source);
+    source.listen = (deliver) =>
+      listen(async (given) => await deliver(await records.list(given)));
+  } else {
+    const read = source.read.bind(source);
+    source.read = (start) => records.events(read(start), start.signal);
+  }
 }
 
 function choicesOf(

@@ -1,15 +1,20 @@
 /** Avro for messages. A message is one value, without its schema. */
-import type { MessageFormat } from "../message_codec.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import { ByteReader } from "../byte_reader.ts";
+import type { CodecOptions, Encode, MessageFormat } from "../message_codec.ts";
 import { Misfit } from "../misfit.ts";
 import { exactJson } from "../typed_values.ts";
-import { avroReader } from "./decoder.ts";
+import { avroReader, type Read } from "./decoder.ts";
 import { writeAvro } from "./encoder.ts";
-import { avroType } from "./schema.ts";
+import { type AvroType, avroType, type BytesType } from "./schema.ts";
 
 export const format: MessageFormat = {
-  decoder(schema, _options, wanted) {
+  decoder(schema, options, wanted) {
     const type = avroType(schema);
-    const read = avroReader(type, wanted && avroType(wanted));
+    const read: Read = isBare(type, options)
+      ? (input, out) =>
+        avroReader({ ...type, size: input.end - input.at })(input, out, 0)
+      : avroReader(type, wanted && avroType(wanted));
     const names = (type.kind === "union" ? type.branches : [type])
       .map((each) => each.kind === "record" ? each.name : "");
     return (input, out) => {
@@ -23,8 +28,21 @@ export const format: MessageFormat = {
       throw new Misfit(`has ${input.end - input.at} bytes after its end`);
     };
   },
-  encoder(schema) {
+  encoder(schema, options) {
     const type = avroType(schema);
-    return (json, out) => writeAvro(type, exactJson(json), out, json.length);
+    const encode: Encode = (json, out) =>
+      writeAvro(type, exactJson(json), out, json.length);
+    if (!isBare(type, options)) return encode;
+    return (json, out) => {
+      const whole = new ByteWriter();
+      encode(json, whole);
+      const input = new ByteReader(whole.written);
+      out.raw(input.take(input.count()));
+    };
   },
 };
+
+/** If the whole schema is "bytes", Confluent's clients write no length. */
+function isBare(type: AvroType, { isFramed }: CodecOptions): type is BytesType {
+  return isFramed && type.kind === "bytes" && !type.name;
+}

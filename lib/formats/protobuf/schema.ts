@@ -12,7 +12,7 @@ import { knownFiles } from "./known_types.ts";
 export interface ProtoMessage {
   readonly kind: "message";
   readonly name: string;
-  /** By name, and by number. */
+  /** By name and by number, in the order of the numbers. */
   readonly fields: Map<string, ProtoField>;
   readonly numbered: Map<number, ProtoField>;
   /** A map is a repeated field of such messages, with the fields `key` and `value`. */
@@ -93,7 +93,8 @@ class Types {
 
   fill(message: ProtoMessage): void {
     const [source, edition = ""] = this.#sources.get(message) ?? [];
-    for (const field of source?.fieldsArray ?? []) {
+    const fields = source?.fieldsArray.toSorted((a, b) => a.id - b.id) ?? [];
+    for (const field of fields) {
       // The library lists an extension of the same file under its full name.
       if (field.name.startsWith(".")) continue;
       let type = this.#typeOf(field.type, message.name);

@@ -78,6 +78,11 @@ Deno.test("avro has these bytes for these values", async () => {
       json,
     ]);
   }
+  const bare = await codecOf(schema("bytes"), { isFramed: true });
+  assertEquals([bare.encode('"AP8="'), bare.decode(hex("00ff"))], [
+    hex("00ff"),
+    '"AP8="',
+  ]);
   const list = await codec({ type: "array", items: "long" });
   assertEquals(list.decode(hex("010206023600")), "[3,27]");
 });

@@ -28,6 +28,13 @@ import {
   portCannotGoBack,
   portIsEndless,
 } from "../../parts/http_options.ts";
+import {
+  hasSchema,
+  schemaConflict,
+  schemaFields,
+  type SchemaOptions,
+  withSchemaUses,
+} from "../../schemas/options.ts";
 
 const sourceOptions = group({
   ...listenFields,
@@ -70,54 +77,69 @@ const sourceOptions = group({
     "With `raw`, the body is one record. With `json`, each value or element of an array is one.",
     { unset: "by `Content-Type`" },
   ),
-});
+  ...schemaFields,
+}, rawConflict);
+
+function rawConflict(
+  options: SchemaOptions & { readonly format: string | undefined },
+): string | undefined {
+  return hasSchema(options) && options.format !== "raw"
+    ? "has a schema or a registry, which needs format: raw"
+    : schemaConflict(options);
+}
 
 export type HttpSourceOptions = ValueOf<typeof sourceOptions>;
 
 export const httpSource: Spec<HttpSourceOptions> = {
   options: sourceOptions,
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  uses: ({ listen }) => ({ hosts: [listen] }),
+  uses: (options) => withSchemaUses(options, { hosts: [options.listen] }),
   cannotGoBack: portCannotGoBack,
   endless: portIsEndless,
 };
 
-const sinkOptions = group({
-  ...clientFields({
-    url: "The URL that gets the requests.",
-    headers:
-      'Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. `raw` is sent as `application/json` unless `Content-Type` is set.',
-  }),
-  ...basicLoginFields,
-  method: optional(
-    choice("POST", "PUT", "PATCH"),
-    "The method of the requests.",
-    { default: "POST" },
-  ),
-  format: optional(
-    choice("raw", "json", ...formats),
-    "`raw` makes a request for each payload, and the others for each batch. `json` is an array.",
-    { default: "raw" },
-  ),
-  dead_letter_statuses: optional(
-    list(integer(400, 599)),
-    "Further statuses that make a dead letter at once, without a test of other records.",
-    { readAs: [] },
-  ),
-  concurrency: optional(
-    integer(1, 256),
-    "`raw` requests at a time, in no order. To keep the order of each key, use the stage's `parallelism`.",
-    { default: 1 },
-  ),
-  ...writeFields,
-}, (options) => clientConflict(options) ?? columnsConflict(options));
+const sinkOptions = group(
+  {
+    ...clientFields({
+      url: "The URL that gets the requests.",
+      headers:
+        'Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. `raw` is sent as `application/json` unless `Content-Type` is set.',
+    }),
+    ...basicLoginFields,
+    method: optional(
+      choice("POST", "PUT", "PATCH"),
+      "The method of the requests.",
+      { default: "POST" },
+    ),
+    format: optional(
+      choice("raw", "json", ...formats),
+      "`raw` makes a request for each payload, and the others for each batch. `json` is an array.",
+      { default: "raw" },
+    ),
+    dead_letter_statuses: optional(
+      list(integer(400, 599)),
+      "Further statuses that make a dead letter at once, without a test of other records.",
+      { readAs: [] },
+    ),
+    concurrency: optional(
+      integer(1, 256),
+      "`raw` requests at a time, in no order. To keep the order of each key, use the stage's `parallelism`.",
+      { default: 1 },
+    ),
+    ...writeFields,
+    ...schemaFields,
+  },
+  (options) =>
+    clientConflict(options) ?? columnsConflict(options) ?? rawConflict(options),
+);
 
 export type HttpSinkOptions = ValueOf<typeof sinkOptions>;
 
 export const httpSink: Spec<HttpSinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  uses: ({ url }) => ({ hosts: [hostOf(url)] }),
+  uses: (options) => withSchemaUses(options, { hosts: [hostOf(options.url)] }),
+  subjectStart: (_, { pipelineId }) => pipelineId,
   keyScope: ({ url }) =>
     hasReference(url) ? "an HTTP server" : `the server ${hostOf(url)}`,
 };

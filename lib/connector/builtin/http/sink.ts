@@ -10,6 +10,7 @@ import { HttpClient } from "../../parts/http_client.ts";
 import { sendEach } from "../../parts/send_each.ts";
 import { repeatingBeforeHalving } from "../../parts/unknown_fault.ts";
 import { type Encoded, writeEncoded } from "../../parts/write_encoded.ts";
+import { hasSchema } from "../../schemas/options.ts";
 import type { HttpSinkOptions } from "./definition.ts";
 
 export const driver: SinkDriver<HttpSinkOptions> = {
@@ -26,7 +27,9 @@ function writer(
 ): Writer["write"] {
   const { format, method, concurrency } = options;
   const url = new URL(options.url);
-  const type = format === "raw" || format === "json"
+  const type = hasSchema(options)
+    ? "application/octet-stream"
+    : format === "raw" || format === "json"
     ? "application/json"
     : `${mediaTypes[format]}; charset=utf-8`;
   const send = async (

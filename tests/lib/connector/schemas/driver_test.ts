@@ -7,7 +7,7 @@ import {
   kafkaSink,
   kafkaSource,
 } from "../../../../lib/connector/builtin/kafka/definition.ts";
-import type { ReadEvent } from "../../../../lib/connector/contract.ts";
+import type { Reader, ReadEvent } from "../../../../lib/connector/contract.ts";
 import {
   withDecoding,
   withEncoding,
@@ -53,7 +53,7 @@ class Topic {
       },
     }),
   }, "t");
-  readonly source = withDecoding({
+  readonly source = withDecoding<Reader>({
     open: () => ({ read: () => this.#events() }),
   });
 
