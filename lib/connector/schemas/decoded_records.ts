@@ -31,7 +31,9 @@ interface Input {
   readonly values: ByteReader;
 }
 
-const tombstone = sharedFields({ metadata: { [tombstoneName]: "true" } });
+const tombstone = Buffer.from(
+  sharedFields({ metadata: { [tombstoneName]: "true" } }),
+);
 
 export class DecodedRecords {
   readonly #decoders: Decoders;
