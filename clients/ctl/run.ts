@@ -76,7 +76,9 @@ async function run(call: Call): Promise<void> {
     );
   }
   for (const id of trial.skippedStages) {
-    note(`Stage "${id}" needs a service, so records pass it unchanged`);
+    note(
+      `Stage "${id}" needs a service or a database, so records pass it unchanged`,
+    );
   }
   const counts = { read: 0, arrived: 0, filtered: 0, failed: 0, undecided: 0 };
   let hasUnreadable = false;

@@ -378,4 +378,10 @@ Deno.test("a file is refused if its key_fields do not fit its query", () => {
     /without a gap, but it has \$2/,
   );
   assertMatch(refusal({ log: {} }, ["key"]), /cannot be a lookup/);
+  const text = pipelineOf("p", sqlite(query), {}, "a.db");
+  assertThrows(
+    () => readPipelines("f", text.replace(/"lookup":.*?},/, "")),
+    Error,
+    "give the stage lookup",
+  );
 });

@@ -241,7 +241,8 @@ edges:
       {
         code: 1,
         stdout: 'out  in:0:2  type=a  key=x  m=1  {"id":"x","kind":"a"}\n',
-        stderr: 'Stage "far" needs a service, so records pass it unchanged\n' +
+        stderr:
+          'Stage "far" needs a service or a database, so records pass it unchanged\n' +
           'Line 3 failed at "f": no (line 2 of the function)\n' +
           "3 read, 1 at sinks, 1 filtered, 1 failed\n",
       },

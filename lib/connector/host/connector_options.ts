@@ -47,6 +47,13 @@ export function readOptions(
   } catch {
     return faults.add(`${path}.options`, "must be a JSON object", options);
   }
+  const mayLookUp = role === "sink" && connectorNamed(name)!.lookup;
+  if (mayLookUp && Object.hasOwn(value ?? {}, "query")) {
+    return faults.addDescription(
+      `${at}.query`,
+      "belongs to a lookup: give the stage lookup: { key_fields: [json.id] }",
+    );
+  }
   const { read, type } = spec.options;
   return read(withAssumedNumbers(value, type), at, faults);
 }
