@@ -67,6 +67,12 @@ Deno.test("a long run of bad records becomes dead letters, and the stage goes on
   assertSays(
     await push(router, ["1, r", ...bad, "2, r"]),
     "1505 records settled\n",
+    `The push made 1503 dead letters; "letters list" shows all:
+  1500 at "code": 1
+  1 at "code": the function ran longer than its timeout of 1000 ms
+  1 at "code": the function used more than its memory_mib of 64
+  1 at "code": a transform must return a record, records or null, but returned 5
+`,
   );
   assertSays(await push(router, ["3, r"]), "1 record settled\n");
   await router.process.line("id=in:0:1506");
