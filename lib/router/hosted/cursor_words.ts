@@ -1,6 +1,6 @@
 /**
  * Says where a connector resumes, in the terms of its server. Viewers may read these words, so they have
- * no key of a row. The cursor of a service or a function can hold anything, and gets no words.
+ * no key of a row. The own cursor of a service or a function can hold a secret, and is not shown.
  */
 import { cursorIn, cursorKey } from "../../connector/cursor/cursor_store.ts";
 import type { State } from "../../metadata/state/state.ts";
@@ -35,6 +35,7 @@ const forms: readonly (readonly [RegExp, Words])[] = [
   [/^file:(\S*)(.*)$/, filesWords],
   [/^s3:(\S+) \S+ (\S*)(?: \S+ \d+ (\d+))?$/, objectsWords],
   [/^generate:(\d+)$/, (count) => `after record ${count}`],
+  [/^function:(\d+):/, (count) => `after page ${count}`],
 ];
 
 /** The words for each partition of a source. A partition that was reset has none. */

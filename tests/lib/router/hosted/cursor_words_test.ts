@@ -18,6 +18,7 @@ Deno.test("wordsOf() says where a connector resumes", () => {
     "s3:abc;1.0.2.5 1 a-1!,b-2 c-3 100 7":
       "after 3 whole objects, and 7 lines of the next",
     "s3:abc -1 ": "after 0 whole objects",
+    'function:3:"secret"': "after page 3",
     "generate:12": "after record 12",
   };
   for (const [cursor, words] of Object.entries(expected)) {
