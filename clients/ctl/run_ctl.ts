@@ -1,10 +1,15 @@
 /** Runs one command of `ctl`: reads the command line, and prints results and errors. */
 import manifest from "../../deno.json" with { type: "json" };
 import { ConveyorError, messageOf } from "../../lib/base/errors.ts";
+import { runInDeno } from "../../lib/cli/deno_launcher.ts";
 import { subcommandHelp } from "../../lib/cli/help_text.ts";
 import { readCommandLine } from "../../lib/cli/subcommands.ts";
 import { exitCodeFor } from "../../lib/base/exit_codes.ts";
-import { print, type StandardStream } from "../../lib/base/platform.ts";
+import {
+  denoVersion,
+  print,
+  type StandardStream,
+} from "../../lib/base/platform.ts";
 import type { Call, Command } from "./command.ts";
 import { globalFlags } from "./global_flags.ts";
 import { type Output, printable, render } from "./output.ts";
@@ -36,6 +41,10 @@ export async function runCtl(
         break;
       case "run": {
         const { command, words, flags } = line;
+        // Only Deno can open a data directory.
+        if (denoVersion === undefined && flags.text("data-dir")) {
+          return await runInDeno();
+        }
         const output = flags.text("output") ?? command.output ?? "table";
         await using session = new Session(flags);
         const call: Call = {

@@ -2,7 +2,6 @@
  * The routers that the operator named, and clients of them. Client modules are imported only after
  * the permission check, as some read environment variables on import.
  */
-import process from "node:process";
 import type { AdminClient } from "../admin_client.ts";
 import type { BackupClient } from "../backup_client.ts";
 import type { ConnectOptions } from "../../lib/net/channel_options.ts";
@@ -29,8 +28,6 @@ import {
   needsOfAddress,
   permittedVariable,
 } from "../../lib/base/permissions.ts";
-import { denoVersion } from "../../lib/base/platform.ts";
-import { runInDeno } from "../../lib/cli/deno_launcher.ts";
 import type { CallOptions, Transport } from "../../lib/net/transport.ts";
 import type { Flag, Flags } from "../../lib/cli/flags.ts";
 import { omitUndefined } from "../../lib/cli/omit_undefined.ts";
@@ -166,7 +163,6 @@ export class Session implements AsyncDisposable {
     if (this.#flags.text("router") !== undefined) {
       throw notAccepted("--data-dir", "it cannot be combined with --router");
     }
-    if (denoVersion === undefined) process.exit(await runInDeno());
     const local = await import("../../lib/router/local/local_router.ts");
     return await local.LocalRouter.start({ dataDir });
   }

@@ -12,6 +12,11 @@ import { resolveRouterOptions } from "../router_options.ts";
 import { RunningRouter } from "../running_router.ts";
 import type { StartedRecords } from "../start_records.ts";
 
+/** Cursors say where a run goes on. No client asks for offsets, so their commits would only take time. */
+const settings = {
+  flow: { offsetCommitMs: 60_000, offsetCommitRecords: 2 ** 30 },
+};
+
 export interface LocalRouterOptions {
   readonly dataDir: string;
   /** True if the directory may be new. @default false */
@@ -55,7 +60,7 @@ export class LocalRouter implements AsyncDisposable {
     try {
       const running = await RunningRouter.start(
         {
-          ...resolveRouterOptions({ ...addresses, dataDir }),
+          ...resolveRouterOptions({ ...addresses, dataDir, settings }),
           local: { server, reads },
         },
         (reason) => failed.abort(reason),
