@@ -8,7 +8,7 @@ import type { Command } from "./command.ts";
 export const onceCommand: Command = {
   name: "once",
   words: ["FILE"],
-  help: "run a pipeline on what its sources have now, and end; needs no router",
+  help: "run a pipeline to the end of its input; needs no router",
   flags: [
     pipelineFlag,
     {
