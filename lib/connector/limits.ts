@@ -330,8 +330,6 @@ export const objectsListedMax = 10_000;
 /** Objects that the cursor of an `s3` source names. Above the maximum, the oldest go into spans. */
 export const objectsRemembered = 2_000;
 export const objectsRememberedMax = 2_500;
-/** Bytes that a dead letter keeps of a record above `--buffer-total-bytes`. The rest is cut. */
-export const cutRecordBytes = 64 * 1024;
 /** Spans of time in which a cursor has older files or objects. With more, two small ones are joined. */
 export const readSpansMax = 256;
 /** Files or objects of a new span. A later time starts the next span. */

@@ -20,25 +20,24 @@ edges: [in -> size, size -> out]
 `;
 }
 
-/** Reads a file with one large line, and returns the message of its dead letter. */
-async function readLargeLine(router: HostedRouter): Promise<string> {
+async function readLargeLine(router: HostedRouter): Promise<void> {
   await Deno.writeTextFile(`${router.folder}/in.txt`, `a\n${large}\nbb\n`);
   await router.apply(
     pipeline("connector: { file: { path: in.txt, format: text } }"),
   );
-  await until(async () =>
-    router.logged.includes("2") &&
-    (await router.stage("large", "in"))?.recordsDeadLettered === 1n
-  );
-  assertEquals(router.logged, ["1", "2"]);
-  return (await router.ctl("letters", "list")).stdout;
 }
 
 Deno.test("a record above --max-message-bytes is a dead letter, which a higher limit lets through", async () => {
   const args = ["--max-message-bytes", "2097152"];
   await using router = await HostedRouter.start({ args });
+  await readLargeLine(router);
+  await until(async () =>
+    router.logged.includes("2") &&
+    (await router.stage("large", "in"))?.recordsDeadLettered === 1n
+  );
+  assertEquals(router.logged, ["1", "2"]);
   assertMatch(
-    await readLargeLine(router),
+    (await router.ctl("letters", "list")).stdout,
     /in.txt:2.*too large.* 3000\d+ bytes.*Raise --max-message-bytes/,
   );
   const replay = () => router.ctl("letters", "replay", "--all");
@@ -51,15 +50,21 @@ Deno.test("a record above --max-message-bytes is a dead letter, which a higher l
   assertEquals(router.logged, ["3000000"]);
 });
 
-Deno.test("a record above --buffer-total-bytes is a dead letter that says that it is cut", async () => {
+Deno.test("a source waits at a record above --buffer-total-bytes, which a higher limit lets through", async () => {
   const args = ["--buffer-total-bytes", "2097152"];
   await using router = await HostedRouter.start({ args });
-  assertMatch(
-    await readLargeLine(router),
-    /in.txt:2.*too large.*first bytes.*raise --buffer-total-bytes/,
+  await readLargeLine(router);
+  await until(async () =>
+    /in.txt:2.*too large.*waits.*raise --buffer-total-bytes/
+      .test((await router.stage("large", "in"))?.trouble ?? "")
   );
-  const { stdout } = await router.ctl("letters", "replay", "--all");
-  assertMatch(stdout, /0 settled, 1 kept/);
+  await until(() => router.logged.length > 0);
+  assertEquals(router.logged, ["1"]);
+
+  args[1] = "16777216";
+  await router.restart("SIGTERM");
+  await until(() => router.logged.includes("2"));
+  assertEquals(router.logged, ["3000000", "2"]);
 });
 
 for (const flag of ["--max-message-bytes", "--buffer-total-bytes"]) {

@@ -2,6 +2,7 @@
  * The reads of one source in its Worker. They send one batch at a time, in the order in which the
  * partitions had records. So a busy partition can use all the room of the source, and no partition starves.
  */
+import { Code, ConveyorError } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
 import type { BatchBuilder } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
@@ -15,7 +16,6 @@ import type {
 import type { Listener, Reader, ReadEvent, ReadStart } from "../contract.ts";
 import { CursorRead } from "../cursor/cursor_read.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
-import { cutRecord } from "./cut_record.ts";
 import { Deliveries, notTaken } from "./deliveries.ts";
 import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
 import { ReadLag } from "./read_lag.ts";
@@ -152,7 +152,7 @@ export class SourceReads {
 
   /**
    * Resolves when the last part is on its way, so the driver reads on while the router admits it.
-   * Without `refuse`, a record that is too large becomes a dead letter.
+   * Without `refuse`, a record that the router cannot hold ends the read with OutOfRange.
    */
   async #send(
     request: Request,
@@ -165,18 +165,20 @@ export class SourceReads {
       to = partEnd(batch, from, request);
       const count = to - from;
       const id = { sourceId, partition, sequenceNumber: first + BigInt(from) };
-      let bytes = batch.serialize(id, from, to);
+      const bytes = batch.serialize(id, from, to);
       if (to === batch.count) batch.release();
-      if (refuse && count === 1 && bytes.length > recordBytesMax) {
+      const bytesMax = refuse ? recordBytesMax : request.heldBytesMax;
+      if (count === 1 && bytes.length > bytesMax) {
         const record = new BatchView(bytes).record(0);
-        refuse(
-          from,
-          largeRecordMessage(record, bytes.length, recordBytesMax),
-        );
+        const reason = largeRecordMessage(record, bytes.length, bytesMax);
+        if (!refuse) {
+          throw new ConveyorError(
+            Code.OutOfRange,
+            `${reason}. The source waits at this record: raise --buffer-total-bytes`,
+          );
+        }
+        refuse(from, reason);
         continue;
-      }
-      if (count === 1 && bytes.length > request.heldBytesMax) {
-        bytes = cutRecord(bytes, id, request.heldBytesMax);
       }
       const turn = this.#admitted;
       this.#admitted = turn.then(() => this.#admit({ read, bytes, count }));
