@@ -176,6 +176,14 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
       '{"c":1e-3}',
     ]);
     assertEquals(warned(), ["c 2", "r 1", "at 1", "t 1", "d 1"]);
+
+    await sql`create table lists (n numeric(4, 1)[], cs cents[], ts time(0)[], f float8)`;
+    await using lists = await open({ table: "lists" });
+    await lists.write([
+      '{"n":[1.50],"cs":[1.25],"ts":["13:45:00"],"f":0.30000000000000004}',
+      '{"n":[[1],[1.55]],"cs":"{1.255}","ts":["13:45:00.5"],"f":99999999999999.99}',
+    ]);
+    assertEquals(warned(), ["n 1", "cs 1", "ts 1", "f 1"]);
   });
 
   await t.step("keeps the scale of a number", async () => {

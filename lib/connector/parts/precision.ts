@@ -1,6 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /** Finds the JSON numbers and times that have more digits than their column keeps. */
 import { textIn } from "../../../proto/text_cache.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
 
 export interface Precision {
   /** JSON of up to this length needs no check. */
@@ -9,7 +10,20 @@ export interface Precision {
   readonly rounds: (bytes: Uint8Array, start: number, end: number) => boolean;
 }
 
-const char = { quote: 34, minus: 45, dot: 46, zero: 48, colon: 58, e: 101 };
+const char = {
+  space: 32,
+  quote: 34,
+  minus: 45,
+  dot: 46,
+  zero: 48,
+  colon: 58,
+  e: 101,
+};
+/** The bytes that end an element of an array. */
+const isMark = Uint8Array.from(
+  { length: 256 },
+  (_, byte) => Number('[]{},"\\'.includes(String.fromCharCode(byte))),
+);
 
 export const exact: Precision = {
   exactBytes: 2 ** 30 - 1,
@@ -29,36 +43,55 @@ export function decimals(scale: number): Precision {
 export const float32: Precision = {
   exactBytes: 6,
   rounds(bytes, start, end) {
-    let digits = 0, zeros = 0;
-    for (let at = start; at < end && (bytes[at]! | 0x20) !== char.e; at++) {
-      if (bytes[at] === char.zero) zeros++;
-      else if (isDigit(bytes[at]!)) {
-        digits += digits > 0 ? zeros + 1 : 1;
-        zeros = 0;
-      }
-    }
+    const digits = digitsOf(bytes, start, end);
     if (digits <= 6) return false;
-    const quotes = bytes[start] === char.quote ? 1 : 0;
-    const value = Number(textIn(bytes, start + quotes, end - quotes));
+    const value = Number(bareText(bytes, start, end));
     const stored = Math.fround(value).toPrecision(Math.min(digits, 17));
     return Number.isFinite(value) && Number(stored) !== value;
   },
 };
 
-/** A binary number of 64 bits. Only integers are checked, as most long fractions come from such numbers. */
+/** A binary number of 64 bits. It keeps a fraction if it gives the same digits back. */
 export const float64: Precision = {
   exactBytes: 15,
   rounds(bytes, start, end) {
-    const quotes = bytes[start] === char.quote ? 1 : 0;
-    const from = start + quotes +
-      (bytes[start + quotes] === char.minus ? 1 : 0);
-    for (let at = from; at < end - quotes; at++) {
-      if (!isDigit(bytes[at]!)) return false;
+    const digits = digitsOf(bytes, start, end);
+    if (digits <= 15) return false;
+    const text = bareText(bytes, start, end), value = Number(text);
+    if (!Number.isFinite(value)) return false;
+    if (Math.abs(value) >= 2 ** 53 && /^-?\d+$/.test(text)) {
+      return BigInt(value) !== BigInt(text);
     }
-    const digits = textIn(bytes, from, end - quotes), stored = Number(digits);
-    return stored < Infinity && BigInt(stored) !== BigInt(digits);
+    // Most programs print the shortest digits, and some print a fixed number of them.
+    if (`${value}` === text) return false;
+    const given = significand(text);
+    return given !== significand(`${value}`) &&
+      given !== significand(value.toPrecision(Math.min(digits, 100)));
   },
 };
+
+/** The elements of an array with any dimensions, as JSON or as PostgreSQL's text `{1.5,2}`. */
+export function elements({ exactBytes, rounds }: Precision): Precision {
+  const quoted = new ByteWriter();
+  return {
+    exactBytes,
+    rounds(bytes, start, end) {
+      for (let from = start, to = start; to < end; to++) {
+        if (!isMark[bytes[to]!]) continue;
+        while (from < to && bytes[from]! <= char.space) from++;
+        if (to > from && to - from + 2 > exactBytes) {
+          quoted.length = 0;
+          quoted.byte(char.quote);
+          for (let at = from; at < to; at++) quoted.byte(bytes[at]!);
+          const { bytes: element, length } = quoted.byte(char.quote);
+          if (rounds(element, 0, length)) return true;
+        }
+        from = to + 1;
+      }
+      return false;
+    },
+  };
+}
 
 /** A time with `digits` digits of a second. `plainBytes` is its shortest JSON without them. */
 export function seconds(digits: number, plainBytes: number): Precision {
@@ -105,6 +138,28 @@ function placesOf(bytes: Uint8Array, start: number, end: number): number {
     ? Number(textIn(bytes, at + 1, end - quotes))
     : 0;
   return last - dot + (last < dot ? 1 : 0) - exponent;
+}
+
+/** The number of digits from the first to the last one other than 0. */
+function digitsOf(bytes: Uint8Array, start: number, end: number): number {
+  let digits = 0, zeros = 0;
+  for (let at = start; at < end && (bytes[at]! | 0x20) !== char.e; at++) {
+    if (bytes[at] === char.zero) zeros++;
+    else if (isDigit(bytes[at]!)) {
+      digits += digits > 0 ? zeros + 1 : 1;
+      zeros = 0;
+    }
+  }
+  return digits;
+}
+
+function significand(number: string): string {
+  return number.replace(/e.*|\D/gi, "").replace(/^0+|0+$/g, "");
+}
+
+function bareText(bytes: Uint8Array, start: number, end: number): string {
+  const quotes = bytes[start] === char.quote ? 1 : 0;
+  return textIn(bytes, start + quotes, end - quotes);
 }
 
 function isDigit(byte: number): boolean {

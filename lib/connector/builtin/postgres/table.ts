@@ -2,6 +2,7 @@
 import {
   days,
   decimals,
+  elements,
   exact,
   float32,
   float64,
@@ -132,6 +133,10 @@ function columnOf(
 }
 
 function precisionOf(type: string): Precision {
+  if (type.endsWith("[]")) {
+    const element = precisionOf(type.slice(0, -2));
+    return element === exact ? exact : elements(element);
+  }
   const scale = /^numeric\(\d+,(-?\d+)\)$/.exec(type)?.[1];
   if (scale) return decimals(Number(scale));
   const [, time, digits = 6] =
@@ -163,7 +168,8 @@ async function catalogEntry(
           'name', attname,
           'type', format_type(atttypid, atttypmod),
           'bareType', format_type(atttypid, -1),
-          'baseType', case t.typtype when 'd' then format_type(t.typbasetype, t.typtypmod)
+          'baseType', case when e.typtype = 'd' then format_type(e.typbasetype, e.typtypmod) || '[]'
+            when t.typtype = 'd' then format_type(t.typbasetype, t.typtypmod)
             else format_type(atttypid, atttypmod) end,
           'isEnum', t.typtype = 'e',
           'isArray', t.typcategory = 'A',

@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import {
   days,
   decimals,
+  elements,
   float32,
   float64,
   type Precision,
@@ -26,7 +27,14 @@ Deno.test("Precision finds the values with more digits than their column", () =>
       '"3.141592653"',
       "52.5200066",
     ]],
-    [float64, ["9007199254740992", "0.30000000000000004"], [
+    [float64, [
+      "9007199254740992",
+      "0.30000000000000004",
+      "0.10000000000000001",
+      "1.0000000000000001E-05",
+    ], [
+      "99999999999999.99",
+      "3.14159265358979323846",
       "-9007199254740993",
       '"9007199254740993"',
     ]],
@@ -36,6 +44,12 @@ Deno.test("Precision finds the values with more digits than their column", () =>
       "1718000000.1234",
     ]],
     [seconds(0, 10), ['"31.01.2026 13:45:00"'], ['"31.01.2026 13:45:00.5"']],
+    [elements(decimals(2)), ["[1.25, null]", '"{1.250,NULL}"', "[]"], [
+      "[[1, 2], [3, 1.255]]",
+      '["1.255"]',
+      '"{1, 0.001}"',
+    ]],
+    [elements(days), ['["2026-01-31"]'], [`[${time("Z")}]`]],
     [days, ['"2026-01-31"', '"2026-01-31T00:00:00+02:00"'], [time("Z")]],
   ];
   for (const [{ exactBytes, rounds }, kept, changed] of cases) {
