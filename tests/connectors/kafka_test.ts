@@ -79,7 +79,12 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
   await t.step("keeps keys, headers, times and tombstones", async () => {
     await server.createTopic("parts");
     await using sink = await sinkOf("parts", { idempotency_header: "once" });
-    const metadata = { tier: "göld", empty: "", "kafka.base64.raw": "/wA=" };
+    const metadata = {
+      tier: "göld",
+      empty: "",
+      "kafka.base64.raw": "/wA=",
+      "kafka.header.kafka.topic": "first",
+    };
     const eventTime = {
       seconds: BigInt(Math.floor(Date.now() / 1_000) - 60),
       nanos: 5e6,

@@ -64,9 +64,11 @@ test("nats carries an empty message, and messages near max_payload", async (serv
 
 test("nats sink refuses only the bad records, and sends no commands in headers", async (server) => {
   await addStream(server, { max_msg_size: 1_000, allow_rollup_hdrs: true });
+  const stage = stageOf();
   await using sink = await openSink(
     sinkDriver,
     sinkOptions(server, { subject_suffix: "type" }),
+    stage,
   );
   const results = await sink.write([
     { recordType: "a", metadata: { city: "Zürich" } },
@@ -92,6 +94,7 @@ test("nats sink refuses only the bad records, and sends no commands in headers",
     "orders.new.b",
   ]);
   assertEquals(records[0]!.metadata!.city, "Zürich");
+  assertMatch(stage.logged.join(), /Metadata dropped.*Nats-Rollup/s);
 });
 
 test("nats sink refuses a subject outside its stream, but waits for a missing stream", async (server) => {

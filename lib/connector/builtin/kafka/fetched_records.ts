@@ -25,6 +25,7 @@ import {
   batchAt,
   batchEnd,
   binaryPrefix,
+  escapePrefix,
   int64At,
   ownPrefix,
   tombstoneName,
@@ -284,11 +285,11 @@ export class FetchedRecords {
       names[2 * n] = nameStart;
       names[2 * n + 1] = size;
     }
-    if (isOwnName(bytes, nameStart, nameEnd)) return;
     const isBinary = !isText(bytes, valueStart, valueEnd);
     const entry = fields.open(0x2a);
     const name = fields.open(0x0a);
     if (isBinary) fields.text(binaryPrefix);
+    else if (isOwnName(bytes, nameStart, nameEnd)) fields.text(escapePrefix);
     if (isText(bytes, nameStart, nameEnd)) {
       fields.range(view, nameStart, nameEnd);
     } else {

@@ -30,10 +30,18 @@ export const attribute = {
   control: 32,
 } as const;
 
-/** Metadata with this prefix is never read from a header or written to one. */
+/** A header with this prefix could pass for the connector's metadata, so it gets `escapePrefix`. */
 export const ownPrefix = "kafka.";
+export const escapePrefix = "kafka.header.";
 /** "true" if the message has no value, which deletes its key from a compacted topic. */
 export const tombstoneName = "kafka.tombstone";
+/** The metadata that describes a message, and is no header. */
+export const ownNames: readonly string[] = [
+  "kafka.topic",
+  "kafka.partition",
+  "kafka.offset",
+  tombstoneName,
+];
 /** Metadata is text, so a header that is not UTF-8 gets this prefix and is encoded. */
 export const binaryPrefix = "kafka.base64.";
 

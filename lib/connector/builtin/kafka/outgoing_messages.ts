@@ -10,11 +10,17 @@ import type { BatchView, EntryVisitor } from "../../../data/batch_view.ts";
 import type { ByteWriter } from "../../../data/byte_writer.ts";
 import { fieldText } from "../../../data/field.ts";
 import type { SinkOptions } from "./definition.ts";
-import { binaryPrefix, ownPrefix, tombstoneName } from "./message_format.ts";
+import {
+  binaryPrefix,
+  escapePrefix,
+  ownNames,
+  tombstoneName,
+} from "./message_format.ts";
 
 /** A metadata name of the batch, and the positions of its latest entry. */
 interface Entry {
   readonly kind: "text" | "binary" | "dropped";
+  /** The name of the header, which lacks the prefix of a binary or escaped one. */
   readonly nameStart: number;
   readonly nameEnd: number;
   record: number;
@@ -112,8 +118,17 @@ export class OutgoingMessages {
     const name = cachedText(this.#batch.bytes, nameStart, nameEnd);
     let entry = this.#entries.get(name);
     if (!entry) {
-      const kind = this.#kindOf(name);
-      entry = { kind, nameStart, nameEnd, record: -1, valueStart, valueEnd };
+      const prefix = [binaryPrefix, escapePrefix].find((each) =>
+        name.startsWith(each)
+      ) ?? "";
+      entry = {
+        kind: this.#kindOf(name),
+        nameStart: nameStart + prefix.length,
+        nameEnd,
+        record: -1,
+        valueStart,
+        valueEnd,
+      };
       this.#entries.set(name, entry);
     }
     if (entry.record !== this.#record && entry.kind !== "dropped") {
@@ -127,7 +142,7 @@ export class OutgoingMessages {
   #kindOf(name: string): Entry["kind"] {
     if (name === this.#options.idempotency_header) return "dropped";
     if (name.startsWith(binaryPrefix)) return "binary";
-    return name.startsWith(ownPrefix) ? "dropped" : "text";
+    return ownNames.includes(name) ? "dropped" : "text";
   }
 
   #isTombstone(): boolean {
@@ -137,20 +152,18 @@ export class OutgoingMessages {
 
   #writeHeaders(): void {
     const { out } = this, { idempotency_header: name } = this.#options;
-    const hasId = name && !name.startsWith(ownPrefix);
-    out.varint(2 * (this.#headerCount + (hasId ? 1 : 0)));
+    out.varint(2 * (this.#headerCount + (name ? 1 : 0)));
     for (let n = 0; n < this.#headerCount; n++) {
       const entry = this.#headers[n]!;
+      this.#writePart(entry.nameStart, entry.nameEnd);
       if (entry.kind === "text") {
-        this.#writePart(entry.nameStart, entry.nameEnd);
         this.#writePart(entry.valueStart, entry.valueEnd);
       } else {
         const value = Buffer.from(this.#valueOf(entry), "base64");
-        this.#writePart(entry.nameStart + binaryPrefix.length, entry.nameEnd);
         out.varint(2 * value.length).raw(value);
       }
     }
-    if (!hasId) return;
+    if (!name) return;
     const id = this.#batch.idempotencyKey(this.#record);
     out.varint(2 * Buffer.byteLength(name)).text(name).varint(4 * id.length);
     const bytes = out.reserve(2 * id.length);

@@ -6,6 +6,7 @@ import type { Log } from "../../../base/log.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldText } from "../../../data/field.ts";
 import type { Failure, SinkDriver } from "../../contract.ts";
+import { warnedNamesMax } from "../../limits.ts";
 import { unknownFault } from "../../parts/unknown_fault.ts";
 import { encodingFault, failureAt } from "../../parts/write_encoded.ts";
 import {
@@ -32,6 +33,13 @@ const tooLarge = [10054, 10097];
 const isBusy =
   /maximum (bytes|messages) exceeded|too many|temporarily|offline|in process/;
 
+const commandWarning =
+  'Metadata dropped: a header that begins with "Nats-" is a command to the server. To keep the value, rename it in a function';
+const spaceWarning =
+  "Metadata changed: NATS drops the spaces around the value of a header";
+
+type Warn = (text: string, header: string) => void;
+
 interface Message {
   /** The index of its record in the batch. */
   readonly i: number;
@@ -53,14 +61,11 @@ export const driver: SinkDriver<NatsSinkOptions> = {
   },
   open: (options, { log }) => {
     const connection = natsConnection(options);
-    let hasWarned = false;
-    const onTrimmed = (header: string): void => {
-      if (hasWarned) return;
-      hasWarned = true;
-      log.warn(
-        "Metadata changed: NATS drops the spaces around the value of a header",
-        { header },
-      );
+    const warned = new Set<string>();
+    const warn: Warn = (text, header) => {
+      if (warned.has(header) || warned.size >= warnedNamesMax) return;
+      warned.add(header);
+      log.warn(text, { header });
     };
     return {
       write: async (batch) => {
@@ -68,7 +73,7 @@ export const driver: SinkDriver<NatsSinkOptions> = {
         const refusals: Failure[] = [];
         for (let i = 0; i < batch.count; i++) {
           try {
-            messages.push(messageFor(batch, i, options, onTrimmed));
+            messages.push(messageFor(batch, i, options, warn));
           } catch (error) {
             refusals.push(failureAt(i, encodingFault(error)));
           }
@@ -196,15 +201,18 @@ function messageFor(
   batch: BatchView,
   i: number,
   options: NatsSinkOptions,
-  onTrimmed: (header: string) => void,
+  warn: Warn,
 ): Message {
   const subject = subjectOf(batch, i, options);
   const sent = headers();
   for (const [name, value] of Object.entries(batch.metadata(i))) {
     // Such headers are commands to the server. "Nats-Rollup" would empty the stream.
-    if (/^nats-/i.test(name)) continue;
+    if (/^nats-/i.test(name)) {
+      warn(commandWarning, name);
+      continue;
+    }
     sent.append(name, value);
-    if (value !== value.trim()) onTrimmed(name);
+    if (value !== value.trim()) warn(spaceWarning, name);
   }
   // A stream compares the ids of all its subjects, and two sinks can get the same record.
   const msgID = `${subject}:${batch.idempotencyKey(i).toBase64()}`;

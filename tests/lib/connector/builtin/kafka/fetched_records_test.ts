@@ -124,6 +124,7 @@ Deno.test("FetchedRecords makes valid metadata of any header", () => {
     "kafka.topic": "t",
     "kafka.partition": "3",
     "kafka.offset": "0",
+    "kafka.header.kafka.offset": "9",
     twice: "2",
     null: "",
     "kafka.base64.\ufffd": "/w==",
