@@ -9,7 +9,7 @@
 import { quote } from "../base/errors.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { type RowForm, writeUsualRow } from "./csv_row.ts";
-import { delimiterOf, headerDelimiter } from "./csv_title.ts";
+import { delimiterOf, headerDelimiter, isTitle } from "./csv_title.ts";
 import type { ReadOptions } from "./format.ts";
 import { csvNameCharsMax, csvRowLinesMax, lineBytesMax } from "./limits.ts";
 import type { Line, LineParser, Refuse } from "./line.ts";
@@ -26,6 +26,8 @@ export class CsvParser implements LineParser {
   #delimiter: string | undefined;
   /** True until the first row, if the header shows no delimiter. It may then be a title. */
   #mayHaveTitle = false;
+  /** True if a blank line follows such a header. */
+  #isSetOff = false;
   #isDelimiterGuessed = false;
   /** True if the header has a space after each delimiter. Then such spaces are no part of a value. */
   #isSpaced = false;
@@ -101,15 +103,19 @@ export class CsvParser implements LineParser {
   /** Checks the line after a header with one name. Returns true if it is blank, or was read before. */
   #skipsAfterTitle(line: Line): boolean {
     const text = line.toString();
-    if (text.trim() === "") return true;
+    if (text.trim() === "") return this.#isSetOff = true;
     this.#mayHaveTitle = false;
     const delimiter = headerDelimiter(text);
     if (delimiter !== undefined) {
-      this.#form = undefined;
       this.#headerFault = `is in a table with the delimiter ${
         quote(delimiter)
       }, which is not ${headerHint(this.#names!)}, and otherwise "delimiter"`;
+    } else if (isTitle(this.#names![0]!, this.#isSetOff, text)) {
+      this.#headerFault = `seems to have a title ${
+        headerHint(this.#names!)
+      }, and otherwise "delimiter"`;
     }
+    if (this.#headerFault !== undefined) this.#form = undefined;
     return line.byte <= this.#fromByte;
   }
 

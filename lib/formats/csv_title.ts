@@ -63,6 +63,20 @@ export function delimiterBelow(
   return isTable && name.includes(" ") ? delimiter : undefined;
 }
 
+/**
+ * True if the only name of a header is rather a code fence, a comment or a title. A title has several
+ * words, a blank line sets it off, and the next line could be a name.
+ */
+export function isTitle(
+  name: string,
+  isSetOff: boolean,
+  next: string,
+): boolean {
+  if (/^(```|~~~|#.*: )/.test(name)) return true;
+  return isSetOff && name.includes(" ") &&
+    /^"?[\p{L}_][\p{L}\d_ ()%-]*"?$/u.test(next.trim());
+}
+
 function fieldsOf(line: string, delimiter: string): readonly string[] {
   return line.replace(/"[^"]*("|$)/g, "").split(delimiter);
 }

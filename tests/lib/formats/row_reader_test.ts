@@ -137,6 +137,20 @@ Deno.test("RowReader does not read the table below a title as one column", () =>
   assertMatch(rows.at(-1)!.fault!, /field 2 without a name.*skip_lines/);
 });
 
+Deno.test("RowReader takes no title for the name of a single column", () => {
+  for (const top of ["Shop report\n\n", "```csv\n", "# Source: shop\n"]) {
+    const bytes = Buffer.from(`${top}email\na@b.org\n`);
+    const rows = rowsOf("csv", bytes);
+    for (const row of rows) assertMatch(shown(row), /title.*skip_lines/);
+    assertEquals(
+      rowsOf("csv", bytes, {}, { from: rows[0]!.end }),
+      rows.slice(1),
+    );
+  }
+  assertEquals(read("csv", "Sent To\n\na@b.org\n"), ['{"Sent To":"a@b.org"}']);
+  assertEquals(read("csv", "# of items\n3\n"), ['{"# of items":"3"}']);
+});
+
 Deno.test("RowReader reads one column whose values have other delimiters", () => {
   for (
     const [name, ...values] of [
