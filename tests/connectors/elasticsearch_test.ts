@@ -73,6 +73,25 @@ testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
     },
   );
 
+  await step("sink warns if a repeat can reach a second index", async () => {
+    await server.ask("PUT", "rolls-1", {
+      aliases: { rolls: { is_write_index: true } },
+    });
+    for (
+      const [index, warning] of [["rolls", /^[^\n]*rollover.*rolls-1/s], [
+        "f-{{date}}",
+        /ingestion/,
+      ], ["rolls-1", /^$/]] as const
+    ) {
+      const stage = stageOf();
+      await using sink = await openSink(driver, options(index), stage);
+      await sink.write(["{}"]);
+      assertMatch(stage.logged.splice(0).join(), warning);
+      await sink.write(["{}"]);
+      assertEquals(stage.logged, []);
+    }
+  });
+
   await step("sink takes the id out of a document that has `_id`", async () => {
     await using sink = await openSink(driver, options("d", { id: "json._id" }));
     await sink.write([

@@ -20,6 +20,7 @@ interface ItemError {
 }
 
 interface Item {
+  readonly _index?: string;
   readonly status: number;
   readonly error?: ItemError;
 }

@@ -14,7 +14,7 @@ import { digest } from "../../parts/digest.ts";
 import { answerError, blamelessCode, textOf } from "../../parts/http_answer.ts";
 import { HttpClient, urlBelow } from "../../parts/http_client.ts";
 import { type Encode, writeEncoded } from "../../parts/write_encoded.ts";
-import { type Action, bulkFailures } from "./bulk_answer.ts";
+import { type Action, bulkFailures, itemsOf } from "./bulk_answer.ts";
 import type { ElasticsearchOptions } from "./definition.ts";
 
 export const driver: SinkDriver<ElasticsearchOptions> = {
@@ -42,7 +42,9 @@ export const driver: SinkDriver<ElasticsearchOptions> = {
     const action = onConflict === "replace" ? "index" : "create";
     const client = new HttpClient(options);
     const url = urlBelow(options.url, "_bulk");
-    url.searchParams.set("filter_path", "error,items.*.status,items.*.error");
+    const answered = "error,items.*.status,items.*.error";
+    url.searchParams.set("filter_path", `${answered},items.*._index`);
+    let isFirst = true;
     if (pipeline !== undefined) url.searchParams.set("pipeline", pipeline);
     const encode = documentEncoder(options, action);
     let hasWarned = false;
@@ -63,18 +65,40 @@ export const driver: SinkDriver<ElasticsearchOptions> = {
             body: bytes,
             ...call,
           });
-          return bulkFailures(
+          const failures = bulkFailures(
             answer,
             action,
             indexes,
             (i) => idOf(batch, i, id),
             onOtherId,
           );
+          if (!isFirst || failures.length > 0) return failures;
+          isFirst = false;
+          url.searchParams.set("filter_path", answered);
+          const [{ _index: stored } = {}] = itemsOf(answer, indexes.length);
+          const warning = repeatWarning(options, batch, indexes[0]!, stored);
+          if (warning) log.warn(warning, { index: options.index, stored });
+          return failures;
         }),
       close: () => client.close(),
     };
   },
 };
+
+/** An id is unique only in one index. `stored` is the index that has record `i`. */
+function repeatWarning(
+  { index }: ElasticsearchOptions,
+  batch: BatchView,
+  i: number,
+  stored: string | undefined,
+): string | undefined {
+  if (stored !== undefined && stored !== namesFor(index)(batch, i)) {
+    return "A repeated record can be in two indexes, if a rollover comes before the repeat. Drop repeats by _id in queries, or name the index with {{date}}";
+  }
+  return index.includes("{{") && batch.eventTime(i) === undefined
+    ? "A repeated record can be in two indexes, because its time of ingestion names the index. Give the records an event time"
+    : undefined;
+}
 
 /** Writes two lines for each record: the action and the document. */
 function documentEncoder(
