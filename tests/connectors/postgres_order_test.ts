@@ -1,5 +1,5 @@
 /** The search for a bad record lets no older row overwrite a newer one. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
@@ -35,5 +35,9 @@ edges: [in -> out]`);
     );
     assertEquals([...await sql`select n from stock`], [{ n: 2 }]);
     assertEquals((await router.stage("stock", "out"))!.recordsDeadLettered, 1n);
+    assertMatch(
+      (await router.ctl("letters", "list", "-o", "json")).stdout,
+      /down.*If an outage ended just then/,
+    );
   },
 );

@@ -57,6 +57,8 @@ export type Step =
     readonly kind: "dead letters";
     readonly positions: Uint32Array;
     readonly isProven: boolean;
+    /** True if the only proof is that the successor has passed. The record was not sent again. */
+    readonly isOvertaken?: boolean;
   };
 
 interface LastFailure {
@@ -123,7 +125,12 @@ export class Inquiry {
     }
     this.#calls.take();
     this.end();
-    return { kind: "dead letters", positions, isProven: true };
+    return {
+      kind: "dead letters",
+      positions,
+      isProven: true,
+      isOvertaken: true,
+    };
   }
 
   /** Handles a failed call. It has one record, or several that failed while later records passed. */

@@ -17,7 +17,12 @@ import { backoffMs } from "../../../base/retry.ts";
 import { asConveyorError, Code, ConveyorError } from "../../../base/errors.ts";
 import { InvariantViolation } from "../../../base/invariant.ts";
 import { turnedAwayMax } from "../../limits.ts";
-import { stoppedAt, waitingAt, warnOfLate } from "./record_reports.ts";
+import {
+  noteOvertaken,
+  stoppedAt,
+  waitingAt,
+  warnOfLate,
+} from "./record_reports.ts";
 import type { StageScope } from "./stage_scope.ts";
 import type { EndedCall, StageService } from "./stage_service.ts";
 
@@ -339,6 +344,9 @@ export class LaneRetries<Kind extends ServedKind> {
       }
       case "dead letters":
         this.#service.recordsAtFault(step.isProven ? 0 : step.positions.length);
+        if (step.isOvertaken && this.#isConnector) {
+          noteOvertaken(this.#batch, step.positions[0]!);
+        }
         // The other records may pass without the bad ones.
         this.#calls.join();
         return { ...nextCall, deadLetters: step.positions };

@@ -1,4 +1,4 @@
-/** Names a single record of a batch in the status or the log, if no dead letter will show it. */
+/** Names a single record of a batch in the status or the log, and says what its error alone does not show. */
 import { log } from "../../../base/log.ts";
 import { shownKeyBytesMax } from "../../limits.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
@@ -31,6 +31,17 @@ export function stoppedAt(batch: LaneBatch, position: number): Failure {
     message: `The stage stops at the record ${view.recordTypes[i]} ${key}`
       .trimEnd() + `, because a mirror needs every record: ${message}`,
   };
+}
+
+/** For a record that becomes a dead letter because its successor has passed. */
+export function noteOvertaken({ failures }: LaneBatch, position: number): void {
+  const failure = failures.get(position)!;
+  failures.set(position, {
+    ...failure,
+    message:
+      `${failure.message}. The next record passed, so this one was not sent again, as it could overwrite that one. ` +
+      "If an outage ended just then, this record is sound",
+  });
 }
 
 export function warnOfLate(
