@@ -312,6 +312,36 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
     },
   );
 
+  await step("sink tries the views behind a view", async () => {
+    for (
+      const [name, engine] of [["kept", "MergeTree ORDER BY s"], [
+        "passed",
+        "Null",
+      ]] as const
+    ) {
+      await sql(`CREATE TABLE ${name} (s String) ENGINE ${engine}`);
+      await sql(`CREATE TABLE ${name}2 (t String) ENGINE MergeTree ORDER BY t`);
+      for (
+        const view of [
+          `${name}1 TO ${name}2 AS SELECT s AS t FROM ${name}`,
+          `${name}3 ENGINE Memory AS SELECT toUInt8(t) AS n FROM ${name}2`,
+          `${name}4 ENGINE Memory AS SELECT intDiv(1, n) AS m FROM ${name}3`,
+        ]
+      ) await sql(`CREATE MATERIALIZED VIEW ${view}`);
+      await using sink = await openSink(driver, options(name));
+      for (const bad of ['{"s":"n/a"}', '{"s":"0"}']) {
+        await rejection(sink.write(['{"s":"1"}', bad]), Code.InvalidArgument);
+      }
+      assertEquals(await sink.write(['{"s":"1"}']), ["ok"]);
+      assertEquals(
+        await sql(
+          `SELECT count(), (SELECT count() FROM ${name}4) FROM ${name}2`,
+        ),
+        "1\t1",
+      );
+    }
+  });
+
   await step("sink asks for no halves that would repeat rows", async () => {
     // The trial passes, because the target fails at a column that it computes.
     await sql(

@@ -131,7 +131,12 @@ class Inserts {
       if (!(error instanceof ViewError)) throw error;
       const { code, message } = error;
       await this.#describe();
-      if (survivesHalving(this.#table)) throw error;
+      const { isChained } = await rehearsalsOf(
+        this.#server,
+        this.#options,
+        this.#table,
+      );
+      if (survivesHalving(this.#table) && !isChained) throw error;
       // Each half would add its rows to the table again.
       if (code !== Code.InvalidArgument) {
         throw new ConveyorError(

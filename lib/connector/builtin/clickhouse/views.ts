@@ -1,7 +1,7 @@
 /**
  * If a materialized view fails at a row, the table can keep the whole insert, and each half of the
  * batch would add its rows again. So the sink first runs the query of each view on the rows alone,
- * with the types and constraints of the view's target.
+ * with the types and constraints of the view's target. The views of that target get the result.
  */
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { ClickHouseOptions } from "./definition.ts";
@@ -13,9 +13,12 @@ export interface Rehearsals {
   readonly selects: readonly Rehearsal[];
   /** The views that can still fail in an insert. */
   readonly untried: readonly string[];
+  /** True if the target of a view has views too. It then keeps the rows of a failed insert. */
+  readonly isChained: boolean;
 }
 
 interface View {
+  readonly database: string;
   readonly name: string;
   readonly select: string;
   readonly creation: string;
@@ -26,62 +29,108 @@ interface Target {
   readonly columns: readonly (readonly [name: string, type: string])[];
 }
 
+/** A table whose inserts run views. */
+interface Origin {
+  readonly database: string;
+  readonly name: string;
+  /** A table expression with the rows that it gets. Undefined if they cannot be tried. */
+  readonly rows: Rehearsal | undefined;
+}
+
 export async function rehearsalsOf(
   server: ClickHouse,
-  options: ClickHouseOptions,
+  { database, table: name }: ClickHouseOptions,
   table: Table,
 ): Promise<Rehearsals> {
-  if (table.views.length === 0 || survivesHalving(table)) {
-    return { selects: [], untried: [] };
+  const none = { selects: [], untried: [], isChained: false };
+  if (table.views.length === 0) return none;
+  const selects: Rehearsal[] = [], untried: string[] = [];
+  const origins: Origin[] = [{ database, name, rows: rowsOf(table) }];
+  const seen = new Map<string, string>();
+  for (const origin of origins) {
+    for (const view of await viewsOf(server, origin)) {
+      if (seen.has(view.creation)) continue;
+      seen.set(view.creation, view.name);
+      const select = await rehearsalOf(server, view, origin);
+      if (select) selects.push(select);
+      else untried.push(view.name);
+      const rows = select && [`(${select[0]}`, `${select[1]})`] as const;
+      const target = targetName(view);
+      if (target) origins.push({ ...target, rows });
+    }
   }
-  const views = await server.select<View>(
-    "SELECT name, as_select AS select, create_table_query AS creation FROM system.tables WHERE (database, name) IN (" +
+  // The user may lack the right to see a view.
+  untried.push(...new Set(table.views).difference(new Set(seen.values())));
+  return seen.size <= 1 && survivesHalving(table)
+    ? none
+    : { selects, untried, isChained: seen.size > table.views.length };
+}
+
+function viewsOf(
+  server: ClickHouse,
+  { database, name }: Origin,
+): Promise<readonly View[]> {
+  return server.select<View>(
+    "SELECT database, name, as_select AS select, create_table_query AS creation FROM system.tables WHERE (database, name) IN (" +
       "SELECT arrayJoin(arrayZip(dependencies_database, dependencies_table)) FROM system.tables " +
-      "WHERE database = {database:String} AND name = {table:String})",
+      `WHERE database = ${quoted(database, "'")} AND name = ${
+        quoted(name, "'")
+      })`,
   );
-  const selects: Rehearsal[] = [];
-  const untried = new Set(table.views);
-  for (const view of views) {
-    const select = onRows(view.select, options, table);
-    if (!select || !await canRun(server, select)) continue;
-    const target = await targetOf(server, view).catch(unlessOutage);
-    const stored = target && intoTarget(select, target);
-    selects.push(stored && await canRun(server, stored) ? stored : select);
-    untried.delete(view.name);
-  }
-  return { selects, untried: [...untried] };
+}
+
+async function rehearsalOf(
+  server: ClickHouse,
+  view: View,
+  origin: Origin,
+): Promise<Rehearsal | undefined> {
+  const select = onRows(view.select, origin);
+  if (!select || !await canRun(server, select)) return undefined;
+  const target = await targetOf(server, view).catch(unlessOutage);
+  const stored = target && intoTarget(select, target);
+  return stored && await canRun(server, stored) ? stored : select;
+}
+
+function rowsOf({ columns }: Table): Rehearsal {
+  const structure = columns.map(({ name, type, defaultSql }) =>
+    `${quoted(name, "`")} ${type}${defaultSql && ` DEFAULT ${defaultSql}`}`
+  );
+  return [`format(JSONEachRow, ${quoted(structure.join(", "), "'")}, `, ")"];
 }
 
 /** The server stores the query with the name of the database. */
 function onRows(
   select: string,
-  { database, table }: ClickHouseOptions,
-  { columns }: Table,
+  { database, name: table, rows }: Origin,
 ): Rehearsal | undefined {
-  const structure = columns.map(({ name, type, defaultSql }) =>
-    `${quoted(name, "`")} ${type}${defaultSql && ` DEFAULT ${defaultSql}`}`
-  );
   const from = select.matchAll(/\bFROM (\w+|`[^`]+`)\.(\w+|`[^`]+`)( AS )?/g)
     .find((each) => bare(each[1]!) === database && bare(each[2]!) === table);
-  if (!from) return undefined;
+  if (!from || !rows) return undefined;
   const { 0: all, 2: name, 3: alias, index } = from;
-  const described = quoted(structure.join(", "), "'");
   return [
-    `${select.slice(0, index)}FROM format(JSONEachRow, ${described}, `,
-    `) AS ${alias ? "" : name}${select.slice(index + all.length)}`,
+    `${select.slice(0, index)}FROM ${rows[0]}`,
+    `${rows[1]} AS ${alias ? "" : name}${select.slice(index + all.length)}`,
   ];
 }
 
-/** The table after `TO`, with those of its columns that the view fills. */
+/** The table after `TO`. */
+function targetName({ creation }: View): Omit<Origin, "rows"> | undefined {
+  const [, database, name] =
+    /^CREATE MATERIALIZED VIEW (?:\w+|`[^`]+`)\.(?:\w+|`[^`]+`) TO (\w+|`[^`]+`)\.(\w+|`[^`]+`)/
+      .exec(creation) ?? [];
+  return name ? { database: bare(database!), name: bare(name) } : undefined;
+}
+
+/** The table after `TO`, with the columns that the view fills. */
 async function targetOf(
   server: ClickHouse,
-  { creation }: View,
+  of: View,
 ): Promise<Target | undefined> {
-  const names =
-    /^CREATE MATERIALIZED VIEW (\w+|`[^`]+`)\.(\w+|`[^`]+`) TO (\w+|`[^`]+`)\.(\w+|`[^`]+`)/
-      .exec(creation)?.slice(1).map((name) => quoted(bare(name), "'"));
-  if (!names) return undefined;
-  const view = `(${names.slice(0, 2)})`, target = `(${names.slice(2)})`;
+  const to = targetName(of);
+  if (!to) return undefined;
+  const [view, target] = [of, to].map(({ database, name }) =>
+    `(${quoted(database, "'")}, ${quoted(name, "'")})`
+  );
   const [found] = await server.select<Target>(
     "SELECT create_table_query AS creation, (SELECT groupArray([name, type]) FROM system.columns " +
       `WHERE (database, table) = ${target} AND name IN (SELECT name FROM system.columns WHERE (database, table) = ${view})` +
