@@ -50,7 +50,7 @@ export interface SinkMemory {
   /** Resolves when the gap is stored. A known gap changes nothing. */
   keepGap(gap: ReadGap): Promise<void>;
   /** Resolves when an operator has accepted all gaps of the stage. */
-  passGaps(signal: AbortSignal): Promise<void>;
+  passGaps(signal: AbortSignal): Promise<unknown>;
 }
 
 /** Both names are as the server has them, without quotes. */

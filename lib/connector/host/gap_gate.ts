@@ -5,8 +5,8 @@ import type { Reader, ReadEvent, ReadGap, ReadStart } from "../contract.ts";
 export interface SourceGaps {
   /** Resolves when the gap is stored. A known gap changes nothing. */
   keep(partition: number, gap: ReadGap): Promise<void>;
-  /** Resolves when no gap stops the partition. */
-  pass(partition: number, signal: AbortSignal): Promise<void>;
+  /** Resolves when no gap stops the partition. True if the partition has ever had a gap. */
+  pass(partition: number, signal: AbortSignal): Promise<boolean>;
 }
 
 export async function* gatedEvents(
@@ -15,12 +15,21 @@ export async function* gatedEvents(
   gaps: SourceGaps,
 ): AsyncGenerator<ReadEvent> {
   const { partition, signal } = start;
-  const keepGap = (gap: ReadGap): Promise<void> => gaps.keep(partition, gap);
+  /** True if a gap is stored, and the records before it are still to come. */
+  let isAhead = false;
+  const keepGap = (gap: ReadGap): Promise<void> => {
+    isAhead = true;
+    return gaps.keep(partition, gap);
+  };
   // A driver may not find its gap again after a restart.
-  await gaps.pass(partition, signal);
+  let hadGap = await gaps.pass(partition, signal);
   for await (const event of reader.read({ ...start, keepGap })) {
-    if (event.kind === "gap") await keepGap(event);
+    if (event.kind === "gap") await gaps.keep(partition, event);
+    // The restore of a backup can take an acceptance back.
+    else if (hadGap && !isAhead) await gaps.pass(partition, signal);
     yield event;
-    if (event.kind === "gap") await gaps.pass(partition, signal);
+    if (event.kind !== "gap") continue;
+    isAhead = false;
+    hadGap = await gaps.pass(partition, signal);
   }
 }

@@ -145,5 +145,5 @@ export interface RouterCalls {
   keepReport(report: CopyReport): Promise<void>;
   keepGap(gap: ReadGap & { readonly partition: number }): Promise<void>;
   /** Resolves when no gap stops the partition. */
-  passGaps(partition: number, signal: AbortSignal): Promise<void>;
+  passGaps(partition: number, signal: AbortSignal): Promise<boolean>;
 }

@@ -100,12 +100,15 @@ export class ReplicatedGaps {
     return keepReport(this.#replicated, stage, report);
   }
 
-  /** Resolves when no gap stops the partition. The state must be as new as the start of the read. */
+  /**
+   * Resolves when no gap stops the partition, with true if it has ever had one. The state must be as
+   * new as the start of the read.
+   */
   async pass(
     stage: StageName & { readonly options: string },
     partition: number,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const foundKey = gapKey(stage, partition);
     const acceptedKey = gapKey(stage, "accepted");
     const chosen = chosenOnGap(stage.options);
@@ -116,7 +119,7 @@ export class ReplicatedGaps {
       const { waits } = openPart(gaps, accepted[partition] ?? 0, chosen);
       // The deletion of a pipeline removes its gaps a moment before it ends its reads.
       const exists = this.#replicated.state.pipelines.get(stage.pipelineId);
-      if (exists && !waits) return;
+      if (exists && !waits) return gaps.count > 0;
       await pause(gapAcceptedLookMs, signal);
       signal.throwIfAborted();
     }

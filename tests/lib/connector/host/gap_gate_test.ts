@@ -1,35 +1,39 @@
-import { assertEquals, assertRejects } from "@std/assert";
-import type { Reader } from "../../../../lib/connector/contract.ts";
-import {
-  gatedEvents,
-  type SourceGaps,
-} from "../../../../lib/connector/host/gap_gate.ts";
+import { assertEquals } from "@std/assert";
+import type { Reader, ReadGap } from "../../../../lib/connector/contract.ts";
+import { gatedEvents } from "../../../../lib/connector/host/gap_gate.ts";
 
-async function read(steps: string[], keep: SourceGaps["keep"]): Promise<void> {
-  const reader: Reader = {
-    async *read() {
-      steps.push("read");
-      yield { kind: "gap", id: "1", what: "Two messages" };
-      steps.push("read on");
-      yield { kind: "progress", cursor: "3" };
-    },
+const gap: ReadGap = { kind: "gap", id: "1", what: "lost" };
+
+/** The events of the read, and each question whether it may go on. */
+async function stepsOf(read: Reader["read"]): Promise<string> {
+  const steps: string[] = [];
+  let hadGap = false;
+  const start = {
+    partition: 0,
+    cursor: undefined,
+    signal: new AbortController().signal,
   };
-  const { signal } = new AbortController();
-  const pass = () => Promise.resolve(void steps.push("pass"));
-  const start = { partition: 0, cursor: "0", signal };
-  for await (const { kind } of gatedEvents(reader, start, { keep, pass })) {
-    steps.push(kind);
-  }
+  const events = gatedEvents({ read }, start, {
+    keep: () => Promise.resolve(void (hadGap = true)),
+    pass: () => {
+      steps.push("pass?");
+      return Promise.resolve(hadGap);
+    },
+  });
+  for await (const { kind } of events) steps.push(kind);
+  return steps.join(" ");
 }
 
-Deno.test("gatedEvents() asks the driver only when its gaps are stored and passed", async () => {
-  const steps: string[] = [];
-  await read(steps, () => Promise.resolve(void steps.push("keep")));
-  assertEquals(steps.join(), "pass,read,keep,gap,pass,read on,progress");
-});
-
-Deno.test("gatedEvents() ends at a gap that cannot be stored", async () => {
-  const steps: string[] = [];
-  await assertRejects(() => read(steps, () => Promise.reject(new Error())));
-  assertEquals(steps.join(), "pass,read");
+Deno.test("gatedEvents() asks before each event behind a gap, which a restore can open again", async () => {
+  assertEquals(
+    await stepsOf(async function* ({ keepGap }) {
+      yield { kind: "idle" };
+      yield gap;
+      yield { kind: "idle" };
+      await keepGap!(gap);
+      yield { kind: "progress", cursor: "before the stored gap" };
+      yield gap;
+    }),
+    "pass? idle gap pass? pass? idle progress gap pass?",
+  );
 });
