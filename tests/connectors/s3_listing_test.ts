@@ -42,8 +42,9 @@ testOrSkip(
       ...server.keys,
       poll: "10ms",
     });
+    const stage = stageOf();
     const open = async (cursor?: string) =>
-      new Reading(await driver.open(options, stageOf()) as Reader, cursor);
+      new Reading(await driver.open(options, stage) as Reader, cursor);
     using bucket = new Bucket(options);
     // MinIO's replication sets the time of an object in this way.
     const put = (key: string, second: number) =>
@@ -83,6 +84,16 @@ testOrSkip(
     }
     await using third = await open(cursor);
     await third.until(/cannot prove/);
+
+    for (const key of ["late", ...keys.slice(3, 10)]) {
+      await server.ask("DELETE", `shop/${key}`);
+    }
+    await using fourth = await open(cursor);
+    assertEquals(await texts(fourth, 1), ["new"]);
+    assertMatch(
+      stage.logged.at(-1)!,
+      /without proof.*write it again.*2001-09-09T01:46:41/s,
+    );
   },
 );
 

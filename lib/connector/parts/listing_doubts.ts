@@ -3,7 +3,7 @@ import type { ReadEvent, StageContext } from "../contract.ts";
 import type { Doubts } from "./read_spans.ts";
 
 export function* reportDoubts(
-  { repeated, unproven, trusted, fromMs, toMs, id }: Doubts,
+  { repeated, unproven, trusted, trustedToMs, fromMs, toMs, id }: Doubts,
   things: "files" | "objects",
   { log }: StageContext,
 ): Generator<ReadEvent> {
@@ -15,8 +15,9 @@ export function* reportDoubts(
   }
   if (trusted > 0) {
     log.warn(
-      `The oldest ${things} count as read: older ones are gone, or an earlier version wrote the cursor`,
-      { count: trusted },
+      `The oldest ${things} count as read without proof: older ones are gone, or an earlier version wrote the cursor. ` +
+        "If one of them came while the source was stopped, it is not read: write it again",
+      { count: trusted, timesUpTo: new Date(trustedToMs).toJSON() },
     );
   }
   if (unproven === 0) return;

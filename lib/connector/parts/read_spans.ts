@@ -26,6 +26,7 @@ export interface Doubts {
    * gone, as after an expiry. The span of a cursor without sums is such a span too.
    */
   readonly trusted: number;
+  readonly trustedToMs: number;
   /** The times of the unproven entries, and a name that is the same after another restart. */
   readonly fromMs: number;
   readonly toMs: number;
@@ -136,7 +137,8 @@ export class ReadSpans {
     this.#spans = this.#spans.filter(({ count }) => count > 0);
     const fromMs = unsure[0]?.fromMs ?? 0, toMs = unsure.at(-1)?.toMs ?? 0;
     const id = unsure[0] ? textOf(unsure[0]).slice(1) : "";
-    return { repeated, unproven, trusted, fromMs, toMs, id };
+    const trustedToMs = oldest?.toMs ?? 0;
+    return { repeated, unproven, trusted, trustedToMs, fromMs, toMs, id };
   }
 
   /** Adds an entry that was read. A listing must have ended before. */
