@@ -30,6 +30,12 @@ export const mirrorRequestMs = 3_600_000;
 export const mirrorOriginGapBytes = 2 ** 38;
 /** A mirror stores its position in the cluster this long after a write. A restore that loses less can pass unseen. */
 export const mirrorRememberMs = 500;
+/** With more tables than this, that time grows in proportion. */
+export const mirrorMarksPerSave = 100;
+/** Tables of a mirror whose last write the cluster remembers. The restore of a further one passes unseen. */
+export const mirrorMarksMax = 10_000;
+/** After this time without a write to a table, a mirror checks that the target still has the last one. */
+export const mirrorIdleMs = 1_000;
 /** A write of a mirror waits this long for the acceptance of its gap. Then the stage stops, and tries again. */
 export const mirrorGapWaitMs = 500;
 /** Copied rows of a table from which a mirror uses COPY. Fewer are inserted. */

@@ -24,6 +24,7 @@ import { until } from "../fixtures/until.ts";
 import { openSink, optionsOf, stageOf } from "./direct_stage.ts";
 import { createEveryType, insertEveryValue } from "./mirror/all_types.ts";
 import { Changes } from "./mirror/changes.ts";
+import { Memory } from "./mirror/memory.ts";
 import { compacted, messagesOf } from "./mirror/kafka.ts";
 import { kafkaMissing, KafkaServer } from "./servers/kafka.ts";
 import { postgresMissing, PostgresServer } from "./servers/postgres.ts";
@@ -416,7 +417,8 @@ const situations: Record<string, (server: KafkaServer) => Promise<void>> = {
         server.createTopic(topic, 1, compact).then(() => true, () => false)
       );
     };
-    await using sink = await openSink(driver, trial.options, trial.stage);
+    const stage = { ...trial.stage, memory: new Memory() };
+    await using sink = await openSink(driver, trial.options, stage);
     const copy = async (id: number): Promise<void> => {
       await sink.write(changes.start());
       await sink.write([changes.copied({ id }), changes.end()]);
@@ -431,7 +433,22 @@ const situations: Record<string, (server: KafkaServer) => Promise<void>> = {
     for (const words of ["no longer lists", "created again", "created again"]) {
       await assertRejects(() => sink.write(records), Error, words);
     }
+    await sink[Symbol.asyncDispose]();
+
+    await using restarted = await openSink(driver, trial.options, stage);
+    await assertRejects(
+      () => restarted.write(records),
+      Error,
+      "Run: conveyor recopy test",
+    );
     assertEquals(await trial.rows(), []);
+    stage.memory.accept();
+    await restarted.write([
+      ...records,
+      ...changes.start(),
+      changes.copied({ id: 5 }),
+    ]);
+    assertEquals(await trial.rows(), [[5, null, null]]);
   },
 
   "mirrors every type from PostgreSQL in Debezium's envelope": async (

@@ -252,6 +252,27 @@ async function pipelineSteps(
     }
     await until(async () => !await difference(sql, target));
   });
+
+  await t.step("stops at a restored table until recopy", async () => {
+    await sql`create table kept as select generate_series(1, 3) id`;
+    await sql`alter table kept add primary key (id)`;
+    await until(async () => !await difference(sql, target));
+    const restore = await target.backUp("kept");
+    await sql`delete from kept where id = 1`;
+    await equal();
+    await router.ctl("drain", "shop");
+    await router.restart("SIGTERM");
+    await restore();
+    await sql`insert into kept values (4)`;
+    await router.ctl("enable", "shop");
+    await until(async () =>
+      /"public.kept".*has lost changes.*conveyor recopy shop/
+        .test((await router.stage("shop", "copy"))?.trouble ?? "")
+    );
+    await router.ctl("recopy", "shop");
+    await until(async () => !await difference(sql, target));
+    assertEquals((await router.ctl("gaps", "-o", "json")).stdout, "[]\n");
+  });
 }
 
 testOrSkip(postgresMissing, "sqlite mirror", async (t) => {

@@ -1,14 +1,10 @@
 /** Decides which targets of a `MirrorStore` a mirror may write. `apply` and the running stage share the rules. */
 import type { SourceTable, TableNotice } from "../../data/table_change.ts";
-import type { SourceTables, TableName } from "../contract.ts";
+import type { SourceTables, StageName, TableName } from "../contract.ts";
 import { mirrorOriginGapBytes } from "../limits.ts";
+import { MissedCopy } from "./mirror_history.ts";
 import type { Claim, MirrorStore } from "./mirror_store.ts";
-import {
-  mirrorStop,
-  missedCopyWarning,
-  startOver,
-  tableLabel,
-} from "./mirror_writer.ts";
+import { mirrorStop, missedCopyWarning, tableLabel } from "./mirror_writer.ts";
 
 export interface StoreMirror {
   /** `pipeline/stage`. */
@@ -19,6 +15,7 @@ export interface StoreMirror {
 
 export async function checkTargets(
   mirror: StoreMirror,
+  stage: StageName,
   source: SourceTables | undefined,
 ): Promise<readonly string[]> {
   const { store } = mirror;
@@ -40,7 +37,7 @@ export async function checkTargets(
     else await requireTakeable(mirror, target);
   }
   return source?.hasRun && taken.size > 0 && !hasClaim
-    ? [missedCopyWarning]
+    ? [missedCopyWarning(stage)]
     : [];
 }
 
@@ -123,11 +120,26 @@ async function requireTakeable(
   );
 }
 
+/** Throws unless the target still has the write with this mark. */
+export async function requireMark(
+  store: MirrorStore,
+  source: TableName,
+  mark: bigint,
+): Promise<void> {
+  const target = store.targetOf(source);
+  if (await store.hasMark(target, mark)) return;
+  throw new MissedCopy(
+    source,
+    `The ${labelOf(store, target)} has lost changes, as after a restore`,
+  );
+}
+
 function missedCopy(store: MirrorStore, source: SourceTable): Error {
-  return mirrorStop(
-    `The mirror stops at table ${tableLabel(source)}: the ${
+  return new MissedCopy(
+    source,
+    `The ${
       labelOf(store, store.targetOf(source))
-    } is missing, or has not got the rows that the source has copied. ${startOver}`,
+    } is missing, or has not got the rows that the source has copied`,
   );
 }
 

@@ -34,19 +34,24 @@ export interface MirrorStore extends Disposable {
     keys: readonly Key[],
     bytesMax: number,
   ): Promise<readonly StoredRow[] | undefined>;
-  /** Each row has another key. After a refusal or an error, any of the rows may be stored. */
+  /**
+   * Each row has another key. Returns the mark of the write. After a refusal or an error, any of the
+   * rows may be stored.
+   */
   write(
     target: string,
     source: SourceTable,
     columns: readonly string[],
     rows: readonly StoredRow[],
-  ): Promise<Refusal | undefined>;
-  /** Deletes each row with a lower version. The deletes get this version. */
+  ): Promise<bigint | Refusal>;
+  /** Deletes each row with a lower version. The deletes get this version. Returns a mark. */
   removeBelow(
     target: string,
     source: SourceTable,
     version: bigint,
-  ): Promise<void>;
+  ): Promise<bigint>;
+  /** False if the target has lost that write. Marks grow with later writes, and 0 stands for none. */
+  hasMark(target: string, mark: bigint): Promise<boolean>;
 }
 
 /** Keeps a position up to which a mirror has written everything, its last delete included. */

@@ -4,13 +4,13 @@ import { systemClock } from "../../base/clock.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import {
   ChangeReader,
-  type Notice,
   type SourceColumn,
   type SourceTable,
   tableText,
 } from "../../data/table_change.ts";
 import type { SinkDriver, StageContext, TableName } from "../contract.ts";
 import {
+  mirrorIdleMs,
   mirrorReadBytesMax,
   mirrorReadKeysMax,
   mirrorTargetAgeMs,
@@ -19,9 +19,11 @@ import {
   checkTargets,
   claimAtNotice,
   requireClaim,
+  requireMark,
   type StoreMirror,
   versionAt,
 } from "./mirror_claims.ts";
+import { History, MissedCopy } from "./mirror_history.ts";
 import type { MirrorOptions } from "./mirror_options.ts";
 import {
   type Cells,
@@ -59,13 +61,16 @@ export function storeDriver<Options extends MirrorOptions>(
     check: async (options, stage, source) => {
       const mirror = mirrorOf(options, stage);
       using _ = mirror.store;
-      return await checkTargets(mirror, source);
+      return await checkTargets(mirror, stage, source);
     },
-    open: (options, stage) =>
-      mirrorWriter(
+    open: (options, stage) => {
+      const history = new History(stage);
+      return mirrorWriter(
         serverOf(options),
-        () => new StoreSession(mirrorOf(options, stage)),
-      ),
+        history,
+        () => new StoreSession(mirrorOf(options, stage), history),
+      );
+    },
   };
 }
 
@@ -97,7 +102,13 @@ class StoreSession implements MirrorSession {
   /** Shrinks while rows are so large that a read has too many bytes. */
   #keysInRead = mirrorReadKeysMax;
 
-  constructor(mirror: StoreMirror) {
+  readonly #history: History;
+  #origin: string | undefined;
+  /** When each table was last known to have all its writes. */
+  readonly #intactMs = new Map<string, number>();
+
+  constructor(mirror: StoreMirror, history: History) {
+    this.#history = history;
     this.#mirror = mirror;
     this.#store = mirror.store;
   }
@@ -126,7 +137,7 @@ class StoreSession implements MirrorSession {
     const { origin } = records.table, { name } = this.#mirror;
     const { deletes } = this.#store;
     const done = await deletes?.position(name, origin) ?? "";
-    const tables = new Map<string, Pending>();
+    const tables = new Map<string, Pending>(), skipped = new Set<string>();
     let last = done, hasDeleted = false;
     for (; i < batch.count; i++) {
       readChange(records, batch, i);
@@ -141,8 +152,12 @@ class StoreSession implements MirrorSession {
         tables.delete(id);
         pending = undefined;
       }
+      if (notice?.kind === "table" && !notice.hasCopy) skipped.delete(id);
+      if (!pending && (skipped.has(id) || !await this.#enter(records))) {
+        skipped.add(id);
+        continue;
+      }
       if (notice) {
-        await this.#follow(table, notice, position);
         hasDeleted ||= notice.kind === "copied";
         continue;
       }
@@ -170,23 +185,61 @@ class StoreSession implements MirrorSession {
     return i;
   }
 
-  async #follow(
-    source: SourceTable,
-    notice: Notice,
-    position: string,
-  ): Promise<void> {
-    if (notice.kind === "copied") {
-      return await this.#removeBelow(
-        await this.#targetOf(source),
-        notice.since,
-      );
+  /** Follows a notice, or checks the table before its first row. False if the table waits for a new copy. */
+  async #enter(
+    { table, notice, position, isCopied }: ChangeReader,
+  ): Promise<boolean> {
+    const history = this.#history, mirror = this.#mirror;
+    // Another router may have written before a read that announces its tables.
+    if (this.#origin !== table.origin || notice?.kind === "table") {
+      await history.load(this.#origin = table.origin);
     }
-    await this.#fit(
-      source,
-      notice.kind === "table"
-        ? await claimAtNotice(this.#mirror, source, notice, position)
-        : { ...await requireClaim(this.#mirror, source), hasCopy: true },
-    );
+    try {
+      if (notice?.kind === "table") {
+        await this.#fit(
+          table,
+          await claimAtNotice(mirror, table, notice, position),
+        );
+        if (!notice.hasCopy) history.mark(table, undefined);
+      } else if (notice?.kind === "copy") {
+        await this.#fit(table, {
+          ...await requireClaim(mirror, table),
+          hasCopy: true,
+        });
+        await history.beganCopy(position);
+      }
+      const target = await this.#targetOf(table);
+      await this.#requireIntact(table, isCopied);
+      if (notice?.kind === "copied") {
+        await this.#removeBelow(target, notice.since);
+      }
+      return true;
+    } catch (error) {
+      if (!(error instanceof MissedCopy)) throw error;
+      this.#intactMs.delete(idOf(table));
+      this.#targets.delete(this.#store.targetOf(table));
+      await history.requireAccepted(error);
+      return false;
+    }
+  }
+
+  /** A restore makes a write fail, or falls into a pause. A copied row may be the repair of the lost one. */
+  async #requireIntact(table: TableName, isCopied: boolean): Promise<void> {
+    const nowMs = systemClock.monotonicMs(),
+      intactMs = this.#intactMs.get(idOf(table));
+    if (
+      intactMs === undefined || !isCopied && nowMs - intactMs > mirrorIdleMs
+    ) {
+      const mark = this.#history.markOf(table);
+      if (mark) await requireMark(this.#store, table, BigInt(mark));
+    }
+    this.#intactMs.set(idOf(table), nowMs);
+  }
+
+  #wrote(table: TableName, mark: bigint): void {
+    if (mark > BigInt(this.#history.markOf(table) ?? 0)) {
+      this.#history.mark(table, `${mark}`);
+    }
   }
 
   async #targetOf(source: SourceTable): Promise<Target> {
@@ -212,7 +265,10 @@ class StoreSession implements MirrorSession {
     position: string,
   ): Promise<void> {
     this.longStep = `removing old rows of table ${tableLabel(source)}`;
-    await this.#store.removeBelow(name, source, versionAt(claim, position));
+    this.#wrote(
+      source,
+      await this.#store.removeBelow(name, source, versionAt(claim, position)),
+    );
     this.longStep = undefined;
   }
 
@@ -276,13 +332,16 @@ class StoreSession implements MirrorSession {
       const { count, moved, others } = planWrites(slice, stored);
       for (const rows of [moved, others]) {
         if (rows.length === 0) continue;
-        const refusal = await this.#store.write(name, source, columns, rows);
-        if (!refusal) continue;
+        const result = await this.#store.write(name, source, columns, rows);
+        if (typeof result === "bigint") {
+          this.#wrote(source, result);
+          continue;
+        }
         throw refusedChange(
           batch,
-          (refusal.row as NewRow).record,
+          (result.row as NewRow).record,
           source,
-          `${refusal.reason}. Mend the ${this.#store.noun} ${
+          `${result.reason}. Mend the ${this.#store.noun} ${
             JSON.stringify(name)
           }, and the mirror goes on`,
         );

@@ -9,7 +9,7 @@ import { inTime } from "../../base/pause.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { ChangeReader } from "../../data/table_change.ts";
 import { shownKeyBytesMax } from "../../records/limits.ts";
-import type { TableName, Writer } from "../contract.ts";
+import type { StageName, TableName, Writer } from "../contract.ts";
 
 /** A connection with what it knows about the target. After an error it is closed. */
 export interface MirrorSession {
@@ -23,17 +23,15 @@ export interface MirrorSession {
   close(): void | Promise<void>;
 }
 
-/** The way out if a copy has missed changes. A request to copy again would wait behind the stopped record. */
-export const startOver =
-  'Delete the pipeline, apply it again, and run "conveyor recopy" for it';
-
 /** For `apply`, if the source has run and the target has none of its tables. */
-export const missedCopyWarning: string =
-  `The target has none of the tables, and the source does not repeat a copy that it has made. ${startOver}`;
+export function missedCopyWarning({ pipelineId }: StageName): string {
+  return `The target has none of the tables, and the source does not repeat a copy that it has made. Run: conveyor recopy ${pipelineId}`;
+}
 
-/** `server` names the server in errors. */
+/** `server` names the server in errors. The writer closes `history`. */
 export function mirrorWriter(
   server: string,
+  history: { close(): Promise<void> },
   open: () => MirrorSession,
 ): Writer {
   let session: MirrorSession | undefined;
@@ -75,7 +73,7 @@ export function mirrorWriter(
         `${server} did not answer within ${timeoutMs} ms`,
       );
     },
-    close: () => close(),
+    close: async () => void await Promise.all([close(), history.close()]),
   };
 }
 

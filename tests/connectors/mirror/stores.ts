@@ -14,6 +14,8 @@ type Texts = (string | null)[];
 export interface StoreTarget extends Target {
   /** The stored texts of a table of the schema `public`. */
   texts(table: Table): Promise<Texts[]>;
+  /** Returns what puts the table back into its present state. */
+  backUp(name: string): Promise<() => Promise<unknown>>;
 }
 
 export async function clickHouseTarget(): Promise<
@@ -39,6 +41,14 @@ export async function clickHouseTarget(): Promise<
   return {
     sql,
     texts,
+    backUp: async (name) => {
+      await sql(`CREATE TABLE backup AS public_${name}`);
+      await sql(`INSERT INTO backup SELECT * FROM public_${name}`);
+      return async () => {
+        await sql(`DROP TABLE public_${name}`);
+        await sql(`RENAME TABLE backup TO public_${name}`);
+      };
+    },
     connector: { clickhouse: { url, mirror: true } },
     crash: () => server.restart(),
     rows: async (table, source) => asSource(source, table, await texts(table)),
@@ -84,6 +94,18 @@ export async function openSearchTarget(): Promise<
   return {
     server,
     texts,
+    backUp: async (name) => {
+      const index = `public.${name}`, snapshot = `_snapshot/backups/${name}`;
+      await server.ask("PUT", "_snapshot/backups", {
+        type: "fs",
+        settings: { location: "." },
+      });
+      await search(`${snapshot}?wait_for_completion`, { indices: index });
+      return async () => {
+        await search(`${index}/_close`, {});
+        await search(`${snapshot}/_restore?wait_for_completion`, {});
+      };
+    },
     connector: { opensearch: { url, mirror: true } },
     crash: () => server.restart(),
     rows: async (table, source) => asSource(source, table, await texts(table)),

@@ -51,6 +51,7 @@ export class OpenSearch implements AsyncDisposable {
         `-Dopensearch.path.conf=${folder}/config`,
         ...["-cp", `${folder}/lib/*`, "org.opensearch.bootstrap.OpenSearch"],
         "-Ediscovery.type=single-node",
+        `-Epath.repo=${folder}/backups`,
         "-Enetwork.host=127.0.0.1",
         `-Ehttp.port=${this.port}`,
         `-Etransport.port=${freePort()}`,

@@ -21,6 +21,7 @@ interface ItemError {
 
 interface Item {
   readonly _index?: string;
+  readonly _seq_no?: number;
   readonly status: number;
   readonly error?: ItemError;
 }

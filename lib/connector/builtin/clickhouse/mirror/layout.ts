@@ -68,7 +68,8 @@ export function createStatement(
   });
   return `CREATE TABLE IF NOT EXISTS ${table} (${
     lines.join(", ")
-  }, ${versionColumn} UInt128, ${deletedColumn} UInt8) ` +
+  }, ${versionColumn} UInt128, ${deletedColumn} UInt8, ` +
+    `INDEX _conveyor_latest ${versionColumn} TYPE minmax GRANULARITY 16) ` +
     `ENGINE = ReplacingMergeTree(${versionColumn}, ${deletedColumn}) ORDER BY (${
       key.map(identifier).join(", ")
     })`;

@@ -181,7 +181,7 @@ export class ClickHouseStore implements MirrorStore {
     source: SourceTable,
     columns: readonly string[],
     rows: readonly StoredRow[],
-  ): Promise<Refusal | undefined> {
+  ): Promise<bigint | Refusal> {
     const inKey = columns.map((name) => source.key.indexOf(name));
     const lines = rows.map(({ key, values }) =>
       values ?? inKey.map((k) => key[k] ?? null)
@@ -203,20 +203,32 @@ export class ClickHouseStore implements MirrorStore {
       changes.push(modification(name, type, "String"));
     }
     await this.#alter(target, source, changes);
-    return await this.#insert(target, columns, rows, lines);
+    return await this.#insert(target, columns, rows, lines) ??
+      rows.reduce((mark, { version }) => version > mark ? version : mark, 0n);
   }
 
   async removeBelow(
     target: string,
     { key }: SourceTable,
     version: bigint,
-  ): Promise<void> {
+  ): Promise<bigint> {
     const table = this.sqlNameOf(target), names = key.map(identifier);
     const limit = `toUInt128('${version}')`;
     await this.server.run(
       `INSERT INTO ${table} (${names}, ${versionColumn}, ${deletedColumn}) ` +
         `SELECT ${names}, ${limit}, 1 FROM ${table} FINAL WHERE ${versionColumn} < ${limit}`,
     );
+    return await this.hasMark(target, version) ? version : 0n;
+  }
+
+  /** A mark is a version. Without `FINAL`, deletes count too. */
+  async hasMark(target: string, mark: bigint): Promise<boolean> {
+    const rows = await this.server.rows(
+      `SELECT '' FROM ${
+        this.sqlNameOf(target)
+      } WHERE ${versionColumn} >= toUInt128('${mark}') LIMIT 1 SETTINGS final = 0`,
+    );
+    return rows!.length > 0;
   }
 
   [Symbol.dispose](): void {

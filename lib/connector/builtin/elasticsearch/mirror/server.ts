@@ -46,22 +46,24 @@ export class MirrorServer implements Disposable {
 
   /**
    * Sends actions with external versions, each with its lines. A conflict with a newer version counts as
-   * done. Returns the first action that the server refuses.
+   * done. Returns the first action that the server refuses, or else the highest sequence number plus 1.
    */
   async bulk(
     index: string,
     actions: readonly string[],
-  ): Promise<{ readonly at: number; readonly reason: string } | undefined> {
+  ): Promise<{ readonly at: number; readonly reason: string } | bigint> {
     const answer = await this.send(
       "POST",
       `${
         encodeURIComponent(index)
-      }/_bulk?filter_path=error,items.*.status,items.*.error`,
+      }/_bulk?filter_path=error,items.*.status,items.*.error,items.*._seq_no`,
       actions.join(""),
     );
     if (!answer.ok) throw errorOf(answer);
+    let highest = -1;
     for (const [at, item] of itemsOf(answer, actions.length).entries()) {
-      const { status, error } = item;
+      const { status, error, _seq_no: sequence = -1 } = item;
+      if (sequence > highest) highest = sequence;
       if (!error || error.type === "version_conflict_engine_exception") {
         continue;
       }
@@ -69,7 +71,24 @@ export class MirrorServer implements Disposable {
       if (!isTemporary(status)) return { at, reason };
       throw answerError({ ...answer, status }, Code.Unavailable, reason);
     }
-    return undefined;
+    return BigInt(highest + 1);
+  }
+
+  /** The highest sequence number of the running shards, plus 1. Undefined if the user may not see it. */
+  async markOf(index: string): Promise<bigint | undefined> {
+    const answer = await this.send(
+      "GET",
+      `${
+        encodeURIComponent(index)
+      }/_stats/docs?level=shards&filter_path=error,**.max_seq_no`,
+      undefined,
+    );
+    if (answer.status === 403 || answer.status === 410) return undefined;
+    if (!answer.ok && answer.status !== 404) throw errorOf(answer);
+    return BigInt(
+      textOf(answer).matchAll(/"max_seq_no":(\d+)/g)
+        .reduce((mark, [, number]) => Math.max(mark, Number(number) + 1), 0),
+    );
   }
 
   send(

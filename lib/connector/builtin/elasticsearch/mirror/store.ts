@@ -96,7 +96,7 @@ export class ElasticsearchStore implements MirrorStore {
           JSON.stringify({ mirror, position })
         }\n`,
       ]);
-      if (!refusal) return;
+      if (typeof refusal === "bigint") return;
       throw mirrorStop(
         `Cannot store the position in the index "${logIndex}": ${refusal.reason}`,
       );
@@ -227,7 +227,7 @@ export class ElasticsearchStore implements MirrorStore {
     source: SourceTable,
     columns: readonly string[],
     rows: readonly StoredRow[],
-  ): Promise<Refusal | undefined> {
+  ): Promise<bigint | Refusal> {
     const labels = columns.map((name) => `${JSON.stringify(fieldOf(name))}:`);
     const writers = columns.map((name) =>
       jsonWriter(this.#columns.get(target)!.get(name)!)
@@ -242,8 +242,10 @@ export class ElasticsearchStore implements MirrorStore {
       });
       return `${lines}"${positionField}":"${hexOf(version)}"}\n`;
     });
-    const refusal = await this.server.bulk(target, actions);
-    return refusal && { row: rows[refusal.at]!, reason: refusal.reason };
+    const result = await this.server.bulk(target, actions);
+    return typeof result === "bigint"
+      ? result
+      : { row: rows[result.at]!, reason: result.reason };
   }
 
   /** Deletes by id and with a version, which `_delete_by_query` cannot do. */
@@ -251,32 +253,45 @@ export class ElasticsearchStore implements MirrorStore {
     target: string,
     source: SourceTable,
     version: bigint,
-  ): Promise<void> {
+  ): Promise<bigint> {
     const newer = { range: { [positionField]: { gte: hexOf(version) } } };
-    for (let previous = "";;) {
+    for (let previous = "", mark = 0n;;) {
       const ids = (await this.#search(target, {
         size: mirrorRemovedDocumentsMax,
         query: { bool: { must_not: newer } },
         sort: "_doc",
       })).map(({ _id }) => _id);
-      if (ids.length === 0) return;
-      const reason = ids.join() === previous
-        ? `the document ${
-          JSON.stringify(ids[0])
-        } has a routing or a higher version from another writer`
-        : (await this.server.bulk(
+      if (ids.length === 0) return mark;
+      const result = ids.join() === previous
+        ? {
+          reason: `the document ${
+            JSON.stringify(ids[0])
+          } has a routing or a higher version from another writer`,
+        }
+        : await this.server.bulk(
           target,
           ids.map((id) => action("delete", id, version)),
-        ))?.reason;
+        );
       previous = ids.join();
-      if (reason === undefined) continue;
+      if (typeof result === "bigint") {
+        mark = result;
+        continue;
+      }
       throw mirrorStop(
         `The mirror cannot remove old rows of table ${tableLabel(source)}: ` +
-          `${reason}. Mend the index ${
+          `${result.reason}. Mend the index ${
             JSON.stringify(target)
           }, and the mirror goes on`,
       );
     }
+  }
+
+  async hasMark(target: string, mark: bigint): Promise<boolean> {
+    const has = async () => (await this.server.markOf(target) ?? mark) >= mark;
+    if (await has()) return true;
+    // The statistics lack a shard that is down. The search then throws.
+    await this.#search(target, { size: 1 });
+    return await has();
   }
 
   [Symbol.dispose](): void {

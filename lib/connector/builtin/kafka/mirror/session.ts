@@ -14,13 +14,11 @@ import {
   kafkaMirrorHeldBytesMax,
   kafkaMirrorProducerAgeMs,
 } from "../../../limits.ts";
+import { type History, MissedCopy } from "../../../parts/mirror_history.ts";
 import {
   type MirrorSession,
-  mirrorStop,
   readChange,
   refusedChange,
-  startOver,
-  tableLabel,
 } from "../../../parts/mirror_writer.ts";
 import type { ValueWarnings } from "../../../parts/value_warnings.ts";
 import { brokerFault } from "../broker_errors.ts";
@@ -45,8 +43,8 @@ export interface Reports {
   readonly warnings: ValueWarnings;
   /** The topics for which the log has said that omitted values are read back. */
   readonly slowTopics: Set<string>;
-  /** The id of each topic that the stage has opened, by name. */
-  readonly topicIds: Map<string, string>;
+  /** The mark of a table is the id of its topic. */
+  readonly history: History;
 }
 
 export class KafkaMirror implements MirrorSession {
@@ -112,6 +110,7 @@ export class KafkaMirror implements MirrorSession {
   ): Promise<void> {
     const { envelope } = this.#mirror.options;
     const writes = new Map<SourceTable, TableWrite>();
+    const { history } = this.#reports, skipped = new Set<SourceTable>();
     const parts = {
       batch,
       changes,
@@ -126,10 +125,19 @@ export class KafkaMirror implements MirrorSession {
       const { table, notice } = changes;
       let write = writes.get(table);
       if (!write) {
-        const topic = await this.#topicOf(
-          table,
-          notice?.kind === "table" && !notice.hasCopy,
+        const startsCopy = notice?.kind === "table" && !notice.hasCopy;
+        if (!startsCopy && skipped.has(table)) continue;
+        const topic = await this.#topicOf(table, startsCopy).catch(
+          async (error) => {
+            if (!(error instanceof MissedCopy)) throw error;
+            await history.requireAccepted(error);
+          },
         );
+        if (!topic) {
+          skipped.add(table);
+          continue;
+        }
+        if (startsCopy) skipped.clear();
         // Only one description of a table may remember messages of its topic.
         for (const [other, each] of writes) {
           if (each.topic === topic) writes.delete(other);
@@ -139,6 +147,7 @@ export class KafkaMirror implements MirrorSession {
       if (notice?.kind === "table" && notice.hasCopy) {
         this.#warnIfEmpty(write.topic);
       }
+      if (notice?.kind === "copy") await history.beganCopy(changes.position);
       const step = !notice
         ? write.change(i)
         : notice.kind === "copied"
@@ -152,7 +161,7 @@ export class KafkaMirror implements MirrorSession {
     await producer.flush();
   }
 
-  /** The topic may have been created again, or the mirror was added after the copy. */
+  /** The mirror may have been added after the copy. */
   #warnIfEmpty(topic: MirrorTopic): void {
     if (!isUnwritten(topic)) return;
     const { name, table } = topic;
@@ -168,7 +177,7 @@ export class KafkaMirror implements MirrorSession {
     startsCopy: boolean,
   ): Promise<MirrorTopic> {
     const mirror = this.#mirror, name = topicName(mirror.options, table);
-    const { topicIds } = this.#reports, known = this.#topics.get(name);
+    const { history } = this.#reports, known = this.#topics.get(name);
     if (known) {
       const { schema, name: owned } = known.table;
       if (schema !== table.schema || owned !== table.name) {
@@ -176,6 +185,7 @@ export class KafkaMirror implements MirrorSession {
       }
       if (!startsCopy) return known;
     }
+    await history.load(table.origin);
     // A batch can have many new tables. Each request still has its own timeout.
     this.longStep = `opening the topic ${quote(name)}`;
     const found = await openTopic(mirror, table) ??
@@ -184,21 +194,22 @@ export class KafkaMirror implements MirrorSession {
         : undefined);
     this.longStep = undefined;
     if (!found) throw lostTopic(name, table, "is missing");
-    if (!startsCopy && found.id !== (topicIds.get(name) ?? found.id)) {
+    if (!startsCopy && found.id !== (history.markOf(table) ?? found.id)) {
       throw lostTopic(name, table, "was deleted and created again");
     }
     // The producer counts its messages for the partitions that it knows.
     const topic = found.id === known?.id ? known : found;
-    topicIds.set(name, topic.id);
+    history.mark(table, topic.id);
     this.#topics.set(name, topic);
     return topic;
   }
 }
 
 function lostTopic(name: string, table: SourceTable, fate: string): Error {
-  return mirrorStop(
-    `The mirror stops at table ${tableLabel(table)}: the topic ${
+  return new MissedCopy(
+    table,
+    `The topic ${
       quote(name)
-    } ${fate}, so it lacks the rows that the source has copied. ${startOver}`,
+    } ${fate}, so it lacks the rows that the source has copied`,
   );
 }

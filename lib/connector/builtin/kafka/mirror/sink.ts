@@ -1,6 +1,7 @@
 /** The driver of `kafka` with `mirror: true`. */
 import { quote } from "../../../../base/errors.ts";
 import type { SinkDriver, SourceTables, TableName } from "../../../contract.ts";
+import { History } from "../../../parts/mirror_history.ts";
 import {
   mirrorWriter,
   missedCopyWarning,
@@ -50,10 +51,11 @@ export const driver: SinkDriver<SinkOptions> = {
       stage,
       warnings: new ValueWarnings(stage),
       slowTopics: new Set<string>(),
-      topicIds: new Map<string, string>(),
+      history: new History(stage),
     };
     return mirrorWriter(
       `Kafka at ${options.brokers.join(", ")}`,
+      reports.history,
       () =>
         new KafkaMirror(
           withTemplate(options),
@@ -94,7 +96,7 @@ async function check(
     }
   }
   if (source?.hasRun && tables.length > 0 && !hasMessages) {
-    warnings.push(missedCopyWarning);
+    warnings.push(missedCopyWarning(mirror.stage));
   }
   return warnings;
 }

@@ -5,6 +5,7 @@
  */
 import postgres from "postgres";
 import type { Notice, SourceTable } from "../../../../data/table_change.ts";
+import { MissedCopy } from "../../../parts/mirror_history.ts";
 import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
 import { identifier } from "../../../parts/table/clauses.ts";
 import { databaseIdOf, isTemporary, type Sql, wordsOf } from "../database.ts";
@@ -38,20 +39,6 @@ export interface OwnedTable {
   readonly claim: Claim;
 }
 
-/** The target lacks rows of the table, and only a new copy can bring them. */
-export class MissedCopy extends Error {
-  readonly source: SourceTable;
-
-  constructor(source: SourceTable, sqlName: string, claim: Claim | undefined) {
-    super(
-      claim?.lost_changes
-        ? `The target has lost changes of ${sqlName}, as after a restore or a failover`
-        : `Table ${sqlName} is missing at the target, or has not got the rows that the source has copied`,
-    );
-    this.source = source;
-  }
-}
-
 /** Notices can be repeated, and can be older than the position of the target. */
 export async function followNotice(
   target: Target,
@@ -80,10 +67,23 @@ export async function ownedTable(
   const table = await readTarget(sql, sqlName);
   const claim = await claimOf(sql, sqlName);
   if (!table || !claim || claim.lost_changes && !beginsCopy) {
-    throw new MissedCopy(source, sqlName, claim);
+    throw missedCopy(source, sqlName, claim);
   }
   await requireOwnable(sql, mirror, source, table, claim);
   return { table, claim };
+}
+
+function missedCopy(
+  source: SourceTable,
+  sqlName: string,
+  claim: Claim | undefined,
+): Error {
+  return new MissedCopy(
+    source,
+    claim?.lost_changes
+      ? `The target has lost changes of ${sqlName}, as after a restore or a failover`
+      : `Table ${sqlName} is missing at the target, or has not got the rows that the source has copied`,
+  );
 }
 
 async function fitTable(
@@ -105,7 +105,7 @@ async function fitTable(
   await requireOwnable(sql, mirror, source, found, claim);
   const isIntact = found && claim?.origin === source.origin &&
     !claim.lost_changes;
-  if (hasCopy && !isIntact) throw new MissedCopy(source, sqlName, claim);
+  if (hasCopy && !isIntact) throw missedCopy(source, sqlName, claim);
   const isOld = position < ledger.position;
   const wanted = { source, target, types, serials, isOld };
   const migrations = await migrationsFor(sql, wanted, found);

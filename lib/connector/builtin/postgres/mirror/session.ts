@@ -17,7 +17,6 @@ import {
 import { MalformedChange } from "../../../parts/mirror_rows.ts";
 import {
   type MirrorSession,
-  mirrorStop,
   readChange,
   refusedChange,
   tableLabel,
@@ -32,10 +31,10 @@ import {
   wordsOf,
 } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import type { History } from "./history.ts";
 import { KnownTables } from "./known_tables.ts";
 import { Ledger, oldKeysOf, Overtaken } from "./ledger.ts";
-import { followNotice, MissedCopy, type Target } from "./notices.ts";
+import { type History, MissedCopy } from "../../../parts/mirror_history.ts";
+import { followNotice, type Target } from "./notices.ts";
 import type { Mirror } from "./table_checks.ts";
 import type { TableStatements } from "./table_statements.ts";
 import { alone, sqlNameOf } from "./target_table.ts";
@@ -91,8 +90,10 @@ export class PostgresMirror implements MirrorSession {
         await this.#step(writing);
       } catch (error) {
         if (error instanceof Overtaken) this.#ledger = undefined;
-        else if (error instanceof MissedCopy) await this.#skip(writing, error);
-        else throw serverFault(this.#options, error);
+        else if (error instanceof MissedCopy) {
+          await this.#history.requireAccepted(error);
+          writing.skipped.add(sqlNameOf(error.source));
+        } else throw serverFault(this.#options, error);
       }
     }
   }
@@ -142,21 +143,6 @@ export class PostgresMirror implements MirrorSession {
       await this.#applyChanges(writing);
     }
     this.#history.wrote(this.#ledger.position);
-  }
-
-  /** The request of `recopy` is behind the table's records, so they must pass once it is made. */
-  async #skip(
-    { skipped }: Writing,
-    { source, message }: MissedCopy,
-  ): Promise<void> {
-    if (await this.#history.mayPass(message)) {
-      return void skipped.add(sqlNameOf(source));
-    }
-    throw mirrorStop(
-      `The mirror stops at table ${
-        tableLabel(source)
-      }. ${message}. Run: ${this.#mirror.recopy}`,
-    );
   }
 
   /** True if many rows of a chunk start at record `i`, and the target probably lacks them. */

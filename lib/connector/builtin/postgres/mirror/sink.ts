@@ -5,15 +5,16 @@ import type {
   StageName,
   TableName,
 } from "../../../contract.ts";
+import { History } from "../../../parts/mirror_history.ts";
 import {
   mirrorStop,
   mirrorWriter,
+  missedCopyWarning,
   tableLabel,
 } from "../../../parts/mirror_writer.ts";
 import { databaseIdOf, serverOf, type Sql, withDatabase } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { matcherOf } from "../table_patterns.ts";
-import { History } from "./history.ts";
 import { claimOf, hasLedger, mayBeReplica } from "./ledger.ts";
 import { PostgresMirror } from "./session.ts";
 import {
@@ -28,21 +29,17 @@ export const driver: SinkDriver<SinkOptions> = {
   check: (options, stage, source) =>
     withDatabase(
       options,
-      (sql) => check(sql, mirrorOf(options, stage), source),
+      (sql) => check(sql, options, stage, source),
     ),
   inspect: async (options) =>
     (await import("./inspector.ts")).mirrorInspector(options),
   open: (options, stage) => {
-    const mirror = mirrorOf(options, stage),
-      history = new History(stage.memory);
-    const { write, close } = mirrorWriter(
+    const mirror = mirrorOf(options, stage), history = new History(stage);
+    return mirrorWriter(
       serverOf(options),
+      history,
       () => new PostgresMirror(options, mirror, history),
     );
-    return {
-      write,
-      close: async () => void await Promise.all([close?.(), history.close()]),
-    };
   },
 };
 
@@ -57,9 +54,11 @@ function mirrorOf(
 
 async function check(
   sql: Sql,
-  mirror: Mirror,
+  options: SinkOptions,
+  stage: StageName,
   source: SourceTables | undefined,
 ): Promise<readonly string[]> {
+  const mirror = mirrorOf(options, stage);
   const isUsed = await hasLedger(sql);
   if (!isUsed) await requireLedgerRights(sql);
   if (!source) return [];
@@ -88,11 +87,7 @@ async function check(
     if (found) await requireRole(sql, found, isReplica);
     if (claim && found) isNew = false;
   }
-  return isNew && source.hasRun
-    ? [
-      `The target has none of the tables, and the source does not repeat a copy that it has made. Run: ${mirror.recopy}`,
-    ]
-    : [];
+  return isNew && source.hasRun ? [missedCopyWarning(stage)] : [];
 }
 
 function wouldRead(
