@@ -5,6 +5,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { clickHouseSink } from "../../lib/connector/builtin/clickhouse/definition.ts";
 import { elasticsearchSink } from "../../lib/connector/builtin/elasticsearch/definition.ts";
+import { driver as elasticsearchMirror } from "../../lib/connector/builtin/elasticsearch/mirror/store.ts";
 import { sqliteSink } from "../../lib/connector/builtin/sqlite/definition.ts";
 import type { Spec } from "../../lib/connector/definition.ts";
 import type { SinkDriver } from "../../lib/connector/contract.ts";
@@ -465,3 +466,21 @@ testOrSkip(
     );
   },
 );
+
+Deno.test("elasticsearch mirror warns of a write that the server may run late", async () => {
+  const answer = Promise.withResolvers<Response>(), stage = stageOf();
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    () => answer.promise,
+  );
+  const url = `http://127.0.0.1:${server.addr.port}`;
+  await using sink = await openSink(
+    elasticsearchMirror,
+    optionsOf(elasticsearchSink, { url, mirror: true }),
+    stage,
+  );
+  const reason = await stop(sink.write(new Changes("late").start(), 20));
+  answer.resolve(new Response());
+  assertMatch(reason, /did not answer/);
+  assertMatch(stage.logged.join(), /gc_deletes.*verify --repair/);
+});

@@ -68,7 +68,7 @@ export function storeDriver<Options extends MirrorOptions>(
       return mirrorWriter(
         serverOf(options),
         history,
-        () => new StoreSession(mirrorOf(options, stage), history),
+        () => new StoreSession(mirrorOf(options, stage), history, stage.log),
       );
     },
   };
@@ -103,11 +103,13 @@ class StoreSession implements MirrorSession {
   #keysInRead = mirrorReadKeysMax;
 
   readonly #history: History;
+  readonly #log: Log;
   #origin: string | undefined;
   /** When each table was last known to have all its writes. */
   readonly #intactMs = new Map<string, number>();
 
-  constructor(mirror: StoreMirror, history: History) {
+  constructor(mirror: StoreMirror, history: History, log: Log) {
+    this.#log = log;
     this.#history = history;
     this.#mirror = mirror;
     this.#store = mirror.store;
@@ -121,6 +123,13 @@ class StoreSession implements MirrorSession {
       }
     };
     await (this.#store.atomically?.(writeAll) ?? writeAll());
+  }
+
+  onTimeout(): void {
+    if (!this.#store.deletes) return;
+    this.#log.warn(
+      'Write got no answer. If the server runs it after more than "gc_deletes", a deleted row can come back: run "conveyor verify --repair" when the server is well',
+    );
   }
 
   close(): void {

@@ -20,6 +20,8 @@ export interface MirrorSession {
    * on after the timeout, and the retry waits for it.
    */
   readonly longStep?: string | undefined;
+  /** Is called if a write gets no answer in time. The server may still carry it out. */
+  onTimeout?(): void;
   close(): void | Promise<void>;
 }
 
@@ -67,6 +69,7 @@ export function mirrorWriter(
           `${server} is still ${own.longStep}`,
         );
       }
+      own.onTimeout?.();
       await close(own);
       throw new ConveyorError(
         batch.count > 1 ? Code.DeadlineExceeded : Code.Unavailable,
