@@ -129,6 +129,15 @@ async function sharedSteps(t: Deno.TestContext, { open, check, rows }: Trial) {
       "1,a,7,",
       `${2 ** 40},,8,x`,
     ]);
+    await using restarted = await open("columns");
+    await restarted.write([
+      c.put({ id: 1, n: 7 }),
+      c.put({ id: 2 ** 40, n: 9 }),
+    ]);
+    assertEquals(await rows("columns", ["id", "email", "n", "extra"]), [
+      "1,a,7,",
+      `${2 ** 40},,9,`,
+    ]);
   });
 
   await t.step("reads omitted values that exceed one answer", async () => {

@@ -70,6 +70,7 @@ export async function claimAtNotice(
     origin,
     offset,
     hasCopy: false,
+    fields: claim?.fields,
   };
 }
 

@@ -71,6 +71,8 @@ export interface Claim {
   readonly offset: string;
   /** True once a copy has begun in this origin. */
   readonly hasCopy: boolean;
+  /** The fields that a function has added. Unlike a dropped column, a missing one is NULL. */
+  readonly fields?: readonly string[] | undefined;
 }
 
 export type Key = readonly string[];

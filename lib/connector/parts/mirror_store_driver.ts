@@ -77,6 +77,8 @@ export function storeDriver<Options extends MirrorOptions>(
 /** A target that fits one description of a source's table. */
 interface Target {
   readonly name: string;
+  /** The description as text, and the table with the fields that a function has added. */
+  readonly text: string;
   readonly source: SourceTable;
   readonly claim: Claim;
   /** The source's columns, and then those that only the target has. Each row keeps its values in these. */
@@ -97,8 +99,6 @@ class StoreSession implements MirrorSession {
   readonly #mirror: StoreMirror;
   readonly #store: MirrorStore;
   readonly #targets = new Map<string, Target>();
-  /** The fields that a function has added to the rows of each table. */
-  readonly #added = new Map<string, readonly SourceColumn[]>();
   /** Shrinks while rows are so large that a read has too many bytes. */
   #keysInRead = mirrorReadKeysMax;
 
@@ -174,7 +174,11 @@ class StoreSession implements MirrorSession {
       let op = operationAt(batch, i, pending);
       for (let field; (field = pending.reader.unknownField) !== undefined;) {
         await this.#flush(batch, pending);
-        this.#added.set(id, [...this.#added.get(id) ?? [], [field, "text"]]);
+        const { claim } = pending.target;
+        await this.#fit(table, {
+          ...claim,
+          fields: [...claim.fields ?? [], field],
+        });
         pending = await this.#pendingFor(batch, table);
         op = operationAt(batch, i, pending);
       }
@@ -253,18 +257,31 @@ class StoreSession implements MirrorSession {
 
   async #targetOf(source: SourceTable): Promise<Target> {
     const known = this.#targets.get(this.#store.targetOf(source));
-    const isCurrent = known && tableText(known.source) === tableText(source) &&
+    const isCurrent = known && known.text === tableText(source) &&
       systemClock.monotonicMs() - known.fittedMs < mirrorTargetAgeMs;
     if (isCurrent) return known;
     return await this.#fit(source, await requireClaim(this.#mirror, source));
   }
 
-  async #fit(source: SourceTable, claim: Claim): Promise<Target> {
+  async #fit(table: SourceTable, given: Claim): Promise<Target> {
+    const fields = given.fields?.filter((field) =>
+      !table.columns.some(([name]) => name === field)
+    );
+    const added = fields?.map((name): SourceColumn => [name, "text"]) ?? [];
+    const source = { ...table, columns: [...table.columns, ...added] };
+    const claim = { ...given, fields };
     const name = this.#store.targetOf(source);
     const others = await this.#store.fit(name, source, claim);
     const columns = [...source.columns.map(([name]) => name), ...others];
     const fittedMs = systemClock.monotonicMs();
-    const target = { name, source, claim, columns, fittedMs };
+    const target = {
+      name,
+      text: tableText(table),
+      source,
+      claim,
+      columns,
+      fittedMs,
+    };
     this.#targets.set(name, target);
     return target;
   }
@@ -282,12 +299,8 @@ class StoreSession implements MirrorSession {
   }
 
   async #pendingFor(batch: BatchView, table: SourceTable): Promise<Pending> {
-    const added = this.#added.get(idOf(table))?.filter(([name]) =>
-      !table.columns.some((column) => column[0] === name)
-    );
-    const columns = [...table.columns, ...added ?? []];
-    const target = await this.#targetOf({ ...table, columns });
-    const reader = new RowReader(batch, columns, table.key);
+    const target = await this.#targetOf(table);
+    const reader = new RowReader(batch, target.source.columns, table.key);
     return { table, target, reader, changes: [] };
   }
 
