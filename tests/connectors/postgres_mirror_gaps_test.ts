@@ -99,6 +99,29 @@ testOrSkip(postgresMissing, "a mirror that lacks rows", async (t) => {
     },
   );
 
+  await t.step("shows a statement that replaces the primary key", async () => {
+    await using trial = await start("rekeyed");
+    await trial.source.unsafe(items);
+    await trial.apply();
+    for (
+      const [migration, column] of [
+        [
+          `alter table items add part int default 1, drop constraint items_pkey, add primary key (id, part);
+        insert into items values (1, 'again', 2)`,
+          "part",
+        ],
+        ["alter table items drop id, add primary key (name)", "name"],
+      ]
+    ) {
+      await trial.equal();
+      await trial.source.unsafe(migration!);
+      const reason = await trial.stopped("copy", `"${column}" is null`);
+      await trial.target.unsafe(reason.split("Run there: ")[1]!);
+    }
+    await trial.source`insert into items values ('new', 1)`;
+    await trial.equal();
+  });
+
   await t.step(
     "sees no gap in a table that is renamed between writes",
     async () => {

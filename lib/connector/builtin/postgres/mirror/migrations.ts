@@ -151,8 +151,35 @@ export function requireKeyIndex(
     `The mirror stops at table ${
       tableLabel(source)
     }: the target has no unique key on (${key}) that is not deferrable. ` +
-      `Run there: create unique index on ${found.sqlName} (${key})`,
+      `Run there: ${keyChange(source, found)}`,
   );
+}
+
+/** The old key would refuse rows of the source. The copy that follows brings the deleted rows back. */
+function keyChange(
+  { key }: SourceTable,
+  { sqlName, columns, uniqueKeys }: TargetTable,
+): string {
+  const old = uniqueKeys.find(({ primaryName }) => primaryName !== null);
+  const isOld = (name: string) =>
+    old?.parts.some(({ column }) => column === name);
+  const nulls = key.filter((name) => !isOld(name)).map((name) =>
+    `${identifier(name)} is null`
+  );
+  const changes = [
+    ...old ? [`drop constraint ${identifier(old.primaryName!)}`] : [],
+    ...columns.filter(({ name, isIdentity }) =>
+      isOld(name) && !isIdentity && !key.includes(name)
+    )
+      .map(({ name }) => `alter ${identifier(name)} drop not null`),
+    `add primary key (${key.map(identifier).join(", ")})`,
+  ];
+  return [
+    ...nulls.length > 0
+      ? [`delete from ${sqlName} where ${nulls.join(" or ")}`]
+      : [],
+    `alter table ${sqlName} ${changes.join(", ")}`,
+  ].join("; ");
 }
 
 function columnSql({ serials }: Wanted, name: string, type: string): string {

@@ -24,10 +24,13 @@ export interface TargetColumn {
   readonly plainType: string;
   readonly isDomain: boolean;
   readonly isGenerated: boolean;
+  readonly isIdentity: boolean;
   readonly isAlwaysIdentity: boolean;
 }
 
 export interface UniqueKey {
+  /** The name of the constraint, if this is the primary key. */
+  readonly primaryName: string | null;
   /** True if ON CONFLICT can use the index. */
   readonly findsRows: boolean;
   readonly parts: readonly {
@@ -98,7 +101,8 @@ export async function readTarget(
           select json_build_object(
             'name', attname, 'type', format_type(atttypid, atttypmod),
             'plainType', format_type(plain, -1), 'isDomain', plain <> atttypid,
-            'isGenerated', attgenerated <> '', 'isAlwaysIdentity', attidentity = 'a')
+            'isGenerated', attgenerated <> '', 'isIdentity', attidentity <> '',
+            'isAlwaysIdentity', attidentity = 'a')
           from pg_attribute, lateral (
             with recursive bases(plain, depth) as (
               select atttypid, 0
@@ -110,6 +114,8 @@ export async function readTarget(
         )) as columns,
         to_json(array(
           select json_build_object(
+            'primaryName', (
+              select conname from pg_constraint where conindid = indexrelid and contype = 'p'),
             'findsRows', indisvalid and indimmediate and indpred is null,
             'parts', array(
               select json_build_object(
