@@ -59,6 +59,7 @@ async function verify(call: Call): Promise<void> {
   const repair = flags.isSet("repair"), stageId = flags.text("stage");
   const limit = integerFlag(flags, "limit", 0) ?? namedByDefault;
   const tables: Form[] = [], wrongRows: Form[] = [], busyRows: Form[] = [];
+  const left_out: Record<string, string> = {};
   let found = 0, wrong = 0, unnamed = 0, notedMs = -Infinity;
   await using client = await session.verifier();
   for await (const news of client.verify({ pipelineId, stageId, repair })) {
@@ -72,6 +73,7 @@ async function verify(call: Call): Promise<void> {
       if (rows.length >= limit) unnamed++;
       else rows.push({ stage_id, table, key, verdict, columns });
     }
+    Object.assign(left_out, news.leftOut);
     for (const table of news.tables) {
       found += Number(table.missing + table.extra + table.different);
       wrong += Number(table.wrong);
@@ -87,12 +89,15 @@ async function verify(call: Call): Promise<void> {
   const rows = [...wrongRows, ...busyRows];
   const repaired = Math.max(0, found - wrong);
   show({
-    forms: { wrong, repaired, tables, rows },
+    forms: { wrong, repaired, tables, rows, left_out },
     table: () => rowsOf(tableColumns, tables),
     below: [
       ...rows.length > 0
         ? [`\n${tableOf(rowsOf(rowColumns, rows)).trimEnd()}`]
         : [],
+      ...Object.entries(left_out).map(([table, reason]) =>
+        `\nTable ${table} is not mirrored, and was not compared: ${reason}`
+      ),
       ...repaired > 0 ? [`\nRows repaired: ${repaired}`] : [],
       ...wrong === 0 ? ["\nNo row is wrong"] : [],
     ],

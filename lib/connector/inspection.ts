@@ -31,6 +31,8 @@ export interface Backlog {
 
 export interface SourceInspector extends BacklogInspector {
   tables(): Promise<readonly InspectedTable[]>;
+  /** Why matching tables are not mirrored, by their names. */
+  leftOut(): Promise<Readonly<Record<string, string>>>;
   /** The next rows of a table, in the order of the source. */
   scan(from: PageStart): Promise<SourceRows & PageEnd>;
   /** Answers at least the first of the keys, each with one record. An absent row is a delete. */

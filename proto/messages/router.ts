@@ -726,6 +726,11 @@ export interface VerifyResponse {
   rows: VerifiedRow[];
   /** The result. Only the last response for a mirror has it. */
   tables: VerifiedTable[];
+  /**
+   * Why matching tables are not mirrored, by their names. It comes with the
+   * result.
+   */
+  leftOut: { [key: string]: string };
 }
 
 /** A row that was not found equal. */

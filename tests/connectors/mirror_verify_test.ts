@@ -26,6 +26,14 @@ testOrSkip(postgresMissing, "verify of PostgreSQL", async (t) => {
     assertEquals(tables.map(({ rows }) => rows), [1200, 2500]);
   });
 
+  await t.step("names a table without a key", async () => {
+    await source.sql`create table notes (note text)`;
+    const { code, stdout } = await router.ctl("verify", "shop");
+    await source.sql`drop table notes`;
+    assertEquals(code, 0);
+    assertMatch(stdout, /notes is not mirrored.*key/);
+  });
+
   await longStep(
     t,
     "raises no false alarm in 20 runs under writes",

@@ -18,6 +18,7 @@ import { Tally } from "./tally.ts";
 
 export interface MirrorParts extends Sides {
   tables(): Promise<readonly InspectedTable[]>;
+  leftOut(): Promise<Readonly<Record<string, string>>>;
   recopy(wanted: Recopy): Promise<unknown>;
 }
 
@@ -32,6 +33,7 @@ export async function* checkMirror(
   yield* responses(compareAll(parts, found), found, true);
   if (repairs) yield* responses(repair(parts, found, left), left, false);
   yield {
+    leftOut: await parts.leftOut(),
     tables: Array.from(found, ([table, { counts, wrong }]) => ({
       name: nameOf(table),
       rows: BigInt(counts.rows),

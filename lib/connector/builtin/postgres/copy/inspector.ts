@@ -31,9 +31,11 @@ import {
   serverFault,
   type Settings,
   type Sql,
+  withDatabase,
 } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
 import { columnOf } from "../pgoutput.ts";
+import { inspect } from "../slot.ts";
 import { Catalog, type KnownTable } from "./catalog.ts";
 import type { CatalogColumn } from "./catalog_tables.ts";
 import { Chunk, type Rows } from "./chunk.ts";
@@ -99,6 +101,19 @@ export class PostgresSourceInspector implements SourceInspector {
       ...JSON.parse(this.#describe(it).text),
       rowsEstimated: it.rows,
     })));
+  }
+
+  async leftOut(): Promise<Readonly<Record<string, string>>> {
+    const options = this.#options;
+    // The names in the options need the user's search path.
+    const { plan } = await withDatabase(
+      options,
+      (sql) => inspect(sql, options, this.#stage),
+    );
+    return Object.fromEntries([
+      ...plan.leftOut ?? [],
+      ...this.#catalog.leftOut,
+    ]);
   }
 
   scan({ table, after }: PageStart): Promise<SourceRows & PageEnd> {
