@@ -2,9 +2,10 @@
 /**
  * `deno task connectors:update`: three routers of the second release are updated one by one, while
  * numbers flow through connectors, functions and a buffer. Each number must reach each target. In the
- * tables only the idempotency key drops repeats, so a changed key shows as a second row.
+ * tables only the idempotency key drops repeats, so a changed key shows as a second row. New options
+ * are refused until the last router is updated, and work then.
  */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { globSync } from "node:fs";
 import { freePorts } from "../fixtures/free_ports.ts";
 import { onLoopback } from "../fixtures/hosted_router.ts";
@@ -49,6 +50,7 @@ try {
   await applyPipelines();
   await Promise.all([load(), update()]);
   await verify();
+  await useNewOptions();
   console.log(
     `Updated 3 routers from ${secondRelease}: each of ${sent} numbers is at each target`,
   );
@@ -139,8 +141,47 @@ async function update(): Promise<void> {
     await restart(node, { deno: onLoopback });
     console.log(`Updated router ${node.id} at ${sent} numbers`);
     await delivered(sent + stepNumbers);
+    if (node === routers.nodes.at(-2)) await assertNewOptionsRefused();
   }
   isLoading = false;
+}
+
+/** Pipelines that the release would misread, by their ids. */
+function newPipelines(): Record<string, readonly object[]> {
+  const source = { url, tables: ["numbers"], existing_rows: true };
+  const log = { connector: { log: { level: "debug" } } };
+  const generate = { count: 1 };
+  return {
+    mirror: [
+      { connector: { postgres: source } },
+      {
+        connector: { postgres: { url, mirror: true, table: "copy.{{table}}" } },
+      },
+    ],
+    rows: [{
+      connector: { postgres: { ...source, exclude_columns: ["numbers.note"] } },
+    }, log],
+    gaps: [{ connector: { generate: { ...generate, on_gap: "stop" } } }, log],
+    keys: [{ connector: { generate } }, { ...log, own_keys: true }],
+  };
+}
+
+/** The last router still runs the release. A refusal must leave no slot behind. */
+async function assertNewOptionsRefused(): Promise<void> {
+  for (const [id, line] of Object.entries(newPipelines())) {
+    const { message } = await assertRejects(() => applyLine(id, line), Error);
+    assertMatch(message, /node 3.*update/is, id);
+  }
+  assertEquals((await sql`select from pg_replication_slots`).length, 1);
+}
+
+async function useNewOptions(): Promise<void> {
+  for (const [id, line] of Object.entries(newPipelines())) {
+    await applyLine(id, line);
+  }
+  const { code, stdout, stderr } = await routers.ctl("verify", "mirror");
+  assertEquals(code, 0, stderr);
+  assertMatch(stdout, new RegExp(`public.numbers +${sent} `));
 }
 
 async function load(): Promise<void> {
