@@ -268,6 +268,19 @@ testOrSkip(
   },
 );
 
+test("redis sink warns of a path that no record has, and of a right that its ids need", async (server) => {
+  await server.use((redis) => redis.acl("SETUSER", "default", "-xrange"));
+  const stage = stageOf();
+  const options = sinkOptions(server, {
+    id: "json.n",
+    fields: { n: "json.n", total: "json.totl" },
+  });
+  assertMatch(`${await sinkDriver.check!(options, stage)}`, /XRANGE/);
+  await using sink = await openSink(sinkDriver, options, stage);
+  assertEquals(await sink.write(['{"n":1,"total":2}']), ["ok"]);
+  assertMatch(stage.logged.join(), /^No record[^{]*{ field: "total" }$/);
+});
+
 test("redis source warns if an entry repeats a name", async (server) => {
   await server.use((redis) => redis.xadd("orders", "1", "a", "1", "a", "2"));
   const stage = stageOf();

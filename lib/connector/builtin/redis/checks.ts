@@ -26,7 +26,7 @@ export async function checkSource(
 /** Throws if a right is missing. Returns warnings. `keys` is the set of idempotency keys. */
 export async function checkSink(
   redis: Redis,
-  { stream, max_length: length, remembered_keys: count }: RedisSinkOptions,
+  { stream, id, max_length: length, remembered_keys: count }: RedisSinkOptions,
   keys: string,
 ): Promise<readonly string[]> {
   await requireRights(redis, [
@@ -41,6 +41,11 @@ export async function checkSink(
   ]);
   const info = await serverInfo(redis);
   const warnings = serverWarnings(info);
+  if (id && await refusalOf(redis, ["XRANGE", stream, "invalid", "invalid"])) {
+    warnings.push(
+      'The login may not run XRANGE, so a repeated record with an "id" can become a dead letter: allow it with ACL SETUSER',
+    );
+  }
   if (info("aof_enabled") === "0") {
     warnings.push(
       'Redis has "appendonly no", so its crash drops acked records: set "appendonly yes" and "appendfsync always"',

@@ -101,9 +101,20 @@ export const driver: SinkDriver<RedisSinkOptions> = {
     const connection = redisConnection(options);
     const encode = encoder(options);
     let bytesMax: number | undefined;
+    let isFirst = true;
     return {
       write: (batch) =>
         writeEncoded(batch, encode, async ({ bytes, indexes }) => {
+          for (const [field, read] of isFirst && options.fields || []) {
+            if (indexes.some((i) => fieldText(read(batch, i)) !== undefined)) {
+              continue;
+            }
+            stage.log.warn(
+              'No record of the first batch has a value for a field. Check its path in "fields"',
+              { field },
+            );
+          }
+          isFirst = false;
           const records = bufferOf(listOfLists(indexes.length, bytes));
           bytesMax ??= length > 0 ? await connection.use(memoryMax) : Infinity;
           const remembered = keysToRemember(options, bytesMax, indexes.length);
