@@ -9,7 +9,6 @@ import {
 import { ByteWriter } from "../../lib/data/byte_writer.ts";
 import { kafkaSink } from "../../lib/connector/builtin/kafka/definition.ts";
 import { FencedProducer } from "../../lib/connector/builtin/kafka/mirror/fenced_producer.ts";
-import { driver } from "../../lib/connector/builtin/kafka/mirror/sink.ts";
 import {
   openTopic,
   withTemplate,
@@ -21,74 +20,16 @@ import { MockRegistry } from "../fixtures/mock_registry.ts";
 import { codecOf, schemaOf } from "../fixtures/schema_samples.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
-import { openSink, optionsOf, stageOf } from "./direct_stage.ts";
 import { createEveryType, insertEveryValue } from "./mirror/all_types.ts";
-import { Changes } from "./mirror/changes.ts";
-import { Memory } from "./mirror/memory.ts";
-import { compacted, messagesOf } from "./mirror/kafka.ts";
+import { messagesOf } from "./mirror/kafka.ts";
 import { kafkaMissing, KafkaServer } from "./servers/kafka.ts";
 import { postgresMissing, PostgresServer } from "./servers/postgres.ts";
+import { topicSituations } from "./mirror/kafka_topics.ts";
+import { compact, type Situations, Trial } from "./mirror/kafka_trial.ts";
 
-const compact = { "cleanup.policy": "compact" };
 const ids = (count: number) => Array.from({ length: count }, (_, id) => id);
 
-/** The mirror of one table. Each write is that of a router that has just started. */
-class Trial {
-  readonly changes: Changes;
-  readonly stage = stageOf();
-  readonly topic: string;
-  hasRun = false;
-
-  constructor(
-    readonly server: KafkaServer,
-    name: string,
-    public given: object = {},
-  ) {
-    this.changes = new Changes(name);
-    this.topic = `public.${name}`;
-  }
-
-  get options() {
-    return optionsOf(kafkaSink, {
-      brokers: [this.server.address],
-      mirror: true,
-      ...this.given,
-    });
-  }
-
-  async write(
-    records: Parameters<Awaited<ReturnType<typeof openSink>>["write"]>[0],
-  ): Promise<void> {
-    await using sink = await openSink(driver, this.options, this.stage);
-    await sink.write(records);
-  }
-
-  check(
-    ...tables: { name: string; mayOmit?: boolean }[]
-  ): Promise<readonly string[]> {
-    return driver.check!(this.options, this.stage, {
-      database: "",
-      tables: tables.map((table) => ({ schema: "public", ...table })),
-      patterns: [],
-      excluded: [],
-      hasRun: this.hasRun,
-    });
-  }
-
-  messages() {
-    return messagesOf(this.server, this.topic);
-  }
-
-  /** The values of each row, in the order of the ids. */
-  async rows(): Promise<unknown[][]> {
-    return compacted(await this.messages()).map(({ value }) => {
-      const json = JSON.parse(value!);
-      return Object.values((json.payload ?? json).after ?? json);
-    }).sort(([a], [b]) => Number(a) - Number(b));
-  }
-}
-
-const situations: Record<string, (server: KafkaServer) => Promise<void>> = {
+const situations: Situations = {
   "creates a compacted topic, with tombstones for deletes and old keys": async (
     server,
   ) => {
@@ -352,104 +293,7 @@ const situations: Record<string, (server: KafkaServer) => Promise<void>> = {
     assertEquals((await trial.rows()).length, 30);
   },
 
-  "takes only its own topics": async (server) => {
-    const trial = new Trial(server, "taken"), { changes } = trial;
-    await server.createTopic(trial.topic);
-    await server.produce(trial.topic, ["foreign"]);
-    await assertRejects(
-      () => trial.check({ name: "taken" }),
-      Error,
-      "replace_rows",
-    );
-    await assertRejects(
-      () => trial.write(changes.start()),
-      Error,
-      "replace_rows",
-    );
-    await assertRejects(
-      () => trial.check({ name: "a b" }, { name: "a_b" }),
-      Error,
-      'both have the topic "public.a_b"',
-    );
-    trial.given = { replace_rows: true };
-    assertStringIncludes(
-      `${await trial.check({ name: "taken" })}`,
-      '"cleanup.policy"',
-    );
-    await trial.write([
-      ...changes.start(),
-      changes.copied({ id: 1 }),
-      changes.end(),
-    ]);
-    trial.given = { replace_rows: true, envelope: "debezium" };
-    await assertRejects(
-      () => trial.check({ name: "taken" }),
-      Error,
-      "another envelope",
-    );
-  },
-
-  "tells of a topic that has missed the copy": async (server) => {
-    const trial = new Trial(server, "missed"),
-      records = [trial.changes.announce({ hasCopy: true })];
-    await assertRejects(
-      () => trial.write(records),
-      Error,
-      '"public.missed" is missing',
-    );
-    await server.createTopic(trial.topic, 1, compact);
-    await trial.write(records);
-    assertStringIncludes(trial.stage.logged[0]!, "conveyor recopy");
-    trial.hasRun = true;
-    assertStringIncludes(
-      `${await trial.check({ name: "missed" })}`,
-      "none of the tables",
-    );
-  },
-
-  "stops at a topic that was created again, unless a copy starts": async (
-    server,
-  ) => {
-    const trial = new Trial(server, "again"), { changes, topic } = trial;
-    const replace = async (): Promise<void> => {
-      await server.admin.deleteTopics({ topics: [topic] });
-      await until(() =>
-        server.createTopic(topic, 1, compact).then(() => true, () => false)
-      );
-    };
-    const stage = { ...trial.stage, memory: new Memory() };
-    await using sink = await openSink(driver, trial.options, stage);
-    const copy = async (id: number): Promise<void> => {
-      await sink.write(changes.start());
-      await sink.write([changes.copied({ id }), changes.end()]);
-      assertEquals(await trial.rows(), [[id, null, null]]);
-    };
-    await copy(1);
-    await copy(2);
-    await replace();
-    await copy(3);
-    await replace();
-    const records = [changes.put({ id: 4 })];
-    for (const words of ["no longer lists", "created again", "created again"]) {
-      await assertRejects(() => sink.write(records), Error, words);
-    }
-    await sink[Symbol.asyncDispose]();
-
-    await using restarted = await openSink(driver, trial.options, stage);
-    await assertRejects(
-      () => restarted.write(records),
-      Error,
-      "Run: conveyor recopy test",
-    );
-    assertEquals(await trial.rows(), []);
-    stage.memory.accept();
-    await restarted.write([
-      ...records,
-      ...changes.start(),
-      changes.copied({ id: 5 }),
-    ]);
-    assertEquals(await trial.rows(), [[5, null, null]]);
-  },
+  ...topicSituations,
 
   "mirrors every type from PostgreSQL in Debezium's envelope": async (
     server,

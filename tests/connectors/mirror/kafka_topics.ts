@@ -1,0 +1,108 @@
+/** Which topics a Kafka mirror takes, and at which it stops. */
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { driver } from "../../../lib/connector/builtin/kafka/mirror/sink.ts";
+import { until } from "../../fixtures/until.ts";
+import { openSink } from "../direct_stage.ts";
+import { Memory } from "./memory.ts";
+import { compact, type Situations, Trial } from "./kafka_trial.ts";
+
+export const topicSituations: Situations = {
+  "takes only its own topics": async (server) => {
+    const trial = new Trial(server, "taken"), { changes } = trial;
+    await server.createTopic(trial.topic);
+    await server.produce(trial.topic, ["foreign"]);
+    await assertRejects(
+      () => trial.check({ name: "taken" }),
+      Error,
+      "replace_rows",
+    );
+    await assertRejects(
+      () => trial.write(changes.start()),
+      Error,
+      "replace_rows",
+    );
+    await assertRejects(
+      () => trial.check({ name: "a b" }, { name: "a_b" }),
+      Error,
+      'both have the topic "public.a_b"',
+    );
+    trial.given = { replace_rows: true };
+    assertStringIncludes(
+      `${await trial.check({ name: "taken" })}`,
+      '"cleanup.policy"',
+    );
+    await trial.write([
+      ...changes.start(),
+      changes.copied({ id: 1 }),
+      changes.end(),
+    ]);
+    trial.given = { replace_rows: true, envelope: "debezium" };
+    await assertRejects(
+      () => trial.check({ name: "taken" }),
+      Error,
+      "another envelope",
+    );
+  },
+
+  "tells of a topic that has missed the copy": async (server) => {
+    const trial = new Trial(server, "missed"),
+      records = [trial.changes.announce({ hasCopy: true })];
+    await assertRejects(
+      () => trial.write(records),
+      Error,
+      '"public.missed" is missing',
+    );
+    await server.createTopic(trial.topic, 1, compact);
+    await trial.write(records);
+    assertStringIncludes(trial.stage.logged[0]!, "conveyor recopy");
+    trial.hasRun = true;
+    assertStringIncludes(
+      `${await trial.check({ name: "missed" })}`,
+      "none of the tables",
+    );
+  },
+
+  "stops at a topic that was created again, unless a copy starts": async (
+    server,
+  ) => {
+    const trial = new Trial(server, "again"), { changes, topic } = trial;
+    const replace = async (): Promise<void> => {
+      await server.admin.deleteTopics({ topics: [topic] });
+      await until(() =>
+        server.createTopic(topic, 1, compact).then(() => true, () => false)
+      );
+    };
+    const stage = { ...trial.stage, memory: new Memory() };
+    await using sink = await openSink(driver, trial.options, stage);
+    const copy = async (id: number): Promise<void> => {
+      await sink.write(changes.start());
+      await sink.write([changes.copied({ id }), changes.end()]);
+      assertEquals(await trial.rows(), [[id, null, null]]);
+    };
+    await copy(1);
+    await copy(2);
+    await replace();
+    await copy(3);
+    await replace();
+    const records = [changes.put({ id: 4 })];
+    for (const words of ["no longer lists", "created again", "created again"]) {
+      await assertRejects(() => sink.write(records), Error, words);
+    }
+    await sink[Symbol.asyncDispose]();
+
+    await using restarted = await openSink(driver, trial.options, stage);
+    await assertRejects(
+      () => restarted.write(records),
+      Error,
+      "Run: conveyor recopy test",
+    );
+    assertEquals(await trial.rows(), []);
+    stage.memory.accept();
+    await restarted.write([
+      ...records,
+      ...changes.start(),
+      changes.copied({ id: 5 }),
+    ]);
+    assertEquals(await trial.rows(), [[5, null, null]]);
+  },
+};
