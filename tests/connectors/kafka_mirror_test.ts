@@ -2,7 +2,6 @@
 import {
   assert,
   assertEquals,
-  assertMatch,
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
@@ -21,13 +20,11 @@ import { codecOf, schemaOf } from "../fixtures/schema_samples.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import { until } from "../fixtures/until.ts";
 import { createEveryType, insertEveryValue } from "./mirror/all_types.ts";
-import { messagesOf } from "./mirror/kafka.ts";
+import { compacted, messagesOf } from "./mirror/kafka.ts";
 import { kafkaMissing, KafkaServer } from "./servers/kafka.ts";
 import { postgresMissing, PostgresServer } from "./servers/postgres.ts";
 import { topicSituations } from "./mirror/kafka_topics.ts";
-import { compact, type Situations, Trial } from "./mirror/kafka_trial.ts";
-
-const ids = (count: number) => Array.from({ length: count }, (_, id) => id);
+import { compact, ids, type Situations, Trial } from "./mirror/kafka_trial.ts";
 
 const situations: Situations = {
   "creates a compacted topic, with tombstones for deletes and old keys": async (
@@ -260,37 +257,6 @@ const situations: Situations = {
       }
       assertStringIncludes(trial.stage.logged[0]!, "replica identity full");
     }
-  },
-
-  "stops at a refused message, and goes on when the topic takes it": async (
-    server,
-  ) => {
-    const trial = new Trial(server, "refused"), { changes } = trial;
-    await server.createTopic(trial.topic, 1, {
-      ...compact,
-      "max.message.bytes": "1000",
-    });
-    const records = [
-      ...changes.start(),
-      ...ids(30).map((id) =>
-        changes.copied({ id, big: "x".repeat(id === 20 ? 2_000 : 1) })
-      ),
-    ];
-    const { message } = await assertRejects(() => trial.write(records), Error);
-    assertMatch(
-      message,
-      /table "public.refused" with the key \{"id":20\}: .*MESSAGE_TOO_LARGE.*"max.message.bytes"/,
-    );
-    assertEquals((await trial.rows()).length, 20);
-    await server.admin.alterConfigs({
-      resources: [{
-        resourceType: 2,
-        resourceName: trial.topic,
-        configs: [{ name: "cleanup.policy", value: "compact" }],
-      }],
-    });
-    await until(() => trial.write(records).then(() => true, () => false));
-    assertEquals((await trial.rows()).length, 30);
   },
 
   ...topicSituations,

@@ -121,20 +121,6 @@ async function requireTakeable(
   );
 }
 
-/** Throws unless the target still has the write with this mark. */
-export async function requireMark(
-  store: MirrorStore,
-  source: TableName,
-  mark: bigint,
-): Promise<void> {
-  const target = store.targetOf(source);
-  if (await store.hasMark(target, mark)) return;
-  throw new MissedCopy(
-    source,
-    `The ${labelOf(store, target)} has lost changes, as after a restore`,
-  );
-}
-
 function missedCopy(store: MirrorStore, source: SourceTable): Error {
   return new MissedCopy(
     source,

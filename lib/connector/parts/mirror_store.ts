@@ -12,6 +12,8 @@ export interface MirrorStore extends Disposable {
   readonly deletes?: DeleteLog;
   /** Only for a target with transactions. It runs all steps of a batch as one. */
   atomically?(work: () => Promise<void>): Promise<void>;
+  /** Only for a target that a late write can harm. */
+  readonly timeoutWarning?: string;
   targetOf(table: TableName): string;
   /** The text that the target gives back for the source's text of a value. */
   storedText(column: SourceColumn, text: string): string;

@@ -1,6 +1,7 @@
 /** The driver of a mirror whose target is a `MirrorStore`. */
 import { textIn } from "../../../proto/text_cache.ts";
 import { systemClock } from "../../base/clock.ts";
+import type { Log } from "../../base/log.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import {
   ChangeReader,
@@ -10,7 +11,6 @@ import {
 } from "../../data/table_change.ts";
 import type { SinkDriver, StageContext, TableName } from "../contract.ts";
 import {
-  mirrorIdleMs,
   mirrorReadBytesMax,
   mirrorReadKeysMax,
   mirrorTargetAgeMs,
@@ -19,11 +19,11 @@ import {
   checkTargets,
   claimAtNotice,
   requireClaim,
-  requireMark,
   type StoreMirror,
   versionAt,
 } from "./mirror_claims.ts";
 import { History, MissedCopy } from "./mirror_history.ts";
+import { Marks } from "./mirror_marks.ts";
 import type { MirrorOptions } from "./mirror_options.ts";
 import {
   type Cells,
@@ -98,21 +98,20 @@ class StoreSession implements MirrorSession {
   longStep: string | undefined;
   readonly #mirror: StoreMirror;
   readonly #store: MirrorStore;
+  readonly #history: History;
+  readonly #marks: Marks;
+  readonly #log: Log;
   readonly #targets = new Map<string, Target>();
   /** Shrinks while rows are so large that a read has too many bytes. */
   #keysInRead = mirrorReadKeysMax;
-
-  readonly #history: History;
-  readonly #log: Log;
   #origin: string | undefined;
-  /** When each table was last known to have all its writes. */
-  readonly #intactMs = new Map<string, number>();
 
   constructor(mirror: StoreMirror, history: History, log: Log) {
-    this.#log = log;
-    this.#history = history;
     this.#mirror = mirror;
     this.#store = mirror.store;
+    this.#history = history;
+    this.#marks = new Marks(mirror.store, history);
+    this.#log = log;
   }
 
   async write(batch: BatchView): Promise<void> {
@@ -123,13 +122,12 @@ class StoreSession implements MirrorSession {
       }
     };
     await (this.#store.atomically?.(writeAll) ?? writeAll());
+    this.#marks.keep();
   }
 
   onTimeout(): void {
-    if (!this.#store.deletes) return;
-    this.#log.warn(
-      'Write got no answer. If the server runs it after more than "gc_deletes", a deleted row can come back: run "conveyor verify --repair" when the server is well',
-    );
+    const warning = this.#store.timeoutWarning;
+    if (warning) this.#log.warn(warning);
   }
 
   close(): void {
@@ -213,7 +211,7 @@ class StoreSession implements MirrorSession {
           table,
           await claimAtNotice(mirror, table, notice, position),
         );
-        if (!notice.hasCopy) history.mark(table, undefined);
+        if (!notice.hasCopy) this.#marks.forget(table);
       } else if (notice?.kind === "copy") {
         await this.#fit(table, {
           ...await requireClaim(mirror, table),
@@ -222,36 +220,16 @@ class StoreSession implements MirrorSession {
         await history.beganCopy(position);
       }
       const target = await this.#targetOf(table);
-      await this.#requireIntact(table, isCopied);
+      await this.#marks.requireIntact(table, isCopied);
       if (notice?.kind === "copied") {
         await this.#removeBelow(target, notice.since);
       }
       return true;
     } catch (error) {
       if (!(error instanceof MissedCopy)) throw error;
-      this.#intactMs.delete(idOf(table));
       this.#targets.delete(this.#store.targetOf(table));
       await history.requireAccepted(error);
       return false;
-    }
-  }
-
-  /** A restore makes a write fail, or falls into a pause. A copied row may be the repair of the lost one. */
-  async #requireIntact(table: TableName, isCopied: boolean): Promise<void> {
-    const nowMs = systemClock.monotonicMs(),
-      intactMs = this.#intactMs.get(idOf(table));
-    if (
-      intactMs === undefined || !isCopied && nowMs - intactMs > mirrorIdleMs
-    ) {
-      const mark = this.#history.markOf(table);
-      if (mark) await requireMark(this.#store, table, BigInt(mark));
-    }
-    this.#intactMs.set(idOf(table), nowMs);
-  }
-
-  #wrote(table: TableName, mark: bigint): void {
-    if (mark > BigInt(this.#history.markOf(table) ?? 0)) {
-      this.#history.mark(table, `${mark}`);
     }
   }
 
@@ -291,7 +269,7 @@ class StoreSession implements MirrorSession {
     position: string,
   ): Promise<void> {
     this.longStep = `removing old rows of table ${tableLabel(source)}`;
-    this.#wrote(
+    this.#marks.wrote(
       source,
       await this.#store.removeBelow(name, source, versionAt(claim, position)),
     );
@@ -356,7 +334,7 @@ class StoreSession implements MirrorSession {
         if (rows.length === 0) continue;
         const result = await this.#store.write(name, source, columns, rows);
         if (typeof result === "bigint") {
-          this.#wrote(source, result);
+          this.#marks.wrote(source, result);
           continue;
         }
         throw refusedChange(

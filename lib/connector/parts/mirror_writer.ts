@@ -25,6 +25,10 @@ export interface MirrorSession {
   close(): void | Promise<void>;
 }
 
+/** The way out if a record can never pass. A request to copy again would wait behind it. */
+export const startOver =
+  'Delete the pipeline, apply it again, and run "conveyor recopy" for it';
+
 /** For `apply`, if the source has run and the target has none of its tables. */
 export function missedCopyWarning({ pipelineId }: StageName): string {
   return `The target has none of the tables, and the source does not repeat a copy that it has made. Run: conveyor recopy ${pipelineId}`;

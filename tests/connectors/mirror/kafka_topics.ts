@@ -1,12 +1,48 @@
 /** Which topics a Kafka mirror takes, and at which it stops. */
-import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import {
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
 import { driver } from "../../../lib/connector/builtin/kafka/mirror/sink.ts";
 import { until } from "../../fixtures/until.ts";
 import { openSink } from "../direct_stage.ts";
 import { Memory } from "./memory.ts";
-import { compact, type Situations, Trial } from "./kafka_trial.ts";
+import { compact, ids, type Situations, Trial } from "./kafka_trial.ts";
 
 export const topicSituations: Situations = {
+  "stops at a refused message, and goes on when the topic takes it": async (
+    server,
+  ) => {
+    const trial = new Trial(server, "refused"), { changes } = trial;
+    await server.createTopic(trial.topic, 1, {
+      ...compact,
+      "max.message.bytes": "1000",
+    });
+    const records = [
+      ...changes.start(),
+      ...ids(30).map((id) =>
+        changes.copied({ id, big: "x".repeat(id === 20 ? 2_000 : 1) })
+      ),
+    ];
+    const { message } = await assertRejects(() => trial.write(records), Error);
+    assertMatch(
+      message,
+      /table "public.refused" with the key \{"id":20\}: .*MESSAGE_TOO_LARGE.*"max.message.bytes"/,
+    );
+    assertEquals((await trial.rows()).length, 20);
+    await server.admin.alterConfigs({
+      resources: [{
+        resourceType: 2,
+        resourceName: trial.topic,
+        configs: [{ name: "cleanup.policy", value: "compact" }],
+      }],
+    });
+    await until(() => trial.write(records).then(() => true, () => false));
+    assertEquals((await trial.rows()).length, 30);
+  },
+
   "takes only its own topics": async (server) => {
     const trial = new Trial(server, "taken"), { changes } = trial;
     await server.createTopic(trial.topic);

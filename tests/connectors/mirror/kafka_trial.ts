@@ -7,6 +7,8 @@ import { compacted, messagesOf } from "./kafka.ts";
 import type { KafkaServer } from "../servers/kafka.ts";
 
 export const compact = { "cleanup.policy": "compact" };
+export const ids = (count: number) =>
+  Array.from({ length: count }, (_, id) => id);
 
 export type Situations = Record<string, (server: KafkaServer) => Promise<void>>;
 

@@ -2,6 +2,7 @@
  * ClickHouse, OpenSearch and SQLite as targets of a mirror. The source's server reads each stored text as a value
  * of its column, so the comparison uses no conversion of the mirror.
  */
+import { backup as copyDatabase, DatabaseSync } from "node:sqlite";
 import type postgres from "postgres";
 import { identifier } from "../../../lib/connector/parts/table/clauses.ts";
 import { OpenSearch } from "../servers/opensearch.ts";
@@ -134,6 +135,14 @@ export function sqliteTarget(): StoreTarget & { readonly file: SqliteFile } {
   return {
     file,
     texts,
+    backUp: () => {
+      const backup = `${file.folder}/backup.db`;
+      file.exec(`vacuum into '${backup}'`);
+      return Promise.resolve(async () => {
+        using database = new DatabaseSync(backup);
+        await copyDatabase(database, file.path);
+      });
+    },
     lacksNegativeZero: true,
     connector: { sqlite: { path: file.path, mirror: true } },
     // The file has no server. It crashes with the router.

@@ -69,6 +69,8 @@ type Fields = Readonly<Record<string, string | null | undefined>>;
 export class ElasticsearchStore implements MirrorStore {
   readonly noun = "index";
   readonly storedText = storedText;
+  readonly timeoutWarning =
+    'Write got no answer. If the server runs it after more than "gc_deletes", a deleted row can come back: run "conveyor verify --repair" when the server is well';
   readonly server: MirrorServer;
   readonly #options: ElasticsearchOptions;
   /** The columns of each index, by name. */

@@ -1,6 +1,6 @@
 /**
- * The tables of `sqlite` with `mirror: true`. A batch is one transaction. Two tables of the file hold the
- * claims, and the position of each mirror's last delete.
+ * The tables of `sqlite` with `mirror: true`. A batch is one transaction. Three tables of the file hold the
+ * claims, the position of each mirror's last delete, and the number of writes to each table.
  */
 import { quote } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
@@ -45,6 +45,7 @@ export const driver: SinkDriver<SinkOptions> = {
 
 const ledger = `
   create table if not exists _conveyor_claims (target text collate nocase primary key, claim text not null);
+  create table if not exists _conveyor_writes (target text collate nocase primary key, count integer not null);
   create table if not exists _conveyor_deletes (mirror text, origin text, position text not null, primary key (mirror, origin))`;
 const versionDefinition = `${versionColumn} text not null default ''`;
 
@@ -202,18 +203,31 @@ export class SqliteStore implements MirrorStore {
     { key }: SourceTable,
     columns: readonly string[],
     rows: readonly StoredRow[],
-  ): Promise<Refusal | undefined> {
-    return Promise.try(() => this.#write(target, key, columns, rows));
+  ): Promise<bigint | Refusal> {
+    return Promise.try(() =>
+      this.#write(target, key, columns, rows) ?? this.#nextMark(target)
+    );
   }
 
-  removeBelow(
+  async removeBelow(
     target: string,
     _source: SourceTable,
     version: bigint,
-  ): Promise<void> {
-    return this.#run(
+  ): Promise<bigint> {
+    await this.#run(
       `delete from ${identifier(target)} where ${versionColumn} < ?`,
       versionText(version),
+    );
+    return this.#nextMark(target);
+  }
+
+  hasMark(target: string, mark: bigint): Promise<boolean> {
+    return Promise.try(() =>
+      this.database.all(
+        "select 1 from _conveyor_writes where target = ? and count >= ?",
+        target,
+        mark,
+      ).length > 0
     );
   }
 
@@ -279,6 +293,14 @@ export class SqliteStore implements MirrorStore {
         return { row, reason: refusal.message };
       }
     }
+  }
+
+  #nextMark(target: string): bigint {
+    const [row] = this.database.all<{ count: number }>(
+      "insert into _conveyor_writes values (?, 1) on conflict do update set count = count + 1 returning count",
+      target,
+    );
+    return BigInt(row!.count);
   }
 
   /** SQLite cannot change the type of a column, so a new column takes its place. */
