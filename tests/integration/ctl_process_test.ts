@@ -173,7 +173,7 @@ Deno.test("ctl applies a whole file although its output is closed", () =>
     assertEquals(JSON.parse(listed.stdout).length, 4);
   }));
 
-Deno.test("ctl refuses input that is not UTF-8, too large, or a directory", () =>
+Deno.test("ctl refuses input that is not UTF-8, too large, or a folder without pipelines", () =>
   inFolder(async (cwd) => {
     await Deno.writeFile(`${cwd}/latin1`, new Uint8Array([0x23, 0xe9]));
     const dry = ["apply", "--dry-run", "-f"];
@@ -184,7 +184,10 @@ Deno.test("ctl refuses input that is not UTF-8, too large, or a directory", () =
           "/dev/zero",
           'Cannot read "/dev/zero": It is larger than 16777216 bytes\n',
         ],
-        [".", 'Cannot read ".": Is a directory\n'],
+        [
+          ".",
+          'Cannot accept ".": must contain a .yaml or .yml file, found "none"\n',
+        ],
       ] as const
     ) {
       const ended = await ctl([...dry, file], { cwd });

@@ -9,7 +9,6 @@ import { configAt, earlierVersions } from "../../metadata/state/history.ts";
 import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
-import { noPipeline } from "../hosted/replicated_gaps.ts";
 
 /** PipelineHistory, for the gRPC server. */
 export const historyService: Service<PipelineHistoryMethods> = serviceOf(
@@ -72,6 +71,12 @@ export class HistoryHandler implements HistoryHandlers {
     const state = await this.#replicated.upToDate(signal);
     const isKnown = state.pipelines.get(pipelineId) ||
       state.history.of(pipelineId).length > 0;
-    return isKnown ? state : noPipeline(pipelineId);
+    if (isKnown) return state;
+    throw new ConveyorError(
+      Code.NotFound,
+      `Cannot read the history of ${
+        quote(pipelineId)
+      }: there is no such pipeline`,
+    );
   }
 }
