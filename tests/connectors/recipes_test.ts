@@ -27,32 +27,38 @@ Deno.test("each recipe of the manual has a check", () => {
   assertEquals(Object.keys(checks).sort(), [...sections.keys()].sort());
 });
 
-testOrSkip(
-  await developer.lacks("npm"),
-  "the recipes of the manual",
-  (t) =>
-    inFolder(async (prefix) => {
-      const env = await install(prefix);
-      for (const heading of chosen.length > 0 ? chosen : sections.keys()) {
-        const entry = checks[heading]!;
-        const { missing, check } = typeof entry === "function"
-          ? { missing: undefined, check: entry }
-          : entry;
-        await t.step({
-          name: missing ? `${heading} (skipped: ${missing})` : heading,
-          ignore: missing !== undefined,
-          fn: () =>
-            inFolder(async (folder) => {
-              await using recipe = newUser(heading, folder, env);
-              await check(recipe);
-            }),
-        });
-      }
-    }),
-);
+const npmMissing = await developer.lacks("npm");
+let installed: Promise<Record<string, string>> | undefined;
 
-/** Installs the command under `prefix`, and returns the variables that a shell needs for it. */
-async function install(prefix: string): Promise<Record<string, string>> {
+// Each recipe is a test of its own, so that it has its own time limit.
+for (const heading of chosen.length > 0 ? chosen : sections.keys()) {
+  const entry = checks[heading];
+  if (entry === undefined) continue;
+  const { missing, check } = typeof entry === "function"
+    ? { missing: undefined, check: entry }
+    : entry;
+  testOrSkip(
+    npmMissing ?? missing,
+    `recipe: ${heading}`,
+    () =>
+      inFolder(async (folder) => {
+        await using recipe = newUser(
+          heading,
+          folder,
+          await (installed ??= install()),
+        );
+        await check(recipe);
+      }),
+  );
+}
+
+/** Installs the command into a folder that lasts until all tests have ended, and returns the variables that a shell needs for it. */
+async function install(): Promise<Record<string, string>> {
+  const prefix = Deno.makeTempDirSync();
+  addEventListener(
+    "unload",
+    () => Deno.removeSync(prefix, { recursive: true }),
+  );
   const [registry, cache] = (await developer.output(
     "npm config get registry; npm config get cache",
   )).split("\n");
