@@ -2,6 +2,7 @@
 import { systemClock } from "../base/clock.ts";
 import { systemRandom } from "../base/random.ts";
 import { systemScheduler } from "../base/scheduler.ts";
+import { busyWorkerYoungMib } from "../connector/limits.ts";
 import type { State } from "../metadata/state/state.ts";
 import { ProcessMetrics } from "../monitor/process_metrics.ts";
 import { ChannelPool } from "../net/channel_pool.ts";
@@ -166,7 +167,9 @@ async function openTargets(
     }),
   );
   const outlets = await PulledStages.open(nodeId, dataDir);
-  const workers = started.add(new ConnectorWorkers(grants));
+  const workers = started.add(
+    new ConnectorWorkers(grants, local && busyWorkerYoungMib),
+  );
   const values = new ValueCounts();
   const host = {
     values,

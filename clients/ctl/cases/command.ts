@@ -7,7 +7,7 @@ import type { Command } from "../command.ts";
 export const testCommand: Command = {
   name: "test",
   words: ["[PATH…]"],
-  help: "run the cases in *.test.yaml against their pipelines; needs no server",
+  help: "run the cases in *.test.yaml on their pipelines; needs no server",
   flags: [{
     name: "case",
     value: "TEXT",

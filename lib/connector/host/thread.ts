@@ -9,6 +9,8 @@ import { workerHeapMibMax, workerYoungMib } from "../limits.ts";
 
 export interface ThreadSetup {
   readonly name: string;
+  /** @default workerYoungMib */
+  readonly youngMib?: number | undefined;
   /** The thread answers `WorkerCalls` on this port. */
   readonly port: MessagePort;
 }
@@ -32,7 +34,7 @@ export function startThread(
     // Libraries take passwords and hosts from the environment. A connector gets only its options.
     env: {},
     resourceLimits: {
-      maxYoungGenerationSizeMb: workerYoungMib,
+      maxYoungGenerationSizeMb: setup.youngMib ?? workerYoungMib,
       maxOldGenerationSizeMb: workerHeapMibMax,
     },
   });

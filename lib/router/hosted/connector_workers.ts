@@ -47,8 +47,10 @@ export class ConnectorWorkers {
     Math.ceil(navigator.hardwareConcurrency / 2),
     groupWorkersMax,
   );
+  readonly #youngMib: number | undefined;
 
-  constructor(grants: Grants) {
+  constructor(grants: Grants, youngMib?: number) {
+    this.#youngMib = youngMib;
     this.#hosts = grants.workerHosts;
     if (this.#hosts) requireWorkerPermissions();
   }
@@ -64,6 +66,7 @@ export class ConnectorWorkers {
       group,
       this.#hosts,
       () => this.#workers.delete(worker),
+      this.#youngMib,
     );
     this.#workers.add(worker);
     return worker;
@@ -89,12 +92,17 @@ export class ConnectorWorker {
   #hasEnded = false;
   #cancelEnd: (() => void) | undefined;
 
-  constructor(group: string, hosts: Grants["workerHosts"], ended: () => void) {
+  constructor(
+    group: string,
+    hosts: Grants["workerHosts"],
+    ended: () => void,
+    youngMib?: number,
+  ) {
     this.group = group;
     this.#ended = ended;
     const crashed = (reason: string): void => this.#crashed(reason);
     const { port1, port2: port } = new MessageChannel();
-    this.#thread = startThread({ name: group, port }, hosts, crashed);
+    this.#thread = startThread({ name: group, port, youngMib }, hosts, crashed);
     this.#link = new Link<CrashCalls, WorkerCalls>(port1, { crashed });
   }
 
