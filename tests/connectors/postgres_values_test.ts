@@ -160,6 +160,13 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
     },
   );
 
+  await t.step("warns of Base64 in a column of bytes", async () => {
+    await sql`create table blobs (hex bytea, word bytea, base64 bytea)`;
+    await using sink = await open({ table: "blobs" });
+    await sink.write(['{"hex":"\\\\x00ff","word":"text","base64":"AP8="}']);
+    assertEquals(warned(), ["base64 1"]);
+  });
+
   await t.step("counts the values that a column rounds", async () => {
     await sql`create domain cents as numeric(9, 2)`;
     await sql`create table coarse (c cents, r real, at timestamptz, t time(0), d date)`;

@@ -123,6 +123,7 @@ function columnOf(
     input: isCast ? "text" : bareType === "jsonb" ? "json" : "member",
     keepsSpelling: spellingOutputs.test(output),
     emptyIsNull: isNeverEmpty && !madeFor,
+    isBytes: output === "byteaout",
     dropsOffset: output === "timestamp_out" || output === "time_out",
     precision: precisionOf(column.baseType),
     madeFor,

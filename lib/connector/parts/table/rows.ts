@@ -254,7 +254,9 @@ export class Rows<C extends StoredColumn = StoredColumn> {
         continue;
       }
       if (column.isTime && !isPlainTime(column, batch.bytes, start, end)) {
-        this.#checkTime(column, fieldJson(batch, start, end));
+        this.#checkText(column, fieldJson(batch, start, end));
+      } else if (column.isBytes && batch.bytes[start + 1] !== char.backslash) {
+        this.#checkText(column, fieldJson(batch, start, end));
       }
       if (first === char.quote || this.#fits(column, i, start, end)) {
         if (end - start > column.precision.exactBytes) {
@@ -287,8 +289,8 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       !(scanJson(view, start, end) & JsonFlag.OddNumbers);
   }
 
-  #checkTime(column: Column, value: unknown): void {
-    const warning = doubtOf(column, value);
+  #checkText(column: Column, value: unknown): void {
+    const warning = column.isTime ? doubtOf(column, value) : bytesDoubt(value);
     if (!warning) return;
     const doubt = this.doubts.get(column);
     if (doubt) doubt.records++;
@@ -316,7 +318,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     if (value === null || value === "" && column.emptyIsNull) {
       return this.cells.setNull(column, i);
     }
-    if (column.isTime) this.#checkTime(column, value);
+    if (column.isTime || column.isBytes) this.#checkText(column, value);
     const json = JSON.stringify(value);
     if (json.length > column.precision.exactBytes) {
       const bytes = encoder.encode(json);
@@ -337,4 +339,14 @@ function isInteger(view: DataView, start: number, end: number): boolean {
   let at = start + 1;
   while (at < end && view.getUint8(at) - 48 >>> 0 <= 9) at++;
   return at === end && (end - start !== 2 || view.getUint16(start) !== 0x2d30);
+}
+
+/** Avro and Protobuf give bytes as Base64. A short text without padding can be a word. */
+function bytesDoubt(value: unknown): string | undefined {
+  const isBase64 = typeof value === "string" && value.length % 4 === 0 &&
+    /^[A-Za-z\d+/]*={0,2}$/.test(value) &&
+    (value.length >= 16 || value.endsWith("="));
+  return isBase64
+    ? 'Value looks like Base64, but the column gets its characters. Convert it in a function to hex text that begins with "\\x"'
+    : undefined;
 }

@@ -32,6 +32,8 @@ export interface StoredColumn {
   /** These two also hold for domains and arrays of such types. */
   readonly isText: boolean;
   readonly isTime: boolean;
+  /** True for a type that reads bytes from hex text. */
+  readonly isBytes?: boolean;
   /** True for a time without a time zone. */
   readonly dropsOffset: boolean;
   /** True if the type takes each way to write a JSON number or document. */
