@@ -261,103 +261,123 @@ const situations: Situations = {
 
   ...topicSituations,
 
-  "mirrors every type from PostgreSQL in Debezium's envelope": async (
-    server,
-  ) => {
-    await using source = await PostgresServer.start();
-    await using router = await HostedRouter.start();
-    const { sql } = source;
-    await createEveryType(sql);
-    await insertEveryValue(sql);
-    await sql.unsafe(`
+  "mirrors every type from PostgreSQL in Debezium's envelope, and as Avro":
+    async (
+      server,
+    ) => {
+      await using source = await PostgresServer.start();
+      await using router = await HostedRouter.start();
+      await using mock = new MockRegistry();
+      const envelopes = ["none", "debezium"];
+      const { sql } = source;
+      await createEveryType(sql);
+      await insertEveryValue(sql);
+      await sql.unsafe(`
       create table orders (id int primary key, price numeric(6,2), big text);
       alter table orders alter big set storage external;
       insert into orders values (1, 'NaN', repeat('x', 9000))`);
-    const { stdout, stderr } = await router.tryApply(JSON.stringify({
-      id: "shop",
-      enabled: true,
-      stages: [
-        {
-          id: "read",
-          connector: {
-            postgres: {
-              url: source.url,
-              tables: ["public.*"],
-              existing_rows: true,
+      const { stdout, stderr } = await router.tryApply(JSON.stringify({
+        id: "shop",
+        enabled: true,
+        stages: [
+          {
+            id: "read",
+            connector: {
+              postgres: {
+                url: source.url,
+                tables: ["public.*"],
+                existing_rows: true,
+              },
             },
           },
-        },
-        {
-          id: "copy",
-          connector: {
-            kafka: {
-              brokers: [server.address],
-              mirror: true,
-              topic: "shop.{{table}}",
-              envelope: "debezium",
+          {
+            id: "copy",
+            connector: {
+              kafka: {
+                brokers: [server.address],
+                mirror: true,
+                topic: "shop.{{table}}",
+                envelope: "debezium",
+              },
             },
           },
-        },
-      ],
-      edges: ["read -> copy"],
-    }));
-    assertStringIncludes(
-      stdout + stderr,
-      'alter table "public"."orders" replica identity full',
-    );
-    const has = async (topic: string, count: number) => {
-      await until(() =>
-        messagesOf(server, topic).then(
-          ({ length }) => length >= count,
-          () => false,
-        )
+          ...envelopes.map((envelope) => ({
+            id: envelope,
+            connector: {
+              kafka: {
+                brokers: [server.address],
+                mirror: true,
+                topic: `${envelope}.{{table}}`,
+                envelope,
+                registry: { url: mock.url },
+                key_schema: {},
+              },
+            },
+          })),
+        ],
+        edges: ["copy", ...envelopes].map((id) => `read -> ${id}`),
+      }));
+      assertStringIncludes(
+        stdout + stderr,
+        'alter table "public"."orders" replica identity full',
       );
-      return await messagesOf(server, topic);
-    };
-    const types = await has(
-      "shop.every_type",
-      (await sql`select from every_type`).length,
-    );
-    for (const { value } of types) assertEquals(JSON.parse(value!).op, "r");
-    await has("shop.orders", 1);
-    await sql`update orders set price = 1.28`;
-    await sql`alter table orders replica identity full`;
-    await sql`update orders set price = null`;
-    await sql`update orders set id = 2`;
-    const messages = await has("shop.orders", 6), big = "x".repeat(9_000);
-    const row = (id: number, price: string | null = null) => ({
-      id,
-      price,
-      big,
-    });
-    assertEquals(
-      messages.map(({ key, value = "{}", headers }) => {
-        const { op, before, after } = JSON.parse(value);
-        return [key, op, before, after, headers["conveyor.exact"]];
-      }),
-      [
-        ['{"id":1}', "r", null, row(1), '{"price":"NaN"}'],
-        ['{"id":1}', "u", null, row(1, "AIA="), undefined],
-        ['{"id":1}', "u", row(1, "AIA="), row(1), undefined],
-        ['{"id":1}', "d", row(1), null, undefined],
-        ['{"id":1}', undefined, undefined, undefined, undefined],
-        ['{"id":2}', "c", null, row(2), undefined],
-      ],
-    );
-    const { name, db, schema, table, snapshot } =
-      JSON.parse(messages[0]!.value!).source;
-    assertEquals([name, db, schema, table, snapshot], [
-      "shop",
-      "postgres",
-      "public",
-      "orders",
-      "true",
-    ]);
-    assertStringIncludes(
-      router.process.lines.join("\n"),
-      "cannot hold a value exactly",
-    );
-  },
+      const has = async (topic: string, count: number) => {
+        await until(() =>
+          messagesOf(server, topic).then(
+            ({ length }) => length >= count,
+            () => false,
+          )
+        );
+        return await messagesOf(server, topic);
+      };
+      const types = await has(
+        "shop.every_type",
+        (await sql`select from every_type`).length,
+      );
+      for (const { value } of types) assertEquals(JSON.parse(value!).op, "r");
+      await has("shop.orders", 1);
+      await sql`update orders set price = 1.28`;
+      await sql`alter table orders replica identity full`;
+      await sql`update orders set price = null`;
+      await sql`update orders set id = 2`;
+      const messages = await has("shop.orders", 6), big = "x".repeat(9_000);
+      const row = (id: number, price: string | null = null) => ({
+        id,
+        price,
+        big,
+      });
+      assertEquals(
+        messages.map(({ key, value = "{}", headers }) => {
+          const { op, before, after } = JSON.parse(value);
+          return [key, op, before, after, headers["conveyor.exact"]];
+        }),
+        [
+          ['{"id":1}', "r", null, row(1), '{"price":"NaN"}'],
+          ['{"id":1}', "u", null, row(1, "AIA="), undefined],
+          ['{"id":1}', "u", row(1, "AIA="), row(1), undefined],
+          ['{"id":1}', "d", row(1), null, undefined],
+          ['{"id":1}', undefined, undefined, undefined, undefined],
+          ['{"id":2}', "c", null, row(2), undefined],
+        ],
+      );
+      const { name, db, schema, table, snapshot } =
+        JSON.parse(messages[0]!.value!).source;
+      assertEquals([name, db, schema, table, snapshot], [
+        "shop",
+        "postgres",
+        "public",
+        "orders",
+        "true",
+      ]);
+      for (const envelope of envelopes) {
+        await has(`${envelope}.every_type`, types.length);
+        await has(`${envelope}.orders`, envelope === "none" ? 5 : 6);
+      }
+      assertStringIncludes(
+        router.process.lines.join("\n"),
+        "cannot hold a value exactly",
+      );
+    },
 };
 
 testOrSkip(kafkaMissing ?? postgresMissing, "a Kafka mirror", async (test) => {

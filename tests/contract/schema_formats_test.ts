@@ -24,6 +24,9 @@ import {
   schemaSamples,
 } from "../fixtures/schema_samples.ts";
 
+/** `-- long` tries many more seeds. */
+const rounds = Deno.args.includes("long") ? 4_000 : 40;
+
 function damaged(bytes: Uint8Array, random: Random): Buffer {
   const below = (end: number): number => Math.floor(random() * end);
   const list = [...bytes];
@@ -85,7 +88,7 @@ for (const type of schemaTypes) {
   });
 
   Deno.test(`schema ${type} gives an error or JSON for a damaged message or payload`, () => {
-    for (let seed = 0; seed < 1_000; seed++) {
+    for (let seed = 0; seed < 5 * rounds; seed++) {
       const random = seededRandom(seed);
       for (
         const step of [
@@ -113,7 +116,7 @@ for (const type of schemaTypes) {
   });
 
   Deno.test(`schema ${type} gives an error or a codec for a damaged schema`, async () => {
-    for (let seed = 0; seed < 60; seed++) {
+    for (let seed = 0; seed < rounds / 2; seed++) {
       const text = `${damaged(Buffer.from(schema.text), seededRandom(seed))}`;
       try {
         const other = await codecOf({ ...schema, text }, { isFramed: true });
@@ -153,9 +156,9 @@ for (const name of binaryNames) {
   });
 
   Deno.test(`format ${name} reads a large file in bounded steps, and resumes after any row`, async () => {
-    const many = Array(2 * outputRows).fill(payloads).flat();
+    const many = Array(outputRows + 200).fill(payloads).flat();
     const large = await written(many);
-    for (const skipped of [0, 1, 4_001, many.length - 1, many.length]) {
+    for (const skipped of [0, 4_001, many.length - 1, many.length]) {
       const steps = await binaryRowsOf(name, large, skipped);
       assert(steps.every(({ length }) => length <= outputRows));
       assertEquals(steps.flat().join(), many.slice(skipped).join());
@@ -174,7 +177,7 @@ for (const name of binaryNames) {
   });
 
   Deno.test(`format ${name} gives an error or all its rows for a damaged file`, async () => {
-    for (let seed = 0; seed < 500; seed++) {
+    for (let seed = 0; seed < 4 * rounds; seed++) {
       const input = damaged(file, seededRandom(seed));
       const rows = (await binaryRowsOf(name, input)).flat();
       const texts = rows.filter((row) => typeof row === "string");

@@ -1,5 +1,7 @@
 /** Some clients register a FileDescriptorProto in Base64, and some registries return it unchanged. */
 import protobuf from "protobufjs";
+import { quote } from "../../base/errors.ts";
+import { InvalidSchema } from "../misfit.ts";
 
 /** The parts of `descriptor.proto` that decide how a message is read and written. */
 const descriptor = `syntax = "proto2";
@@ -48,6 +50,14 @@ const scalars =
   "- double float int64 uint64 int32 fixed64 fixed32 bool string - - bytes uint32 - sfixed32 sfixed64 sint32 sint64"
     .split(" ");
 
+const groupType = 10;
+
+export function groupFault(field: string): InvalidSchema {
+  return new InvalidSchema(
+    `the field ${quote(field)} is a group, which is not supported`,
+  );
+}
+
 /** Returns the `.proto` text for a schema in either form. */
 export function protoText(text: string): string {
   if (!/^[A-Za-z\d+/]+=*$/.test(text)) return text;
@@ -84,6 +94,7 @@ function scopeText({ messages, enums }: Scope, isProto3: boolean): string {
 
 function fieldText(field: Field, isProto3: boolean): string {
   const { name, number, type, typeName, oneof, options } = field;
+  if (type === groupType) throw groupFault(name);
   const plain = isProto3 || oneof >= 0 ? "" : "optional";
   const label = [plain, plain, "required", "repeated"][field.label];
   return `${label} ${typeName || scalars[type]} ${name} = ${number}${

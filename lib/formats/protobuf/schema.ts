@@ -6,7 +6,7 @@ import protobuf from "protobufjs";
 import { messageOf, quote } from "../../base/errors.ts";
 import { referencesOf, type Schema } from "../message_codec.ts";
 import { InvalidSchema } from "../misfit.ts";
-import { protoText } from "./descriptor_text.ts";
+import { groupFault, protoText } from "./descriptor_text.ts";
 import { knownFiles } from "./known_types.ts";
 
 export interface ProtoMessage {
@@ -98,6 +98,10 @@ class Types {
       // The library lists an extension of the same file under its full name.
       if (field.name.startsWith(".")) continue;
       let type = this.#typeOf(field.type, message.name);
+      const isGroup = type.kind === "message" && !field.map &&
+        (Reflect.get(this.#sources.get(type)![0], "group") === true ||
+          featureOf(field, "message_encoding") === "DELIMITED");
+      if (isGroup) throw groupFault(field.name);
       if (field instanceof protobuf.MapField) {
         const entry = newMessage(`${message.name}.${field.name}`, true);
         const key = this.#typeOf(field.keyType, "");
@@ -183,14 +187,19 @@ function ruleOf(
   }
   if (field.toJSON().rule === "required") return "required";
   if (field.partOf || type.kind === "message") return "optional";
-  return (presenceOf(field) ?? edition).match(/IMPLICIT|proto3/)
+  return (featureOf(field, "field_presence") ?? edition).match(
+      /IMPLICIT|proto3/,
+    )
     ? "implicit"
     : "optional";
 }
 
-/** Since edition 2023, a field or its file can choose the presence. */
-function presenceOf(at: protobuf.ReflectionObject | null): string | undefined {
+/** Since edition 2023, a field or its file can choose such features. */
+function featureOf(
+  at: protobuf.ReflectionObject | null,
+  name: string,
+): string | undefined {
   return at
-    ? at.options?.features?.field_presence ?? presenceOf(at.parent)
+    ? at.options?.features?.[name] ?? featureOf(at.parent, name)
     : undefined;
 }

@@ -1,7 +1,7 @@
 /** Protobuf against the bytes and the rules of its specification. */
 import { Buffer } from "node:buffer";
-import { assertEquals, assertThrows } from "@std/assert";
-import { Misfit } from "../../../lib/formats/misfit.ts";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { InvalidSchema, Misfit } from "../../../lib/formats/misfit.ts";
 import { codecOf, schemaOf } from "../../fixtures/schema_samples.ts";
 
 const hex = (text: string) => Buffer.from(text, "hex");
@@ -103,6 +103,32 @@ Deno.test("protobuf refuses what it would change", async () => {
     [],
   );
   assertThrows(() => decode(Uint8Array.from(deep)), Misfit, "deeper than 100");
+});
+
+Deno.test("protobuf refuses a group, which has other bytes than a message", async () => {
+  for (
+    const [fields, head] of [
+      ["optional group G = 1 {}", 'syntax = "proto2";'],
+      ["M g = 1 [features.message_encoding = DELIMITED];", 'edition = "2023";'],
+    ]
+  ) {
+    await assertRejects(
+      () => codec(fields!, head),
+      InvalidSchema,
+      '"g" is a group',
+    );
+  }
+});
+
+Deno.test("protobuf reads a schema that is a descriptor in Base64", async () => {
+  // package p; message M { optional sint32 a = 1; repeated M b = 2; }, in proto3.
+  const fields = "120b0a016118012001281148" + "00" +
+    "120f0a016218022003280b32042e702e4d";
+  const descriptor = hex(`12017022210a014d${fields}620670726f746f33`);
+  const { decode } = await codecOf(
+    schemaOf("protobuf", descriptor.toString("base64")),
+  );
+  assertEquals(decode(hex("08011200")), '{"a":-1,"b":[{"a":null,"b":[]}]}');
 });
 
 Deno.test("protobuf finds the type of a message by its path of indexes", async () => {

@@ -3,6 +3,7 @@
  * `checksum` is that of the format, and `start` is the size of the file once all of it is reported.
  */
 import { systemClock } from "../../../base/clock.ts";
+import { nextTurn } from "../../../base/pause.ts";
 import {
   binaryFormat,
   type BinaryInput,
@@ -203,7 +204,9 @@ class OpenBinaryFile implements SourceFile {
   #input(size: number): BinaryInput {
     return {
       size,
-      readAt: (byte, length) => readAt(this.handle, byte, length),
+      // A resume can pass gigabytes without a row, and other stages share the thread.
+      readAt: (byte, length) =>
+        nextTurn().then(() => readAt(this.handle, byte, length)),
     };
   }
 }

@@ -1,0 +1,26 @@
+import { assertThrows } from "@std/assert";
+import { Misfit } from "../../../lib/formats/misfit.ts";
+import { codecOf, schemaOf } from "../../fixtures/schema_samples.ts";
+
+Deno.test("JSON Schema follows a reference, also beside the id of its schema", async () => {
+  const roots = [{}, {
+    $schema: "https://json-schema.org/draft/2020-12/schema",
+    $id: "https://example.com/a/order.json",
+  }];
+  for (const root of roots) {
+    const text = JSON.stringify({
+      ...root,
+      properties: { n: { $ref: "count.json" } },
+    });
+    const { encode } = await codecOf(
+      schemaOf("json", text, { "count.json": '{"type":"integer"}' }),
+    );
+    encode('{"n":1}');
+    assertThrows(() => encode('{"n":"x"}'), Misfit, '"n" must be integer');
+  }
+});
+
+Deno.test("JSON Schema does not hang at a pattern that backtracks", async () => {
+  const { encode } = await codecOf(schemaOf("json", '{"pattern":"^(a+)+$"}'));
+  assertThrows(() => encode(`"${"a".repeat(200)}b"`), Misfit, "must match");
+});
