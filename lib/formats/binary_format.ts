@@ -15,7 +15,7 @@ export interface BinaryInput {
 }
 
 export interface BinaryFormat {
-  /** Tells a file from the one that replaces it. It stays the same if rows are appended. */
+  /** Differs for a file that replaces this file. It stays the same if rows are appended. */
   checksum(input: BinaryInput): Promise<number>;
   /**
    * Reads the rows after the first `skipped`, in steps. After each step the caller can take rows

@@ -47,7 +47,7 @@ export async function messageFormat(type: SchemaType): Promise<MessageFormat> {
   return (await import(modules[type].href)).format;
 }
 
-/** Each schema that `schema` needs, once and with its name. A schema comes after those it refers to. */
+/** Each schema that `schema` needs, once and with its name. A schema comes after its references. */
 export function referencesOf(schema: Schema): readonly [string, Schema][] {
   const found = new Map<string, Schema>(), seen = new Set<Schema>();
   const visit = (from: Schema): void => {

@@ -211,7 +211,7 @@ function writeUnion(
       return write(branches[n]!, value, writing, depth);
     } catch (error) {
       if (!(error instanceof Misfit) || --writing.misses < 0) throw error;
-      // The branch that came farthest is probably the one that was meant.
+      // The branch with the deepest fault is probably the intended branch.
       if (!best || error.path.length > best.path.length) best = error;
       out.length = start;
     }
