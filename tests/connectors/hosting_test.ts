@@ -37,6 +37,10 @@ Deno.test("a hosted source continues at its cursor after an update and a restart
   assertEquals(router.logged, upTo(5));
 
   await router.restart("SIGTERM");
+  assertEquals(
+    (await router.ctl("offsets", "ticks/clock")).stdout,
+    "PARTITION  RESUMES\n0          after record 5\n",
+  );
   await router.apply(counting(6));
   await until(() => router.logged.includes("6"));
   assertEquals(router.logged, ["6"]);

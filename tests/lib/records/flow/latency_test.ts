@@ -55,3 +55,24 @@ Deno.test("Flow counts the records of a mixed batch at their own source stages a
   assertEquals(ids.map((id) => stages.get(id)!.sent?.get("archive")), [7, 3]);
   void world.flow.close();
 });
+
+Deno.test("Flow reports the age of a stage's oldest record, until the record is settled", () => {
+  const world = new FlowWorld();
+  world.flow.setPipeline(straight(batches(5, 0)));
+  const source = world.source();
+  const ageAfter = (ms: number) => {
+    world.time.pass(ms);
+    return metric(
+      world,
+      'stage_oldest_record_seconds{pipeline="orders",stage="archive"}',
+    );
+  };
+  assertEquals(ageAfter(1_000), 0);
+  source.push(orders(1, 10));
+  assertEquals(ageAfter(3_000), 3);
+  source.push(orders(11, 10));
+  assertEquals(ageAfter(4_000), 7);
+  world.serve("archive", writesAll);
+  assertEquals(ageAfter(60_000), 0);
+  void world.flow.close();
+});
