@@ -3,20 +3,20 @@ import { AckPolicy, DeliverPolicy } from "@nats-io/jetstream";
 import { nanos } from "@nats-io/transport-node";
 import type { LagMeter } from "../../lag.ts";
 import { natsCounterIdleMs } from "../../limits.ts";
-import type { Redialer } from "../../parts/redialer.ts";
-import type { Nats } from "./connection.ts";
+import { type Nats, natsConnection } from "./connection.ts";
 import type { NatsSourceOptions } from "./definition.ts";
 import { parseCursor, readable, streamInfo } from "./stream_read.ts";
 
 export function streamLag(
-  connection: Redialer<Nats>,
   options: NatsSourceOptions,
 ): LagMeter {
   const { stream, subject } = options;
   return {
     unit: "messages",
-    measure: (cursors) =>
-      connection.use(async (nats) => {
+    async measure(cursors) {
+      // A count in a large stream can time out, which would also end a read on the same connection.
+      await using connection = natsConnection(options);
+      return await connection.use(async (nats) => {
         const info = readable(stream, await streamInfo(nats, stream));
         const { first_seq: first, last_seq: end, num_deleted } = info.state;
         const cursor = parseCursor(cursors.get(0));
@@ -29,7 +29,8 @@ export function streamLag(
           info.config.max_consumers > 0;
         const amount = isEnough ? most : await countFrom(nats, options, next);
         return { amount, end };
-      }),
+      });
+    },
   };
 }
 

@@ -31,7 +31,7 @@ export const driver: SourceDriver<NatsSourceOptions> = {
     const connection = natsConnection(options);
     return {
       read: (start) => new StreamRead(connection, options).events(start, stage),
-      lag: streamLag(connection, options),
+      lag: streamLag(options),
       close: () => connection.close(),
     };
   },
