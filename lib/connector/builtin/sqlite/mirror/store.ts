@@ -118,7 +118,7 @@ export class SqliteStore implements MirrorStore {
     });
   }
 
-  /** An update leaves the columns alone that only the target has, so it returns none. */
+  /** Returns no columns, because an update keeps the values of columns that only the target has. */
   async fit(
     target: string,
     source: SourceTable,
