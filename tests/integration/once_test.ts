@@ -8,6 +8,7 @@ import {
 } from "@std/assert";
 import { freePort } from "../fixtures/free_ports.ts";
 import { OnceFolder } from "../fixtures/once_folder.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
 
 const read = { connector: { file: { path: "in.csv" } } };
 const out = { connector: { file: { path: "out.jsonl" } } };
@@ -92,7 +93,9 @@ Deno.test("once holds its directory, ends with 69 if a server stays away, and lo
   assertEquals(idsIn(folder), ["007", "2", "3"]);
 });
 
-Deno.test("once stops at a gap until it is accepted", async () => {
+const onlyLong = Deno.args.includes("long") ? undefined : "it needs -- long";
+
+testOrSkip(onlyLong, "once stops at a gap until it is accepted", async () => {
   using folder = new OnceFolder();
   const file = { path: "in*.csv", follow: true, on_gap: "stop" };
   folder.pipeline({ read: { connector: { file } }, out }).write("in1.csv", csv);
