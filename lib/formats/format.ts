@@ -29,6 +29,14 @@ export interface WriteOptions {
   readonly escape_formulas: boolean;
 }
 
+export const compressions = ["gzip", "zstd"] as const;
+export type Compression = typeof compressions[number];
+
+export function compressionOfName(name: string): Compression | undefined {
+  if (/\.gz$/i.test(name)) return "gzip";
+  return /\.zstd?$/i.test(name) ? "zstd" : undefined;
+}
+
 /** The rest of a file can never be read. */
 export class DamagedFile extends Error {}
 
@@ -55,7 +63,7 @@ export function isMemberPath(path: string): boolean {
 /** The format that a file's name stands for. `a.csv.1` and `a.csv.gz` are CSV too. */
 export function formatOfName(name: string): ReadFormat {
   const extension = /\.([a-z]+)([.-][\d_-]+)?$/
-    .exec(name.toLowerCase().replace(/\.gz$/, ""))?.[1];
+    .exec(name.toLowerCase().replace(/\.(gz|zstd?)$/, ""))?.[1];
   if (extension === "ndjson") return "jsonl";
   return readFormats.find((format) => format === extension) ?? "text";
 }
@@ -76,7 +84,8 @@ export function isTable(format: string): boolean {
 
 export function extensionOf(
   format: Format | BinaryName,
-  gzip: boolean,
+  compression?: Compression,
 ): string {
-  return `.${format === "text" ? "txt" : format}${gzip ? ".gz" : ""}`;
+  const end = compression ? { gzip: ".gz", zstd: ".zst" }[compression] : "";
+  return `.${format === "text" ? "txt" : format}${end}`;
 }

@@ -39,3 +39,8 @@ export const avroBlockRowsMax = 16 * 1024 * 1024;
 export const avroBlockBytes = 256 * 1024;
 /** Bytes that a reader of a binary file asks for at least. */
 export const binaryReadBytes = 1024 * 1024;
+
+/** The level of zstd. Higher levels cost much more CPU for a few percent. */
+export const zstdLevel = 1;
+/** Bytes that are compressed into one frame of zstd. Other work of the thread runs between frames. */
+export const zstdFrameBytes = 16 * 1024 * 1024;

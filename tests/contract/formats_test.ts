@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
+import { zstdFrame } from "../../lib/formats/zstd.ts";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { seededRandom } from "../../lib/base/random.ts";
 import { ByteWriter } from "../../lib/data/byte_writer.ts";
@@ -134,8 +135,8 @@ for (const format of readFormats) {
     }
   });
 
-  Deno.test(`format ${format} resumes after any row, also in gzip`, async () => {
-    for (const input of [bytes, gzipSync(bytes)]) {
+  Deno.test(`format ${format} resumes after any row, also in gzip and zstd`, async () => {
+    for (const input of [bytes, gzipSync(bytes), zstdFrame(bytes)]) {
       for (let at = 0; at <= all.length; at++) {
         const steps = await Array.fromAsync(
           stepsOf(format, input, all[at - 1]),
@@ -163,7 +164,7 @@ for (const format of readFormats) {
     const noise = Uint8Array.from({ length: 2_000 }, () => random() * 256);
     const utf32 = Uint8Array.of(0xff, 0xfe, 0, 0, 0x31, 0, 0, 0);
     for (const input of [noise, utf32, Buffer.from("PK\x03\x04a\nb\n")]) {
-      for (const file of [input, gzipSync(input)]) {
+      for (const file of [input, gzipSync(input), zstdFrame(input)]) {
         await assertRejects(
           () => stepsOf(format, file).next(),
           DamagedFile,

@@ -26,6 +26,7 @@ import {
 import { bucketUrl, s3Sink, s3Source } from "../builtin/s3/definition.ts";
 import type { Spec } from "../definition.ts";
 import { hostOf } from "../option.ts";
+import { fileCompression } from "../parts/format_options.ts";
 
 /** Returns the options of a stage if it has this connector. */
 export type OptionsAs = <Options>(spec: Spec<Options>) => Options | undefined;
@@ -51,7 +52,7 @@ export function loopOf(source: OptionsAs, sink: OptionsAs): Loop | undefined {
     (from, to) =>
       placeOf(bucketUrl(from)) === placeOf(bucketUrl(to)) &&
       to.prefix.startsWith(from.prefix) &&
-      extensionOf(to.format, to.gzip).endsWith(from.suffix) &&
+      extensionOf(to.format, fileCompression(to)).endsWith(from.suffix) &&
       certain(
         `give the source a "prefix" that "${to.prefix}" does not begin with`,
       ),
@@ -65,7 +66,7 @@ export function loopOf(source: OptionsAs, sink: OptionsAs): Loop | undefined {
           basename(from.path),
           to.path
             ? basename(to.path)
-            : `0${extensionOf(sinkFormat(to), to.gzip)}`,
+            : `0${extensionOf(sinkFormat(to), fileCompression(to))}`,
         ) &&
         {
           wayOut: `write to a place that "${from.path}" does not match`,

@@ -1,13 +1,23 @@
 /** The options of connectors that read or write JSON, CSV, TSV and text. */
 import { binaryNames, isBinary } from "../../formats/binary_format.ts";
 import {
+  type Compression,
+  compressions,
   isEncoding,
   isMemberPath,
   isTable,
   readFormats,
   type WriteOptions,
 } from "../../formats/format.ts";
-import { choice, flag, integer, list, optional, text } from "../option.ts";
+import {
+  choice,
+  flag,
+  integer,
+  list,
+  optional,
+  text,
+  type ValuesOf,
+} from "../option.ts";
 
 const delimiter = text(
   "must be one character other than a quote or a line end",
@@ -80,18 +90,37 @@ export const writeFields = {
   ),
 };
 
+/** For the sinks that make whole files. */
+export const compressionFields = {
+  compression: optional(choice(...compressions), "Compresses each new file."),
+  gzip: optional(flag, "The same as `compression: gzip`.", { default: false }),
+};
+
+type FileOptions = ValuesOf<typeof compressionFields> & {
+  readonly format: string | undefined;
+};
+
+/** The compression of a file as a whole. */
+export function fileCompression(
+  { compression, gzip }: FileOptions,
+): Compression | undefined {
+  return gzip ? "gzip" : compression;
+}
+
 /** For the sinks that can write binary files. */
 export function binaryConflict(
-  { format, gzip, value_schema }: {
-    readonly format: string | undefined;
-    readonly gzip: boolean;
+  { format, gzip, compression, value_schema }: FileOptions & {
     readonly value_schema: object | undefined;
   },
 ): string | undefined {
+  if (gzip && compression) return 'must have either "compression" or "gzip"';
   if (!isBinary(format)) {
     return value_schema && 'has "value_schema", which needs the format avro';
   }
-  if (gzip) return `has "gzip", but the format ${format} is compressed already`;
+  if (gzip || compression) {
+    const name = gzip ? "gzip" : "compression";
+    return `has "${name}", but the format ${format} is compressed already`;
+  }
   return value_schema
     ? undefined
     : `needs "value_schema" for the format ${format}`;

@@ -6,6 +6,8 @@ import { Buffer } from "node:buffer";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { retryAfterMs } from "../../base/retry_after.ts";
+import { compressed } from "../../formats/compression.ts";
+import type { Compression } from "../../formats/format.ts";
 import { httpAnswerBytesMax, httpRequestMs } from "../limits.ts";
 import { joined } from "./node_buffer.ts";
 import { type Answer, answerError, isTemporary } from "./http_answer.ts";
@@ -27,10 +29,12 @@ export interface HttpRequest {
 export class HttpClient implements Disposable {
   readonly #tls: Deno.CreateHttpClientOptions;
   readonly #headers: Map<string, string>;
+  readonly #compression: Compression | undefined;
   #pool: Deno.HttpClient | undefined;
   #pause = { untilMs: 0, reason: "" };
 
-  constructor(options: Partial<ClientOptions>) {
+  constructor(options: Partial<ClientOptions>, compression?: Compression) {
+    this.#compression = compression;
     const { tls, headers, username, password = "" } = options;
     this.#tls = {
       ...tls?.ca && { caCerts: [tls.ca] },
@@ -48,6 +52,12 @@ export class HttpClient implements Disposable {
    */
   async send(url: URL, request: HttpRequest = {}): Promise<Answer> {
     this.#refuseDuringPause();
+    const coding = this.#compression;
+    if (coding && request.body?.length) {
+      const headers = { ...request.headers, "content-encoding": coding };
+      const body = await compressed(request.body, coding);
+      request = { ...request, headers, body };
+    }
     const answer = await this.#exchange(url, request);
     if (isTemporary(answer.status)) {
       const asked = answer.headers.get("retry-after");

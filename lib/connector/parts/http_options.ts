@@ -1,7 +1,9 @@
 /** The options that all HTTP connectors share. */
+import type { Compression } from "../../formats/format.ts";
 import {
   address,
   checked,
+  choice,
   type Field,
   group,
   integer,
@@ -37,6 +39,15 @@ const headers = checked(mapping(headerValue), (found, path, faults) => {
 
 export function headersField(help: string): ClientFields["headers"] {
   return optional(headers, help, { readAs: new Map() });
+}
+
+export function compressionField<const Name extends Compression>(
+  ...names: readonly [Name, ...Name[]]
+): Field<Name | undefined> {
+  return optional(
+    choice<Name>(...names),
+    "Compresses the body of each request, and sets `Content-Encoding`.",
+  );
 }
 
 export const httpsField = optional(
@@ -110,7 +121,7 @@ export const listenFields = {
   ),
   max_bytes: optional(
     integer(1, requestBytesMax),
-    "The largest request body, before and after gzip.",
+    "The largest request body, compressed and decompressed.",
     { default: requestBytes },
   ),
 };

@@ -1,8 +1,9 @@
 /** Finds how much of a file or an object is unread, for the lag of its source. */
+import { compressionOfName } from "../../formats/format.ts";
 import type { Position } from "../../formats/row.ts";
 
 export function isCompressed(name: string): boolean {
-  return /\.gz$/i.test(name);
+  return compressionOfName(name) !== undefined;
 }
 
 /**

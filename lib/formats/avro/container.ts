@@ -4,12 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { promisify } from "node:util";
-import {
-  crc32,
-  deflateRaw,
-  inflateRawSync,
-  zstdDecompressSync,
-} from "node:zlib";
+import { crc32, deflateRaw, inflateRawSync } from "node:zlib";
 import { crc32c } from "../../base/crc32c.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { nextTurn } from "../../base/pause.ts";
@@ -37,6 +32,7 @@ import { InvalidSchema, Misfit } from "../misfit.ts";
 import type { RowOutput } from "../row.ts";
 import { unsnappy } from "../snappy.ts";
 import { exactJson } from "../typed_values.ts";
+import { unzstd } from "../zstd.ts";
 import { avroReader, type Read } from "./decoder.ts";
 import { writeAvro } from "./encoder.ts";
 import { avroType } from "./schema.ts";
@@ -48,8 +44,7 @@ const bounded = { maxOutputLength: avroBlockBytesMax };
 const codecs = new Map<string, (block: Uint8Array) => Uint8Array>([
   ["null", (block) => block],
   ["deflate", (block) => inflateRawSync(block, bounded)],
-  // This call does not report cut data, but then the block lacks some of its rows.
-  ["zstandard", (block) => zstdDecompressSync(block, bounded)],
+  ["zstandard", (block) => unzstd(block, avroBlockBytesMax)],
   ["snappy", (block) => {
     const rows = unsnappy(block.subarray(0, -4), avroBlockBytesMax);
     const sum = Buffer.from(block.subarray(-4)).readUInt32BE();

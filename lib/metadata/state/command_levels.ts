@@ -85,6 +85,9 @@ const laterOptions = [
   "value_schema",
   "key_schema",
   "format=avro",
+  // Kafka has had this option before.
+  ...["file", "s3", "http", "clickhouse", "elasticsearch", "opensearch"]
+    .map((name) => `${name}.compression`),
   "create",
   "query",
 ];

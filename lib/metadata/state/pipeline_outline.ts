@@ -95,7 +95,7 @@ export function hostedConfigs(
     .map(({ config }) => codec.decode(config));
 }
 
-/** True if a connector or the buffer of a stored configuration sets one of these options. */
+/** True if a connector or the buffer of a stored configuration sets one of these options: `NAME`, `NAME=VALUE` or `CONNECTOR.NAME`. */
 export function hasOption(
   config: Uint8Array,
   names: readonly string[],
@@ -106,7 +106,7 @@ export function hasOption(
     try {
       const options = JSON.parse(each?.options ?? "{}");
       return names.some((name) => {
-        const [own = "", value] = name.split("=");
+        const [own = "", value] = name.replace(`${each?.name}.`, "").split("=");
         return value === undefined ? own in options : options[own] === value;
       });
     } catch {

@@ -15,6 +15,7 @@ import {
   basicLoginFields,
   clientConflict,
   clientFields,
+  compressionField,
 } from "../../parts/http_options.ts";
 import { recordFields } from "../../parts/field_option.ts";
 import { mirrorConflict, mirrorFields } from "../../parts/mirror_options.ts";
@@ -31,6 +32,7 @@ const options = group({
     headers: "Further headers of each request.",
   }),
   ...basicLoginFields,
+  compression: compressionField("gzip", "zstd"),
   database: optional(text(), "The database of the table.", {
     default: "default",
   }),

@@ -76,7 +76,7 @@ export class ClickHouse implements Disposable {
 
   constructor(options: ClickHouseOptions) {
     this.#options = options;
-    this.#client = new HttpClient(options);
+    this.#client = new HttpClient(options, options.compression);
   }
 
   /** Returns the rows of a query, which can use `{database:String}` and `{table:String}`. */

@@ -13,6 +13,7 @@ import {
   basicLoginFields,
   clientConflict,
   clientFields,
+  compressionField,
 } from "../../parts/http_options.ts";
 import { recordField } from "../../parts/field_option.ts";
 import { mirrorConflict, mirrorFields } from "../../parts/mirror_options.ts";
@@ -23,6 +24,7 @@ const options = group({
     headers: 'Such as `{ Authorization: "ApiKey ${env:ES_KEY}" }`.',
   }),
   ...basicLoginFields,
+  compression: compressionField("gzip"),
   index: optional(
     datedName(
       'must be the name of an index in lower case, such as "orders"',

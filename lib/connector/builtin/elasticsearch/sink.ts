@@ -19,7 +19,7 @@ import type { ElasticsearchOptions } from "./definition.ts";
 
 export const driver: SinkDriver<ElasticsearchOptions> = {
   async check(options) {
-    using client = new HttpClient(options);
+    using client = new HttpClient(options, options.compression);
     const { url, index } = options;
     const name = encodeURIComponent(index.replace(timePlaceholder, "*"));
     const answer = await client.send(
@@ -40,7 +40,7 @@ export const driver: SinkDriver<ElasticsearchOptions> = {
     const { id, pipeline } = options;
     const onConflict = options.on_conflict ?? (id ? "replace" : "nothing");
     const action = onConflict === "replace" ? "index" : "create";
-    const client = new HttpClient(options);
+    const client = new HttpClient(options, options.compression);
     const url = urlBelow(options.url, "_bulk");
     const answered = "error,items.*.status,items.*.error";
     url.searchParams.set("filter_path", `${answered},items.*._index`);

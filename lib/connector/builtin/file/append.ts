@@ -5,10 +5,15 @@
 import { dirname } from "node:path";
 import { systemClock } from "../../../base/clock.ts";
 import { pause } from "../../../base/pause.ts";
-import { isGzip } from "../../../formats/gzip.ts";
+import { compressionOf, magicBytes } from "../../../formats/compression.ts";
+import {
+  type Compression,
+  compressionOfName,
+} from "../../../formats/format.ts";
 import { withHead } from "../../../formats/row_writer.ts";
 import type { WriteCall } from "../../contract.ts";
 import { directWriteBytesMax, fileLockPollMsMax } from "../../limits.ts";
+import type { Members } from "./compressed_members.ts";
 import {
   openToWrite,
   readAt,
@@ -26,22 +31,22 @@ export async function append(
   call: WriteCall,
   header?: Header,
 ): Promise<void> {
-  const gzip = await gzipFor(path);
-  let member = await gzip?.memberOf(rows);
+  const members = await membersFor(path);
+  let member = await members?.memberOf(rows);
   // Closing the file releases the lock.
   using file = openToWrite(path, { read: true, append: true });
   if (!file.tryLockSync(true)) await lock(file, call);
   const info = file.statSync();
   if (!info.isFile) throw new Error("it is not a file");
-  const size = gzip?.wholeSize(file, info.size) ?? info.size;
+  const size = members?.wholeSize(file, info.size) ?? info.size;
   if (size < info.size) await file.truncate(size);
-  const fault = header && faultOfHeader(file, header, gzip);
+  const fault = header && faultOfHeader(file, header, members);
   if (fault) throw new Error(fault);
   // A crash can leave half a line, which must not run into the next record.
   const isTorn = size > 0 && readAt(file, size - 1, 1)[0] !== 10;
   let start = size === 0 ? head : new Uint8Array(isTorn ? [10] : []);
-  if (gzip && !isPlain(file)) {
-    if (size === 0) member = await gzip.memberOf(withHead(head, rows));
+  if (members && !isPlain(file, members.compression)) {
+    if (size === 0) member = await members.memberOf(withHead(head, rows));
     [start, rows] = [new Uint8Array(0), member!(size)];
   }
   // Later writers rely on the first writer for the name of the file.
@@ -66,28 +71,29 @@ export async function append(
   }
 }
 
-type Gzip = typeof import("./gzip_members.ts");
-
-/** Loads zlib only for a name with `.gz`, because it adds to the memory of the Worker. */
-export async function gzipFor(path: string): Promise<Gzip | undefined> {
-  return /\.gz$/i.test(path) ? await import("./gzip_members.ts") : undefined;
+/** Loads zlib only for a name with `.gz` or `.zst`, because it adds to the memory of the Worker. */
+export async function membersFor(path: string): Promise<Members | undefined> {
+  const compression = compressionOfName(path);
+  return compression &&
+    new (await import("./compressed_members.ts")).Members(compression);
 }
 
-/** Earlier versions did not compress a file named `.gz`. Such a file goes on as it is. */
-export function isPlain(file: Deno.FsFile): boolean {
-  const start = readAt(file, 0, 2);
-  return start.length > 0 && !isGzip(start);
+/** Earlier versions did not compress a file named `.gz` or `.zst`. Such a file goes on as it is. */
+export function isPlain(file: Deno.FsFile, compression: Compression): boolean {
+  const start = readAt(file, 0, magicBytes);
+  return start.length > 0 && compressionOf(start) !== compression;
 }
 
 export function faultOfHeader(
   file: Deno.FsFile,
   header: Header,
-  gzip: Gzip | undefined,
+  members: Members | undefined,
 ): string | undefined {
   return headerFault(
     (length) =>
-      gzip && isGzip(readAt(file, 0, 2))
-        ? gzip.unpackedStart(file, length)
+      members &&
+        compressionOf(readAt(file, 0, magicBytes)) === members.compression
+        ? members.unpackedStart(file, length)
         : readAt(file, 0, length),
     header,
   );

@@ -22,6 +22,7 @@ import { fileSchemaField, withSchemaUses } from "../../schemas/options.ts";
 import {
   binaryConflict,
   columnsConflict,
+  compressionFields,
   readFields,
   writeFields,
 } from "../../parts/format_options.ts";
@@ -73,15 +74,16 @@ const sinkOptions = group({
       unset: "`jsonl`, or by the name in `path`",
     },
   ),
-  gzip: optional(flag, "Compresses the files in `folder`.", { default: false }),
+  ...compressionFields,
   ...writeFields,
   value_schema: fileSchemaField,
 }, (options) => {
   if ((options.folder === undefined) === (options.path === undefined)) {
     return 'needs either "folder" or "path"';
   }
-  if (options.gzip && options.path) {
-    return 'has "gzip", which needs "folder"; a "path" is compressed if it ends with ".gz"';
+  if ((options.gzip || options.compression) && options.path) {
+    const name = options.gzip ? "gzip" : "compression";
+    return `has "${name}", which needs "folder"; a "path" is compressed if it ends with ".gz" or ".zst"`;
   }
   if (isBinary(options.format) && options.path) {
     return `has the format ${options.format}, which needs "folder"`;

@@ -4,8 +4,12 @@ import { crc32c } from "../../../base/crc32c.ts";
 import { nextTurn } from "../../../base/pause.ts";
 import { sameBytes } from "../../../base/same_bytes.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
-import { DamagedFile } from "../../../formats/format.ts";
-import { gunzipped, isGzip } from "../../../formats/gzip.ts";
+import { type Compression, DamagedFile } from "../../../formats/format.ts";
+import {
+  compressionOf,
+  decompressed,
+  magicBytes,
+} from "../../../formats/compression.ts";
 import { readChunkBytes } from "../../../formats/limits.ts";
 import { fileCheckBytes } from "../../limits.ts";
 import { readAt } from "./disk.ts";
@@ -20,15 +24,16 @@ export async function bookmarkInCopy(
   const id = identityOf(file.statSync());
   const origin = lost.origin ?? `${lost.id}:${lost.generation}`;
   const head = readAt(file, 0, fileCheckBytes);
-  if (!isGzip(head)) {
+  const compression = compressionOf(head);
+  if (!compression) {
     const last = readAt(file, start, checked);
     const isCopy = crc32c(last, crc32c(head.subarray(0, byte))) === checksum &&
       await hasBytesOf(lost, chunksOf(file));
     return isCopy ? { ...lost, id, origin } : undefined;
   }
-  const ofFile = gzipChecksum(file);
+  const ofFile = packedChecksum(file);
   if (checked === 0 && checksum === ofFile) return { ...lost, id, origin };
-  return await hasBytesOf(lost, gunzipped(chunksOf(file)))
+  return await hasBytesOf(lost, decompressed(chunksOf(file), compression))
     ? { ...lost, id, checksum: ofFile, checked: 0, summed: 0, sum: 0 }
     : undefined;
 }
@@ -65,9 +70,32 @@ export function isStartOf(copy: Deno.FsFile, file: Deno.FsFile): boolean {
   );
 }
 
-/** A gzip file ends with the checksum and the length of its content. */
-export function gzipChecksum(file: Deno.FsFile): number {
-  return crc32c(readAt(file, Math.max(0, file.statSync().size - 8), 8));
+export function compressionOfFile(file: Deno.FsFile): Compression | undefined {
+  return compressionOf(readAt(file, 0, magicBytes));
+}
+
+/** A zstd file that an earlier version has refused as binary stays refused, so no old rows arrive late. */
+export function isUnpacked(
+  file: Deno.FsFile,
+  { byte, line }: Bookmark,
+): boolean {
+  const compression = compressionOfFile(file);
+  return compression === "zstd"
+    ? byte > 0 || line === 0
+    : compression === "gzip";
+}
+
+/** A gzip file ends with the checksum and the length of its content. A zstd file may have neither. */
+export function packedChecksum(file: Deno.FsFile): number {
+  const { size } = file.statSync();
+  const last = (length: number): Uint8Array =>
+    readAt(file, Math.max(0, size - length), length);
+  return compressionOfFile(file) === "zstd"
+    ? crc32(
+      last(readChunkBytes),
+      crc32(readAt(file, 0, readChunkBytes), size >>> 0),
+    )
+    : crc32c(last(8));
 }
 
 export async function* chunksOf(file: Deno.FsFile): AsyncGenerator<Uint8Array> {

@@ -11,7 +11,6 @@ import {
   inputFormat,
 } from "../../../formats/format.ts";
 import { isBinary } from "../../../formats/binary_format.ts";
-import { isGzip } from "../../../formats/gzip.ts";
 import { binarySampleBytes, readChunkBytes } from "../../../formats/limits.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import { readWholeFile } from "../../../formats/whole_file.ts";
@@ -27,7 +26,7 @@ import { FileRecords, type RowMark } from "../../parts/file_records.ts";
 import { ContentCheck } from "./content_check.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { readAt } from "./disk.ts";
-import { gzipChecksum } from "./file_copy.ts";
+import { compressionOfFile, isUnpacked, packedChecksum } from "./file_copy.ts";
 import {
   type Bookmark,
   bookmarkText,
@@ -91,7 +90,7 @@ export class OpenFile {
     const { format = inputFormat(formatOfName(found.path)) } = options;
     this.#format = options.records_at || isBinary(format) ? "json" : format;
     const bookmark = from ?? firstBookmark(found.id);
-    this.isSkipped = this.#skipsGzip(bookmark) && isGzip(readAt(file, 0, 2));
+    this.isSkipped = this.#skipsPacked(bookmark) && !!compressionOfFile(file);
     this.mayGrow = options.follow && bookmark.isOwed;
     this.#isBehind = from ? from.isOwed : found.size > 0;
     this.#modifiedMs = bookmark.modifiedMs || found.modifiedMs;
@@ -148,9 +147,9 @@ export class OpenFile {
     const info = this.handle.statSync(), check = this.#check;
     if (versionOf(info) === this.#version && !check.isDue) return false;
     const { bookmark } = this;
-    if (isGzip(readAt(this.handle, 0, 2))) {
+    if (compressionOfFile(this.handle)) {
       return bookmark.byte > 0 &&
-        bookmark.checksum !== gzipChecksum(this.handle);
+        bookmark.checksum !== packedChecksum(this.handle);
     }
     if (!this.#hasSameContent()) return true;
     const isWritten = info.mtime?.getTime() !== this.#modifiedMs;
@@ -196,10 +195,11 @@ export class OpenFile {
     size: number,
     others: OtherBookmarks,
   ): AsyncGenerator<ReadRecords> {
-    const start = readAt(this.handle, 0, binarySampleBytes);
-    if (isGzip(start)) return yield* this.#readCompressed(others);
+    if (isUnpacked(this.handle, this.bookmark)) {
+      return yield* this.#readCompressed(others);
+    }
     try {
-      this.#pass.reader.requireText(start);
+      this.#pass.reader.requireText(readAt(this.handle, 0, binarySampleBytes));
     } catch (error) {
       if (!(error instanceof DamagedFile)) throw error;
       return yield* this.#refuse(error.message, others);
@@ -296,11 +296,11 @@ export class OpenFile {
   async *#readCompressed(
     others: OtherBookmarks,
   ): AsyncGenerator<ReadRecords> {
-    this.isSkipped ||= this.#skipsGzip(this.#pass.from);
+    this.isSkipped ||= this.#skipsPacked(this.#pass.from);
     if (this.isSkipped) {
       return this.#warn('Compressed file skipped: it needs "follow: false"');
     }
-    const checksum = gzipChecksum(this.handle);
+    const checksum = packedChecksum(this.handle);
     const { reader, records } = this.#pass = this.#newPass(
       this.bookmark,
       checksum,
@@ -326,7 +326,7 @@ export class OpenFile {
   }
 
   /** A rotation compresses files that were read before. The finder marks those with unread lines. */
-  #skipsGzip({ byte, isOwed, generation }: Bookmark): boolean {
+  #skipsPacked({ byte, isOwed, generation }: Bookmark): boolean {
     return this.#options.follow && byte === 0 && !(isOwed && generation === 0);
   }
 

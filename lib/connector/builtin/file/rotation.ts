@@ -1,4 +1,5 @@
 /** Finds where a rotation or a copy has put the content of bookmarks. */
+import { compressionOfName } from "../../../formats/format.ts";
 import { fileComparisonsMax, rotatedArchivesMax } from "../../limits.ts";
 import { bookmarkInCopy } from "./file_copy.ts";
 import type { Bookmark } from "./file_cursor.ts";
@@ -6,7 +7,7 @@ import { type FoundFile, inTurns } from "./listing.ts";
 
 /** The path before a rotation: `app.log` for `app.log.1`, `app.log-20240101` and `app.log.2.gz`. */
 export function stemOf(path: string): string {
-  return path.replace(/([._-]\d[\d._T-]*)?(\.gz)?$/, "");
+  return path.replace(/([._-]\d[\d._T-]*)?(\.gz|\.zstd?)?$/, "");
 }
 
 export interface Copy {
@@ -24,13 +25,13 @@ export async function findCopies(
   const left = new Set(candidates);
   const bySize = Map.groupBy(candidates, ({ size }) => size);
   // Each comparison unpacks an archive, so only the newest are tried.
-  const archives = candidates.filter(({ path }) => path.endsWith(".gz"))
+  const archives = candidates.filter(({ path }) => compressionOfName(path))
     .slice(-rotatedArchivesMax).reverse();
   function* likelyCopies({ byte, summed }: Bookmark): Generator<FoundFile> {
     const size = Math.max(byte, summed);
     yield* bySize.get(size) ?? [];
     for (const file of left) {
-      if (file.size > size && !file.path.endsWith(".gz")) yield file;
+      if (file.size > size && !compressionOfName(file.path)) yield file;
     }
     yield* archives;
   }

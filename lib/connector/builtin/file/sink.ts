@@ -2,8 +2,12 @@
 import { join } from "node:path";
 import { systemClock } from "../../../base/clock.ts";
 import { type FileWriter, isBinary } from "../../../formats/binary_format.ts";
-import { extensionOf, type Format } from "../../../formats/format.ts";
-import { gzipped } from "../../../formats/gzip.ts";
+import {
+  compressionOfName,
+  extensionOf,
+  type Format,
+} from "../../../formats/format.ts";
+import { compressed } from "../../../formats/compression.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
 import type {
   SinkDriver,
@@ -12,11 +16,12 @@ import type {
   Writer,
 } from "../../contract.ts";
 import { digest } from "../../parts/digest.ts";
+import { fileCompression } from "../../parts/format_options.ts";
 import { grantedPath } from "../../parts/granted_path.ts";
 import { writeEncoded } from "../../parts/write_encoded.ts";
 import { WriteQueue } from "../../parts/write_queue.ts";
 import { fileWriter } from "../../schemas/file_writer.ts";
-import { append, faultOfHeader, gzipFor, isPlain } from "./append.ts";
+import { append, faultOfHeader, isPlain, membersFor } from "./append.ts";
 import { type FileSinkOptions, sinkFolder, sinkFormat } from "./definition.ts";
 import {
   diskError,
@@ -119,7 +124,7 @@ async function faultOfFile(
   const header = headerOf(options, format);
   if (!path || !header || !ifFound(() => Deno.statSync(path))?.isFile) return;
   using file = Deno.openSync(path);
-  return faultOfHeader(file, header, await gzipFor(path));
+  return faultOfHeader(file, header, await membersFor(path));
 }
 
 /** Earlier versions wrote commas into a file named `.tsv`. Such a file goes on with commas. */
@@ -136,23 +141,21 @@ function nameWarnings(
   format: Format,
   options: FileSinkOptions,
 ): readonly string[] {
-  using file = /\.gz$/i.test(path) ? ifFound(() => Deno.openSync(path)) : null;
-  if (file && isPlain(file)) {
+  const compression = compressionOfName(path);
+  using file = compression && ifFound(() => Deno.openSync(path));
+  if (file && isPlain(file, compression)) {
     return [`"${path}" is not compressed, and stays so; move it away first`];
   }
-  if (/\.json(\.gz)?$/i.test(path) && format === "jsonl") {
+  if (/\.json(\.gz|\.zstd?)?$/i.test(path) && format === "jsonl") {
     return [`"${path}" gets JSON lines, not one document; name it ".jsonl"`];
   }
   const named = sinkFormat({ format: undefined, path });
-  const isMisnamed =
-    /\.(avro|bz2|lz4|orc|parquet|xlsx?|xz|zip|zst)$/i.test(path) ||
+  const isMisnamed = /\.(avro|bz2|lz4|orc|parquet|xlsx?|xz|zip)$/i.test(path) ||
     options.format !== undefined && named !== format && named !== "text" &&
       format !== "text";
   if (isMisnamed) {
     return [
-      `"${path}" gets the format ${format}; name it "${
-        extensionOf(format, false)
-      }"`,
+      `"${path}" gets the format ${format}; name it "${extensionOf(format)}"`,
     ];
   }
   return format === sinkFormat(options)
@@ -179,7 +182,8 @@ function newFiles(
 ): WriteRows {
   const { pipelineId, stageId, nodeId } = stage;
   const granted = (): string => grantedPath(sinkFolder(options), stage);
-  const extension = extensionOf(sinkFormat(options), options.gzip);
+  const compression = fileCompression(options);
+  const extension = extensionOf(sinkFormat(options), compression);
   const hidden = `.${digest([pipelineId, stageId, `${nodeId}`])}-`;
   for (
     const { name } of ifFound(() => [...Deno.readDirSync(granted())]) ?? []
@@ -195,7 +199,10 @@ function newFiles(
       // A new file cannot be a link. A draft can be left from a rename that failed.
       ifFound(() => Deno.removeSync(draft));
       using file = openToWrite(draft, { write: true, createNew: true });
-      await writeAll(file, options.gzip ? await gzipped(bytes) : bytes);
+      await writeAll(
+        file,
+        compression ? await compressed(bytes, compression) : bytes,
+      );
       await file.sync();
     } catch (error) {
       // The draft would keep the last free bytes of a full disk.

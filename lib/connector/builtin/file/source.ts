@@ -1,4 +1,5 @@
 /** Reads files once, or follows them. It polls, because network file systems report no changes. */
+import { compressionOfName } from "../../../formats/format.ts";
 import { systemClock } from "../../../base/clock.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
@@ -60,7 +61,7 @@ async function warningsOf(
   const warnings = [...faults].slice(0, fileFaultsLoggedMax).map((
     [file, error],
   ) => `${quote(file)} is skipped until it can be read: ${error}`);
-  return follow && /\.gz$/i.test(path)
+  return follow && compressionOfName(path)
     ? [
       ...warnings,
       `The files of "${path}" are compressed, and need "follow: false"`,

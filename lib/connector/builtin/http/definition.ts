@@ -23,6 +23,7 @@ import {
   basicLoginFields,
   clientConflict,
   clientFields,
+  compressionField,
   headerName,
   listenFields,
   portCannotGoBack,
@@ -106,6 +107,7 @@ const sinkOptions = group(
         'Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. `raw` is sent as `application/json` unless `Content-Type` is set.',
     }),
     ...basicLoginFields,
+    compression: compressionField("gzip", "zstd"),
     method: optional(
       choice("POST", "PUT", "PATCH"),
       "The method of the requests.",

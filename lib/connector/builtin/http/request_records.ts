@@ -99,10 +99,10 @@ export async function decompressed(
 ): Promise<Uint8Array> {
   if (coding === "identity") return body;
   const isGzip = coding === "gzip" || coding === "x-gzip";
-  if (!isGzip && coding !== "deflate") {
+  if (!isGzip && coding !== "deflate" && coding !== "zstd") {
     throw new RefusedRequest(
       415,
-      `Content-Encoding must be gzip or deflate, found ${quote(coding)}`,
+      `Content-Encoding must be gzip, deflate or zstd, found ${quote(coding)}`,
     );
   }
   const zlib = await import("node:zlib");
@@ -112,6 +112,9 @@ export async function decompressed(
   const inflate = hasHeader ? zlib.inflateSync : zlib.inflateRawSync;
   const expand = isGzip ? zlib.gunzipSync : inflate;
   try {
+    if (coding === "zstd") {
+      return (await import("../../../formats/zstd.ts")).unzstd(body, bytesMax);
+    }
     return expand(body, { maxOutputLength: bytesMax });
   } catch (error) {
     if (error instanceof RangeError) throw tooLarge(bytesMax);

@@ -15,7 +15,7 @@ import type { HttpSinkOptions } from "./definition.ts";
 
 export const driver: SinkDriver<HttpSinkOptions> = {
   open(options, { log }) {
-    const client = new HttpClient(options);
+    const client = new HttpClient(options, options.compression);
     return { write: writer(client, options, log), close: () => client.close() };
   },
 };

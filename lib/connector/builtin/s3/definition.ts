@@ -8,7 +8,6 @@ import {
 import {
   choice,
   duration,
-  flag,
   group,
   hostOf,
   optional,
@@ -26,6 +25,7 @@ import { fileSchemaField, withSchemaUses } from "../../schemas/options.ts";
 import {
   binaryConflict,
   columnsConflict,
+  compressionFields,
   readFields,
   writeFields,
 } from "../../parts/format_options.ts";
@@ -104,7 +104,7 @@ const sinkOptions = group(
         default: "jsonl",
       },
     ),
-    gzip: optional(flag, "Compresses the objects.", { default: false }),
+    ...compressionFields,
     ...writeFields,
     value_schema: fileSchemaField,
   },

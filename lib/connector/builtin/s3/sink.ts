@@ -8,7 +8,7 @@ import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { isBinary } from "../../../formats/binary_format.ts";
 import { extensionOf, mediaTypes } from "../../../formats/format.ts";
-import { gzipped } from "../../../formats/gzip.ts";
+import { compressed } from "../../../formats/compression.ts";
 import { rowWriter } from "../../../formats/row_writer.ts";
 import type {
   Failure,
@@ -19,6 +19,7 @@ import type {
 } from "../../contract.ts";
 import { namesFor } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";
+import { fileCompression } from "../../parts/format_options.ts";
 import { repeatingBeforeHalving } from "../../parts/unknown_fault.ts";
 import {
   type Encode,
@@ -103,6 +104,7 @@ async function objectFormat(
       body: file,
     };
   }
+  const compression = fileCompression(options);
   const { head, row } = rowWriter(options.format, options, stage.log);
   return {
     row,
@@ -110,7 +112,7 @@ async function objectFormat(
       const size = rows.reduce((sum, { length }) => sum + length + 1, 0);
       const out = new ByteWriter(new Uint8Array(head.length + size)).raw(head);
       for (const row of rows) out.raw(row).byte(10);
-      return options.gzip ? gzipped(out.written) : out.written;
+      return compression ? compressed(out.written, compression) : out.written;
     },
   };
 }
@@ -148,7 +150,7 @@ async function storeByPrefix(
 
 async function store(target: Target, entries: readonly Entry[]): Promise<void> {
   const { bucket, options, stage: { pipelineId, stageId }, call } = target;
-  const extension = extensionOf(options.format, options.gzip);
+  const extension = extensionOf(options.format, fileCompression(options));
   for (let rest = entries; rest.length > 0;) {
     const { prefix, id, row } = rest[0]!;
     const name = prefix + digest([pipelineId, stageId, id, row]);
@@ -173,15 +175,18 @@ async function store(target: Target, entries: readonly Entry[]): Promise<void> {
 
 /** Returns false if the object exists. */
 async function create(
-  { bucket, options: { format, gzip }, body, call }: Target,
+  { bucket, options, body, call }: Target,
   key: string,
   entries: readonly Entry[],
 ): Promise<boolean> {
+  const compression = fileCompression(options);
   const answer = await bucket.send(key, {
     method: "PUT",
     headers: {
       "if-none-match": "*",
-      "content-type": gzip ? "application/gzip" : mediaTypes[format],
+      "content-type": compression
+        ? `application/${compression}`
+        : mediaTypes[options.format],
       [countHeader]: `${entries.length}`,
       [digestHeader]: digestOf(entries),
     },

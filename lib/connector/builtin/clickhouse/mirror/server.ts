@@ -31,7 +31,7 @@ export class MirrorServer implements Disposable {
 
   constructor(options: ClickHouseOptions) {
     this.#options = options;
-    this.#client = new HttpClient(options);
+    this.#client = new HttpClient(options, options.compression);
   }
 
   /** Runs a statement without a result. */

@@ -21,7 +21,7 @@ export class MirrorServer implements Disposable {
 
   constructor(options: ElasticsearchOptions) {
     this.#url = options.url;
-    this.#client = new HttpClient(options);
+    this.#client = new HttpClient(options, options.compression);
   }
 
   /** The JSON of the answer. Undefined if the index or the document is missing. */
