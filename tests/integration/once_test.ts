@@ -8,7 +8,6 @@ import {
 } from "@std/assert";
 import { freePort } from "../fixtures/free_ports.ts";
 import { OnceFolder } from "../fixtures/once_folder.ts";
-import { testOrSkip } from "../fixtures/test_or_skip.ts";
 
 const read = { connector: { file: { path: "in.csv" } } };
 const out = { connector: { file: { path: "out.jsonl" } } };
@@ -93,18 +92,22 @@ Deno.test("once holds its directory, ends with 69 if a server stays away, and lo
   assertEquals(idsIn(folder), ["007", "2", "3"]);
 });
 
-const onlyLong = Deno.args.includes("long") ? undefined : "it needs -- long";
-
-testOrSkip(onlyLong, "once stops at a gap until it is accepted", async () => {
-  using folder = new OnceFolder();
-  const file = { path: "in*.csv", follow: true, on_gap: "stop" };
-  folder.pipeline({ read: { connector: { file } }, out }).write("in1.csv", csv);
-  await folder.once("--data-dir d");
-  folder.write("in2.csv", "id\n4\n");
-  Deno.removeSync(`${folder.path}/in1.csv`);
-  const stopped = await folder.run("once p.yaml --data-dir d");
-  assertEquals(stopped.code, 1);
-  const [, accept] = /accept the loss: conveyor (.*)/.exec(stopped.stderr)!;
-  assertEquals((await folder.run(accept!)).code, 0);
-  assertObjectMatch(await folder.once("--data-dir d"), { read: 1, gaps: [] });
-});
+// Only `.ci/run long` asks for it.
+if (Deno.args.includes("long")) {
+  Deno.test("once stops at a gap until it is accepted", async () => {
+    using folder = new OnceFolder();
+    const file = { path: "in*.csv", follow: true, on_gap: "stop" };
+    folder.pipeline({ read: { connector: { file } }, out }).write(
+      "in1.csv",
+      csv,
+    );
+    await folder.once("--data-dir d");
+    folder.write("in2.csv", "id\n4\n");
+    Deno.removeSync(`${folder.path}/in1.csv`);
+    const stopped = await folder.run("once p.yaml --data-dir d");
+    assertEquals(stopped.code, 1);
+    const [, accept] = /accept the loss: conveyor (.*)/.exec(stopped.stderr)!;
+    assertEquals((await folder.run(accept!)).code, 0);
+    assertObjectMatch(await folder.once("--data-dir d"), { read: 1, gaps: [] });
+  });
+}

@@ -58,7 +58,7 @@ export class BorrowedPlaces {
     }
   }
 
-  /** Returns a warning for each one that stays. */
+  /** Returns a warning for each place that stays. */
   async remove(): Promise<readonly string[]> {
     const warnings = await Promise.all(
       this.#places.map(({ stage, name }) =>
