@@ -174,6 +174,17 @@ async function steps(
     assertMatch(await reasons(trial), /^The query finds several rows[^\n]*$/);
   });
 
+  await step("does not wait if all records fail", [
+    "select id from customers where zip = $1 or name = $1",
+    { on_miss: "error" },
+  ], async (push, trial) => {
+    assertEquals(await push('{"id":"big"}'), [{ id: "9007199254740993" }]);
+    for (const record of ['{"id":"007"}', '{"id":"none"}', "{"]) {
+      assertEquals(await push(...Array(6).fill(record)), []);
+    }
+    assertEquals((await reasons(trial)).split("\n").length, 18);
+  });
+
   await step("keeps a bounded cache, and follows a new column", [
     "select * from prices where id = $1",
     { cache_ttl: "1h", cache_entries: 2 },

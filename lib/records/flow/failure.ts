@@ -51,3 +51,9 @@ export const noRoute: Failure = {
   code: "NOT_FOUND",
   message: "no edge or rule of the stage matches the record",
 };
+
+/** The failure of a miss with `on_miss: error`. A miss is an answer, so it proves that the lookup works. */
+export const nothingFound: Failure = {
+  code: "NOT_FOUND",
+  message: "the lookup found nothing for the record",
+};

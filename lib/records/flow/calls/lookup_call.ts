@@ -4,6 +4,7 @@
  * decide about the record. With a cache, only records without a cached answer are sent.
  */
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
+import { nothingFound } from "../failure.ts";
 import { childLineage } from "../lineage.ts";
 import {
   type LookupAnswer,
@@ -28,10 +29,6 @@ const unanswered = {
 const notText = {
   code: "DATA_LOSS",
   message: "the lookup returned a name or value that is not UTF-8",
-};
-const nothingFound = {
-  code: "NOT_FOUND",
-  message: "the lookup found nothing for the record",
 };
 
 // Shared by all calls. A call does not wait while it uses them.
@@ -153,11 +150,16 @@ export class LookupCall implements StageCall {
           code: "DEADLINE_EXCEEDED",
           message: view.error(result) || "the lookup of the record timed out",
         });
-      default:
-        batch.fail(position, RecordStatus.Failed, {
+      default: {
+        // A connector fails the whole call in an outage, and a single record only if the record is at fault.
+        const status = this.#settings.selector.hosted
+          ? RecordStatus.FailedForGood
+          : RecordStatus.Failed;
+        batch.fail(position, status, {
           code: "INVALID_ARGUMENT",
           message: view.error(result) || "the lookup of the record failed",
         });
+      }
     }
   }
 

@@ -16,6 +16,7 @@ import {
   proofMs,
   slowFailureMs,
 } from "../../limits.ts";
+import { nothingFound } from "../failure.ts";
 import type { CallQueue } from "./call_queue.ts";
 import { type Hint, judge } from "./dead_letter_decision.ts";
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
@@ -335,7 +336,8 @@ export function sortAnswer(
     }
   }
   return {
-    hasPassed: lastPassed !== undefined,
+    hasPassed: lastPassed !== undefined ||
+      failed.some((position) => batch.failures.get(position) === nothingFound),
     failedForGood: at(RecordStatus.FailedForGood),
     failed,
     notTried: at(RecordStatus.NotTried),

@@ -119,6 +119,24 @@ Deno.test("Flow drops, or retries and dead-letters, misses if the stage is set u
   }
 });
 
+Deno.test("Flow makes dead letters of misses, even if no record is found", () => {
+  const world = new FlowWorld();
+  world.serve("archive", writesAll);
+  world.serve("enrich", cities);
+  world.flow.setPipeline(
+    through("lookup", { ...lookup(LookupMissPolicy.Error), ...retries(3, 10) }),
+  );
+  const source = world.source();
+  source.push(Array.from({ length: 20 }, (_, n) => visit(n + 1, "nowhere")));
+  assert(world.time.runUntil(() => source.acks.length === 20, 1_000));
+  assertEquals(
+    world.letters.map(({ errorCode, attempts }) => [errorCode, attempts]),
+    Array(20).fill(["NOT_FOUND", 3]),
+  );
+  assertEquals(world.callsOf("enrich").length, 3);
+  world.flow.close();
+});
+
 Deno.test("Flow retries a record that a lookup fails, and stores the lookup's message in the dead letter", () => {
   const world = new FlowWorld();
   world.serve("archive", writesAll);
