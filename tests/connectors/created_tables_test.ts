@@ -71,15 +71,37 @@ async function sharedSteps(t: Deno.TestContext, { open, check, rows }: Trial) {
   });
 
   await t.step("stops adding columns at the limit", async () => {
-    const stage = stageOf();
-    await using sink = await open("wide", {}, stage);
+    await using sink = await open("wide");
     const fields = Array.from(
       { length: createdColumnsMax + 1 },
       (_, n) => `"f${n}":null`,
     );
-    assertEquals(await sink.write([`{${fields}}`]), ["ok"]);
-    assertMatch(stage.logged.join(), /^Field has no column.*f1000/s);
+    const [wide, narrow] = await sink.write([`{${fields}}`, '{"f0":1}']);
+    assertMatch(wide!, /"f1000" cannot get a column.*1000 columns/);
+    assertEquals(narrow, "ok");
   });
+
+  await t.step("refuses a record whose field can get no column", async () => {
+    await using sink = await open("boxes");
+    const records = ['{"n":1,"xmin":2,"Name":"a","name":"b"}', '{"n":2}'];
+    const outcomes = await sink.write(records);
+    assertMatch(outcomes.join(), /"(xmin|name)" cannot get a column.*,ok$/);
+    assertEquals(await rows("select n from boxes"), ["2"]);
+    await using lax = await open("boxes", { unknown_fields: "ignore" });
+    assertEquals(await lax.write(records), ["ok", "ok"]);
+  });
+
+  await t.step(
+    "keeps a version numeric, so that no update is lost",
+    async () => {
+      const options = { on_conflict: "update", key: ["id"], version: "v" };
+      await using sink = await open("versions", options);
+      for (const v of ["1", '"9"', "10"]) {
+        assertEquals(await sink.write([`{"id":1,"v":${v}}`]), ["ok"]);
+      }
+      assertEquals(await rows("select v from versions"), ["10"]);
+    },
+  );
 
   await t.step("makes the key that on_conflict needs", async () => {
     const update = { on_conflict: "update" };
@@ -162,14 +184,29 @@ testOrSkip(postgresMissing, "create in postgres", async (t) => {
     await sink.write(['{"n":1,"m":1,"b":true,"j":[1],"d":"2026-01-31"}']);
     assertEquals(await types(), ["numeric|numeric|boolean|jsonb|text"]);
     await sql.unsafe(`alter table ${table} alter m type int`);
-    await sink.write(['{"m":"2","b":"yes","j":"007","xmin":1}']);
+    await sink.write(['{"m":"2","b":"yes","j":"007"}']);
     assertEquals(await types(), ["numeric|integer|text|jsonb|text"]);
     assertEquals(await rows(`select b, j::text from ${table} order by m`), [
       "true|[1]",
       'yes|"007"',
     ]);
-    assertMatch(stage.logged.join(), /became text.*"b".*no column.*xmin/s);
+    assertMatch(stage.logged.join(), /became text.*"b"/s);
   });
+
+  await t.step(
+    "keeps the stored digits when a column becomes text",
+    async () => {
+      await using sink = await open("digits");
+      await sink.write(['{"n":1,"a":1.10,"b":false,"j":{}}']);
+      await sink.write(['{"n":2,"a":9007199254740993.000,"b":true,"j":""}']);
+      await sink.write(['{"n":3,"a":"007","b":0,"j":"[1]"}']);
+      assertEquals(await rows("select a, b, j::text from digits order by n"), [
+        "1.10|false|{}",
+        '9007199254740993.000|true|""',
+        '007|0|"[1]"',
+      ]);
+    },
+  );
 
   await t.step("lets records wait while a view holds a type", async () => {
     await using sink = await open("viewed");

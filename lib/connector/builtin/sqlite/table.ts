@@ -47,7 +47,7 @@ const precisions: Readonly<Record<Affinity, Precision>> = {
 
 export function tableStore(
   database: Database,
-  { table, create }: SinkOptions,
+  { table, create, version }: SinkOptions,
 ): TableStore<SqliteColumn> {
   return {
     read: async () =>
@@ -59,7 +59,7 @@ export function tableStore(
         const name = identifier(table);
         const { names } = readCatalog(database, table) ?? {};
         const columns = added.filter((each) => canName(each.name, names ?? []))
-          .map((column) => definitionOf(column, key));
+          .map((column) => definitionOf(column, key, version));
         if (!names) return database.exec(creationOf(table, columns, key));
         for (const column of columns) {
           database.exec(`alter table ${name} add column ${column}`);
@@ -82,12 +82,17 @@ export function creationOf(
   })`;
 }
 
-/** A numeric type would turn a later "007" into 7. A column without a type keeps each value as it is. */
+/**
+ * A numeric type would turn a later "007" into 7. A column without a type keeps each value as it is.
+ * Only a version needs that conversion, because SQLite sorts each text above each number.
+ */
 function definitionOf(
   { name, kind }: NewColumn,
   key: readonly string[],
+  version: string | undefined,
 ): string {
   return identifier(name) +
+    (kind === "number" && name === version ? " numeric" : "") +
     (kind === "text" || kind === "json" ? " text" : "") +
     (key.includes(name) ? " not null" : "");
 }

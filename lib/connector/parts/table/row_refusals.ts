@@ -3,6 +3,7 @@ import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { notJson } from "../../../data/field.ts";
 import { scanJson } from "../../../data/json_scan.ts";
+import { createdColumnsMax } from "../../limits.ts";
 import { removalRefusal } from "../removals.ts";
 import type { Column, Table } from "./table.ts";
 
@@ -52,6 +53,16 @@ export function unknownFieldRefusal(field: string, { name }: Table): Error {
       quote(field)
     } has no column in ${name} that the sink can write. ` +
       "Add the column, or set unknown_fields: ignore",
+  );
+}
+
+export function noColumnRefusal(field: string, { name, names }: Table): Error {
+  const reason = names.length >= createdColumnsMax
+    ? `the table has ${createdColumnsMax} columns or more`
+    : "its name is reserved or too long, or differs from a column only in case";
+  return refusal(
+    `The field ${quote(field)} cannot get a column in ${name}: ${reason}. ` +
+      'Choose names in "columns", change the record in a function, or set unknown_fields: ignore',
   );
 }
 

@@ -13,6 +13,7 @@ import {
   bareKeyRefusal,
   emptyRefusal,
   keyRefusal,
+  noColumnRefusal,
   unknownFieldRefusal,
   versionRefusal,
 } from "./row_refusals.ts";
@@ -234,6 +235,9 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       throw unknownFieldRefusal(name, table);
     }
     const count = unknownFields.get(name) ?? 0;
+    if (count === 0 && table.cannotAdd?.(name)) {
+      throw noColumnRefusal(name, table);
+    }
     if (count > 0 || unknownFields.size < warnedNamesMax) {
       unknownFields.set(name, count + 1);
     }

@@ -79,6 +79,8 @@ export interface Table<C extends StoredColumn = StoredColumn>
   /** True without the option `columns`. */
   readonly matchesByName: boolean;
   readonly unknownFields: TableOptions["unknown_fields"];
+  /** Set if `create` adds columns. Returns true for a field that can never get a column. */
+  readonly cannotAdd?: (field: string) => boolean;
   /** True if the columns take the new row of a change, and nothing that would show a delete. */
   readonly hidesDeletes: boolean;
   /** False if a repeated record cannot conflict with its first row, or only if it has an id. */

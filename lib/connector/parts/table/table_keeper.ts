@@ -84,7 +84,7 @@ export class TableKeeper<C extends StoredColumn> {
         ? this.#additions(batch, catalog.names, this.#lacking(catalog.names))
         : this.#creation(batch);
       if (catalog && !change) {
-        const rows = new Rows(batch, this.#table = tableOf(catalog, options));
+        const rows = new Rows(batch, this.#table = this.#tableOf(catalog));
         change = this.#changeFor(batch, rows);
         if (!change) return rows;
       }
@@ -110,6 +110,14 @@ export class TableKeeper<C extends StoredColumn> {
       this.#options,
       "it does not exist. Create it, or set create: true",
     );
+  }
+
+  #tableOf(catalog: Catalog<C>): Table<C> {
+    const table = tableOf(catalog, this.#options), { names } = catalog;
+    if (!this.#options.create) return table;
+    const cannotAdd = (name: string): boolean =>
+      !names.includes(name) && !this.#canName(name, names);
+    return { ...table, cannotAdd };
   }
 
   /** The entries of `columns` that `create` must add. */
@@ -161,8 +169,9 @@ export class TableKeeper<C extends StoredColumn> {
   #changeFor(batch: BatchView, rows: Rows<C>): TableChange | undefined {
     if (!this.#options.create) return undefined;
     const { table, cells, accepted, unknownFields } = rows;
+    // As text, the version "10" would be lower than "9", and updates would be lost.
     const widened = table.columns.filter((column) =>
-      column.madeFor &&
+      column.madeFor && column !== table.versionColumn &&
       accepted.some((i) =>
         (kindOf(cells.firstByte(column, i)) ?? column.madeFor) !==
           column.madeFor
