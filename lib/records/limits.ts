@@ -306,6 +306,8 @@ export const dedupeKeysMax = 10_000_000;
 /** Fields of a key, and the time for which it is remembered. A pipeline with more is refused. */
 export const dedupeFieldsMax = 32;
 export const dedupeWithinMsMax = 3_660 * 24 * 3_600_000;
+/** Buckets for the keys of records in flight, a power of two. With more records, a search takes longer. */
+export const dedupeFlightBuckets = 65_536;
 /** Keys that are read from a file at once. A file can also have this many outdated keys in any case. */
 export const dedupeChunkKeys = 10_000;
 /** Pause after a file of keys has failed. The stage then writes the whole file. */

@@ -7,16 +7,16 @@
  * little-endian. Files store entries in this form.
  */
 import type { DedupeSettings } from "../pipeline/types.ts";
+import type { Digest } from "./digest.ts";
 
 export const entryBytes = 28;
-export const digestBytes = 16;
 const timeAt = 16;
 const ownerAt = 24;
 const none = -1;
 
 export type KeyLimits = Pick<DedupeSettings, "withinMs" | "keysMax">;
 
-/** A digest is a string with one byte in each character. The owner is a hash of the first record's id. */
+/** The owner of a key is a hash of the first record's id. */
 export class KeyTable {
   /** An edit of the stage changes them. They then apply to all keys. */
   limits: KeyLimits;
@@ -36,9 +36,9 @@ export class KeyTable {
   }
 
   /** Undefined if the key is unknown, or if its time is over. */
-  ownerOf(digest: string, nowMs: number): number | undefined {
+  ownerOf(digest: Digest, nowMs: number): number | undefined {
     if (this.count === 0) return undefined;
-    const bucket = wordOf(digest) % this.#newest.length;
+    const bucket = (digest.a >>> 0) % this.#newest.length;
     let place = this.#newest[bucket]!;
     while (place !== none && !this.#has(place, digest)) {
       place = this.#older[place]!;
@@ -48,12 +48,13 @@ export class KeyTable {
       : this.#view.getUint32(place * entryBytes + ownerAt, true);
   }
 
-  add(digest: string, owner: number, nowMs: number): void {
+  add(digest: Digest, owner: number, nowMs: number): void {
     const place = this.#makeRoom(nowMs);
     const at = place * entryBytes;
-    for (let i = 0; i < digestBytes; i++) {
-      this.#bytes[at + i] = digest.charCodeAt(i);
-    }
+    this.#view.setInt32(at, digest.a);
+    this.#view.setInt32(at + 4, digest.b);
+    this.#view.setInt32(at + 8, digest.c);
+    this.#view.setInt32(at + 12, digest.d);
     this.#view.setFloat64(at + timeAt, nowMs, true);
     this.#view.setUint32(at + ownerAt, owner, true);
     this.#link(place);
@@ -92,12 +93,10 @@ export class KeyTable {
     return !(Math.abs(nowMs - atMs) < this.limits.withinMs);
   }
 
-  #has(place: number, digest: string): boolean {
-    const at = place * entryBytes;
-    for (let i = 0; i < digestBytes; i++) {
-      if (this.#bytes[at + i] !== digest.charCodeAt(i)) return false;
-    }
-    return true;
+  #has(place: number, { a, b, c, d }: Digest): boolean {
+    const view = this.#view, at = place * entryBytes;
+    return view.getInt32(at) === a && view.getInt32(at + 4) === b &&
+      view.getInt32(at + 8) === c && view.getInt32(at + 12) === d;
   }
 
   /** Returns the place for the next entry. */
@@ -152,10 +151,4 @@ export class KeyTable {
     this.#first = this.count = 0;
     for (let place = 0; place < count; place++) this.#link(place);
   }
-}
-
-/** The first four bytes of a digest, big-endian. */
-function wordOf(digest: string): number {
-  return (digest.charCodeAt(0) << 24 | digest.charCodeAt(1) << 16 |
-    digest.charCodeAt(2) << 8 | digest.charCodeAt(3)) >>> 0;
 }

@@ -3,16 +3,19 @@
 import type { RecordView } from "../../../proto/record_view.ts";
 import { messageOf, quote } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
 import { fieldNamed, type RecordField } from "../../data/field.ts";
-import { hashOfNames } from "../flow/lineage.ts";
+import { JsonFlag, JsonParts, scanJson } from "../../data/json_scan.ts";
+import { hashOfNames, mixed } from "../flow/lineage.ts";
 import { readerSuffix } from "../pipeline/buffer_stages.ts";
 import type { CompiledPipeline } from "../pipeline/types.ts";
+import { type Digest, digestOf } from "./digest.ts";
 
-/** The key as a text that no other key has, or the reason why the record has none. */
+/** The digest of the key, or the reason why the record has none. */
 export type ReadKey = (
   batch: BatchView,
   i: number,
-) => string | { readonly reason: string };
+) => Digest | { readonly reason: string };
 
 /** These are compared as bytes, so they need not be UTF-8. */
 const byteFields = new Map<string, RecordField>([
@@ -20,21 +23,74 @@ const byteFields = new Map<string, RecordField>([
   ["text", (batch, i) => batch.payload(i).toBase64()],
 ]);
 
-/** The names are part of each key, so that the keys of an earlier version match no other fields. */
+// Shared by all stages.
+const parts = new JsonParts();
+
+/**
+ * The digest covers each name, and the value as `JSON.stringify` writes it. So the keys of an earlier
+ * version match no other fields.
+ */
 export function keyReader(names: readonly string[]): ReadKey {
-  const fields = names.map((name) => byteFields.get(name) ?? fieldNamed(name)!);
-  const prefix = JSON.stringify(names);
+  const out = new ByteWriter();
+  const fields = names.map((name) => {
+    const read = byteFields.get(name) ?? fieldNamed(name)!;
+    const path = read.jsonPath?.map((each) => new ByteWriter().text(each));
+    return { name, label: JSON.stringify(name), read, path };
+  });
   return (batch, i) => {
+    out.length = 0;
     try {
-      const values = fields.map((field) => field(batch, i) ?? "");
-      const missing = values.indexOf("");
-      return missing < 0
-        ? prefix + JSON.stringify(values)
-        : { reason: `${quote(names[missing])} is missing or empty` };
+      for (const { name, label, read, path } of fields) {
+        out.text(label);
+        if (path && copyPlainValue(batch, i, path, out)) continue;
+        const value = read(batch, i) ?? "";
+        if (value === "") {
+          return { reason: `${quote(name)} is missing or empty` };
+        }
+        out.text(JSON.stringify(value));
+      }
+      return digestOf(out);
     } catch (error) {
       return { reason: messageOf(error) };
     }
   };
+}
+
+/** Copies a text or a number that has only one spelling, without parsing the payload. False for all other values. */
+function copyPlainValue(
+  { bytes, view, payloads }: BatchView,
+  i: number,
+  path: readonly ByteWriter[],
+  out: ByteWriter,
+): boolean {
+  let start = payloads.starts[i]!, end = payloads.ends[i]!;
+  for (const name of path) {
+    if (!(scanJson(view, start, end, parts) & JsonFlag.Object)) return false;
+    const k = memberNamed(bytes, name);
+    if (k < 0) return false;
+    start = parts.valueStarts[k]!;
+    end = parts.valueEnds[k]!;
+  }
+  const first = bytes[start]!;
+  const isPlain = first === 0x22 ? end - start > 2 : first <= 0x39;
+  const odd = JsonFlag.Escapes | JsonFlag.OddNumbers;
+  if (!isPlain || scanJson(view, start, end) & odd) return false;
+  out.range(view, start, end);
+  return true;
+}
+
+/** The last member of `parts` with this name. -1 if there is none, or if a name with an escape may be it. */
+function memberNamed(bytes: Uint8Array, name: ByteWriter): number {
+  for (let k = parts.count - 1; k >= 0; k--) {
+    const start = parts.nameStarts[k]!, size = parts.nameEnds[k]! - start;
+    let isSame = size === name.length;
+    for (let at = 0; at < size; at++) {
+      if (bytes[start + at] === 0x5c) return -1;
+      isSame &&= bytes[start + at] === name.bytes[at];
+    }
+    if (isSame) return k;
+  }
+  return -1;
 }
 
 /**
@@ -55,11 +111,20 @@ export function identityReader(
       hosted?.kind === "connector" && !byContent.includes(id)
     ).map(({ selector }) => selector.serviceName),
   );
+  let source = { id: "", hash: hashOfNames(""), isByKey: false };
   return (view, i) => {
     const { sourceIds, partitions, sequenceHighs, sequenceLows } = view.ids;
-    const place =
-      byKey.has(sourceIds[i]!) && view.idempotencyKey(i).toBase64() ||
-      `${partitions[i]}:${sequenceHighs[i]}:${sequenceLows[i]}`;
-    return hashOfNames(sourceIds[i]!, place) >>> 0;
+    const id = sourceIds[i]!;
+    if (id !== source.id) {
+      source = { id, hash: hashOfNames(id), isByKey: byKey.has(id) };
+    }
+    let { hash } = source;
+    const key = source.isByKey ? view.idempotencyKey(i) : undefined;
+    if (key?.length) {
+      for (let at = 0; at < key.length; at++) hash = mixed(hash ^ key[at]!);
+      return hash >>> 0;
+    }
+    hash = mixed(mixed(hash ^ partitions[i]!) ^ sequenceHighs[i]!);
+    return mixed(hash ^ sequenceLows[i]!) >>> 0;
   };
 }

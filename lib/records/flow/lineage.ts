@@ -48,7 +48,7 @@ export function hashOfNames(...names: readonly string[]): number {
 }
 
 /** The finalizer of MurmurHash3. Different inputs give different results. */
-function mixed(value: number): number {
+export function mixed(value: number): number {
   let x = value;
   x = Math.imul(x ^ x >>> 16, 0x85ebca6b);
   x = Math.imul(x ^ x >>> 13, 0xc2b2ae35);

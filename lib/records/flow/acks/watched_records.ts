@@ -3,58 +3,57 @@
  * The records in flight whose outcome a stage waits for, by slot. It also knows which record waits for which,
  * so that no two records wait for each other.
  */
-import { PassingMap } from "../../../base/passing_map.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
 
+/** Watches one record. */
 export interface Watcher {
+  /** Set by `WatchedRecords`: the previous watcher of the same record. */
+  earlier?: Watcher | undefined;
   /** The stage has made a dead letter of the record. */
   deadLettered(stage: CompiledStage): void;
   /** The record is settled or rejected. The watcher must leave all work on other records to `later`. */
   ended(isSettled: boolean): void;
 }
 
-interface Watched {
-  readonly watchers: Watcher[];
-  /** The slots of the records that wait for this record. */
-  waiting?: Set<number>;
-}
-
 export class WatchedRecords {
-  readonly #watched: PassingMap<number, Watched> = new PassingMap();
+  /** By slot. */
+  readonly #watchers: (Watcher | undefined)[] = [];
+  /** The slots of the records that wait for a record, by its slot. */
+  readonly #waiting: Map<number, Set<number>> = new Map();
   readonly #later: (() => void)[] = [];
 
   add(slot: number, watcher: Watcher): void {
-    const watched = this.#watched.get(slot);
-    if (watched) watched.watchers.push(watcher);
-    else this.#watched.set(slot, { watchers: [watcher] });
+    const watchers = this.#watchers;
+    while (watchers.length <= slot) watchers.push(undefined);
+    watcher.earlier = watchers[slot];
+    watchers[slot] = watcher;
   }
 
   /** Lets the record in `slot` wait for a watched record. Returns false if that record waits for it. */
   waitFor(watchedSlot: number, slot: number): boolean {
-    const waiting = this.#watched.get(watchedSlot)!.waiting ??= new Set();
+    const waiting = this.#waiting.get(watchedSlot) ?? new Set();
     if (waiting.has(slot)) return true;
     const behind = new Set([slot]);
     // The set grows during the loop.
     for (const each of behind) {
-      for (const next of this.#watched.get(each)?.waiting ?? []) {
-        behind.add(next);
-      }
+      for (const next of this.#waiting.get(each) ?? []) behind.add(next);
     }
     if (behind.has(watchedSlot)) return false;
-    waiting.add(slot);
+    this.#waiting.set(watchedSlot, waiting.add(slot));
     return true;
   }
 
   deadLettered(slot: number, stage: CompiledStage): void {
-    for (const watcher of this.#watched.get(slot)?.watchers ?? []) {
-      watcher.deadLettered(stage);
+    for (let each = this.#watchers[slot]; each; each = each.earlier) {
+      each.deadLettered(stage);
     }
   }
 
   ended(slot: number, isSettled: boolean): void {
-    const { watchers } = this.#watched.get(slot)!;
-    this.#watched.delete(slot);
-    for (const watcher of watchers) watcher.ended(isSettled);
+    let each = this.#watchers[slot];
+    this.#watchers[slot] = undefined;
+    this.#waiting.delete(slot);
+    for (; each; each = each.earlier) each.ended(isSettled);
   }
 
   /** Runs `work` before the next acks are sent. */

@@ -3,14 +3,14 @@
  * is settled. A duplicate of a record in flight waits here for the outcome, because its ack would promise what
  * no sink has yet. If the first record is rejected or becomes a dead letter, the next duplicate takes its place.
  */
-import { hash } from "node:crypto";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import { RecordJoin } from "../../../../proto/record_join.ts";
 import { returnBytes } from "../../../base/byte_pool.ts";
 import { log } from "../../../base/log.ts";
-import { PassingMap } from "../../../base/passing_map.ts";
 import { BatchView } from "../../../data/batch_view.ts";
-import { digestBytes, KeyTable } from "../../dedupe/key_table.ts";
+import type { Digest } from "../../dedupe/digest.ts";
+import { FirstRecords } from "../../dedupe/first_records.ts";
+import { KeyTable } from "../../dedupe/key_table.ts";
 import {
   identityReader,
   keyReader,
@@ -19,6 +19,7 @@ import {
 import { reachable } from "../../pipeline/graph.ts";
 import { targetsOf } from "../../pipeline/route.ts";
 import type { CompiledStage, DedupeSettings } from "../../pipeline/types.ts";
+import type { Watcher } from "../acks/watched_records.ts";
 import { firstPositions } from "../calls/lane_batch.ts";
 import type { KeyMemory } from "../ports.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
@@ -29,13 +30,41 @@ import type { StageScope } from "./stage_scope.ts";
 interface Keyed {
   readonly buffer: RecordBuffer;
   readonly index: number;
-  readonly digest: string;
+  readonly digest: Digest;
+}
+
+/** The part of the stage that its first records need. */
+interface Owner {
+  /** The stage and all stages behind it. */
+  readonly behind: ReadonlySet<CompiledStage>;
+  ended(first: First, hasArrived: boolean): void;
 }
 
 /** A record that has passed and is in flight. */
-interface First {
+class First implements Watcher {
+  earlier: Watcher | undefined;
+  next: First | undefined;
+  duplicates: Keyed[] | undefined;
   readonly slot: number;
-  readonly duplicates: Keyed[];
+  readonly digest: Digest;
+  readonly identity: number;
+  readonly #owner: Owner;
+  #isDead = false;
+
+  constructor(owner: Owner, slot: number, digest: Digest, identity: number) {
+    this.#owner = owner;
+    this.slot = slot;
+    this.digest = digest;
+    this.identity = identity;
+  }
+
+  deadLettered(stage: CompiledStage): void {
+    this.#isDead ||= this.#owner.behind.has(stage);
+  }
+
+  ended(isSettled: boolean): void {
+    this.#owner.ended(this, isSettled && !this.#isDead);
+  }
 }
 
 // Shared by all stages. A stage does not wait while it uses it.
@@ -48,10 +77,8 @@ export class DedupeRun {
   readonly #settings: DedupeSettings;
   readonly #readKey: ReadKey;
   readonly #identityOf: ReturnType<typeof identityReader>;
-  /** This stage and all stages behind it. */
-  readonly #behind: ReadonlySet<CompiledStage>;
-  /** By digest. */
-  readonly #inFlight: PassingMap<string, First> = new PassingMap();
+  readonly #owner: Owner;
+  readonly #inFlight: FirstRecords<First> = new FirstRecords();
   /** The first records that have duplicates. A status need not look at the others. */
   readonly #awaited: Set<First> = new Set();
   /** Duplicates whose first record has ended. */
@@ -70,12 +97,16 @@ export class DedupeRun {
     this.#readKey = keyReader(settings.key);
     this.#identityOf = identityReader(pipeline);
     const next = pipeline.stages.map(({ routes }) => targetsOf(routes));
-    this.#behind = new Set(
+    const behind = new Set(
       Array.from(
         reachable(next, [stage.settings.index]),
         (index) => pipeline.stages[index]!,
       ),
     );
+    this.#owner = {
+      behind,
+      ended: (first, hasArrived) => this.#ended(first, hasArrived),
+    };
   }
 
   /** Forwards, drops or holds each record. */
@@ -88,9 +119,8 @@ export class DedupeRun {
     const batch = new BatchView(bytes);
     const dropped: number[] = [];
     const passed = indexes.filter((index, n) => {
-      const key = this.#readKey(batch, n);
-      if (typeof key !== "string") return this.#hasNoKey(key.reason);
-      const digest = hash("sha256", key, "latin1").slice(0, digestBytes);
+      const digest = this.#readKey(batch, n);
+      if ("reason" in digest) return this.#hasNoKey(digest.reason);
       return this.#passes({ buffer, index, digest }, dropped);
     });
     returnBytes(bytes);
@@ -126,7 +156,7 @@ export class DedupeRun {
 
   *#waiting(): Iterable<Keyed> {
     yield* this.#released;
-    for (const { duplicates } of this.#awaited) yield* duplicates;
+    for (const { duplicates } of this.#awaited) yield* duplicates!;
   }
 
   /** Opened at the first record, so that an older version keeps its limits until it has ended. */
@@ -151,10 +181,13 @@ export class DedupeRun {
       dropped.push(slot);
       return false;
     }
-    if (first === undefined) this.#watch(slot, digest, identity);
-    else if (tracker.watched.waitFor(first.slot, slot)) {
+    if (first === undefined) {
+      const watcher = new First(this.#owner, slot, digest, identity);
+      this.#inFlight.add(watcher);
+      tracker.watch(slot, watcher);
+    } else if (tracker.watched.waitFor(first.slot, slot)) {
       buffer.retain();
-      first.duplicates.push(record);
+      (first.duplicates ??= []).push(record);
       this.#awaited.add(first);
       this.count++;
       return false;
@@ -162,28 +195,20 @@ export class DedupeRun {
     return true;
   }
 
-  #watch(slot: number, digest: string, identity: number): void {
-    const first: First = { slot, duplicates: [] };
-    let isDead = false;
-    this.#inFlight.set(digest, first);
-    this.#stage.run.context.tracker.watch(slot, {
-      deadLettered: (stage) => void (isDead ||= this.#behind.has(stage)),
-      ended: (isSettled) => {
-        if (this.#isClosed) return;
-        this.#inFlight.delete(digest);
-        if (isSettled && !isDead) this.#remember(digest, identity);
-        this.#awaited.delete(first);
-        for (const each of first.duplicates.splice(0)) {
-          this.#released.push(each);
-        }
-        if (this.#isDue) return;
-        this.#isDue = true;
-        this.#stage.run.context.tracker.watched.later(() => this.#catchUp());
-      },
-    });
+  #ended(first: First, hasArrived: boolean): void {
+    if (this.#isClosed) return;
+    this.#inFlight.delete(first);
+    if (hasArrived) this.#remember(first);
+    if (first.duplicates) {
+      this.#awaited.delete(first);
+      for (const each of first.duplicates) this.#released.push(each);
+    }
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#stage.run.context.tracker.watched.later(() => this.#catchUp());
   }
 
-  #remember(digest: string, identity: number): void {
+  #remember({ digest, identity }: First): void {
     const nowMs = this.#stage.run.context.ports.clock.nowMs();
     const { table } = this.#keys;
     if (table.ownerOf(digest, nowMs) !== undefined) return;

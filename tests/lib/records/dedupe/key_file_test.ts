@@ -8,7 +8,7 @@ import {
 import { inFolder } from "../../../fixtures/in_folder.ts";
 import { VirtualTime } from "../../../fixtures/virtual_time.ts";
 
-const digest = (n: number) => [...`${n}`.padStart(16)].reverse().join("");
+const digest = (n: number) => ({ a: n, b: 1, c: 2, d: 3 });
 
 function withFile(
   test: (path: string, time: VirtualTime, open: () => Opened) => void,

@@ -3,7 +3,7 @@ import { seededRandom } from "../../../../lib/base/random.ts";
 import { KeyTable } from "../../../../lib/records/dedupe/key_table.ts";
 
 /** Only the end differs for most numbers, so the buckets are long. */
-const digest = (n: number) => `${n % 7}`.padStart(4) + `${n}`.padStart(12);
+const digest = (n: number) => ({ a: n % 7 - 3, b: 0, c: 0, d: n });
 
 Deno.test("KeyTable agrees with a list while it grows, expires, evicts and is loaded again", () => {
   const random = seededRandom(1);

@@ -34,15 +34,33 @@ Deno.test("keyReader() gives equal keys only for equal values of the same fields
       keyReader(["key"])(batchOf([{ key: Uint8Array.of(byte) }]), 0)
     ),
   ];
-  assertEquals(keys.filter((key) => typeof key !== "string"), []);
-  assertEquals(new Set(keys).size, keys.length);
+  assertEquals(keys.filter((key) => "reason" in key), []);
+  assertEquals(
+    new Set(keys.map((key) => JSON.stringify(key))).size,
+    keys.length,
+  );
+});
+
+Deno.test("keyReader() gives one key for all spellings of a value", () => {
+  for (
+    const [first, ...others] of [
+      ['{"b":"é/"}', '{"b":"\\u00e9\\/"}', '{"b":1,"\\u0062":"é/"}'],
+      ['{"b":-0.5}', '{"b":-5e-1}', '{"b":1,"c":"\\n","b":-0.5}'],
+      ['{"b":0}', '{"b":-0}', '{ "b" : 0.0 }'],
+      ['{"b":1e-7}', '{"b":0.0000001}'],
+    ]
+  ) {
+    const key = (json: string) => keyOf(`{"a":${json}}`, ["json.a.b"]);
+    assertEquals("reason" in key(first!), false);
+    for (const other of others) assertEquals(key(other), key(first!), other);
+  }
 });
 
 Deno.test("keyReader() says why a record has no key", () => {
   for (const json of ["{}", '{"a":null}', '{"a":""}']) {
     assertEquals(keyOf(json), { reason: '"json.a" is missing or empty' });
   }
-  assertEquals(typeof keyOf("no JSON"), "object");
+  assertEquals("reason" in keyOf('{"a":1} no JSON'), true);
 });
 
 Deno.test("identityReader() knows a connector's record by its idempotency key, and other records by their number", () => {

@@ -1,0 +1,42 @@
+// Pure: no I/O, no clock, no randomness.
+/** The records in flight that have passed a dedupe stage, by digest. Each record is a link of its bucket's chain. */
+import { dedupeFlightBuckets } from "../limits.ts";
+import { type Digest, isSameDigest } from "./digest.ts";
+
+interface Link<T> {
+  readonly digest: Digest;
+  next: T | undefined;
+}
+
+export class FirstRecords<T extends Link<T>> {
+  readonly #buckets: (T | undefined)[] = new Array(dedupeFlightBuckets)
+    .fill(undefined);
+
+  get(digest: Digest): T | undefined {
+    let first = this.#buckets[bucketOf(digest)];
+    while (first && !isSameDigest(first.digest, digest)) first = first.next;
+    return first;
+  }
+
+  add(first: T): void {
+    const bucket = bucketOf(first.digest);
+    first.next = this.#buckets[bucket];
+    this.#buckets[bucket] = first;
+  }
+
+  /** The record must have been added. */
+  delete(first: T): void {
+    const bucket = bucketOf(first.digest);
+    let link = this.#buckets[bucket]!;
+    if (link === first) this.#buckets[bucket] = first.next;
+    else {
+      while (link.next !== first) link = link.next!;
+      link.next = first.next;
+    }
+    first.next = undefined;
+  }
+}
+
+function bucketOf({ a }: Digest): number {
+  return a & dedupeFlightBuckets - 1;
+}
