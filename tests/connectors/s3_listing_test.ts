@@ -133,6 +133,24 @@ Deno.test("s3 source takes no part of a listing for the whole", async () => {
   assertMatch(error.message, /ListObjectsV2/);
 });
 
+Deno.test("s3 sink takes no web page for a stored object", async () => {
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    () => new Response("<!doctype html><title>Console</title>"),
+  );
+  const options = optionsOf(s3Sink, mockBucket(server));
+  await rejection(
+    sinkDriver.check!(options, stageOf()),
+    Code.FailedPrecondition,
+  );
+  await using sink = await openSink(sinkDriver, options);
+  const { message } = await rejection(
+    sink.write(["1"]),
+    Code.FailedPrecondition,
+  );
+  assertMatch(message, /web page.*"endpoint"/);
+});
+
 Deno.test("s3 sink overwrites no object on a server that ignores If-None-Match", async () => {
   const objects = new Map<string, { headers: Headers; text: string }>();
   await using server = Deno.serve(

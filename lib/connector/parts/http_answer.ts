@@ -63,3 +63,14 @@ export function answerError(
     `${origin} answered ${status}${line && `: ${line}`}`,
   );
 }
+
+/** Throws if a web page has come as a success, as from the port of a console or a proxy's login. */
+export function refuseWebPage(answer: Answer, option: string): Answer {
+  const start = textOf({ ...answer, body: answer.body.subarray(0, 256) });
+  if (!answer.ok || !/^\s*<(!doctype )?html/i.test(start)) return answer;
+  throw answerError(
+    answer,
+    Code.FailedPrecondition,
+    `a web page; set "${option}" to the address of the API`,
+  );
+}

@@ -11,7 +11,12 @@ import type { SinkDriver } from "../../contract.ts";
 import { documentIdBytesMax } from "../../limits.ts";
 import { namesFor, timePlaceholder } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";
-import { answerError, blamelessCode, textOf } from "../../parts/http_answer.ts";
+import {
+  answerError,
+  blamelessCode,
+  refuseWebPage,
+  textOf,
+} from "../../parts/http_answer.ts";
 import { HttpClient, urlBelow } from "../../parts/http_client.ts";
 import { type Encode, writeEncoded } from "../../parts/write_encoded.ts";
 import { type Action, bulkFailures, itemsOf } from "./bulk_answer.ts";
@@ -25,7 +30,7 @@ export const driver: SinkDriver<ElasticsearchOptions> = {
     const answer = await client.send(
       urlBelow(url, `${name}/_settings/index.uuid`),
     );
-    if (answer.ok) return [];
+    if (refuseWebPage(answer, "url").ok) return [];
     if (textOf(answer).includes("index_not_found_exception")) {
       return [
         `The index "${index}" does not exist: the server creates it if its settings allow that`,

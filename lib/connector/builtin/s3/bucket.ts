@@ -6,6 +6,7 @@ import {
   type Answer,
   answerError,
   blamelessCode,
+  refuseWebPage,
   textOf,
 } from "../../parts/http_answer.ts";
 import { HttpClient, type HttpRequest } from "../../parts/http_client.ts";
@@ -32,8 +33,9 @@ export class Bucket implements Disposable {
   }
 
   /** Asks for one key, which shows whether the bucket exists and the credentials are right. */
-  probe(prefix: string): Promise<Answer> {
-    return this.#send(`?list-type=2&max-keys=1&prefix=${escaped(prefix)}`, {});
+  async probe(prefix: string): Promise<Answer> {
+    const query = `?list-type=2&max-keys=1&prefix=${escaped(prefix)}`;
+    return refuseWebPage(await this.#send(query, {}), "endpoint");
   }
 
   /** Yields all objects with this prefix, page by page. */

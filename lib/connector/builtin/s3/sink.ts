@@ -20,6 +20,7 @@ import type {
 import { namesFor } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";
 import { fileCompression } from "../../parts/format_options.ts";
+import { refuseWebPage } from "../../parts/http_answer.ts";
 import { repeatingBeforeHalving } from "../../parts/unknown_fault.ts";
 import {
   type Encode,
@@ -194,7 +195,7 @@ async function create(
     ...call,
   });
   if (!answer.ok && answer.status !== 412) throw s3Error(answer);
-  return answer.ok;
+  return refuseWebPage(answer, "endpoint").ok;
 }
 
 function digestOf(entries: readonly Entry[]): string {
