@@ -282,6 +282,29 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
     await sql`alter user writer reset all`;
   });
 
+  await t.step("warns of a table that can take no record", async () => {
+    await sql.unsafe(
+      `create table closed (id int primary key, must text not null);
+      alter table closed enable row level security; grant all on closed to writer;
+      create view sums as select id from closed group by id`,
+    );
+    const check = async (given: object) =>
+      (await driver.check!(
+        optionsOf(postgresSink, { url, table: "closed", ...given }),
+        stage,
+      )).join();
+    assertEquals(await check({}), "");
+    assertMatch(
+      await check({ url: url.replace("//postgres", "//writer") }),
+      /no policy/,
+    );
+    assertMatch(
+      await check({ columns: { id: "json.id" } }),
+      /no value: must\./,
+    );
+    assertMatch(await check({ table: "sums" }), /takes no INSERT/);
+  });
+
   await t.step("blames no record for a missing grant or a lock", async () => {
     await using sink = await open({
       url: url.replace("//postgres", "//writer"),

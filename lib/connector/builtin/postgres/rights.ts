@@ -31,9 +31,27 @@ export async function rightsWarnings(
     lacksSql,
     [name, JSON.stringify(needed)].map((text) => textParameter(sql, text)),
   );
-  const [{ isReadOnly } = {}] =
-    await sql`select current_setting('transaction_read_only') = 'on' as "isReadOnly"`;
+  const [{ isReadOnly, lacksPolicy, isFixedView, unset } = {}] = await sql`
+    select current_setting('transaction_read_only') = 'on' as "isReadOnly",
+      row_security_active(c.oid) and not exists(
+        select from pg_policy where polrelid = c.oid and polcmd in ('a', '*') and polpermissive
+      ) as "lacksPolicy",
+      relkind = 'v' and pg_relation_is_updatable(c.oid, true) & 8 = 0 as "isFixedView",
+      (select string_agg(quote_ident(attname), ', ') from pg_attribute join pg_type t on t.oid = atttypid
+        where attrelid = c.oid and attnum > 0 and attnotnull and not atthasdef and attidentity = ''
+          and typtype <> 'd' and relkind = 'r' and not relhastriggers and not relhasrules
+          and not ${
+    JSON.stringify(columns.map(({ name }) => name))
+  }::text::jsonb ? attname) as unset
+    from pg_class c where c.oid = to_regclass(${name}::text)`;
+  const obstacle = lacksPolicy
+    ? "row security has no policy for INSERT. Create one"
+    : isFixedView
+    ? "it is a view that takes no INSERT. Name a table, or add an INSTEAD OF trigger"
+    : unset &&
+      `these columns are NOT NULL and get no value: ${unset}. Add them to "columns", or give them a default`;
   return [
+    ...obstacle ? [`No record can be written to ${name}: ${obstacle}`] : [],
     ...isReadOnly
       ? [
         'The server is a standby or read-only for this user, so records will wait. Name the primary in "url"',
