@@ -76,7 +76,7 @@ export function connectorWarnings(config: PipelineConfig): readonly string[] {
   const withPassword = config.stages.filter(({ connector }) => {
     // A reference becomes a slash, which no password of a URL has.
     const options = connector?.options.replace(/\$\{[^}]*\}/g, "/") ?? "";
-    return /:\/\/[^:@"]*:[^/@"\s]+@/.test(options);
+    return /:\/\/([^:@"]*:[^/@"\s]+@|[^"\s]*[?&]password=[^/&"])/.test(options);
   });
   return [
     ...edgeWarnings(config),

@@ -26,6 +26,14 @@ const explanations: readonly (readonly [RegExp, string])[] = [
     /InvalidContentType|wrong version number/i,
     "The server does not use TLS on this port: check the port, or turn TLS off",
   ],
+  [
+    /Unknown RESP type/,
+    "The server is not Redis: check the port",
+  ],
+  [
+    /write CONNECTION_CLOSED/,
+    "The server has closed the connection. If that lasts, check the port",
+  ],
 ];
 
 /** Keeps the library's words, as people search for them. Idempotent. */

@@ -129,6 +129,13 @@ Deno.test("a pipeline gets a warning for a password in a URL, which does not sho
       "generate: {}",
       `postgres: { url: "postgres://${login}db:1/a", table: a }`,
     );
+  const inQuery = (value: string) =>
+    read(
+      "generate: {}",
+      `clickhouse: { url: "http://db:1/?password=${value}", table: a }`,
+    );
+  assertMatch(inQuery("lovelace"), /has a password/);
+  assertEquals(inQuery("${env:P}"), "");
   for (const login of ["ada:lovelace@", ":lovelace@", "${env:U}:lovelace@"]) {
     assertMatch(warned(login), /^(?!.*lovelace).*has a password/);
   }

@@ -6,5 +6,6 @@ Deno.test("explained() adds the way out to the words of a library, once", () => 
   assertMatch(refused, /^connect ECONNREFUSED 127.0.0.1:1. Nothing listens/);
   assertEquals(explained(refused), refused);
   assertMatch(explained("invalid peer certificate: UnknownIssuer"), /tls.ca/);
+  assertMatch(explained('Unknown RESP type 72 "H"'), /not Redis/);
   assertEquals(explained("no such table"), "no such table");
 });
