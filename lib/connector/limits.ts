@@ -285,8 +285,12 @@ export const fileAwayMs = 1_500;
 export const linksInPathMax = 64;
 /** Time between checks for new files and lines. It grows with the files, as the work does. */
 export const filePollMs = 250;
+/** The same after `fileQuietMs` without a record. It must stay below `fileAwayMs`. */
+export const quietFilePollMs = 1_000;
 export const pollMsPerFile = 0.4;
 export const pollMsPerName = 0.1;
+/** An idle source lists its folder at least this often, because some file systems keep no time for a folder. */
+export const fileScanMsMax = 10_000;
 /** The coarsest clock of a file system. A folder that has changed within this time is always listed. */
 export const folderClockMs = 2_000;
 /** Time between checks for new files under backpressure. A file that is there for less can be missed. */

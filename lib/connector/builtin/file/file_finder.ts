@@ -52,6 +52,8 @@ export class FileFinder implements Disposable {
   #byReal = new Map<string, FoundFile>();
   /** The version of the folder whose new files are all held. */
   #heldVersion: string | undefined;
+  /** The version of the folder before the last scan. Undefined with links, whose targets are elsewhere. */
+  #scannedVersion: string | undefined;
   #isFirstScan = true;
   /** After an edit of `path`, the files of the old path must not count as rotated or lost. */
   readonly #isSamePath: boolean;
@@ -70,6 +72,12 @@ export class FileFinder implements Disposable {
     return Math.max(count, this.matching.size) > openFilesMax;
   }
 
+  /** True if a scan would list the same files as the last one. */
+  get hasSameNames(): boolean {
+    return this.#scannedVersion !== undefined &&
+      this.#scannedVersion === folderVersion(this.#options.path);
+  }
+
   /** True if the file matches, and is no rotation of another file that matches. */
   isLive(id: string): boolean {
     const file = this.matching.get(id);
@@ -79,8 +87,10 @@ export class FileFinder implements Disposable {
   /** `wasAway` is true if files can have grown and been cut since the last read. */
   async *scan(wasAway: boolean): AsyncGenerator<ReadEvent> {
     const { path, follow } = this.#options, stage = this.#stage;
+    const version = folderVersion(path);
     const listing = await matchingFiles(path, stage);
-    const { files } = listing;
+    const { files, targets } = listing;
+    this.#scannedVersion = targets.length === 0 ? version : undefined;
     // If the folder is at fault, its files are not gone.
     if (files.size === 0 && this.open.size === 0) failOn(listing.faults);
     this.matching = files;

@@ -13,6 +13,7 @@ import {
   fileAwayMs,
   fileFaultsLoggedMax,
   fileQuietMs,
+  fileScanMsMax,
   filesPerStep,
   openFilesMax,
   pollMsPerFile,
@@ -33,6 +34,7 @@ export class FileSet implements Disposable {
   /** True from the end of a scan to the end of its read. */
   #isReading = false;
   #lastReadMs = -Infinity;
+  #lastScanMs = -Infinity;
   #lastCursor: string;
   /** The waiting files of the last scan that were not yet tried. Undefined before the first scan. */
   #untried: string[] | undefined;
@@ -107,6 +109,7 @@ export class FileSet implements Disposable {
   async *read(nowMs: number): AsyncGenerator<ReadEvent> {
     const files = this.#files;
     if (this.#needsScan) {
+      this.#lastScanMs = nowMs;
       yield* files.scan(
         nowMs - this.#lastReadMs > fileAwayMs + 2 * this.restMs,
       );
@@ -126,6 +129,30 @@ export class FileSet implements Disposable {
     }
     this.#isReading = false;
     this.#reportFaults();
+  }
+
+  /**
+   * True if a read would find nothing. It asks only for the times of the folder and of the open files, which
+   * costs far less than a read. In doubt, it returns false.
+   */
+  looksUnchanged(nowMs: number): boolean {
+    const { open, matching, waiting, faults } = this.#files;
+    try {
+      if (
+        nowMs - this.#lastScanMs >= fileScanMsMax ||
+        waiting.size + faults.size > 0 || open.size !== matching.size ||
+        !this.#files.hasSameNames
+      ) return false;
+      for (const [id, file] of open) {
+        if (!matching.has(id) || file.isOverwritten) return false;
+        if (file.hasUnreadBytes || wasWritten(file)) return false;
+      }
+    } catch {
+      // The read reports the error.
+      return false;
+    }
+    this.#lastReadMs = nowMs;
+    return true;
   }
 
   /** Opens new files while backpressure holds up a read, so that a rotation cannot take them away. */
@@ -246,4 +273,9 @@ export class FileSet implements Disposable {
     this.#loggedFaults = logged;
     this.#faultCount = faults.size;
   }
+}
+
+function wasWritten({ handle, size, bookmark }: SourceFile): boolean {
+  const info = handle.statSync();
+  return info.size !== size || info.mtime?.getTime() !== bookmark.modifiedMs;
 }

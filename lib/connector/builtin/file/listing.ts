@@ -66,7 +66,13 @@ export async function filesAround(
 
 /** A text that changes with the names in the folder of `path`. Undefined just after a change. */
 export function folderVersion(path: string): string | undefined {
-  const info = Deno.statSync(dirname(path));
+  let info: Deno.FileInfo;
+  try {
+    info = Deno.statSync(dirname(path));
+  } catch {
+    // The listing reports the error.
+    return undefined;
+  }
   const changedMs = info.ctime?.getTime() ?? Infinity;
   return systemClock.nowMs() - changedMs > folderClockMs
     ? `${identityOf(info)} ${changedMs}`

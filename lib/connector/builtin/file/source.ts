@@ -13,7 +13,9 @@ import {
   fileFaultsLoggedMax,
   fileHoldPollMs,
   filePollMs,
+  fileQuietMs,
   openFilesMax,
+  quietFilePollMs,
 } from "../../limits.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { diskError } from "./disk.ts";
@@ -81,6 +83,7 @@ async function* read(
     running.add(files);
     using _entry = { [Symbol.dispose]: () => void running.delete(files) };
     await using _holder = follow ? holdNewFiles(files, stage) : undefined;
+    let busyMs = systemClock.monotonicMs();
     do {
       let isIdle = true;
       for await (const event of files.read(systemClock.monotonicMs())) {
@@ -90,9 +93,11 @@ async function* read(
       }
       if (until && files.isAtEnd) return yield files.end();
       if (isIdle) yield { kind: "idle" };
-      const pauseMs = (isIdle ? filePollMs : 0) + files.restMs;
+      else busyMs = systemClock.monotonicMs();
       if (files.isDone) stage.log.info("Files read to their end", { path });
-      else if (!files.hasBacklog) await pause(pauseMs, signal);
+      else if (files.hasBacklog) continue;
+      else if (isIdle) await nextChange(files, busyMs, signal);
+      else await pause(files.restMs, signal);
     } while (!files.isDone && !signal.aborted);
   } catch (error) {
     throw diskError(`read "${path}"`, error);
@@ -104,13 +109,33 @@ async function* read(
   await new Promise((resolve) => signal.addEventListener("abort", resolve));
 }
 
+/** `busyMs` is the time of the last event. */
+async function nextChange(
+  files: FileSet,
+  busyMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const isQuiet = systemClock.monotonicMs() - busyMs >= fileQuietMs;
+  const beatMs = isQuiet ? quietFilePollMs : filePollMs;
+  do await pause(untilBeat(beatMs, files.restMs), signal); while (
+    !signal.aborted && files.looksUnchanged(systemClock.monotonicMs())
+  );
+}
+
+/** All sources of a thread look at the same moments, because to wake the thread costs more than a look. */
+function untilBeat(beatMs: number, restMs: number): number {
+  // A timer can fire a little early, and must not then be set for the same beat.
+  const leastMs = Math.max(restMs, beatMs / 10);
+  return leastMs + beatMs - (systemClock.monotonicMs() + leastMs) % beatMs;
+}
+
 /** Looks for new files until it is disposed. Under backpressure, the reader itself does not run. */
 function holdNewFiles(files: FileSet, { log }: StageContext): AsyncDisposable {
   const stop = new AbortController();
   const running = (async () => {
     let lastError = "";
     for (;;) {
-      await pause(fileHoldPollMs + files.restMs, stop.signal);
+      await pause(untilBeat(fileHoldPollMs, files.restMs), stop.signal);
       if (stop.signal.aborted) return;
       const error = await files.holdNewFiles().then(() => "", messageOf);
       if (error !== "" && error !== lastError) {
