@@ -12,11 +12,8 @@ const columns: readonly Column[] = [
   ["HELD BACK BY", "held_back_by"],
   ["WATERMARK", "watermark"],
 ];
-/** The sequence numbers of a connector mean nothing to its server, and it refuses no record. */
-const cursorColumns: readonly Column[] = [
-  ["PARTITION", "partition"],
-  ["RESUMES", "cursor"],
-];
+/** The words come last, so scripts that count columns keep working. */
+const cursorColumns: readonly Column[] = [...columns, ["RESUMES", "cursor"]];
 
 /**
  * Shows for each partition where the source resumes, what holds the offset back, and the event time

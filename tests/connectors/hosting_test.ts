@@ -1,5 +1,10 @@
 /** The host of connectors, with a real router and pipeline files. */
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertStringIncludes,
+} from "@std/assert";
 import { globSync } from "node:fs";
 import config from "../../deno.json" with { type: "json" };
 import { pause } from "../../lib/base/pause.ts";
@@ -37,9 +42,9 @@ Deno.test("a hosted source continues at its cursor after an update and a restart
   assertEquals(router.logged, upTo(5));
 
   await router.restart("SIGTERM");
-  assertEquals(
+  assertMatch(
     (await router.ctl("offsets", "ticks/clock")).stdout,
-    "PARTITION  RESUMES\n0          after record 5\n",
+    /^PARTITION +NEXT +HELD BACK BY +WATERMARK +RESUMES\n0 +\d+ +- +- +after record 5\n$/,
   );
   await router.apply(counting(6));
   await until(() => router.logged.includes("6"));
