@@ -190,10 +190,9 @@ function requireViewer({ mayRead }: Session): void {
   );
 }
 
-/** Options can hold secrets. A token that may read the status may also call GetPipeline. */
 function requireFileReader(session: Session): void {
   requireViewer(session);
-  if (session.mayOperate || session.name !== undefined) return;
+  if (session.mayReadFiles) return;
   throw new ConveyorError(
     Code.PermissionDenied,
     "Reading the file of a pipeline needs a login with the role viewer or operator",

@@ -43,6 +43,7 @@ export class Logins {
         name,
         hasTokens,
         mayRead: readerRoles.includes(role),
+        mayReadFiles: readerRoles.includes(role),
         mayOperate: role === "operator",
       };
     }
@@ -57,6 +58,7 @@ export class Logins {
       name: undefined,
       hasTokens,
       mayRead,
+      mayReadFiles: mayRead && isLocal && grpc.tls?.clientCa === undefined,
       mayOperate: mayRead && isLocal,
     };
   }

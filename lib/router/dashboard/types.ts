@@ -5,6 +5,8 @@ export interface Session {
   /** The name of its token. Undefined if it is not logged in. */
   readonly name: string | undefined;
   readonly mayRead: boolean;
+  /** True if it may call GetPipeline too. A file can hold passwords. */
+  readonly mayReadFiles: boolean;
   /** True if it may read records, and replay and discard dead letters. */
   readonly mayOperate: boolean;
   /** True if the router has tokens to log in with. */

@@ -13,14 +13,10 @@ function shownVersion({ graph }: PipelineView): string {
   return live.route.version ?? `${graph.version}`;
 }
 
-function mayReadFiles(): boolean {
-  return live.session?.mayOperate || live.session?.name !== undefined;
-}
-
 /** Loads the file that the present frame needs. Forgets it if it needs none. */
 export function followFile(): void {
   const view = live.frame?.view;
-  if (view?.kind !== "pipeline" || !mayReadFiles()) {
+  if (view?.kind !== "pipeline" || !live.session?.mayReadFiles) {
     file = undefined;
     return;
   }
@@ -75,7 +71,7 @@ export function fileAndHistory(view: PipelineView, nowMs: number): Child {
         link({ view: "pipeline", pipeline }, "Show the present version"),
     ),
     file?.error && notice("bad", file.error),
-    mayReadFiles()
+    live.session?.mayReadFiles
       ? h("div.card", {}, h("pre.file", {}, file?.text ?? "…"))
       : notice("calm", "A file can hold secrets, so it needs a login."),
   ];

@@ -57,6 +57,15 @@ Deno.test("Logins lets a browser without a token operate on loopback only", () =
   assertEquals(setup(false, { access }).rights(), "none");
 });
 
+Deno.test("Logins shows the file of a pipeline only to a browser that could get it by gRPC", () => {
+  const shows = (parts: Partial<LoginsParts>): boolean =>
+    setup(false, parts).logins.sessionOf(new Headers({ host: "localhost:1" }))
+      .mayReadFiles;
+  assertEquals(shows({}), true);
+  assertEquals(shows({ httpAddr: "0.0.0.0:1" }), false);
+  assertEquals(shows({ grpc: { tls: { clientCa: "ca" } } }), false);
+});
+
 Deno.test("Logins gives each token the rights of its role", () => {
   const { rights, logIn } = setup(true);
   assertEquals(
