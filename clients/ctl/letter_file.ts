@@ -3,7 +3,7 @@
  * JSON. A payload that is text stands in `payload_text`, so that people can read and correct it.
  */
 import { Buffer } from "node:buffer";
-import { type FileHandle, open } from "node:fs/promises";
+import { type FileHandle, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "../../lib/base/clock.ts";
@@ -32,6 +32,27 @@ export async function saveLetters(
     path = join(tmpdir(), path);
     return create();
   });
+  try {
+    await writeLetters(file, letters, each);
+    return path;
+  } catch (cause) {
+    // A replay of half a file would look like a success.
+    await rm(path, { force: true });
+    throw new ConveyorError(
+      Code.Unavailable,
+      `Cannot keep the dead letters in "${path}": ${
+        messageOf(cause)
+      }. Make room, and run the pipeline again`,
+      { cause },
+    );
+  }
+}
+
+async function writeLetters(
+  file: FileHandle,
+  letters: AsyncIterable<DeadLetter>,
+  each: (letter: DeadLetter) => void,
+): Promise<void> {
   let text = "";
   for await (const letter of letters) {
     each(letter);
@@ -42,7 +63,6 @@ export async function saveLetters(
   }
   await file.writeFile(text);
   await file.sync();
-  return path;
 }
 
 /** Stores the dead letters of such a file, and returns their number. */

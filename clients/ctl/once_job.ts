@@ -44,14 +44,16 @@ export async function runOnce(call: Call): Promise<void> {
 
   await using stack = new AsyncDisposableStack();
   const line = stack.use(new ProgressLine());
+  /** What a second signal would leave behind. */
+  const borrowed: string[] = [];
   const options: OnceOptions = {
     waitMs,
-    signal: endSignal(stack),
+    signal: endSignal(call, stack, borrowed),
     progress: (...now) => line.show(...now),
   };
   const router = stack.use(
     await LocalRouter.start({
-      dataDir: dataDir ?? await temporaryFolder(stack),
+      dataDir: dataDir ?? await temporaryFolder(stack, borrowed),
       creates: true,
       reads: replayed === undefined ? pipelineId : undefined,
     }),
@@ -59,6 +61,7 @@ export async function runOnce(call: Call): Promise<void> {
   if (dataDir === undefined && replayed === undefined) {
     const places = new BorrowedPlaces(pipeline, router.records.host);
     await places.requireFree(options);
+    borrowed.push(...places.names);
     stack.defer(async () => {
       for (const warning of await places.remove()) note(`Warning: ${warning}`);
     });
@@ -128,18 +131,29 @@ function waitOf(flags: Flags): number {
 }
 
 /** The second signal ends the process at once. */
-function endSignal(stack: AsyncDisposableStack): AbortSignal {
+function endSignal(
+  { note }: Call,
+  stack: AsyncDisposableStack,
+  borrowed: readonly string[],
+): AbortSignal {
   const ending = new AbortController();
-  stack.defer(
-    onEndSignal(() =>
-      ending.signal.aborted ? process.exit(130) : ending.abort()
-    ),
-  );
+  stack.defer(onEndSignal(() => {
+    if (!ending.signal.aborted) {
+      note("Stopping. A second signal stops at once, without cleaning up");
+      return ending.abort();
+    }
+    for (const name of borrowed) note(`Warning: ${name} may be left behind`);
+    process.exit(130);
+  }));
   return ending.signal;
 }
 
-async function temporaryFolder(stack: AsyncDisposableStack): Promise<string> {
+async function temporaryFolder(
+  stack: AsyncDisposableStack,
+  borrowed: string[],
+): Promise<string> {
   const folder = await Deno.makeTempDir({ prefix: "conveyor-once-" });
+  borrowed.push(`the folder "${folder}"`);
   stack.defer(() => Deno.remove(folder, { recursive: true }));
   return folder;
 }

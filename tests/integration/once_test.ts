@@ -60,6 +60,14 @@ Deno.test("once without a data directory leaves only a file of refused records, 
   assertEquals(folder.lines("out.jsonl")[1], '{"id":"2","kind":"good"}');
 });
 
+Deno.test("once does not wait at its limit of dead letters, and says that input is left", async () => {
+  using folder = new OnceFolder().write("in.csv", "a,b\n1\n2\n3\n");
+  folder.pipeline({ read, out }, { dead_letter: { max_records: 2 } });
+  const report = await folder.once("--wait 1h", 1);
+  assertObjectMatch(report, { finished: false, dead_letters: 2 });
+  assertMatch(report.error as string, /before the end.*max_records/);
+});
+
 Deno.test("once refuses a webhook and a service by name, and stops at a missing file", async () => {
   using folder = new OnceFolder();
   const hook = { connector: { http: { listen: "127.0.0.1:1" } } };
@@ -82,6 +90,9 @@ Deno.test("once holds its directory, ends with 69 if a server stays away, and lo
     const second = await folder.run("once p.yaml --data-dir d");
     assertEquals(second.code, 69);
     assertStringIncludes(second.stderr, `process ${holder.pid} uses it`);
+    holder.signal("SIGINT");
+    await holder.line("A second signal stops at once");
+    await holder.line("Stopped by a signal");
   }
   const away = await folder.once("--data-dir d --wait 100ms", 69);
   assertObjectMatch(away, { finished: false, read: 3, written: 0 });

@@ -44,6 +44,10 @@ export class BorrowedPlaces {
     });
   }
 
+  get names(): readonly string[] {
+    return this.#places.map(({ name }) => name);
+  }
+
   /** Rejects with FailedPrecondition if a server has one of them already. */
   async requireFree(options: OnceOptions): Promise<void> {
     for (const { stage, name } of this.#places) {

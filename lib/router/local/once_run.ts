@@ -14,7 +14,7 @@ import { openGaps } from "../hosted/open_gaps.ts";
 import { lastingTroubleMs, onceLookMs, onceQuickLookMs } from "../limits.ts";
 import type { LocalRouter } from "./local_router.ts";
 import { SourceToEnd } from "./source_to_end.ts";
-import { isLasting, Stall, type Trouble } from "./stall.ts";
+import { isFullOfLetters, isLasting, Stall, type Trouble } from "./stall.ts";
 
 export interface OnceCounts {
   readonly read: number;
@@ -94,7 +94,8 @@ export class OnceRun {
 
   /**
    * Waits for work that sends records through the pipeline. Rejects with Unavailable if a server stays away or
-   * the signal aborts, with FailedPrecondition if a stage needs a repair, and with Aborted at a gap.
+   * the signal aborts, with FailedPrecondition if a stage needs a repair, and with Aborted at a gap or at the limit of
+   * dead letters.
    */
   async watch(work: Promise<unknown>): Promise<void> {
     const { waitMs, signal, progress } = this.#options;
@@ -114,7 +115,8 @@ export class OnceRun {
       this.#draining.abort();
       this.#router.records.flow.endLingering();
       const ended = done.catch(() => {});
-      await inTime(signal.aborted ? drainTimeoutMs : lastingTroubleMs, ended);
+      const canDrain = signal.aborted && this.#troubles().length === 0;
+      await inTime(canDrain ? drainTimeoutMs : lastingTroubleMs, ended);
       this.#closing.abort();
     }
   }
@@ -193,6 +195,14 @@ export function errorOf(trouble: Trouble, waitMs: number): ConveyorError {
       `Stopped after ${stage} waited for ${
         waitMs / 1000
       } s (--wait): ${message}`,
+    );
+  }
+  if (isFullOfLetters(trouble)) {
+    return new ConveyorError(
+      Code.Aborted,
+      `Stopped at ${stage} before the end of the input. ${
+        message.replace(/;.*/, "")
+      }. Correct the cause, or raise "dead_letter.max_records"`,
     );
   }
   return new ConveyorError(
