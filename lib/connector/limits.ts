@@ -14,6 +14,12 @@ export const writeTimeoutShare = 0.8;
 /** Records and bytes of a batch for `file`, `s3` and `clickhouse`. More go into the next batch. */
 export const bulkBatchRecords = 10_000;
 export const bulkBatchBytes = 16 * 1024 * 1024;
+/** The same for Parquet, whose readers are slow with small files, and the time that a batch waits. */
+export const parquetBatchRecords = 80_000;
+export const parquetBatchBytes = 24 * 1024 * 1024;
+export const parquetLingerMs = 10_000;
+/** Bytes of the name of a partition's folder, as disks allow it. A record with a longer one is refused. */
+export const partitionNameBytesMax = 255;
 /** Records and bytes of a batch for a mirror. More go into the next batch. */
 export const mirrorBatchRecords = 10_000;
 export const mirrorBatchBytes = 8 * 1024 * 1024;

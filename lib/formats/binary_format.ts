@@ -4,7 +4,7 @@
  */
 import type { BatchView } from "../data/batch_view.ts";
 import { type ByteWriter, viewOf } from "../data/byte_writer.ts";
-import { DamagedFile } from "./format.ts";
+import { type Compression, DamagedFile } from "./format.ts";
 import type { Schema } from "./message_codec.ts";
 import type { RowOutput } from "./row.ts";
 
@@ -26,8 +26,8 @@ export interface BinaryFormat {
     out: RowOutput,
     skipped: number,
   ): AsyncIterable<void>;
-  /** Throws InvalidSchema. */
-  writer(schema: Schema): FileWriter;
+  /** Throws InvalidSchema. Only Parquet can infer its schema, and has a choice of the compression. */
+  writer(schema: Schema | undefined, compression?: Compression): FileWriter;
 }
 
 export interface FileWriter {
@@ -44,6 +44,11 @@ const known = {
   avro: {
     magic: "Obj\x01",
     module: new URL("./avro/container.ts", import.meta.url),
+  },
+  // The fifth byte begins a page or the footer. Without it, a text could begin like this.
+  parquet: {
+    magic: "PAR1\x15",
+    module: new URL("./parquet/format.ts", import.meta.url),
   },
 } as const;
 

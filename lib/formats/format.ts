@@ -42,6 +42,7 @@ export class DamagedFile extends Error {}
 
 export const mediaTypes: Readonly<Record<Format | BinaryName, string>> = {
   avro: "application/avro",
+  parquet: "application/vnd.apache.parquet",
   jsonl: "application/x-ndjson",
   csv: "text/csv",
   tsv: "text/tab-separated-values",

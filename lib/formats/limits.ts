@@ -44,3 +44,21 @@ export const binaryReadBytes = 1024 * 1024;
 export const zstdLevel = 1;
 /** Bytes that are compressed into one frame of zstd. Other work of the thread runs between frames. */
 export const zstdFrameBytes = 16 * 1024 * 1024;
+
+/** Bytes of the footer of a Parquet file, and its columns. A file with more is unreadable. */
+export const parquetFooterBytesMax = 32 * 1024 * 1024;
+export const parquetColumnsMax = 10_000;
+/** Bytes of a Parquet page, packed and unpacked, and its values. A larger page ends its row group. */
+export const parquetPageBytesMax = 256 * 1024 * 1024;
+export const parquetPageValuesMax = 32 * 1024 * 1024;
+/** Bytes of the pages that all columns of a row group hold at a time. More ends the group. */
+export const parquetHeldBytesMax = 1024 * 1024 * 1024;
+/** Bytes of one read from a Parquet file. More takes several reads. */
+export const parquetRangeBytes = 8 * 1024 * 1024;
+/** Bytes that all columns of a larger row group fetch ahead. */
+export const parquetWindowsBytes = 16 * 1024 * 1024;
+/** Rows, and their bytes, after which a writer begins the next page of each column. */
+export const parquetPageRows = 20_000;
+export const parquetPagesBytes = 4 * 1024 * 1024;
+/** Fields of an inferred schema, at all levels. A record with a further field is refused. */
+export const inferredColumnsMax = 2_000;

@@ -132,6 +132,7 @@ for (const type of schemaTypes) {
 
 const fileSamples: Record<BinaryName, SchemaSample> = {
   avro: schemaSamples.avro,
+  parquet: schemaSamples.avro,
 };
 
 for (const name of binaryNames) {

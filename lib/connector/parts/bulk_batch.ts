@@ -2,9 +2,25 @@
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { BatchPolicy } from "../../../proto/messages/router.ts";
 import { durationOf } from "../../base/wire_time.ts";
-import { bulkBatchBytes, bulkBatchRecords } from "../limits.ts";
+import {
+  bulkBatchBytes,
+  bulkBatchRecords,
+  parquetBatchBytes,
+  parquetBatchRecords,
+  parquetLingerMs,
+} from "../limits.ts";
 
-export function bulkBatch(lingerMs: number): MessageInit<BatchPolicy> {
+export function bulkBatch(
+  lingerMs: number,
+  format?: string,
+): MessageInit<BatchPolicy> {
+  if (format === "parquet") {
+    return {
+      maxRecords: parquetBatchRecords,
+      maxBytes: parquetBatchBytes,
+      linger: durationOf(parquetLingerMs),
+    };
+  }
   return {
     maxRecords: bulkBatchRecords,
     maxBytes: bulkBatchBytes,

@@ -29,7 +29,7 @@ export const readFields = {
     choice(...readFormats, ...binaryNames),
     "The format of the files.",
     {
-      unset: "by the name, or by the first bytes for `avro`",
+      unset: "by the name, or by the first bytes for `avro` and `parquet`",
     },
   ),
   encoding: optional(
@@ -92,7 +92,11 @@ export const writeFields = {
 
 /** For the sinks that make whole files. */
 export const compressionFields = {
-  compression: optional(choice(...compressions), "Compresses each new file."),
+  compression: optional(
+    choice(...compressions),
+    "Compresses each new file, or the pages of `parquet`.",
+    { unset: "none; `zstd` for `parquet`" },
+  ),
   gzip: optional(flag, "The same as `compression: gzip`.", { default: false }),
 };
 
@@ -102,20 +106,26 @@ type FileOptions = ValuesOf<typeof compressionFields> & {
 
 /** The compression of a file as a whole. */
 export function fileCompression(
-  { compression, gzip }: FileOptions,
+  { format, compression, gzip }: FileOptions,
 ): Compression | undefined {
+  if (isBinary(format)) return undefined;
   return gzip ? "gzip" : compression;
 }
 
 /** For the sinks that can write binary files. */
 export function binaryConflict(
   { format, gzip, compression, value_schema }: FileOptions & {
-    readonly value_schema: object | undefined;
+    readonly value_schema: { readonly registry?: unknown } | undefined;
   },
 ): string | undefined {
   if (gzip && compression) return 'must have either "compression" or "gzip"';
   if (!isBinary(format)) {
-    return value_schema && 'has "value_schema", which needs the format avro';
+    return value_schema &&
+      'has "value_schema", which needs the format avro or parquet';
+  }
+  if (format === "parquet" && !gzip) return undefined;
+  if (value_schema?.registry && !gzip) {
+    return 'has a "registry", which needs the format parquet';
   }
   if (gzip || compression) {
     const name = gzip ? "gzip" : "compression";

@@ -79,12 +79,35 @@ export const keyedSchemaFields = {
 /** For a sink of files that have their schema. */
 export const fileSchemaField = optional(
   group(
-    localFields,
-    ({ file, text }) =>
-      (file === undefined) === (text === undefined) ? oneOfBoth : undefined,
+    {
+      ...localFields,
+      registry: optional(
+        registry,
+        "For `parquet`: a registry that has the schema.",
+      ),
+      subject: optional(
+        text(),
+        "The subject in `registry`, such as `orders-value`.",
+      ),
+    },
+    ({ file, text, registry, subject }) => {
+      if ([file, text, registry].filter(Boolean).length !== 1) {
+        return 'must have one of "file", "text" and "registry"';
+      }
+      return !registry === !subject
+        ? undefined
+        : 'must have both "registry" and "subject", or neither';
+    },
   ),
-  "Required for `avro`: the schema of the rows.",
+  "The Avro schema of the rows. Required for `avro`.",
+  { unset: "inferred for `parquet`" },
 );
+
+export type FileSchemaChoice =
+  & Pick<SchemaChoice, "file" | "text" | "subject">
+  & {
+    readonly registry?: RegistryOptions | undefined;
+  };
 
 export type RegistryOptions = ValueOf<typeof registry>;
 export type SchemaChoice = Partial<ValueOf<typeof schema>>;
@@ -116,7 +139,9 @@ export function schemaConflict(options: SchemaOptions): string | undefined {
 
 /** Adds the registry and the files of the schemas. */
 export function withSchemaUses(
-  { registry, value_schema, key_schema }: SchemaOptions,
+  { value_schema, key_schema, registry = value_schema?.registry }:
+    & SchemaOptions
+    & { readonly value_schema?: FileSchemaChoice | undefined },
   { hosts = [], paths = [] }: Uses,
 ): Uses {
   const files = [value_schema, key_schema].flatMap((each) => each?.file ?? []);

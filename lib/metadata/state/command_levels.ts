@@ -85,6 +85,8 @@ const laterOptions = [
   "value_schema",
   "key_schema",
   "format=avro",
+  "format=parquet",
+  "partition_by",
   // Kafka has had this option before.
   ...["file", "s3", "http", "clickhouse", "elasticsearch", "opensearch"]
     .map((name) => `${name}.compression`),

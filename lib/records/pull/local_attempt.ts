@@ -68,7 +68,9 @@ export class LocalAttempt implements Attempt, SourceListener {
     const { sourceId, inFlightMax: records } = target;
     const bytesMax = local.bounds.sourceBytesMax * localBytesShare;
     const window = {
-      records,
+      get records(): number {
+        return Math.max(records, local.source.usefulRecords ?? 0);
+      },
       get bytes(): number {
         return Math.min(bytesMax, local.source.usefulBytes);
       },

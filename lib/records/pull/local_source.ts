@@ -16,6 +16,8 @@ export interface LocalSource {
   readonly trouble: ConveyorError | undefined;
   /** The bytes in flight that keep the pipeline busy. An update of the pipeline can change them. */
   readonly usefulBytes: number;
+  /** The records in flight that a stage with large batches needs. They widen the window. */
+  readonly usefulRecords?: number;
   /** The largest record that a source with a port accepts. */
   readonly messageBytesMax: number;
   /**

@@ -33,6 +33,7 @@ export class HostedSource implements LocalSource {
   readonly key: string = crypto.randomUUID();
   partitions: LocalSource["partitions"] = 0;
   usefulBytes: number = Infinity;
+  usefulRecords = 0;
   trouble: ConveyorError | undefined;
   readonly #connector: HostedConnector;
   readonly #closing = new AbortController();

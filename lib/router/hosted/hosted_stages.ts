@@ -20,7 +20,7 @@ import type {
 import { replacedStageIdleMs } from "../limits.ts";
 import { HostedSink } from "./hosted_sink.ts";
 import { HostedSource, type SourceHost } from "./hosted_source.ts";
-import { usefulBytes } from "./useful_bytes.ts";
+import { usefulBytes, usefulRecords } from "./useful_bytes.ts";
 
 /** A sink or a function that was called. */
 interface Called {
@@ -63,6 +63,7 @@ export class HostedStages {
       const source = this.#sources.get(keyOf(selector)) ??
         new HostedSource({ ...hosted, pipelineId, stageId }, this.#host);
       source.usefulBytes = usefulBytes(pipeline);
+      source.usefulRecords = usefulRecords(pipeline);
       this.#sources.set(keyOf(selector), source);
     }
   }

@@ -1,5 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** Finds how many bytes in flight keep the stages of a pipeline busy. More bytes would only take memory. */
+import { creditWindowRecords } from "../../records/limits.ts";
 import type { CompiledPipeline } from "../../records/pipeline/types.ts";
 
 /**
@@ -14,4 +15,14 @@ export function usefulBytes({ stages }: CompiledPipeline): number {
     bytes += 2 * parallelism * batch.bytesMax;
   }
   return bytes;
+}
+
+/** Two batches of a stage that waits for more records than the usual window has. Zero if no stage does. */
+export function usefulRecords({ stages }: CompiledPipeline): number {
+  const sizes = stages.map(({ batch }) =>
+    batch.lingerMs > 0 && batch.recordsDue > creditWindowRecords
+      ? batch.recordsDue
+      : 0
+  );
+  return 2 * Math.max(...sizes);
 }

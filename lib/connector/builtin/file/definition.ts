@@ -11,6 +11,7 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
+import { partitionField } from "../../parts/partitions.ts";
 import { bulkBatch } from "../../parts/bulk_batch.ts";
 import { type Format, formatOfName, formats } from "../../../formats/format.ts";
 import {
@@ -77,6 +78,7 @@ const sinkOptions = group({
   ...compressionFields,
   ...writeFields,
   value_schema: fileSchemaField,
+  partition_by: partitionField,
 }, (options) => {
   if ((options.folder === undefined) === (options.path === undefined)) {
     return 'needs either "folder" or "path"';
@@ -84,6 +86,9 @@ const sinkOptions = group({
   if ((options.gzip || options.compression) && options.path) {
     const name = options.gzip ? "gzip" : "compression";
     return `has "${name}", which needs "folder"; a "path" is compressed if it ends with ".gz" or ".zst"`;
+  }
+  if (options.partition_by && options.path) {
+    return 'has "partition_by", which needs "folder"';
   }
   if (isBinary(options.format) && options.path) {
     return `has the format ${options.format}, which needs "folder"`;
@@ -101,7 +106,8 @@ export const fileSink: Spec<FileSinkOptions> = {
     withSchemaUses(options, {
       paths: [sinkFolder(options), ...options.path ? [options.path] : []],
     }),
-  batch: ({ folder }) => folder === undefined ? {} : bulkBatch(1_000),
+  batch: ({ folder, format }) =>
+    folder === undefined ? {} : bulkBatch(1_000, format),
 };
 
 export const file: Connector = {

@@ -1,5 +1,6 @@
 /** Writes each batch as a new file of a folder, or appends it to one file. Both flush the disk. */
-import { join } from "node:path";
+import { Buffer } from "node:buffer";
+import { dirname, join, resolve } from "node:path";
 import { systemClock } from "../../../base/clock.ts";
 import { type FileWriter, isBinary } from "../../../formats/binary_format.ts";
 import {
@@ -18,9 +19,14 @@ import type {
 import { digest } from "../../parts/digest.ts";
 import { fileCompression } from "../../parts/format_options.ts";
 import { grantedPath } from "../../parts/granted_path.ts";
-import { writeEncoded } from "../../parts/write_encoded.ts";
+import { foldersOf } from "../../parts/partitions.ts";
+import {
+  type Encode,
+  failureAt,
+  writeEncoded,
+} from "../../parts/write_encoded.ts";
 import { WriteQueue } from "../../parts/write_queue.ts";
-import { fileWriter } from "../../schemas/file_writer.ts";
+import { fileWriters } from "../../schemas/file_writer.ts";
 import { append, faultOfHeader, isPlain, membersFor } from "./append.ts";
 import { type FileSinkOptions, sinkFolder, sinkFormat } from "./definition.ts";
 import {
@@ -32,14 +38,19 @@ import {
 } from "./disk.ts";
 import type { Header } from "./file_header.ts";
 
-type WriteRows = (rows: Uint8Array, call: WriteCall) => Promise<void>;
+/** `below` names the folders of a partition. */
+type WriteRows = (
+  rows: Uint8Array,
+  call: WriteCall,
+  below?: string,
+) => Promise<void>;
 
 export const driver: SinkDriver<FileSinkOptions> = {
   check: (options, stage) =>
     writing(options, async () => {
       const { folder, path } = options;
       if (isBinary(options.format)) {
-        await fileWriter(options.format, options, stage);
+        await fileWriters(options.format, options, stage);
       }
       const found = ifFound(() => Deno.statSync(folder ?? path!));
       if (found && !(folder ? found.isDirectory : found.isFile)) {
@@ -54,8 +65,8 @@ export const driver: SinkDriver<FileSinkOptions> = {
   async open(options, stage) {
     const { path } = options;
     if (isBinary(options.format)) {
-      return binaryFiles(
-        await fileWriter(options.format, options, stage),
+      return wholeFiles(
+        await fileWriters(options.format, options, stage),
         options,
         stage,
       );
@@ -65,6 +76,11 @@ export const driver: SinkDriver<FileSinkOptions> = {
       return appendedFormat(options);
     });
     const { head, row } = rowWriter(format, options, stage.log);
+    if (options.partition_by) {
+      const file: FileWriter["file"] = (rows) =>
+        Promise.resolve(Buffer.concat([head, ...rows]));
+      return wholeFiles(() => ({ row, file }), options, stage);
+    }
     const header = headerOf(options, format);
     const write: WriteRows = path === undefined
       ? await writing(options, () => newFiles(options, head, stage))
@@ -86,24 +102,57 @@ export const driver: SinkDriver<FileSinkOptions> = {
   },
 };
 
-async function binaryFiles(
-  { row, file }: FileWriter,
+/** Makes one file of each batch for each of its partitions. */
+async function wholeFiles(
+  nextWriter: () => FileWriter | Promise<FileWriter>,
   options: FileSinkOptions,
   stage: StageContext,
 ): Promise<Writer> {
   const noHead = new Uint8Array(0), queue = new WriteQueue();
   const write = await writing(options, () => newFiles(options, noHead, stage));
+  const { partition_by: partitions = [] } = options;
   return {
-    write: (batch, call) =>
-      writeEncoded(batch, row, ({ bytes, ends }) => {
-        const rows = ends.map((end, n) =>
-          bytes.subarray(ends[n - 1] ?? 0, end)
-        );
-        return queue.run(
-          call.signal,
-          () => writing(options, async () => write(await file(rows), call)),
-        );
-      }),
+    async write(batch, call) {
+      const { row, file } = await nextWriter(), folders: string[] = [];
+      const encode: Encode = (batch, i, out) => {
+        folders[i] = foldersOf(partitions, batch, i);
+        row(batch, i, out);
+      };
+      return await writeEncoded(
+        batch,
+        encode,
+        async ({ bytes, ends, indexes }) => {
+          const rows = ends.map((end, n) =>
+            bytes.subarray(n && ends[n - 1], end)
+          );
+          const groups = partitions.length === 0
+            ? new Map([["", rows]])
+            : Map.groupBy(rows, (_, n) => folders[indexes[n]!]!);
+          const stored = new Set<string>();
+          await queue.run(call.signal, async () => {
+            try {
+              for (const [below, own] of groups) {
+                if (
+                  stored.size > 0 && systemClock.monotonicMs() > call.deadlineMs
+                ) break;
+                await writing(
+                  options,
+                  async () => write(await file(own), call, below),
+                );
+                stored.add(below);
+              }
+            } catch (error) {
+              if (stored.size === 0) throw error;
+            }
+          });
+          if (stored.size === groups.size) return;
+          // The next call stores the other partitions.
+          return indexes.filter((i) => !stored.has(folders[i]!)).map((i) =>
+            failureAt(i)
+          );
+        },
+      );
+    },
   };
 }
 
@@ -192,7 +241,7 @@ function newFiles(
   }
   const writer = crypto.randomUUID().slice(-12);
   let lastMs = 0;
-  return async (rows) => {
+  return async (rows, _, below) => {
     const folder = granted(), draft = join(folder, `${hidden}${writer}.tmp`);
     const bytes = withHead(head, rows);
     try {
@@ -211,7 +260,14 @@ function newFiles(
     }
     lastMs = Math.max(lastMs + 1, systemClock.nowMs());
     const time = new Date(lastMs).toISOString().replace(/[-:.]/g, "");
-    await Deno.rename(draft, join(folder, `${time}-${writer}${extension}`));
-    await syncFolder(folder);
+    const target = below ? grantedPath(resolve(folder, below), stage) : folder;
+    if (below) await Deno.mkdir(target, { recursive: true });
+    await Deno.rename(draft, join(target, `${time}-${writer}${extension}`));
+    // The folders of a partition can be new.
+    let synced = target;
+    for (const _ of (below ?? "").split("/")) {
+      await syncFolder(synced);
+      synced = dirname(synced);
+    }
   };
 }

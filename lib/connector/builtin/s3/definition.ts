@@ -17,6 +17,7 @@ import {
   type ValueOf,
   type ValuesOf,
 } from "../../option.ts";
+import { partitionField } from "../../parts/partitions.ts";
 import { bulkBatch } from "../../parts/bulk_batch.ts";
 import { datedName } from "../../parts/dated_name.ts";
 import { formats } from "../../../formats/format.ts";
@@ -107,6 +108,7 @@ const sinkOptions = group(
     ...compressionFields,
     ...writeFields,
     value_schema: fileSchemaField,
+    partition_by: partitionField,
   },
   (options) =>
     tlsConflict(options.endpoint, options.tls) ?? binaryConflict(options) ??
@@ -119,7 +121,7 @@ export const s3Sink: Spec<S3SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses: (options) => withSchemaUses(options, uses(options)),
-  batch: () => bulkBatch(5_000),
+  batch: ({ format }) => bulkBatch(5_000, format),
   keyScope: (_, { pipelineId, stageId }) =>
     `the objects of "${pipelineId}/${stageId}"`,
 };

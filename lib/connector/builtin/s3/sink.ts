@@ -21,6 +21,7 @@ import { namesFor } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";
 import { fileCompression } from "../../parts/format_options.ts";
 import { refuseWebPage } from "../../parts/http_answer.ts";
+import { foldersOf } from "../../parts/partitions.ts";
 import { repeatingBeforeHalving } from "../../parts/unknown_fault.ts";
 import {
   type Encode,
@@ -28,7 +29,7 @@ import {
   failureAt,
   writeEncoded,
 } from "../../parts/write_encoded.ts";
-import { fileWriter } from "../../schemas/file_writer.ts";
+import { fileWriters } from "../../schemas/file_writer.ts";
 import { Bucket, errorName, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 
@@ -59,7 +60,7 @@ const digestHeader = "x-amz-meta-conveyor-digest";
 
 export const driver: SinkDriver<S3SinkOptions> = {
   async check(options, stage) {
-    await objectFormat(options, stage);
+    await objectFormats(options, stage);
     using bucket = new Bucket(options);
     const answer = await bucket.probe(options.prefix.split("{{")[0]!);
     if (answer.ok) return [];
@@ -69,11 +70,16 @@ export const driver: SinkDriver<S3SinkOptions> = {
     return [`Cannot check the bucket "${options.bucket}": ${error.message}`];
   },
   async open(options, stage) {
-    const { row, body } = await objectFormat(options, stage);
+    const nextFormat = await objectFormats(options, stage);
     const bucket = new Bucket(options);
-    const prefixOf = namesFor(options.prefix);
+    const { partition_by: partitions } = options,
+      named = namesFor(options.prefix);
+    const prefixOf: typeof named = partitions
+      ? (batch, i) => named(batch, i) + foldersOf(partitions, batch, i)
+      : named;
     return {
-      write: repeatingBeforeHalving((batch, call) => {
+      write: repeatingBeforeHalving(async (batch, call) => {
+        const { row, body } = await nextFormat();
         const target = { bucket, options, stage, body, call };
         const prefixes: string[] = [];
         const encode: Encode = (batch, i, out) => {
@@ -91,23 +97,27 @@ export const driver: SinkDriver<S3SinkOptions> = {
   },
 };
 
-async function objectFormat(
+/** Returns a function that gives the format for the next batch. */
+async function objectFormats(
   options: S3SinkOptions,
   stage: StageContext,
-): Promise<ObjectFormat> {
+): Promise<() => ObjectFormat | Promise<ObjectFormat>> {
   if (isBinary(options.format)) {
-    const { row, file } = await fileWriter(options.format, options, stage);
-    return {
-      row(batch, i, out) {
-        row(batch, i, out);
-        out.byte(0);
-      },
-      body: file,
+    const nextWriter = await fileWriters(options.format, options, stage);
+    return async () => {
+      const { row, file } = await nextWriter();
+      return {
+        row(batch, i, out) {
+          row(batch, i, out);
+          out.byte(0);
+        },
+        body: file,
+      };
     };
   }
   const compression = fileCompression(options);
   const { head, row } = rowWriter(options.format, options, stage.log);
-  return {
+  return () => ({
     row,
     body(rows) {
       const size = rows.reduce((sum, { length }) => sum + length + 1, 0);
@@ -115,7 +125,7 @@ async function objectFormat(
       for (const row of rows) out.raw(row).byte(10);
       return compression ? compressed(out.written, compression) : out.written;
     },
-  };
+  });
 }
 
 function entriesOf(

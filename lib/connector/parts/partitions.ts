@@ -1,0 +1,74 @@
+/** Folders as Hive names them, such as `country=DE/date=2026-01-31/`, from the parts of a record. */
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import type { BatchView } from "../../data/batch_view.ts";
+import { fieldNamed, fieldText } from "../../data/field.ts";
+import { partitionNameBytesMax } from "../limits.ts";
+import { list, optional, parsed } from "../option.ts";
+import { namesFor } from "./dated_name.ts";
+
+/** The name of one folder for record `i`. Throws InvalidArgument. */
+type Partition = (batch: BatchView, i: number) => string;
+
+export const partitionField = optional(
+  list(parsed(
+    "must be date, hour, a part such as json.country, or date(json.PATH), with an optional NAME= before it",
+    (text) => typeof text === "string" ? partitionOf(text) : undefined,
+    { kind: "text" },
+  )),
+  "[Folders as Hive names them](parquet.md#partitions), such as `[date, json.country]`.",
+);
+
+/** The folders of a record, with a slash after each. */
+export function foldersOf(
+  partitions: readonly Partition[],
+  batch: BatchView,
+  i: number,
+): string {
+  let path = "";
+  for (const partition of partitions) path += `${partition(batch, i)}/`;
+  return path;
+}
+
+function partitionOf(text: string): Partition | undefined {
+  const [, given, unit, inner, plain] =
+    /^(?:(\w+)=)?(?:(date|hour)(?:\((.+)\))?|(.+))$/.exec(text) ?? [];
+  const part = plain ?? inner;
+  const name = given ?? unit ?? escaped(part?.split(".").at(-1) ?? "");
+  if (part === undefined) {
+    return unit ? namesFor(`${name}={{${unit}}}`) : undefined;
+  }
+  const field = fieldNamed(part);
+  return field && ((batch, i) => {
+    const value = fieldText(field(batch, i));
+    if (value === undefined) return `${name}=__HIVE_DEFAULT_PARTITION__`;
+    const folder = `${name}=${
+      unit ? timeIn(value, unit, part) : escaped(value)
+    }`;
+    if (folder.length <= partitionNameBytesMax) return folder;
+    throw new ConveyorError(
+      Code.InvalidArgument,
+      `The folder for "${part}" must have at most ${partitionNameBytesMax} bytes, found ${
+        quote(folder)
+      }`,
+    );
+  });
+}
+
+/** A time with a zone counts in UTC. */
+function timeIn(text: string, unit: string, part: string): string {
+  const hasZone = /[T ].*(Z|[+-]\d\d(:?\d\d)?)$/.test(text);
+  const time = hasZone ? new Date(text.replace("T", " ")).toJSON() : text;
+  const [, date, hour = "00"] =
+    /^(\d{4}-\d\d-\d\d)(?:$|[T ](\d\d):)/.exec(time) ?? [];
+  if (date && /^\d{4}-/.test(text)) return unit === "date" ? date : hour;
+  throw new ConveyorError(
+    Code.InvalidArgument,
+    `The part "${part}" must be a time such as "2026-01-31T13:45:00Z", found ${
+      quote(text)
+    }`,
+  );
+}
+
+function escaped(text: string): string {
+  return encodeURIComponent(text.toWellFormed()).replaceAll("*", "%2A");
+}

@@ -1,0 +1,164 @@
+/** Collects the values of one Parquet column, and makes pages of them. Each page has a checksum. */
+import { crc32, gzipSync } from "node:zlib";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import type { Compression } from "../format.ts";
+import { zstdFrame } from "../zstd.ts";
+import { codecNames, Encoding, PageType, Physical } from "./codes.ts";
+import type { LeafType } from "./column_types.ts";
+import { type Fields, writeStruct } from "./thrift.ts";
+
+/** Levels as runs of equal values. The compression takes care of short runs. */
+class Levels {
+  readonly #runs = new ByteWriter();
+  #level = 0;
+  #count = 0;
+
+  add(level: number): void {
+    if (level !== this.#level) this.#endRun();
+    this.#level = level;
+    this.#count++;
+  }
+
+  moveTo(out: ByteWriter): void {
+    this.#endRun();
+    out.reserve(4);
+    out.view.setInt32(out.length, this.#runs.length, true);
+    out.length += 4;
+    out.raw(this.#runs.written);
+    this.#runs.length = 0;
+  }
+
+  #endRun(): void {
+    if (this.#count > 0) this.#runs.varint(2 * this.#count).byte(this.#level);
+    this.#count = 0;
+  }
+}
+
+export interface ColumnPlan {
+  readonly type: LeafType;
+  readonly path: readonly string[];
+  /** The highest levels. */
+  readonly defined: number;
+  readonly repeated: number;
+}
+
+export class ColumnWriter {
+  /** The plain values of the open page. A boolean has one byte here. */
+  readonly values = new ByteWriter();
+  readonly #plan: ColumnPlan;
+  readonly #compression: Compression;
+  readonly #definitions = new Levels();
+  readonly #repetitions: Levels | undefined;
+  readonly #pages = new ByteWriter();
+  #inPage = 0;
+  #count = 0;
+  #nulls = 0;
+  #unpackedBytes = 0;
+  #range: readonly [bigint, bigint] | undefined;
+
+  constructor(plan: ColumnPlan, compression: Compression) {
+    this.#plan = plan;
+    this.#compression = compression;
+    this.#repetitions = plan.repeated > 0 ? new Levels() : undefined;
+  }
+
+  addLevels(definition: number, repetition: number): void {
+    this.#definitions.add(definition);
+    this.#repetitions?.add(repetition);
+    if (definition < this.#plan.defined) this.#nulls++;
+    this.#inPage++;
+  }
+
+  /** `page` is a buffer for the work. */
+  endPage(page: ByteWriter): void {
+    const { physical } = this.#plan.type, { written } = this.values;
+    page.length = 0;
+    this.#repetitions?.moveTo(page);
+    this.#definitions.moveTo(page);
+    page.raw(physical === Physical.Boolean ? packedBits(written) : written);
+    if (physical === Physical.Int32 || physical === Physical.Int64) {
+      this.#widenRange(4 * physical);
+    }
+    const packed = this.#compression === "gzip"
+      ? gzipSync(page.written)
+      : zstdFrame(page.written, false);
+    const start = this.#pages.length;
+    writeStruct(this.#pages, {
+      1: PageType.Data,
+      2: page.length,
+      3: packed.length,
+      4: crc32(packed) | 0,
+      5: {
+        1: this.#inPage,
+        2: Encoding.Plain,
+        3: Encoding.Rle,
+        4: Encoding.Rle,
+      },
+    });
+    this.#unpackedBytes += this.#pages.length - start + page.length;
+    this.#pages.raw(packed);
+    this.#count += this.#inPage;
+    this.#inPage = this.values.length = 0;
+  }
+
+  get unpackedBytes(): number {
+    return this.#unpackedBytes;
+  }
+
+  /** Appends the pages, and returns the column's entry in the footer. */
+  moveTo(file: ByteWriter): Fields {
+    const { type: { physical }, path } = this.#plan,
+      start = BigInt(file.length);
+    file.raw(this.#pages.written);
+    const [min, max] =
+      this.#range?.map((value) =>
+        new Uint8Array(BigInt64Array.of(value).buffer, 0, 4 * physical)
+      ) ?? [];
+    return {
+      2: 0n,
+      3: {
+        1: physical,
+        2: [Encoding.Plain, Encoding.Rle],
+        3: path,
+        4: codecNames.indexOf(this.#compression),
+        5: BigInt(this.#count),
+        6: BigInt(this.#unpackedBytes),
+        7: BigInt(this.#pages.length),
+        9: start,
+        12: { 3: BigInt(this.#nulls), 5: max, 6: min },
+      },
+    };
+  }
+
+  /** With the range of its integers and times, a query can skip the file. */
+  #widenRange(width: number): void {
+    const { view, length } = this.values;
+    if (length === 0) return;
+    const isLess = (a: number, b: number): boolean => {
+      const highA = view.getInt32(a + width - 4, true),
+        highB = view.getInt32(b + width - 4, true);
+      return highA === highB
+        ? view.getUint32(a, true) < view.getUint32(b, true)
+        : highA < highB;
+    };
+    let least = 0, most = 0;
+    for (let at = width; at < length; at += width) {
+      if (isLess(most, at)) most = at;
+      else if (isLess(at, least)) least = at;
+    }
+    const valueAt = (at: number): bigint =>
+      width === 4
+        ? BigInt(view.getInt32(at, true))
+        : view.getBigInt64(at, true);
+    const low = valueAt(least),
+      high = valueAt(most),
+      [min, max] = this.#range ?? [low, high];
+    this.#range = [low < min ? low : min, high > max ? high : max];
+  }
+}
+
+function packedBits(flags: Uint8Array): Uint8Array {
+  const bits = new Uint8Array(flags.length + 7 >> 3);
+  for (let n = 0; n < flags.length; n++) bits[n >> 3]! |= flags[n]! << (n & 7);
+  return bits;
+}

@@ -1,0 +1,259 @@
+/** Makes a Parquet file of one row group from the rows of a RowEncoder. All its columns can have nulls. */
+import { textIn } from "../../../proto/text_cache.ts";
+import { nextTurn } from "../../base/pause.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import type { Compression } from "../format.ts";
+import { parquetPageRows, parquetPagesBytes } from "../limits.ts";
+import { Converted, Logical, magic, Physical, Repetition } from "./codes.ts";
+import {
+  doubleType,
+  jsonType,
+  type LeafType,
+  longType,
+  numberType,
+  stringType,
+  ValueType,
+} from "./column_types.ts";
+import { ColumnWriter } from "./column_writer.ts";
+import { Tag } from "./row_encoder.ts";
+import { type Fields, writeStruct } from "./thrift.ts";
+
+/** Takes the schema as it is at the call. */
+export async function parquetFile(
+  type: ValueType,
+  rows: readonly Uint8Array[],
+  compression: Compression,
+): Promise<Uint8Array> {
+  const splitter = new Splitter(type, compression),
+    { columns, elements } = splitter;
+  const page = new ByteWriter(), file = new ByteWriter().raw(magic);
+  for (let n = 0; n < rows.length; await nextTurn()) {
+    n = splitter.addRows(rows, n);
+    for (const column of columns) column.endPage(page);
+  }
+  const count = BigInt(rows.length);
+  const size = columns.reduce((sum, each) => sum + each.unpackedBytes, 0);
+  const group = {
+    1: columns.map((each) => each.moveTo(file)),
+    2: BigInt(size),
+    3: count,
+  };
+  const start = file.length;
+  writeStruct(file, {
+    1: 1,
+    2: elements,
+    3: count,
+    4: count > 0n ? [group] : [],
+    6: "conveyor version 1 (build 0)",
+    7: columns.map(() => ({ 1: {} })),
+  }).reserve(8);
+  file.view.setUint32(file.length, file.length - start, true);
+  file.length += 4;
+  return file.raw(magic).written;
+}
+
+/** The place of a value in the file. */
+interface Slot {
+  readonly kind: "leaf" | "object" | "list";
+  /** Its levels if it is not null. */
+  readonly defined: number;
+  readonly repeated: number;
+  readonly columns: readonly ColumnWriter[];
+  /** The fields of an object, the item of a list, or the key and the value of a map. */
+  readonly parts: readonly Slot[];
+  readonly leaf: LeafType;
+  /** The number of the last object that had this field. */
+  seenIn: number;
+}
+
+const keyType = Object.assign(new ValueType(), {
+  kind: "leaf",
+  leaf: stringType,
+});
+
+/** Splits rows into columns, as Dremel does it. */
+class Splitter {
+  readonly columns: ColumnWriter[] = [];
+  readonly elements: Fields[];
+  readonly #compression: Compression;
+  readonly #root: Slot;
+  #view: DataView = new DataView(new ArrayBuffer(0));
+  #objects = 0;
+
+  constructor({ fields }: ValueType, compression: Compression) {
+    this.#compression = compression;
+    this.elements = [{ 4: "schema", 5: fields.length }];
+    const parts = fields.map(({ name, type }) =>
+      this.#slot(type, [name], 1, 0)
+    );
+    this.#root = {
+      kind: "object",
+      defined: 0,
+      repeated: 0,
+      columns: this.columns,
+      parts,
+      leaf: jsonType,
+      seenIn: 0,
+    };
+  }
+
+  /** Adds the rows of one page from `first` on. Returns the index of the next row. */
+  addRows(rows: readonly Uint8Array[], first: number): number {
+    const last = Math.min(rows.length, first + parquetPageRows);
+    let n = first;
+    for (let bytes = 0; n < last && bytes < parquetPagesBytes; n++) {
+      const { buffer, byteOffset, length } = rows[n]!;
+      if (buffer !== this.#view.buffer) this.#view = new DataView(buffer);
+      this.#add(this.#root, byteOffset, 0);
+      bytes += length;
+    }
+    return n;
+  }
+
+  #slot(
+    type: ValueType,
+    path: readonly string[],
+    defined: number,
+    repeated: number,
+  ): Slot {
+    const { kind, fields, item } = type, from = this.columns.length;
+    const own = {
+      3: type === keyType ? Repetition.Required : Repetition.Optional,
+      4: path.at(-1),
+    };
+    // Parquet has no group without fields.
+    const leaf = kind === "number"
+      ? numberType(type.numbers)!
+      : kind === "object"
+      ? jsonType
+      : type.leaf;
+    const slot = (kind: Slot["kind"], parts: readonly Slot[]): Slot => (
+      {
+        kind,
+        defined,
+        repeated,
+        columns: this.columns.slice(from),
+        parts,
+        leaf,
+        seenIn: 0,
+      }
+    );
+    if (kind === "object" && fields.length > 0) {
+      this.elements.push({ ...own, 5: fields.length });
+      return slot(
+        kind,
+        fields.map(({ name, type }) =>
+          this.#slot(type, [...path, name], defined + 1, repeated)
+        ),
+      );
+    }
+    if (kind === "list" || kind === "map") {
+      const isMap = kind === "map", middle = isMap ? "key_value" : "list";
+      this.elements.push(
+        {
+          ...own,
+          5: 1,
+          6: isMap ? Converted.Map : Converted.List,
+          10: { [isMap ? Logical.Map : Logical.List]: {} },
+        },
+        { 3: Repetition.Repeated, 4: middle, 5: isMap ? 2 : 1 },
+      );
+      const part = (type: ValueType, name: string, levels: number): Slot =>
+        this.#slot(
+          type,
+          [...path, middle, name],
+          defined + levels,
+          repeated + 1,
+        );
+      return slot(
+        "list",
+        isMap
+          ? [part(keyType, "key", 1), part(item!, "value", 2)]
+          : [part(item!, "element", 2)],
+      );
+    }
+    this.elements.push({ ...own, 1: leaf.physical, ...leaf.element });
+    this.columns.push(
+      new ColumnWriter(
+        { type: leaf, path, defined, repeated },
+        this.#compression,
+      ),
+    );
+    return slot("leaf", []);
+  }
+
+  /** Adds the value at `at`, and returns the position after it. */
+  #add(slot: Slot, at: number, repetition: number): number {
+    const view = this.#view, tag = view.getUint8(at++), { parts } = slot;
+    if (tag === Tag.Null) {
+      addAbsent(slot, slot.defined - 1, repetition);
+      return at;
+    }
+    if (slot.kind === "leaf") {
+      const column = slot.columns[0]!;
+      column.addLevels(slot.defined, repetition);
+      return addValue(slot.leaf, tag, view, at, column.values);
+    }
+    if (slot.kind === "list") {
+      const count = view.getInt32(at, true);
+      at += 4;
+      if (count === 0) addAbsent(slot, slot.defined, repetition);
+      for (let n = 0; n < count; n++) {
+        for (const part of parts) {
+          at = this.#add(part, at, n === 0 ? repetition : slot.repeated + 1);
+        }
+      }
+      return at;
+    }
+    const number = ++this.#objects;
+    let count = 0;
+    for (let index; (index = view.getUint16(at, true)) > 0; count++) {
+      const part = parts[index - 1]!;
+      part.seenIn = number;
+      at = this.#add(part, at + 2, repetition);
+    }
+    if (count < parts.length) {
+      for (const part of parts) {
+        if (part.seenIn !== number) addAbsent(part, slot.defined, repetition);
+      }
+    }
+    return at + 2;
+  }
+}
+
+function addAbsent(
+  { columns }: Slot,
+  definition: number,
+  repetition: number,
+): void {
+  for (const column of columns) column.addLevels(definition, repetition);
+}
+
+function addValue(
+  leaf: LeafType,
+  tag: number,
+  view: DataView,
+  at: number,
+  out: ByteWriter,
+): number {
+  if (tag === Tag.Double) {
+    const value = view.getFloat64(at, true);
+    out.reserve(8);
+    if (leaf === longType) {
+      out.view.setInt32(out.length, value | 0, true);
+      out.view.setInt32(out.length + 4, Math.floor(value / 2 ** 32), true);
+      out.length += 8;
+    } else if (leaf === doubleType) out.range(view, at, at + 8);
+    else leaf.encode(value, out);
+    return at + 8;
+  }
+  if (tag === Tag.Object) {
+    out.text("\x02\0\0\0{}");
+    return at + 2;
+  }
+  const end = at + 4 + view.getInt32(at, true);
+  if (tag === Tag.Digits) {
+    leaf.encode(textIn(new Uint8Array(view.buffer), at + 4, end), out);
+  } else out.range(view, leaf.physical === Physical.Bytes ? at : at + 4, end);
+  return end;
+}

@@ -1,0 +1,88 @@
+/** Puts the values of Parquet's columns together as the JSON of a row, by their levels. */
+import { ByteWriter } from "../../data/byte_writer.ts";
+import { decodedBytesMax } from "../limits.ts";
+import { Misfit } from "../misfit.ts";
+import type { ColumnReader } from "./column_reader.ts";
+import type { Shape } from "./file_schema.ts";
+
+/** Appends the next value. Throws a Misfit, also if `out` grows beyond `outMax`. */
+export type Assemble = (out: ByteWriter, outMax: number) => void;
+
+export function assembler(
+  shape: Shape,
+  columns: readonly ColumnReader[],
+): Assemble {
+  const own = columns.slice(shape.from, shape.to), first = own[0]!;
+  const { defined } = shape;
+  /** Each column has one entry for a null or an empty list. */
+  const pass = (out: ByteWriter, text: string): void => {
+    const { definition } = first;
+    for (const column of own) {
+      if (column.definition !== definition) throw disagreement();
+      column.next();
+    }
+    out.text(text);
+  };
+  if (shape.kind === "leaf") {
+    return (out, outMax) => {
+      if (first.definition !== defined) out.text("null");
+      else {
+        try {
+          first.write(out);
+        } catch (error) {
+          throw Misfit.at(first.leaf.path, error);
+        }
+      }
+      first.next();
+      if (out.length > outMax) {
+        throw new Misfit(`is larger than ${decodedBytesMax >> 20} MiB as JSON`);
+      }
+    };
+  }
+  if (shape.kind === "object") {
+    const members = shape.members.map((each) => assembler(each, columns));
+    const names = shape.names.map((name, n) =>
+      new ByteWriter().text(`${n ? "," : "{"}${JSON.stringify(name)}:`)
+    );
+    return (out, outMax) => {
+      if (first.definition < defined) return pass(out, "null");
+      for (let n = 0; n < members.length; n++) {
+        out.range(names[n]!.view, 0, names[n]!.length);
+        members[n]!(out, outMax);
+      }
+      out.byte(0x7d);
+    };
+  }
+  const item = assembler(shape.item, columns), { repeated } = shape;
+  const key = shape.key && assembler(shape.key, columns);
+  return (out, outMax) => {
+    if (first.definition < defined) return pass(out, "null");
+    if (first.definition === defined) return pass(out, key ? "{}" : "[]");
+    out.byte(key ? 0x7b : 0x5b);
+    for (;; out.byte(0x2c)) {
+      if (key) writeKey(out, outMax, key);
+      item(out, outMax);
+      if (out.length > outMax) {
+        throw new Misfit(`is larger than ${decodedBytesMax >> 20} MiB as JSON`);
+      }
+      if (first.repetition !== repeated) break;
+    }
+    out.byte(key ? 0x7d : 0x5d);
+  };
+}
+
+/** A key that is no text becomes one. */
+function writeKey(out: ByteWriter, outMax: number, key: Assemble): void {
+  const start = out.length;
+  key(out, outMax);
+  if (out.bytes[start] !== 0x22) {
+    const text = new TextDecoder().decode(out.written.subarray(start));
+    out.length = start;
+    out.text(JSON.stringify(text));
+  }
+  out.byte(0x3a);
+}
+
+export function disagreement(): Misfit {
+  return new Misfit("has columns that do not agree about its lists and nulls");
+}
