@@ -125,11 +125,13 @@ function applyLine(
   id: string,
   line: readonly object[],
   buffer?: object,
+  urls?: string[],
 ): Promise<void> {
   const stages = line.map((stage, i) => ({ id: `step${i}`, ...stage }));
   const edges = [stages.map(({ id }) => id).join(" -> ")];
   return routers.apply(
     JSON.stringify({ id, enabled: true, buffer, stages, edges }),
+    urls,
   );
 }
 
@@ -168,10 +170,16 @@ function newPipelines(): Record<string, readonly object[]> {
 
 /** The last router still runs the release. A refusal must leave no slot behind. */
 async function assertNewOptionsRefused(): Promise<void> {
-  for (const [id, line] of Object.entries(newPipelines())) {
-    const { message } = await assertRejects(() => applyLine(id, line), Error);
-    assertMatch(message, /node 3.*update/is, id);
+  const [updated, , old] = routers.urls;
+  const refusal = async (id: string, url: string): Promise<string> =>
+    (await assertRejects(
+      () => applyLine(id, newPipelines()[id]!, undefined, [url]),
+      Error,
+    )).message;
+  for (const id of Object.keys(newPipelines())) {
+    assertMatch(await refusal(id, updated!), /node 3 must be updated/i);
   }
+  assertMatch(await refusal("mirror", old!), /existing_rows is not an option/);
   assertEquals((await sql`select from pg_replication_slots`).length, 1);
 }
 
