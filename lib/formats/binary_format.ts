@@ -4,7 +4,7 @@
  */
 import type { BatchView } from "../data/batch_view.ts";
 import { type ByteWriter, viewOf } from "../data/byte_writer.ts";
-import { type Compression, DamagedFile } from "./format.ts";
+import { DamagedFile, type PageCompression } from "./format.ts";
 import type { Schema } from "./message_codec.ts";
 import type { RowOutput } from "./row.ts";
 
@@ -27,7 +27,7 @@ export interface BinaryFormat {
     skipped: number,
   ): AsyncIterable<void>;
   /** Throws InvalidSchema. Only Parquet can infer its schema, and has a choice of the compression. */
-  writer(schema: Schema | undefined, compression?: Compression): FileWriter;
+  writer(schema: Schema | undefined, compression?: PageCompression): FileWriter;
 }
 
 export interface FileWriter {

@@ -32,6 +32,9 @@ export interface WriteOptions {
 export const compressions = ["gzip", "zstd"] as const;
 export type Compression = typeof compressions[number];
 
+/** Snappy is only for the pages of Parquet. */
+export type PageCompression = Compression | "snappy";
+
 export function compressionOfName(name: string): Compression | undefined {
   if (/\.gz$/i.test(name)) return "gzip";
   return /\.zstd?$/i.test(name) ? "zstd" : undefined;

@@ -4,11 +4,23 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { seededRandom } from "../../lib/base/random.ts";
 import { fileSink } from "../../lib/connector/builtin/file/definition.ts";
 import { driver } from "../../lib/connector/builtin/file/sink.ts";
+import { s3Sink, s3Source } from "../../lib/connector/builtin/s3/definition.ts";
+import { driver as s3Writer } from "../../lib/connector/builtin/s3/sink.ts";
+import { driver as s3Reader } from "../../lib/connector/builtin/s3/source.ts";
+import type { Reader } from "../../lib/connector/contract.ts";
 import { binaryRowsOf } from "../fixtures/binary_rows.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
 import { MockRegistry } from "../fixtures/mock_registry.ts";
 import { OnceFolder } from "../fixtures/once_folder.ts";
-import { openSink, optionsOf } from "./direct_stage.ts";
+import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import {
+  openSink,
+  optionsOf,
+  Reading,
+  stageOf,
+  textOf,
+} from "./direct_stage.ts";
+import { minioMissing, MinioServer } from "./servers/minio.ts";
 import { peers, peersMissing } from "./servers/parquet_peers.ts";
 
 /** The rows of `parquet_peers.py`. */
@@ -142,27 +154,28 @@ Deno.test("pyarrow and DuckDB read what the sink writes with a schema", {
   ignore,
 }, () =>
   inFolder(async (folder) => {
-    for (const compression of ["gzip", "zstd"]) {
+    for (const compression of ["gzip", "snappy", "zstd"]) {
       const own = `${folder}/${compression}`;
       await using sink = await sinkIn(own, {
         compression,
         value_schema: { text: schema },
       });
       const results = await sink.write([
+        '{"items":[{"tags":{"a":1,"a":2}}]}',
         '{"more":1}',
         '{"price":0.001}',
         ...repeated(50),
       ]);
       assertMatch(
         results.join(),
-        /^[^,]*"more" is not in the schema.*"price" .*2 after it, found 0.001(,ok){150}$/,
+        /^[^,]*"items.0.tags.a" must not occur twice,.*"more" is not in the schema.*"price" .*2 after it, found 0.001(,ok){150}$/,
       );
       Deno.renameSync(
         `${own}/${namesIn(own)[0]}`,
         `${folder}/ours_${compression}.parquet`,
       );
     }
-    assertEquals((await peers(folder, "check", "50")).split("\n").length, 2);
+    assertEquals((await peers(folder, "check", "50")).split("\n").length, 3);
   }));
 
 Deno.test("parquet sink lets an inferred schema grow, and changes no value", () =>
@@ -272,3 +285,44 @@ Deno.test("a pipeline fills a Parquet file beyond the usual window, and another 
   await folder.pipeline(stages("out/*.parquet", { path: "back.jsonl" })).once();
   assertEquals(folder.lines("back.jsonl").join(), lines.join());
 });
+
+testOrSkip(
+  minioMissing,
+  "s3 stores a repeated batch of Parquet once, and resumes inside a large row group",
+  async () => {
+    await using minio = await MinioServer.start();
+    await minio.ask("PUT", "lake");
+    const bucket = { endpoint: minio.url, bucket: "lake", ...minio.keys };
+    const lines = Array.from({ length: 200 }, (_, n) => {
+      const text = crypto.getRandomValues(new Uint8Array(50_000)).toBase64();
+      return `{"n":${n},"c":"a b","text":"${text}${"ab".repeat(n)}"}`;
+    });
+    const given = {
+      ...bucket,
+      format: "parquet",
+      compression: "snappy",
+      partition_by: ["json.c"],
+    };
+    for (let round = 0; round < 2; round++) {
+      await using sink = await openSink(s3Writer, optionsOf(s3Sink, given));
+      await sink.write(lines);
+    }
+    const keys = (await minio.ask("GET", "lake?list-type=2")).match(
+      /(?<=<Key>)[^<]*/g,
+    );
+    assertMatch(`${keys}`, /^c=a%20b\/[\w-]+\.parquet$/);
+    const read: string[] = [];
+    let cursor: string | undefined;
+    for (const count of [130, 70]) {
+      const reader = await s3Reader.open(
+        optionsOf(s3Source, bucket),
+        stageOf(),
+      );
+      await using reading = new Reading(reader as Reader, cursor);
+      const records = await reading.take(count);
+      read.push(...records.map(({ payload }) => textOf(payload)));
+      cursor = records.at(-1)!.cursor;
+    }
+    assert(read.join() === lines.join());
+  },
+);

@@ -93,8 +93,8 @@ export const writeFields = {
 /** For the sinks that make whole files. */
 export const compressionFields = {
   compression: optional(
-    choice(...compressions),
-    "Compresses each new file, or the pages of `parquet`.",
+    choice(...compressions, "snappy"),
+    "Compresses each new file, or the pages of `parquet`. Only these can have `snappy`.",
     { unset: "none; `zstd` for `parquet`" },
   ),
   gzip: optional(flag, "The same as `compression: gzip`.", { default: false }),
@@ -108,7 +108,7 @@ type FileOptions = ValuesOf<typeof compressionFields> & {
 export function fileCompression(
   { format, compression, gzip }: FileOptions,
 ): Compression | undefined {
-  if (isBinary(format)) return undefined;
+  if (isBinary(format) || compression === "snappy") return undefined;
   return gzip ? "gzip" : compression;
 }
 
@@ -119,6 +119,9 @@ export function binaryConflict(
   },
 ): string | undefined {
   if (gzip && compression) return 'must have either "compression" or "gzip"';
+  if (compression === "snappy" && format !== "parquet") {
+    return "has the compression snappy, which needs the format parquet";
+  }
   if (!isBinary(format)) {
     return value_schema &&
       'has "value_schema", which needs the format avro or parquet';

@@ -4,7 +4,7 @@ import {
   type BinaryName,
   type FileWriter,
 } from "../../formats/binary_format.ts";
-import type { Compression } from "../../formats/format.ts";
+import type { PageCompression } from "../../formats/format.ts";
 import type { StageContext } from "../contract.ts";
 import { localSchema, usable } from "./local_schema.ts";
 import type { FileSchemaChoice } from "./options.ts";
@@ -12,7 +12,7 @@ import { Registry } from "./registry.ts";
 
 interface Options {
   readonly value_schema: FileSchemaChoice | undefined;
-  readonly compression: Compression | undefined;
+  readonly compression: PageCompression | undefined;
 }
 
 /**

@@ -1,11 +1,18 @@
 /** Collects the values of one Parquet column, and makes pages of them. Each page has a checksum. */
 import { crc32, gzipSync } from "node:zlib";
 import { ByteWriter } from "../../data/byte_writer.ts";
-import type { Compression } from "../format.ts";
+import type { PageCompression } from "../format.ts";
+import { snappy } from "../snappy.ts";
 import { zstdFrame } from "../zstd.ts";
 import { codecNames, Encoding, PageType, Physical } from "./codes.ts";
 import type { LeafType } from "./column_types.ts";
 import { type Fields, writeStruct } from "./thrift.ts";
+
+const packers = {
+  gzip: gzipSync,
+  snappy,
+  zstd: (page: Uint8Array) => zstdFrame(page, false),
+};
 
 /** Levels as runs of equal values. The compression takes care of short runs. */
 class Levels {
@@ -46,7 +53,7 @@ export class ColumnWriter {
   /** The plain values of the open page. A boolean has one byte here. */
   readonly values = new ByteWriter();
   readonly #plan: ColumnPlan;
-  readonly #compression: Compression;
+  readonly #compression: PageCompression;
   readonly #definitions = new Levels();
   readonly #repetitions: Levels | undefined;
   readonly #pages = new ByteWriter();
@@ -56,7 +63,7 @@ export class ColumnWriter {
   #unpackedBytes = 0;
   #range: readonly [bigint, bigint] | undefined;
 
-  constructor(plan: ColumnPlan, compression: Compression) {
+  constructor(plan: ColumnPlan, compression: PageCompression) {
     this.#plan = plan;
     this.#compression = compression;
     this.#repetitions = plan.repeated > 0 ? new Levels() : undefined;
@@ -79,9 +86,7 @@ export class ColumnWriter {
     if (physical === Physical.Int32 || physical === Physical.Int64) {
       this.#widenRange(4 * physical);
     }
-    const packed = this.#compression === "gzip"
-      ? gzipSync(page.written)
-      : zstdFrame(page.written, false);
+    const packed = packers[this.#compression](page.written);
     const start = this.#pages.length;
     writeStruct(this.#pages, {
       1: PageType.Data,

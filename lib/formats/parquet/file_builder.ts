@@ -2,7 +2,7 @@
 import { textIn } from "../../../proto/text_cache.ts";
 import { nextTurn } from "../../base/pause.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
-import type { Compression } from "../format.ts";
+import type { PageCompression } from "../format.ts";
 import { parquetPageRows, parquetPagesBytes } from "../limits.ts";
 import { Converted, Logical, magic, Physical, Repetition } from "./codes.ts";
 import {
@@ -22,7 +22,7 @@ import { type Fields, writeStruct } from "./thrift.ts";
 export async function parquetFile(
   type: ValueType,
   rows: readonly Uint8Array[],
-  compression: Compression,
+  compression: PageCompression,
 ): Promise<Uint8Array> {
   const splitter = new Splitter(type, compression),
     { columns, elements } = splitter;
@@ -75,12 +75,12 @@ const keyType = Object.assign(new ValueType(), {
 class Splitter {
   readonly columns: ColumnWriter[] = [];
   readonly elements: Fields[];
-  readonly #compression: Compression;
+  readonly #compression: PageCompression;
   readonly #root: Slot;
   #view: DataView = new DataView(new ArrayBuffer(0));
   #objects = 0;
 
-  constructor({ fields }: ValueType, compression: Compression) {
+  constructor({ fields }: ValueType, compression: PageCompression) {
     this.#compression = compression;
     this.elements = [{ 4: "schema", 5: fields.length }];
     const parts = fields.map(({ name, type }) =>

@@ -100,6 +100,7 @@ export class RowEncoder {
     const parts = this.#parts[depth] ??= new JsonParts();
     scanJson(json.view, start, end, parts);
     if (kind === "object") return this.#object(type, json, depth, out);
+    if (kind === "map") requireDistinctNames(json, parts);
     endPart(out, beginPart(out, Tag.List), parts.count);
     for (let n = 0; n < parts.count; n++) {
       try {
@@ -335,6 +336,17 @@ function nameOf(json: JsonSource, parts: JsonParts, n: number): string {
     parts.nameStarts[n]! - 1,
     parts.nameEnds[n]! + 1,
   ) as string;
+}
+
+/** DuckDB refuses a whole file for one map with a repeated key. */
+function requireDistinctNames(json: JsonSource, parts: JsonParts): void {
+  const names = new Set<string>();
+  for (let n = 0; n < parts.count; n++) {
+    const name = nameOf(json, parts, n);
+    if (names.add(name).size <= n) {
+      throw Misfit.at(name, new Misfit("must not occur twice"));
+    }
+  }
 }
 
 function hasBytes(

@@ -119,3 +119,16 @@ Deno.test("levelsOf() is 3 for a pipeline that sets on_gap, is a mirror or has a
   );
   assertEquals(levels, [3, 3, 3, 2, 3, 3, 2]);
 });
+
+Deno.test("levelsOf() needs level 3 for Parquet and for compression, but not for Kafka's compression", () => {
+  const levels = [
+    { name: "s3", options: '{"format":"parquet"}' },
+    { name: "s3", options: '{"partition_by":["date"]}' },
+    { name: "http", options: '{"compression":"zstd"}' },
+    { name: "kafka", options: '{"compression":"zstd"}' },
+  ].map((connector) => {
+    const config = configCodec.encode({ stages: [{ connector }] });
+    return levelsOf({ createPipeline: { config } }).least;
+  });
+  assertEquals(levels, [3, 3, 3, 2]);
+});
