@@ -64,16 +64,17 @@ Deno.test("test passes cases that hold, each with new variables and keys", async
       - json: { id: 9007199254740993, total: 1 }
       - json: { id: 9007199254740992, total: 1 }
       - json: { id: 3, total: -1 }
+      - text: "{"
     lookups:
       customers:
         - { when: { json.id: 9007199254740993 }, found: { zip: 01234 } }
-        - { when: { json.id: 3 }, found: {} }
+        - { when: { json.id: 3 }, found: { zip: null } }
     fetch: [{ url: "http://API/usd", json: 0.9 }]
     sinks:
       table:
         - { json: { total: 100.1, id: 9007199254740993, rate: 0.9 }, key: 1, metadata.zip: "01234" }
       alerts: [{ json.total: 100.10, json.card: null }]
-    dead_letters: [{ stage: price, reason: negative, json.id: 3 }]
+    dead_letters: [{ stage: price, reason: negative, json.id: 3 }, { stage: customers, reason: JSON }]
   - name: a file
     input: in.csv
     lookups: { customers: [{ found: {} }] }
@@ -82,7 +83,7 @@ Deno.test("test passes cases that hold, each with new variables and keys", async
   assertEquals(ended, {
     code: 0,
     stdout:
-      "ok    a/shop.test.yaml:2  all stages\nok    a/shop.test.yaml:18  a file\n",
+      "ok    a/shop.test.yaml:2  all stages\nok    a/shop.test.yaml:19  a file\n",
     stderr: "2 passed, 0 failed\n",
   });
 });

@@ -150,9 +150,12 @@ export class CaseReader {
   #lookup: Read<LookupStandIn> = (value, path) => {
     const { when, found } = this.#mapping(value, path, "when found");
     if (!found) this.#fault(`${path}.found`, "must be a mapping", found);
+    // As in a database, a NULL adds no entry.
+    const entries = Object.entries(this.#mapping(found ?? {}, `${path}.found`))
+      .filter(([, each]) => each !== null);
     return {
       when: this.#fields(when ?? {}, `${path}.when`),
-      found: this.#texts(found, `${path}.found`),
+      found: this.#texts(Object.fromEntries(entries), `${path}.found`),
     };
   };
 

@@ -18,7 +18,10 @@ import {
 import type { LookupPort } from "../../../lib/records/flow/ports.ts";
 import { reachableTwice } from "../../../lib/records/pipeline/graph.ts";
 import { targetsOf } from "../../../lib/records/pipeline/route.ts";
-import type { CompiledPipeline } from "../../../lib/records/pipeline/types.ts";
+import type {
+  CompiledPipeline,
+  LookupStage,
+} from "../../../lib/records/pipeline/types.ts";
 import { inputFlags, readRecords } from "../record_input.ts";
 import { sourceReading } from "../source_reading.ts";
 import type { Case } from "./case_file.ts";
@@ -39,8 +42,10 @@ export async function runCase(
 ): Promise<readonly string[]> {
   try {
     await using trial = await PipelineTrial.start(withStandIns(given), {
-      standIn: ({ kind, id }) =>
-        kind === "lookup" ? lookupPort(given.lookups.get(id) ?? []) : undefined,
+      standIn: (stage) =>
+        stage.kind === "lookup"
+          ? lookupPort(stage, given.lookups.get(stage.id) ?? [])
+          : undefined,
     });
     for (const id of trial.skippedStages) {
       note(`Stage "${id}" needs a service, so records pass it unchanged`);
@@ -73,9 +78,20 @@ function withStandIns({ pipeline, fetch: standIns }: Case): CompiledPipeline {
 }
 
 /** The first stand-in that matches a record answers. Without one, the lookup finds nothing. */
-function lookupPort(standIns: readonly LookupStandIn[]): LookupPort {
+function lookupPort(
+  stage: LookupStage,
+  standIns: readonly LookupStandIn[],
+): LookupPort {
   const encoder = new TextEncoder();
   const answer = (record: Record) => {
+    const errorMessage = keyFault(stage, record);
+    if (errorMessage) {
+      return {
+        originalId: record.id,
+        status: LookupStatus.Error,
+        errorMessage,
+      };
+    }
     const actual = fieldsOf(record);
     const { found } = standIns.find(({ when }) => matches(when, actual)) ?? {};
     const data = Object.entries(found ?? {})
@@ -92,6 +108,20 @@ function lookupPort(standIns: readonly LookupStandIn[]): LookupPort {
       return Promise.resolve(batchLookup.response.encode({ results }));
     },
   };
+}
+
+/** A lookup in a database fails a record whose key it cannot read. */
+function keyFault(
+  { selector, lookup }: LookupStage,
+  record: Record,
+): string | undefined {
+  if (!selector.hosted) return undefined;
+  const batch = new BatchView(batchCodec.encode({ records: [record] }));
+  try {
+    for (const name of lookup.keyFields) fieldNamed(name)!(batch, 0);
+  } catch (error) {
+    return messageOf(error);
+  }
 }
 
 /** A file is read as its source would read it. */
