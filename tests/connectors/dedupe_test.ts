@@ -1,10 +1,12 @@
 /**
  * Goal: a dedupe stage of a real router keeps its keys, and loses no record when the router is killed.
- * `-- long` kills it 40 times.
+ * `-- long` kills it 40 times, and moves the stage in a cluster.
  */
+import { existsSync } from "node:fs";
 import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../../lib/base/random.ts";
-import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { HostedRouter, onLoopback } from "../fixtures/hosted_router.ts";
+import { RouterCluster } from "../fixtures/router_cluster.ts";
 import { until } from "../fixtures/until.ts";
 
 const pipeline = (within: string) =>
@@ -23,7 +25,7 @@ class Files {
   readonly sent: Row[] = [];
   readonly #folder: string;
 
-  constructor({ folder }: HostedRouter) {
+  constructor({ folder }: { readonly folder: string }) {
     this.#folder = folder;
     Deno.writeTextFileSync(`${folder}/in.jsonl`, "");
     Deno.writeTextFileSync(`${folder}/out.jsonl`, "");
@@ -102,3 +104,24 @@ Deno.test("a dedupe stage loses no key when its router is killed at random point
   const { stdout } = await router.ctl("letters", "list", "-o", "json");
   assertEquals(JSON.parse(stdout), []);
 });
+
+if (Deno.args.includes("long")) {
+  Deno.test("a dedupe stage lets a duplicate pass once after a move to another router", async () => {
+    await using cluster = await RouterCluster.start(3, { deno: onLoopback });
+    const files = new Files(cluster), { folder } = cluster;
+    await cluster.apply(
+      pipeline("1h").replaceAll("path: ", `path: ${folder}/`),
+    );
+    files.send([1, 1, 2]);
+    await files.arrived(2);
+    const hasKeys = ({ id }: { id: number }) =>
+      existsSync(`${folder}/${id}/dedupe`);
+    await until(() => cluster.nodes.some(hasKeys));
+    await cluster.nodes.find(hasKeys)!.stop();
+    files.send([1, 3, 1, 3, 4]);
+    await files.arrived(4);
+    // The next router may also read the first rows again.
+    const ids = files.written.map(({ id }) => id).filter((id) => id !== 2);
+    assertEquals(ids, [1, 1, 3, 4]);
+  });
+}
