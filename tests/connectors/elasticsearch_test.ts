@@ -30,6 +30,13 @@ testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
     await until(async () => (await server.documents("orders")).length === 30);
   });
 
+  await step("sink sends gzip", async () => {
+    const given = options("packed", { compression: "gzip" });
+    await using sink = await openSink(driver, given);
+    await sink.write(['{"n":1}']);
+    assertEquals(await server.documents("packed"), ['{"n":1}']);
+  });
+
   await step(
     "sink stores a repeat once, and refuses single documents",
     async () => {

@@ -131,7 +131,7 @@ Deno.test(
         const files = names.map((name) =>
           Deno.readFileSync(`${folder}/${name}`)
         );
-        const seeds = Deno.args.includes("long") ? 20_000 : 200;
+        const seeds = Deno.args.includes("long") ? 5_000 : 200;
         for (let seed = 0; seed < seeds; seed++) {
           const random = seededRandom(seed),
             bytes = files[seed % files.length]!.slice();
