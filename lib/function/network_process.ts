@@ -3,6 +3,7 @@ import { Code, ConveyorError, UnansweredError } from "../base/errors.ts";
 import { permittedVariable } from "../base/permissions.ts";
 import { viewOf } from "../data/byte_writer.ts";
 import { malformedAnswer } from "../data/function_answer.ts";
+import { ServerFailure } from "../records/flow/failure.ts";
 import type { FunctionSettings } from "../records/pipeline/types.ts";
 import type { FunctionConsole } from "./function_console.ts";
 import { type Crash, FunctionProcess } from "./function_process.ts";
@@ -60,8 +61,12 @@ export class NetworkProcess extends FunctionProcess {
     if (!(answer instanceof Uint8Array)) return answer;
     const reply = replyIn(answer);
     if (!reply.note.failure) return reply;
-    const { message, isOutage, retryDelayMs, isStuck } = reply.note.failure;
+    const { message, isOutage, retryDelayMs, isStuck, servesOthers } =
+      reply.note.failure;
     if (isStuck) await this.close();
+    if (servesOthers !== undefined) {
+      throw new ServerFailure(`${message}`, servesOthers === true);
+    }
     throw isOutage
       ? new UnansweredError("refused", Code.Unavailable, `${message}`, {
         retryDelayMs: Number(retryDelayMs) || undefined,

@@ -32,6 +32,8 @@ export interface Note {
     readonly retryDelayMs: number;
     /** True if only a new process can succeed. */
     readonly isStuck: boolean;
+    /** Set if the record may be at fault. See ServerFailure. */
+    readonly servesOthers?: boolean | undefined;
   };
   /** The cursor of a page, as JSON. Absent if the cursor stays. */
   readonly cursor?: string | undefined;

@@ -6,7 +6,7 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { DeadLetterClient, SourceClient } from "@conveyor/grpc";
-import { UnansweredError } from "../../lib/base/errors.ts";
+import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import type { NetworkSettings } from "../../lib/records/pipeline/types.ts";
 import { freePorts } from "../fixtures/free_ports.ts";
 import {
@@ -42,12 +42,14 @@ async function waits(
   it: ReturnType<typeof hosted>,
   payloads: readonly string[],
   reason: string,
-): Promise<UnansweredError> {
-  return await assertRejects(
+): Promise<ConveyorError> {
+  const error = await assertRejects(
     () => resultsOf(it, payloads),
-    UnansweredError,
+    ConveyorError,
     reason,
   );
+  assertEquals(error.code, Code.Unavailable);
+  return error;
 }
 
 Deno.test("a function reaches its hosts, and no other port, also not by a redirect", async () => {
@@ -250,4 +252,44 @@ edges: [in -> ask -> out]`;
   assertEquals(router.logged, texts);
   await using letters = await DeadLetterClient.connect(router.url);
   assertEquals([(await letters.stats()).count, other.requests], [0n, []]);
+});
+
+Deno.test("a record that always gets 500 becomes a dead letter, but not while all requests get 500", async () => {
+  await using api = new LoopbackApi(echo);
+  await using router = await HostedRouter.start();
+  await router.apply(`
+id: p
+enabled: true
+stages:
+  - { id: in, source: in }
+  - id: ask
+    retry: { max_attempts: 2, initial_backoff: 1ms, max_backoff: 2ms }
+    function:
+      hosts: ["${api.host}"]
+      concurrency: 4
+      code: 'export default async (r) => r.text[0] === "-" ? r : { text: await (await fetch("${api.url}/" + r.text)).text() }'
+  - { id: out, connector: log }
+edges: [in -> ask -> out]`);
+  await using source = await SourceClient.connect(router.url, "in");
+  await using letters = await DeadLetterClient.connect(router.url);
+  const bytes = (text: string) => new TextEncoder().encode(text);
+  // A record with "-" passes without a request, so it proves nothing.
+  const texts = ["bad", "-1", "-2", "a", "b"];
+  for (const [round, keyOf] of [() => "", (n: number) => `${n}`].entries()) {
+    api.requests.length = 0;
+    api.answer = () => new Response(null, { status: 500 });
+    const pushed = source.push(
+      texts.map((text, n) => ({ key: bytes(keyOf(n)), payload: bytes(text) })),
+    );
+    await until(() => api.requests.length > 80);
+    assertEquals((await letters.stats()).count, BigInt(round));
+    api.answer = ({ pathname }) =>
+      new Response(pathname.slice(1), {
+        status: pathname === "/bad" ? 500 : 200,
+      });
+    await pushed;
+    await until(() => router.logged.length === 4 * (round + 1));
+    assertEquals(router.logged.slice(-4), ["-1", "-2", "a", "b"]);
+    assertEquals((await letters.stats()).count, BigInt(round + 1));
+  }
 });

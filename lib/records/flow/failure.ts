@@ -38,6 +38,20 @@ export function failureOf({ code, message }: ConveyorError): Failure {
   return { code: codeNames[code], message };
 }
 
+/**
+ * A server has answered a request of a function with 500. Another record can pass without a request, so that alone
+ * does not prove that the server works.
+ */
+export class ServerFailure extends ConveyorError {
+  /** True if the server has served another record since its previous 500. */
+  readonly servesOthers: boolean;
+
+  constructor(message: string, servesOthers: boolean) {
+    super(Code.Unavailable, message);
+    this.servesOthers = servesOthers;
+  }
+}
+
 /** The error for a request that arrives while the router stops. `what` names the request. */
 export function stopping(what: string): ConveyorError {
   return new ConveyorError(

@@ -38,6 +38,8 @@ export class ConcurrentBatches {
   /** By the bytes of the record, oldest first. */
   readonly #kept: Map<string, Result> = new Map();
   #keptBytes = 0;
+  /** The server of the latest 500, and whether a record has passed with an answer of it since. */
+  #suspect: { readonly origin?: string; servesOthers?: boolean } = {};
 
   /** `progress` is called whenever a record ends. */
   constructor(
@@ -78,7 +80,29 @@ export class ConcurrentBatches {
     const { sourceId, partition, sequenceNumber } = batch.id(0);
     const message =
       `${failure.message} (record ${sourceId}:${partition}:${sequenceNumber})`;
-    return { body: out.written, note: { failure: { ...failure, message } } };
+    const servesOthers = failure.isStuck
+      ? undefined
+      : this.#servesOthers(first, batch);
+    return {
+      body: out.written,
+      note: { failure: { ...failure, message, servesOthers } },
+    };
+  }
+
+  /** Undefined if no record can be the cause of this outage. */
+  #servesOthers(
+    { failedOrigin: origin }: Outage,
+    batch: BatchView,
+  ): boolean | undefined {
+    const last = this.#suspect;
+    this.#suspect = origin === undefined ? {} : { origin };
+    if (origin === undefined) return undefined;
+    // The flow now sends other records as a test. A kept result would not ask the server.
+    if (batch.count === 1) {
+      this.#kept.clear();
+      this.#keptBytes = 0;
+    }
+    return last.origin === origin && last.servesOthers === true;
   }
 
   /** Starts no further record after an outage, or when the batch is slow or large. */
@@ -125,7 +149,8 @@ export class ConcurrentBatches {
     // A codec remembers one record.
     const codec = new RecordCodec(batch);
     const record = codec.read(i);
-    const before = this.#requests.lastOutage;
+    const { lastOutage: before, answers } = this.#requests;
+    const suspect = this.#suspect, answered = answers.get(suspect.origin);
     try {
       // A notice has no row. A mirror needs it, whatever the function does to rows.
       const returned = codec.isNotice
@@ -133,6 +158,7 @@ export class ConcurrentBatches {
         : await this.#transform(record, context);
       const out = new ByteWriter();
       const outcome = writeOutputs(out, codec, returned, record);
+      suspect.servesOthers ||= answers.get(suspect.origin) !== answered;
       return { outputs: out.written, outcome };
     } catch (error) {
       return this.#requests.outageOf(error, before) ??

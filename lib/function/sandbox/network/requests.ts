@@ -23,6 +23,8 @@ export class Outage extends Error {
     readonly status?: number,
     /** On the monotonic clock. */
     readonly untilMs = 0,
+    /** Set for a 500, which one record can cause. */
+    readonly failedOrigin?: string,
   ) {
     super(message);
   }
@@ -38,6 +40,8 @@ export class Requests {
   pending = 0;
   /** Each failed request sets a new value. */
   lastOutage: Outage | undefined;
+  /** By origin, the number of answers that were no outage. */
+  readonly answers: Map<string | undefined, number> = new Map();
   readonly #setup: NetworkSetup;
   readonly #timeoutMs: number;
   readonly #pauses: Map<string, Outage> = new Map();
@@ -143,7 +147,8 @@ export class Requests {
     if (isTemporary(status) || status === 403 && asked) {
       const untilMs = systemClock.monotonicMs() +
         retryAfterMs(asked, systemClock.nowMs());
-      const outage = new Outage(message, status, untilMs);
+      const failedOrigin = status === 500 && !asked ? origin : undefined;
+      const outage = new Outage(message, status, untilMs, failedOrigin);
       if (untilMs > (this.#pauses.get(origin)?.untilMs ?? 0)) {
         this.#pauses.set(origin, outage);
       }
@@ -152,6 +157,7 @@ export class Requests {
     }
     // The function can renew its token. If it throws instead, the record is not at fault.
     if (status === 401) this.lastOutage = new Outage(message, status);
+    else this.answers.set(origin, (this.answers.get(origin) ?? 0) + 1);
     return Object.defineProperty(response, "json", { value: exactJson });
   }
 }

@@ -3,8 +3,8 @@
  * Finds out whether the failing records of a batch or their service are at fault. The suspects are the records of the
  * next call. Another record is sent before them, alone and to the same instance. If possible it has another key, as
  * records with the same key keep their order. Otherwise it is the record behind the suspect. If that one passes, the
- * suspect is not sent again. An outage may just have ended, so a connector gets it once more if it has no key and
- * cannot overwrite the other.
+ * suspect is not sent again. An outage may just have ended, so a connector or a function gets it once more if it has no
+ * key and cannot overwrite the other.
  *
  * If the other records fail too, the round ends and all records wait. Most rounds test the same first records, so
  * that the order is kept when the service comes back. Every fourth round tests more records, so that a long row of
@@ -41,6 +41,7 @@ export interface FailedCall {
   readonly waiting: number;
   readonly areReplayed: boolean;
   readonly isConnector: boolean;
+  readonly isFunction?: boolean;
   readonly overwrites: boolean;
   /** Dead letters of the stage without proof since its last success. */
   readonly unproven: number;
@@ -140,7 +141,8 @@ export class Inquiry {
     if (this.#tested !== undefined) return this.#testFailed(call);
     const { instanceId, attemptsMax } = call;
     const attempts = this.#batch.attemptsOf(positions);
-    this.#mayBeLate = call.isConnector && !call.overwrites &&
+    this.#mayBeLate =
+      (call.isFunction || call.isConnector && !call.overwrites) &&
       !this.#hasKey(positions[0]!);
     const others = attempts < attemptsMax - 1
       ? "none"
@@ -178,7 +180,7 @@ export class Inquiry {
 
   /** Chooses the records to test in this round. */
   #lookForOthers(
-    { waiting, startMs, nowMs, hint, isConnector }: FailedCall,
+    { waiting, startMs, nowMs, hint, isConnector, isFunction }: FailedCall,
   ): "another key" | "successor" | "none" {
     const suspects = this.#calls.next.positions;
     const keys = new Set(
@@ -188,8 +190,10 @@ export class Inquiry {
     let { rest } = this.#calls;
     let firsts = this.#firstsOfKeys(keys, rest);
     // An outage often ends during a slow call. A successor would then overtake a good record.
-    const keepsOrder = isConnector && hint === "unavailable" &&
-      (isSlow || !this.#mayBeLate);
+    const keepsOrder = hint === "unavailable" &&
+      (isFunction
+        ? !this.#mayBeLate
+        : isConnector && (isSlow || !this.#mayBeLate));
     const further = keepsOrder ? 0 : this.#furtherIn(isSlow, firsts.length);
     while (
       (rest.length < further ||

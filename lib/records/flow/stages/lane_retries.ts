@@ -3,7 +3,7 @@
  * become dead letters. `Inquiry` finds out who is at fault. A batch has no LaneRetries until a call fails.
  */
 import type { CallQueue } from "./call_queue.ts";
-import { type Failure, failureOf } from "../failure.ts";
+import { type Failure, failureOf, ServerFailure } from "../failure.ts";
 import { type Hint, hintOf } from "./dead_letter_decision.ts";
 import {
   Inquiry,
@@ -97,7 +97,9 @@ export class LaneRetries<Kind extends ServedKind> {
   /** Handles a successful call, which was removed from the queue. */
   passed(): NextStep {
     const { late } = this.#inquiry;
-    if (late !== undefined) warnOfLate(this.#stage, this.#batch, late);
+    if (late !== undefined && this.#isConnector) {
+      warnOfLate(this.#stage, this.#batch, late);
+    }
     return this.#follow(this.#inquiry.passed());
   }
 
@@ -124,9 +126,12 @@ export class LaneRetries<Kind extends ServedKind> {
     }
     if (positions.length > 1) return this.#halve(failure, call);
     this.#batch.failures.set(positions[0]!, failureOf(error));
-    return this.#stage.settings.stopsAtFailure
-      ? this.#stopAt(positions[0]!, call)
-      : this.#failedAlone(hint, call, failure);
+    if (this.#stage.settings.stopsAtFailure) {
+      return this.#stopAt(positions[0]!, call);
+    }
+    const hasNoProof = error instanceof ServerFailure && !error.servesOthers;
+    const lastPass = hasNoProof ? undefined : call.lastPass;
+    return this.#failedAlone(hint, { ...call, lastPass }, failure);
   }
 
   /** Handles an answer that cannot be read, or that reports a failure of the whole call. */
@@ -287,6 +292,7 @@ export class LaneRetries<Kind extends ServedKind> {
         run.context.replays.has(this.#batch.slots[position]!)
       ),
       isConnector: this.#isConnector,
+      isFunction: settings.selector.hosted?.kind === "function",
       overwrites: settings.overwrites === true,
       unproven: this.#service.unproven,
     });
