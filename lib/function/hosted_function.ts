@@ -205,11 +205,13 @@ export class HostedFunction implements TransformPort {
   #granted(): NetworkSetup {
     const { network, standIns } = this.#settings;
     for (const host of standIns ? [] : network!.hosts) {
-      if (this.#grants) this.#grants.requireHost(host);
-      else {throw new ConveyorError(
+      if (!this.#grants) {
+        throw new ConveyorError(
           Code.PermissionDenied,
           `${host} is not granted`,
-        );}
+        );
+      }
+      this.#grants.requireHost(host);
     }
     return { ...network!, standIns, isSource: false };
   }

@@ -20,27 +20,22 @@ import {
   loadFunction,
   prepareGlobals,
 } from "./load_function.ts";
-import { readFrame, Shared } from "./protocol.ts";
+import { Shared } from "./protocol.ts";
 import { configOf, RecordCodec } from "./record_codec.ts";
+import {
+  receiveFrame,
+  sendFrame,
+  shared,
+  startWorker,
+} from "./worker_steps.ts";
 
-const write = Deno.stdout.writeSync.bind(Deno.stdout);
 const { gc } = globalThis as unknown as { gc(how: { type: "minor" }): void };
-let shared: Int32Array;
 /** The bytes of the frames since the last collection. */
 let receivedBytes = 0;
 /** The next frame to the router. */
 let out = new ByteWriter();
 
-addEventListener("message", (event) => {
-  const { data } = event as MessageEvent;
-  shared = data.shared;
-  const end = (): void => {
-    Atomics.store(shared, Shared.isDone, 1);
-    beginStep(0);
-  };
-  serve(data.timeoutMs).then(end, end);
-}, { once: true });
-(self as unknown as Worker).postMessage(null);
+startWorker(serve);
 
 async function serve(timeoutMs: number): Promise<void> {
   await prepareGlobals();
@@ -125,24 +120,14 @@ function writeOutputs(
 
 function receive(limitMs: number): Uint8Array<ArrayBuffer> {
   out.length = 4;
-  const message = readFrame();
+  const message = receiveFrame(limitMs);
   receivedBytes += message.length;
-  beginStep(limitMs);
   return message;
 }
 
 function send(): void {
-  Atomics.store(shared, Shared.limitMs, 0);
-  const { bytes, view, length } = out;
-  view.setUint32(0, length - 4, true);
-  for (let at = 0; at < length;) at += write(bytes.subarray(at, length));
-  if (bytes.length > functionSpareBytesMax) out = new ByteWriter();
-}
-
-function beginStep(limitMs: number): void {
-  Atomics.add(shared, Shared.step, 1);
-  Atomics.store(shared, Shared.limitMs, Math.ceil(limitMs));
-  Atomics.notify(shared, Shared.step);
+  sendFrame(out);
+  if (out.bytes.length > functionSpareBytesMax) out = new ByteWriter();
 }
 
 function msSince(watchedMs: number): number {

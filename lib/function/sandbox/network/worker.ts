@@ -14,25 +14,20 @@ import {
   prepareGlobals,
 } from "../load_function.ts";
 import { readFrame, Shared } from "../protocol.ts";
+import {
+  receiveFrame,
+  sendFrame,
+  shared,
+  startWorker,
+} from "../worker_steps.ts";
 import { ConcurrentBatches } from "./concurrent_batch.ts";
 import { Pages, type Poll } from "./pages.ts";
 import { Requests } from "./requests.ts";
 
-const write = Deno.stdout.writeSync.bind(Deno.stdout);
-let shared: Int32Array;
 /** When the latest record ended, or a request was pending. */
 let progressMs = 0;
 
-addEventListener("message", (event) => {
-  const { data } = event as MessageEvent;
-  shared = data.shared;
-  const end = (): void => {
-    Atomics.store(shared, Shared.isDone, 1);
-    beginStep(0);
-  };
-  serve(data.timeoutMs).then(end, end);
-}, { once: true });
-(self as unknown as Worker).postMessage(null);
+startWorker(serve);
 
 async function serve(timeoutMs: number): Promise<void> {
   await prepareGlobals();
@@ -41,16 +36,16 @@ async function serve(timeoutMs: number): Promise<void> {
   globalThis.fetch = requests.fetch;
   let loaded: LoadedFunction;
   try {
-    loaded = await loadFunction(receive(functionLoadTimeoutMs));
+    loaded = await loadFunction(receiveFrame(functionLoadTimeoutMs));
   } catch (error) {
-    return send(frame().text(describeError(error)));
+    return sendFrame(frame().text(describeError(error)));
   }
-  send(frame());
+  sendFrame(frame());
   const work = setup.isSource
     ? new Pages(loaded as Poll, requests)
     : new ConcurrentBatches(loaded, requests, setup.concurrency, progress);
   for (;;) {
-    const request = receive(timeoutMs);
+    const request = receiveFrame(timeoutMs);
     // The runtime must first notice the connections that a server has closed meanwhile.
     await new Promise((resolve) => setTimeout(resolve));
     const { body, note } = await watched(
@@ -66,7 +61,7 @@ async function serve(timeoutMs: number): Promise<void> {
     out.text(JSON.stringify({ ...note, failure })).reserve(4);
     out.view.setUint32(out.length, out.length - start, true);
     out.length += 4;
-    send(out);
+    sendFrame(out);
   }
 }
 
@@ -98,25 +93,7 @@ function progress(): void {
   Atomics.add(shared, Shared.step, 1);
 }
 
-function receive(limitMs: number): Uint8Array {
-  const message = readFrame();
-  beginStep(limitMs);
-  return message;
-}
-
 /** Leaves room for the length. */
 function frame(): ByteWriter {
   return new ByteWriter().raw(new Uint8Array(4));
-}
-
-function send({ bytes, view, length }: ByteWriter): void {
-  Atomics.store(shared, Shared.limitMs, 0);
-  view.setUint32(0, length - 4, true);
-  for (let at = 0; at < length;) at += write(bytes.subarray(at, length));
-}
-
-function beginStep(limitMs: number): void {
-  Atomics.add(shared, Shared.step, 1);
-  Atomics.store(shared, Shared.limitMs, Math.ceil(limitMs));
-  Atomics.notify(shared, Shared.step);
 }

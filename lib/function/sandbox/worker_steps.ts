@@ -1,0 +1,42 @@
+/** What both Workers of functions do alike: they start, answer the router, and report their steps to the watch. */
+import type { ByteWriter } from "../../data/byte_writer.ts";
+import { readFrame, Shared } from "./protocol.ts";
+
+const write = Deno.stdout.writeSync.bind(Deno.stdout);
+
+/** The numbers that the Worker shares with the watch. They are there when `serve` is called. */
+export let shared: Int32Array;
+
+/** Calls `serve` when the watch is ready. The process ends with it. */
+export function startWorker(serve: (timeoutMs: number) => Promise<void>): void {
+  addEventListener("message", (event) => {
+    const { data } = event as MessageEvent;
+    shared = data.shared;
+    const end = (): void => {
+      Atomics.store(shared, Shared.isDone, 1);
+      beginStep(0);
+    };
+    serve(data.timeoutMs).then(end, end);
+  }, { once: true });
+  (self as unknown as Worker).postMessage(null);
+}
+
+/** Waits for the next message. From then on, each step may take `limitMs`. */
+export function receiveFrame(limitMs: number): Uint8Array<ArrayBuffer> {
+  const message = readFrame();
+  beginStep(limitMs);
+  return message;
+}
+
+/** The first four bytes of the frame are left for its length. */
+export function sendFrame({ bytes, view, length }: ByteWriter): void {
+  Atomics.store(shared, Shared.limitMs, 0);
+  view.setUint32(0, length - 4, true);
+  for (let at = 0; at < length;) at += write(bytes.subarray(at, length));
+}
+
+function beginStep(limitMs: number): void {
+  Atomics.add(shared, Shared.step, 1);
+  Atomics.store(shared, Shared.limitMs, Math.ceil(limitMs));
+  Atomics.notify(shared, Shared.step);
+}
