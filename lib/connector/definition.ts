@@ -62,6 +62,8 @@ export interface Spec<Options = unknown> {
   endless?(options: Options): string | undefined;
   /** True if all stages must share one Worker, because their driver orders their writes. */
   readonly oneWorker?: boolean;
+  /** True if the driver starts child processes. With `--connector-hosts`, no other driver can. */
+  readonly startsProcesses?: boolean;
 }
 
 /** The hosts and files that a connector uses. */

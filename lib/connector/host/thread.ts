@@ -11,6 +11,8 @@ export interface ThreadSetup {
   readonly name: string;
   /** @default workerYoungMib */
   readonly youngMib?: number | undefined;
+  /** A child process is not held to the thread's hosts, so by default a thread with hosts can start none. */
+  readonly startsProcesses?: boolean | undefined;
   /** The thread answers `WorkerCalls` on this port. */
   readonly port: MessagePort;
 }
@@ -61,7 +63,7 @@ function startWithHosts(
   failed: (reason: string) => void,
 ): Thread {
   const entry = new URL("./thread_parent.ts", import.meta.url);
-  const parent = new Worker(entry, optionsFor(hosts));
+  const parent = new Worker(entry, optionsFor(hosts, setup.startsProcesses));
   parent.onmessage = ({ data }) => failed(data);
   parent.onerror = (event) => {
     event.preventDefault();
@@ -71,10 +73,14 @@ function startWithHosts(
   return parent;
 }
 
-function optionsFor(net: readonly string[]): WorkerOptions {
-  const rest = ["read", "write", "env", "sys", "ffi", "import", "run"].map((
+function optionsFor(net: readonly string[], mayRun = false): WorkerOptions {
+  const rest = ["read", "write", "env", "sys", "ffi", "import"].map((
     name,
   ) => [name, "inherit"]);
-  const permissions = { ...Object.fromEntries(rest), net };
+  const permissions = {
+    ...Object.fromEntries(rest),
+    net,
+    run: mayRun && "inherit",
+  };
   return { type: "module", deno: { permissions } } as WorkerOptions;
 }

@@ -10,6 +10,7 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
+import type { Spec } from "../../connector/definition.ts";
 import { Link } from "../../connector/host/link.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import type { Secrets } from "../../connector/host/secret_references.ts";
@@ -17,6 +18,7 @@ import {
   requireWorkerPermissions,
   startThread,
   type Thread,
+  type ThreadSetup,
 } from "../../connector/host/thread.ts";
 import type {
   CrashCalls,
@@ -39,6 +41,8 @@ export interface Tenant {
   crashed(crash: Crash): void;
 }
 
+type WorkerNeeds = Pick<Spec<unknown>, "oneWorker" | "startsProcesses">;
+
 export class ConnectorWorkers {
   readonly #hosts: Grants["workerHosts"];
   readonly #workers: Set<ConnectorWorker> = new Set();
@@ -56,17 +60,19 @@ export class ConnectorWorkers {
   }
 
   /** The Worker for one more stage of a group. */
-  choose(group: string, oneWorker = false): ConnectorWorker {
+  choose(
+    group: string,
+    { oneWorker, startsProcesses }: WorkerNeeds,
+  ): ConnectorWorker {
     const open = [...this.#workers].filter((each) => each.group === group)
       .sort((a, b) => a.size - b.size);
     const workersMax = oneWorker ? 1 : this.#groupMax;
     if (open[0]?.size === 0 || open.length >= workersMax) return open[0]!;
     requireOwnCode();
     const worker: ConnectorWorker = new ConnectorWorker(
-      group,
+      { name: group, youngMib: this.#youngMib, startsProcesses },
       this.#hosts,
       () => this.#workers.delete(worker),
-      this.#youngMib,
     );
     this.#workers.add(worker);
     return worker;
@@ -93,16 +99,15 @@ export class ConnectorWorker {
   #cancelEnd: (() => void) | undefined;
 
   constructor(
-    group: string,
+    setup: Omit<ThreadSetup, "port">,
     hosts: Grants["workerHosts"],
     ended: () => void,
-    youngMib?: number,
   ) {
-    this.group = group;
+    this.group = setup.name;
     this.#ended = ended;
     const crashed = (reason: string): void => this.#crashed(reason);
     const { port1, port2: port } = new MessageChannel();
-    this.#thread = startThread({ name: group, port, youngMib }, hosts, crashed);
+    this.#thread = startThread({ ...setup, port }, hosts, crashed);
     this.#link = new Link<CrashCalls, WorkerCalls>(port1, { crashed });
   }
 

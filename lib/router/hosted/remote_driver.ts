@@ -92,9 +92,11 @@ export class RemoteDriver implements Tenant {
       onCrash(this.#end(`${who} crashed: ${crash.reason}`), crash);
     };
     // After a crash `group` splits the stages, which these must not be.
-    this.#worker = specOf(stage)!.oneWorker
-      ? workers.choose(`${stage.name} ${stage.role}`, true)
-      : workers.choose(group);
+    const spec = specOf(stage)!;
+    this.#worker = workers.choose(
+      spec.oneWorker ? `${stage.name} ${stage.role}` : group,
+      spec,
+    );
     this.#link = new Link<RouterCalls, DriverCalls>(this.#worker.add(this), {
       log: (lines) =>
         lines.forEach(({ level, message, fields }) =>

@@ -12,6 +12,7 @@ const source: Spec<PollOptions> = {
   },
   load: driverAt(new URL("./source.ts", import.meta.url)),
   uses: ({ network: { hosts } }) => ({ hosts }),
+  startsProcesses: true,
 };
 
 export const pollingFunction: Connector = {
