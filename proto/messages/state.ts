@@ -725,6 +725,11 @@ export interface PipelineChange {
    * replaced; else empty.
    */
   replaced: Uint8Array;
+  /**
+   * True if the pipeline was enabled before the change. "enable" does not
+   * change a configuration.
+   */
+  wasEnabled: boolean;
 }
 
 /** Offsets of a source. A source may have several of these tables in a row. */

@@ -67,6 +67,7 @@ export class History implements Aggregate, HistoryView {
       author,
       restoredVersion,
       replaced,
+      wasEnabled: before?.enabled === true,
     });
     this.#trim(pipelineId);
     return outcome;
@@ -123,6 +124,8 @@ function bytesOf({ replaced }: Change): number {
 export interface Version {
   readonly version: number;
   readonly config: Uint8Array;
+  /** True if it ran last, whatever its configuration says. */
+  readonly enabled: boolean;
 }
 
 /**
@@ -134,23 +137,24 @@ export function earlierVersions(
   pipelineId: string,
 ): readonly Version[] {
   return history.of(pipelineId).filter(({ replaced }) => replaced.length > 0)
-    .map(({ kind, version, replaced }) => ({
+    .map(({ kind, version, replaced, wasEnabled }) => ({
       version: kind === "deleted" ? version : version - 1,
       config: replaced,
+      enabled: wasEnabled,
     }));
 }
 
-/** The newest configuration with this number. Undefined if it is not kept. */
-export function configAt(
+/** The newest version with this number. Undefined if it is not kept. */
+export function versionAt(
   { pipelines, history }: {
     readonly pipelines: PipelinesView;
     readonly history: HistoryView;
   },
   pipelineId: string,
   version: number,
-): Uint8Array | undefined {
+): Version | undefined {
   return [pipelines.get(pipelineId), ...earlierVersions(history, pipelineId)]
-    .find((each) => each?.version === version)?.config;
+    .find((each) => each?.version === version);
 }
 
 /** What a change did, for people. */

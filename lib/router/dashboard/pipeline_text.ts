@@ -3,7 +3,7 @@ import { stringify } from "yaml";
 import { writeForm } from "../../../clients/ctl/write_form.ts";
 import { schema } from "../../../proto/schema.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import { configAt } from "../../metadata/state/history.ts";
+import { versionAt } from "../../metadata/state/history.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { configOf } from "../handlers/admin_handler.ts";
 import { configCodec } from "../hosted/open_gaps.ts";
@@ -16,7 +16,7 @@ const pipelineType = schema.lookupType("conveyor.router.PipelineConfig");
 export function pipelineText(state: State, query: Query): PipelineText {
   const id = query.text("pipeline"), version = query.integer("version");
   const present = state.pipelines.get(id);
-  const bytes = configAt(state, id, version);
+  const bytes = versionAt(state, id, version)?.config;
   if (bytes === undefined) {
     throw new ConveyorError(
       Code.NotFound,

@@ -5,7 +5,7 @@ import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { requiredString } from "../../base/options.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import { configAt, earlierVersions } from "../../metadata/state/history.ts";
+import { earlierVersions, versionAt } from "../../metadata/state/history.ts";
 import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
@@ -46,14 +46,14 @@ export class HistoryHandler implements HistoryHandlers {
   ) => {
     const state = await this.#stateWith(pipelineId, signal);
     const earlier = earlierVersions(state.history, pipelineId);
-    const config = version === 0n
-      ? earlier[0]?.config
-      : configAt(state, pipelineId, Number(version));
-    if (config !== undefined) {
-      return {
-        version: version || BigInt(earlier[0]!.version),
-        config: storedConfig(config),
-      };
+    const found = version === 0n
+      ? earlier[0]
+      : versionAt(state, pipelineId, Number(version));
+    if (found !== undefined) {
+      const config = storedConfig(found.config)!;
+      // A rollback must not stop a pipeline that was created first and enabled later.
+      const enabled = config.enabled || found.enabled;
+      return { version: BigInt(found.version), config: { ...config, enabled } };
     }
     const kept = new Set(earlier.map(({ version }) => version));
     throw new ConveyorError(

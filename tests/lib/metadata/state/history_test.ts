@@ -8,8 +8,8 @@ import {
 import { encodeCommand } from "../../../../lib/metadata/state/command.ts";
 import {
   changeText,
-  configAt,
   earlierVersions,
+  versionAt,
 } from "../../../../lib/metadata/state/history.ts";
 import { State } from "../../../../lib/metadata/state/state.ts";
 import { bytesOf, Machine } from "../../../fixtures/machine.ts";
@@ -58,7 +58,7 @@ Deno.test("History records each change, and nothing for a command that changes n
   const [last] = state.history.of("p");
   assertEquals([last!.author, last!.atMs], [author, machine.atMs]);
   const firstBytes = () =>
-    [1, 2, 3, 4].map((version) => configAt(state, "p", version)?.[0]);
+    [1, 2, 3, 4].map((version) => versionAt(state, "p", version)?.config[0]);
   assertEquals(firstBytes(), [1, 2, 1, undefined]);
   put(machine, "p", Uint8Array.of(7));
   assertEquals(firstBytes(), [7, 2, 1, undefined]);
@@ -76,7 +76,7 @@ Deno.test("History leaves the state of an earlier level as it was, and then keep
   assertEquals(bytesOf(signed.snapshot()), bytesOf(unsigned.snapshot()));
   const updatePipeline = { ...p, config: Uint8Array.of(2) };
   signed.apply(encodeCommand({ updatePipeline }), { atMs: 2, level: 3 });
-  assertEquals(configAt(signed, "p", 1), config);
+  assertEquals(versionAt(signed, "p", 1)?.config, config);
 });
 
 Deno.test("History drops the oldest changes of a pipeline, also after a snapshot", () => {

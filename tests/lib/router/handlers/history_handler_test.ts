@@ -39,6 +39,17 @@ Deno.test("a rollback brings back the previous version, a named one, and a delet
   assertEquals([last!.kind, last!.restoredVersion], ["created", 5n]);
 });
 
+Deno.test("a rollback does not stop a pipeline that was enabled after its creation", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { admin, history } = clientsOf(cluster);
+  await admin.putPipeline(pipelineConfig({ name: "one", enabled: false }));
+  await admin.enablePipeline("orders");
+  await admin.putPipeline(pipelineConfig({ name: "two", enabled: true }));
+  await history.restore("orders", await history.version("orders", 0n));
+  const { name, enabled } = (await admin.getPipeline("orders"))!.config;
+  assertEquals([name, enabled], ["one", true]);
+});
+
 Deno.test("a cluster with an earlier version takes changes without a history, and refuses a backup with one", async () => {
   await using mixed = await StateCluster.start(3, {}, [3, 2, 3]);
   const { admin, history, backups } = clientsOf(mixed);
