@@ -5,6 +5,7 @@ import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts"
 import type { RaftPeerPort } from "../metadata/consensus/transport.ts";
 import type { BackupStore } from "../metadata/backup/backup_store.ts";
 import { AdminHandler, adminService } from "./handlers/admin_handler.ts";
+import { audit } from "./handlers/audit.ts";
 import {
   SourceAdminHandler,
   sourceAdminService,
@@ -141,6 +142,7 @@ export class PublicServices {
       leader,
     );
     this.#letters = new DeadLetterHandler({
+      audit,
       letters,
       flow: replays,
       scheduler: systemScheduler,

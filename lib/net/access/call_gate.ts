@@ -76,7 +76,8 @@ export class CallGate {
     const permitted = permittedAt(path);
     if (permitted === "anyone") return undefined;
     const credentials = credentialsOf(call, metadata);
-    if (permitted.length === 1) {
+    // Routers pass a discard on, so it is the only audited call that is not for operators alone.
+    if (permitted.length === 1 || path.endsWith("DeadLetters/Discard")) {
       const name = this.#access.nameOf(credentials);
       if (name !== undefined) callerNames.set(metadata, name);
     }

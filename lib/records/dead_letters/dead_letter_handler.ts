@@ -28,6 +28,7 @@ import {
   invalidArgument,
   quote,
 } from "../../base/errors.ts";
+import type { LogFields } from "../../base/log.ts";
 import {
   letterClockSkewMsMax,
   letterIdsMax,
@@ -77,6 +78,12 @@ export const deadLetterService: Service<ServedMethods> = {
 };
 
 export interface DeadLetterParts extends LetterReplayParts {
+  /** Logs who has made a change. */
+  readonly audit?: (
+    context: CallContext,
+    action: string,
+    fields: LogFields,
+  ) => void;
   readonly letters:
     & ReplayedLetters
     & Pick<KvDeadLetters, "discard" | "list" | "put" | "slices" | "stats">;
@@ -149,9 +156,12 @@ export class DeadLetterHandler implements DeadLetterHandlers {
 
   discard = async (
     { filter }: DiscardDeadLettersRequest,
+    context?: CallContext,
   ): Promise<DiscardResult> => {
     const selected = selective("discard", filterOf(filter));
-    return { discarded: BigInt(await this.#parts.letters.discard(selected)) };
+    const discarded = await this.#parts.letters.discard(selected);
+    if (context) this.#parts.audit?.(context, "letters discard", { discarded });
+    return { discarded: BigInt(discarded) };
   };
 
   stats: DeadLetterHandlers["stats"] = async ({ filter }) => {

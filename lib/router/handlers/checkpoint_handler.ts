@@ -193,6 +193,7 @@ export class CheckpointHandler implements CheckpointHandlers {
     );
     // A sidecar that does not know would commit its hold again.
     await this.#sidecars?.skipRefused(request);
+    audit(context, "offsets skip", { source: sourceId });
     return { skipped: holds };
   };
 

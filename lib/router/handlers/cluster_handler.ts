@@ -23,6 +23,7 @@ import { promoteLagEntries, transferTimeoutMs } from "../limits.ts";
 import type { ConfChangeSingle, Role } from "../../metadata/raft/types.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
 import type { RaftStore } from "../../metadata/store/store.ts";
+import { audit } from "./audit.ts";
 import { checkedProposal } from "./checked_proposal.ts";
 import { nodesOf } from "./cluster_nodes.ts";
 import { quorumRefusal } from "./quorum_refusal.ts";
@@ -166,13 +167,15 @@ export class ClusterHandler implements ClusterHandlers {
 
   removeNode: ClusterHandlers["removeNode"] = async (
     { nodeId },
-    { signal },
+    context,
   ) => {
+    const { signal } = context;
     const id = idOf(nodeId);
     await this.#lead(signal);
     const { removed } = this.#member(id);
     if (!removed) {
       await this.#change({ type: "removeNode", nodeId: id }, signal);
+      audit(context, "nodes remove", { node: id });
     }
     return { nodes: this.#nodes() };
   };
