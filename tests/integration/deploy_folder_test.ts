@@ -4,6 +4,7 @@
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { AdminClient } from "../../clients/admin_client.ts";
+import { DeadLetterClient } from "../../clients/dead_letter_client.ts";
 import { HistoryClient } from "../../clients/history_client.ts";
 import { ctl } from "../fixtures/ctl.ts";
 import { HostedRouter, onLoopback } from "../fixtures/hosted_router.ts";
@@ -76,6 +77,9 @@ Deno.test("serve applies its folder at the start and on SIGHUP, and a wrong file
 
     await using admin = await AdminClient.connect(router.url, as);
     await admin.disablePipeline("a");
+    await using letters = await DeadLetterClient.connect(router.url, as);
+    await letters.discard({ pipelineId: "a" });
+    await router.process.line("action=letters discard discarded=0 by=operator");
     await using history = await HistoryClient.connect(router.url, as);
     assertEquals(
       (await history.changes("a")).map(({ kind, author }) => [kind, author]),

@@ -73,7 +73,11 @@ function startWithHosts(
   return parent;
 }
 
-function optionsFor(net: readonly string[], mayRun = false): WorkerOptions {
+/** The options of a web Worker that may dial only `net`. */
+export function optionsFor(
+  net: readonly string[],
+  mayRun = false,
+): WorkerOptions {
   const rest = ["read", "write", "env", "sys", "ffi", "import"].map((
     name,
   ) => [name, "inherit"]);
