@@ -18,7 +18,10 @@ import {
   type FieldViolation,
   messageOf,
 } from "../../lib/base/errors.ts";
-import { needsBundle } from "../../lib/cli/function_imports.ts";
+import {
+  mayImportOnlyTypes,
+  needsBundle,
+} from "../../lib/cli/function_imports.ts";
 import { checkPipeline } from "../../lib/connector/host/hosted_config.ts";
 import type {
   ConnectorConfig,
@@ -66,6 +69,8 @@ export async function loadPipelines(
         );
         stages[at] = { ...stage, function: { ...stage.function, code } };
       } catch (error) {
+        // Such code has always worked without a bundler. If a name is a value, loading it fails.
+        if (mayImportOnlyTypes(stage.function.code)) continue;
         const description = `cannot be bundled: ${messageOf(error)}`;
         faults.push({ field: `stages[${at}].function`, description });
       }

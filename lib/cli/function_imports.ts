@@ -17,6 +17,22 @@ export function needsBundle(code: string): boolean {
     code.matchAll(imports).some(([, start]) => isLoaded(start!));
 }
 
+/**
+ * True if all imported names look like types, though the code does not say `import type`. Such code
+ * can run without a bundle, because the runtime removes these imports.
+ */
+export function mayImportOnlyTypes(code: string): boolean {
+  return code.matchAll(imports).every(([, start]) => {
+    if (!isLoaded(start!)) return true;
+    const names = /import\s*\{([^}]*)\}/.exec(start!)?.[1]?.match(/\w+/g);
+    return names?.every((name) =>
+      name === "type" || name === "as" ||
+      /^[A-Z].*[a-z]/.test(name) &&
+        !new RegExp(`\\b${name}\\s*[.(]`).test(code)
+    );
+  });
+}
+
 /** The code with `resolve` applied to each relative path that it imports. Its lines stay. */
 export function withResolvedPaths(
   code: string,

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import {
+  mayImportOnlyTypes,
   needsBundle,
   withResolvedPaths,
 } from "../../../lib/cli/function_imports.ts";
@@ -27,6 +28,22 @@ Deno.test("needsBundle() finds imports of files and packages, and not of types o
     withLines('import "./a.ts";', []),
   ];
   assertEquals([...bundled, ...plain].filter(needsBundle), bundled);
+});
+
+Deno.test("mayImportOnlyTypes() is true only if no imported name looks like a value", () => {
+  const types = [
+    'import { Order, type Line, Item as Part } from "./a.ts"; let a: Order;',
+    'import type { a } from "./a.ts";\nimport { Order } from "npm:b";',
+  ];
+  const values = [
+    'import { Order } from "./a.ts"; Order.parse(1);',
+    'import { Order } from "./a.ts"; new Order();',
+    'import { Order, cents } from "./a.ts";',
+    'import { RATES } from "./a.ts";',
+    'import Order from "./a.ts";',
+    'import "./a.ts";',
+  ];
+  assertEquals([...types, ...values].filter(mayImportOnlyTypes), types);
 });
 
 Deno.test("withResolvedPaths() changes only the paths of imports", () => {
