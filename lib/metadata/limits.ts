@@ -128,6 +128,8 @@ export const peerBackoffMsMax = 1_000;
  */
 export const peerDialTimeoutMs = 1_000;
 export const peerDialTimeoutMsMax = 5 * 60_000;
+/** grpc-js keeps a timer this long for a dial, even if its channel closes. A link that closes waits for it. */
+export const peerDialTimerMs = 250;
 /**
  * Node ids whose last incarnation is remembered. The one with the oldest contact is removed first.
  */

@@ -12,6 +12,7 @@ import {
   peerBackoffMsMax,
   peerDialTimeoutMs,
   peerDialTimeoutMsMax,
+  peerDialTimerMs,
 } from "../limits.ts";
 import { log } from "../../base/log.ts";
 import { systemRandom } from "../../base/random.ts";
@@ -88,9 +89,11 @@ export class PeerLink {
 
   async close(): Promise<void> {
     this.#closed = true;
+    const isDialling = this.#stream?.up === false;
     this.#stream?.end("the transport was closed");
     this.#pause?.abort();
     await this.#running;
+    if (isDialling) await pause(peerDialTimerMs);
   }
 
   async #run(): Promise<void> {

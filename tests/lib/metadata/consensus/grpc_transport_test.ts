@@ -62,6 +62,18 @@ Deno.test("setPeers() closes streams to removed peers, and reconnects to peers w
   assertEquals(one.events, []);
 });
 
+Deno.test("GrpcTransport leaves no timer if it closes during a dial", async () => {
+  using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const one = await RaftPeer.start(1);
+  one.transport.setPeers(
+    new Map([[2, `http://127.0.0.1:${silent.addr.port}`]]),
+  );
+  const dial = await silent.accept();
+  const closing = one[Symbol.asyncDispose]();
+  dial.close();
+  await closing;
+});
+
 Deno.test("GrpcTransport reports why a peer refuses it, and retries until it is admitted", async () => {
   let member = false;
   await using two = await RaftPeer.start(2, {
