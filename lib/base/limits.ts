@@ -31,3 +31,5 @@ export const pooledBytesMax = 4 * 1024 * 1024;
 export const pooledSlackShare = 0.25;
 /** Longest pause that an HTTP server can ask for. A longer one is cut. */
 export const retryAfterMsMax = 10 * 60_000;
+/** Bytes that the decoder of Zstandard yields at a time. */
+export const zstdChunkBytes = 64 * 1024;

@@ -47,7 +47,7 @@ export async function* decompressed(
   compression: Compression,
 ): AsyncGenerator<Uint8Array> {
   if (compression === "gzip") return yield* gunzipped(chunks);
-  using decoder = new (await import("./zstd.ts")).ZstdDecoder();
+  using decoder = (await import("./zstd.ts")).zstdDecoder();
   for await (const packed of chunks) {
     for (const chunk of decoder.push(packed)) {
       yield chunk.slice();

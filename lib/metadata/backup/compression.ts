@@ -1,16 +1,13 @@
-/**
- * Compresses and decompresses streams of bytes with gzip or Zstandard of the runtime. If the
- * runtime does not have Zstandard, it is refused, not replaced by another form.
- */
+/** Compresses and decompresses streams of bytes with gzip or Zstandard. */
 import zlib from "node:zlib";
 import { pipeline, Readable, type Transform } from "node:stream";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
+import { ZstdDecoder } from "../../base/zstd_decoder.ts";
 import { CompressionType } from "../../../proto/messages/backup.ts";
 
 const gzipStart = [0x1f, 0x8b];
 const zstdStart = [0x28, 0xb5, 0x2f, 0xfd];
 
-/** Compresses `bytes`. Unimplemented if the runtime does not have the method. */
 export function compressed(
   bytes: AsyncIterable<Uint8Array>,
   form: CompressionType,
@@ -21,7 +18,7 @@ export function compressed(
     case CompressionType.Gzip:
       return passed(bytes, zlib.createGzip());
     case CompressionType.Zstd:
-      return passed(bytes, zstd("createZstdCompress"));
+      return passed(bytes, zlib.createZstdCompress());
     default:
       throw invalidArgument("compression", "must be NONE, GZIP or ZSTD", form);
   }
@@ -42,7 +39,7 @@ export async function* decompressed(
     if (begins(first, gzipStart)) {
       yield* passed(all, zlib.createGunzip());
     } else if (begins(first, zstdStart)) {
-      yield* passed(all, zstd("createZstdDecompress"));
+      yield* fromZstd(all);
     } else yield* all;
   } finally {
     await pieces.return?.();
@@ -59,6 +56,16 @@ async function* from(
     if (done) return;
     yield value;
   }
+}
+
+async function* fromZstd(
+  bytes: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array, void, void> {
+  using decoder = new ZstdDecoder(damaged);
+  for await (const piece of bytes) {
+    for (const chunk of decoder.push(piece)) yield chunk.slice();
+  }
+  decoder.finish();
 }
 
 /** Pipes `bytes` through a transform of the runtime, no faster than its output is read. */
@@ -79,21 +86,14 @@ async function* passed(
 function reasonOf(error: unknown): unknown {
   if (error instanceof ConveyorError) return error;
   const { code, message } = error as { code?: unknown; message?: string };
-  const ofBytes = typeof code === "string" && /^(Z_|ZSTD_)/.test(code);
-  if (!ofBytes) return error;
+  const ofBytes = typeof code === "string" && code.startsWith("Z_");
+  return ofBytes ? damaged(`${message}`) : error;
+}
+
+function damaged(message: string): ConveyorError {
   return new ConveyorError(
     Code.DataLoss,
     `Cannot decompress the bytes: ${message}`,
-    { cause: error },
-  );
-}
-
-function zstd(name: "createZstdCompress" | "createZstdDecompress"): Transform {
-  const create = (zlib as { readonly [name: string]: unknown })[name];
-  if (typeof create === "function") return create() as Transform;
-  throw new ConveyorError(
-    Code.Unimplemented,
-    "Cannot use Zstandard: this runtime does not support it; use gzip",
   );
 }
 

@@ -8,7 +8,7 @@ import { constants, gunzipSync } from "node:zlib";
 import { compressed } from "../../../formats/compression.ts";
 import type { Compression } from "../../../formats/format.ts";
 import { readChunkBytes } from "../../../formats/limits.ts";
-import { ZstdDecoder } from "../../../formats/zstd.ts";
+import { zstdDecoder } from "../../../formats/zstd.ts";
 import { gzipMemberBytesMax } from "../../limits.ts";
 import { readAt } from "./disk.ts";
 
@@ -56,7 +56,7 @@ export class Members {
   /** The first bytes of the content. */
   unpackedStart(file: Deno.FsFile, length: number): Uint8Array {
     if (this.compression === "zstd") {
-      using decoder = new ZstdDecoder();
+      using decoder = zstdDecoder();
       // The decoder needs a whole block, which has up to 128 KiB.
       const [first] = decoder.push(readAt(file, 0, 3 * readChunkBytes));
       return first?.subarray(0, length) ?? new Uint8Array(0);

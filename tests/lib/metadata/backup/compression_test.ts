@@ -40,6 +40,14 @@ Deno.test("decompressed() fails with DATA_LOSS for damaged or truncated gzip", a
   }
 });
 
+Deno.test("decompressed() fails with DATA_LOSS for damaged or truncated Zstandard", async () => {
+  const small = await allOf(compressed(inPieces(bytes), Zstd));
+  const damaged = small.slice().fill(0xff, 6);
+  for (const bad of [damaged, small.subarray(0, small.length >> 1)]) {
+    await rejection(allOf(decompressed(inPieces(bad))), Code.DataLoss);
+  }
+});
+
 Deno.test("compressed() and decompressed() pass on errors of their source", async () => {
   const broken = async function* () {
     yield await Promise.resolve(bytes);
