@@ -21,9 +21,13 @@ export async function assertEnds(
   // The partitions without a record must end too.
   const origin = await open({ rows: rows.length, partitions: 3 });
   using folder = new OnceFolder().write("out.jsonl", "");
+  // A port can give payloads that no file takes. Its pipeline does not run.
+  const sink = origin.listens
+    ? { log: {} }
+    : { file: { path: `${folder.path}/out.jsonl` } };
   folder.pipeline({
     in: { connector: { [trial.connector]: origin.options } },
-    out: { connector: { file: { path: `${folder.path}/out.jsonl` } } },
+    out: { connector: sink },
   }, { id: trial.id, enabled: true });
   const { config } = readPipelines("p", folder.lines("p.yaml").join("\n"))[0]!;
   assertEquals(endlessFaults(config).length, origin.listens ? 1 : 0);
