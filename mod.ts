@@ -100,7 +100,7 @@ export type {
   RouterServerOptions,
   RouterSettings,
 } from "./lib/router/router_options.ts";
-export type { RouterAddresses } from "./lib/router/running_router.ts";
+export type { RouterAddresses } from "./lib/router/router_addresses.ts";
 export type { ConsensusOptions } from "./lib/metadata/consensus/settings.ts";
 export type { FlowOptions } from "./lib/records/flow/flow_options.ts";
 export type {

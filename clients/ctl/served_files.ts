@@ -6,8 +6,11 @@ import { asConveyorError, Code, ConveyorError } from "../../lib/base/errors.ts";
 import { log } from "../../lib/base/log.ts";
 import type { CallContext } from "../../lib/net/rpc/handler.ts";
 import { configOf } from "../../lib/router/handlers/admin_handler.ts";
-import { partsOf, type RouterServer } from "../../lib/router/router_server.ts";
-import type { RouterParts } from "../../lib/router/running_router.ts";
+import {
+  type RouterParts,
+  routerParts,
+} from "../../lib/router/router_parts.ts";
+import type { RouterServer } from "../../lib/router/router_server.ts";
 import type { PipelineConfig } from "../../proto/messages/router.ts";
 import { serveAttempts } from "../limits.ts";
 import { readText } from "./files.ts";
@@ -38,7 +41,7 @@ export class ServedFiles {
   /** Applies the files to the started router. Rejects if that fails and leaves it without a pipeline. */
   async start(): Promise<void> {
     const errors = await this.#pass();
-    const { replicated } = partsOf(this.#router);
+    const { replicated } = routerParts.get(this.#router)!;
     if (errors.length > 0 && replicated.state.pipelines.size === 0) {
       const text = errors.map(({ message }) => message).join("\n");
       throw new ConveyorError(errors[0]!.code, text);
@@ -79,7 +82,7 @@ export class ServedFiles {
   async #pass(): Promise<readonly ConveyorError[]> {
     const errors: ConveyorError[] = [];
     try {
-      const parts = partsOf(this.#router);
+      const parts = routerParts.get(this.#router)!;
       const pipelines = await pipelinesIn(
         [this.#path],
         readText,

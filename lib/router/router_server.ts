@@ -9,18 +9,9 @@ import {
   resolveRouterOptions,
   type RouterServerOptions,
 } from "./router_options.ts";
-import {
-  type RouterAddresses,
-  type RouterParts,
-  RunningRouter,
-} from "./running_router.ts";
-
-const started: WeakMap<RouterServer, RunningRouter> = new WeakMap();
-
-/** The parts of a started router. They are not in its class, because they are no public API. */
-export function partsOf(router: RouterServer): RouterParts {
-  return started.get(router)!.parts;
-}
+import type { RouterAddresses } from "./router_addresses.ts";
+import { routerParts } from "./router_parts.ts";
+import { RunningRouter } from "./running_router.ts";
 
 /**
  * A router of records, in this process.
@@ -70,7 +61,7 @@ export class RouterServer implements AsyncDisposable {
     );
     try {
       const running = await this.#starting;
-      started.set(this, running);
+      routerParts.set(this, running.parts);
       return running.addresses;
     } catch (error) {
       // Other errors of the start are consequences of this one.

@@ -7,7 +7,6 @@ import { Code, ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { inTime } from "../base/pause.ts";
 import { FileBackups } from "../metadata/backup/file_backups.ts";
-import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
 import { openKvStore } from "../metadata/store/open_kv_store.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
 import { HttpServer } from "../monitor/http_server.ts";
@@ -15,10 +14,10 @@ import type { RpcServer } from "../net/rpc/server.ts";
 import { ClusterTraces } from "./cluster_traces.ts";
 import { Dashboard, type DashboardParts } from "./dashboard/dashboard.ts";
 import type { FlowActivity } from "./flow_activity.ts";
-import type { AdminHandler } from "./handlers/admin_handler.ts";
 import { TailHandler } from "./handlers/tail_handler.ts";
 import { holdingSidecars } from "./holding_sidecars.ts";
-import type { Grants } from "./hosted/grants.ts";
+import type { RouterAddresses } from "./router_addresses.ts";
+import type { RouterParts } from "./router_parts.ts";
 import { LetterReplays } from "./letter_replays.ts";
 import { becomeMember, type Membership, membershipOf } from "./membership.ts";
 import { OwnAddress } from "./own_address.ts";
@@ -35,23 +34,6 @@ import {
 import { type StartedNode, startNode } from "./start_node.ts";
 import { type StartedRecords, startRecords } from "./start_records.ts";
 import { StartedParts } from "./started_parts.ts";
-
-/** Addresses of a started router. */
-export interface RouterAddresses {
-  /** For sources, services and operators. */
-  readonly grpc: string;
-  /** For the other nodes; undefined if the node is alone. */
-  readonly raft: string | undefined;
-  /** For metrics and health checks; undefined if switched off. */
-  readonly http: string | undefined;
-}
-
-/** What a command in the router's own process can use. It needs no token. */
-export interface RouterParts {
-  readonly admin: AdminHandler;
-  readonly replicated: ReplicatedState;
-  readonly grants: Grants;
-}
 
 /** A running router. */
 export class RunningRouter {
