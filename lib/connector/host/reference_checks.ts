@@ -1,4 +1,4 @@
-/** Finds the references of a pipeline that an earlier release would misread, and those that nobody resolves. */
+/** Finds the references of a pipeline that an earlier release would misread, and the references that nobody resolves. */
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { type FieldViolation, quote } from "../../base/errors.ts";
 import { withBufferStages } from "../../records/pipeline/buffer_stages.ts";

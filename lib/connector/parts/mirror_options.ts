@@ -13,7 +13,7 @@ export const mirrorFields: Record<"mirror" | "replace_rows", Field<boolean>> = {
   ),
   replace_rows: optional(
     flag,
-    "Lets a mirror take over a table that has rows. It removes those that the source lacks.",
+    "Lets a mirror take over a table that has rows. It removes the rows that the source lacks.",
     { default: false },
   ),
 };
