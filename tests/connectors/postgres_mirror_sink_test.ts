@@ -217,7 +217,7 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
       );
       await using sink = await open("theirs", { replace_rows: true });
       await sql.unsafe(
-        /create unique .*/.exec(await stop(sink.write(batch)))![0],
+        /Run there: (.*)/.exec(await stop(sink.write(batch)))![1]!,
       );
       await sink.write(batch);
       assertEquals(await rows("theirs"), ["(2,,)"]);
