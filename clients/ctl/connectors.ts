@@ -56,7 +56,7 @@ function optionsOf(name: string): Findings {
       ...wrapped(name, connector.summary),
       ...roles.flatMap((
         [role, fields],
-      ) => [["", ""], [role.toUpperCase(), ""], ...optionRows(fields)]),
+      ) => [[""], [role.toUpperCase()], ...optionRows(fields)]),
     ],
   };
 }
@@ -107,10 +107,13 @@ function optionRows(fields: Fields): string[][] {
   });
 }
 
-/** Rows that fit 80 columns beside the longest name of an option. */
+/** Rows of one cell that fit 80 columns. A long head gets a row of its own. */
 function wrapped(head: string, text: string): string[][] {
-  return text.match(/\S.{0,55}(?= |$)|\S+/g)!.map((
+  const indent = 24;
+  const lines: string[] = text.match(/\S.{0,55}(?= |$)|\S+/g)!;
+  if (head.length > indent - 2) lines.unshift("");
+  return lines.map((
     line,
     at,
-  ) => [at === 0 ? head : "", line]);
+  ) => [(at === 0 ? head : "").padEnd(indent) + line]);
 }
