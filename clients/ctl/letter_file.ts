@@ -1,6 +1,6 @@
 /**
  * The file with the dead letters of a run that has no data directory. Each line is a dead letter as
- * JSON. A payload that is text stands in `payload_text`, so that people can read and correct it.
+ * JSON. The field `payload_text` holds a text payload, so that people can read and correct it.
  */
 import { Buffer } from "node:buffer";
 import { type FileHandle, open, rm } from "node:fs/promises";

@@ -8,7 +8,7 @@ export function secretHider(
 ): (message: string) => string {
   const references = new Map(
     [...secrets].flatMap(([text, value]) =>
-      // A default stands in the pipeline, so it is no secret.
+      // The pipeline file shows a default, so a default is no secret.
       text.endsWith(`:-${value}}`)
         ? []
         : spellingsOf(value).map((each) => [each, text])

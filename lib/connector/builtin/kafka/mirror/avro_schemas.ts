@@ -153,7 +153,7 @@ const connectTypes: Readonly<Record<string, string>> = {
   int64: "long",
 };
 
-/** Has the attributes by which Confluent's converter gets Kafka Connect's schema back. */
+/** The Avro schema, with the attributes that Confluent's converter needs to rebuild the Connect schema. */
 function ofConnect(schema: ConnectSchema, defined: Set<string>): unknown {
   const { type, name, version, optional, parameters, fields, items } = schema;
   if (optional) {
