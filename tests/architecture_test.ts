@@ -161,6 +161,14 @@ Deno.test("architecture one file imports grpc-js, and only lib/net/ uses it", ()
   );
 });
 
+Deno.test("architecture tests open sessions of node:http2 only with its guard", () => {
+  const unguarded = sourcesIn("tests/", true).filter(({ path, text }) =>
+    path.endsWith("_test.ts") && /\bhttp2\.(connect|create\w+)\(/.test(text) &&
+    !text.includes("fixtures/guarded_http2.ts")
+  );
+  assertEquals(unguarded.map(({ path }) => path), []);
+});
+
 Deno.test("architecture pure files do not wait, and have no I/O, clock or random numbers", () => {
   const banned =
     /\bawait\b|\basync\b(?!: false)|\bPromise\b|\bset(Timeout|Interval|Immediate)\b|\bDate\.|\bnew Date\(\)|Math\.random|\bDeno\.|\bconsole\b|performance\.|\bcrypto\b/;

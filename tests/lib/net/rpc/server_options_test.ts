@@ -1,12 +1,12 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { once } from "node:events";
-import http2 from "node:http2";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
 import { RpcServer } from "../../../../lib/net/rpc/server.ts";
 import {
   resolveRpcServerOptions,
   type RpcServerOptions,
 } from "../../../../lib/net/rpc/server_options.ts";
+import { http2 } from "../../../fixtures/guarded_http2.ts";
 
 Deno.test("resolveRpcServerOptions() limits messages, calls and connections by default", () => {
   assertEquals(resolveRpcServerOptions().server, {

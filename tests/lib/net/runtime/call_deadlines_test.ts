@@ -1,5 +1,4 @@
 import { once } from "node:events";
-import http2 from "node:http2";
 import type { AddressInfo } from "node:net";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
@@ -12,6 +11,7 @@ import {
   startTransform,
   transformService,
 } from "../../../fixtures/transform_server.ts";
+import { http2 } from "../../../fixtures/guarded_http2.ts";
 
 /** The status of a call with this grpc-timeout. */
 async function statusWith(url: string, timeout: string): Promise<string> {

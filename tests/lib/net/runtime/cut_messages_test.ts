@@ -4,7 +4,6 @@
  * alone at the end of a chunk, or its first ones are in the next.
  */
 import { Buffer } from "node:buffer";
-import http2 from "node:http2";
 import type {
   ClientHttp2Stream,
   Http2Stream,
@@ -16,6 +15,7 @@ import { Channel } from "../../../../lib/net/channel.ts";
 import { RpcServer } from "../../../../lib/net/rpc/server.ts";
 import { rawMethod } from "../../../../proto/service.ts";
 import { transformService } from "../../../fixtures/transform_server.ts";
+import { http2 } from "../../../fixtures/guarded_http2.ts";
 
 const name = "processStream";
 const method = rawMethod(transformService.methods[name]);

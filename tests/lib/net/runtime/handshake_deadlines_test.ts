@@ -1,9 +1,9 @@
-import http2 from "node:http2";
 import tls from "node:tls";
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { installHandshakeDeadlines } from "../../../../lib/net/runtime/handshake_deadlines.ts";
 import { rejection } from "../../../fixtures/rejection.ts";
+import { http2 } from "../../../fixtures/guarded_http2.ts";
 
 // Installed before any client or server installs the defaults.
 const ms = 200;

@@ -3,7 +3,6 @@
  * guard, and clients that connect, call and leave. The test without the guard shows when it is no longer
  * needed.
  */
-import http2 from "node:http2";
 import type { ClientHttp2Session, Http2Session } from "node:http2";
 import type { AddressInfo } from "node:net";
 import {
@@ -15,8 +14,7 @@ import {
 import { installHttp2SessionGuard } from "../../../../lib/net/runtime/http2_session_guard.ts";
 import { http2Variable } from "../../../../lib/net/runtime/own_http2.ts";
 import { Child } from "../../../soak/child.ts";
-
-installHttp2SessionGuard();
+import { http2 } from "../../../fixtures/guarded_http2.ts";
 
 /** A server process on node:http2. */
 function onNodeHttp2(...args: ConstructorParameters<typeof Child>): Child {

@@ -1,10 +1,10 @@
-import http2 from "node:http2";
 import type { ServerHttp2Stream } from "node:http2";
 import net from "node:net";
 import type { AddressInfo, Socket } from "node:net";
 import { assert } from "@std/assert";
 import { streamWindowBytes } from "../../../../lib/net/limits.ts";
 import { installHttp2Windows } from "../../../../lib/net/runtime/http2_windows.ts";
+import { http2 } from "../../../fixtures/guarded_http2.ts";
 
 installHttp2Windows();
 

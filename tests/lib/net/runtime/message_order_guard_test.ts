@@ -4,12 +4,12 @@
  * most of these cases lose messages.
  */
 import { Buffer } from "node:buffer";
-import http2 from "node:http2";
 import type { ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { assertEquals, assertInstanceOf } from "@std/assert";
 import { grpc } from "../../../../lib/net/runtime/grpc.ts";
 import { ownConnection } from "../../../../lib/net/runtime/own_connections.ts";
+import { http2 } from "../../../fixtures/guarded_http2.ts";
 
 const path = "/test.Order/Stream";
 const identity = (bytes: Buffer): Buffer => bytes;

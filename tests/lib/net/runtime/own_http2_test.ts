@@ -62,17 +62,17 @@ for (
           (_, port) => resolve(port),
         )
       );
-      const client = http2.connect(`http://127.0.0.1:${port}`);
-      await new Promise((resolve) => client.once("remoteSettings", resolve));
+      using client = await Deno.connect({ hostname: "127.0.0.1", port });
+      const buffer = new Uint8Array(1_024);
+      // A server begins its session with its settings.
+      assert(await client.read(buffer));
       const [listener] = (server as unknown as Served).http2Servers.values();
       const [session] = listener!.sessions;
       assert(session);
       assertEquals(session instanceof Session, options === ownConnection);
       assertEquals(functions(), original);
-      client.on("error", () => {});
-      const closed = new Promise((resolve) => client.once("close", resolve));
       server.forceShutdown();
-      await closed;
+      while (await client.read(buffer).catch(() => null) !== null);
     },
   });
 }
