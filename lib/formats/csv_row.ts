@@ -77,16 +77,45 @@ function writeUntil(
   end: number,
   out: ByteWriter,
 ): number {
-  let at = start;
-  let copied = start;
+  for (let at = start;; at++) {
+    at = writePlain(stop, view, at, end, out);
+    if (at === end || view.getUint8(at) === stop) return at;
+    out.text(escapes[view.getUint8(at)]!);
+  }
+}
+
+/** Copies the bytes before the first one that is `stop` or needs an escape. Returns its position, or `end`. */
+function writePlain(
+  stop: number,
+  view: DataView,
+  start: number,
+  end: number,
+  out: ByteWriter,
+): number {
+  out.reserve(end - start);
+  const target = out.view, shift = out.length - start | 0;
+  const stops = Math.imul(stop, 0x01010101);
+  let at = start | 0;
+  for (; at + 4 <= end; at = at + 4 | 0) {
+    const word = view.getInt32(at, true);
+    target.setInt32(at + shift, word, true);
+    // The XOR makes the quote a neighbour of the control characters.
+    const marks = ((word ^ 0x02020202) - 0x21212121 |
+      (word ^ 0x5c5c5c5c) - 0x01010101 | (word ^ stops) - 0x01010101) &
+      ~word & 0x80808080;
+    if (marks === 0) continue;
+    at += 31 - Math.clz32(marks & -marks) >> 3;
+    out.length = at + shift;
+    return at;
+  }
   for (; at < end; at++) {
     const byte = view.getUint8(at);
-    if (byte === stop) break;
-    if (byte >= space && byte !== quote && byte !== backslash) continue;
-    out.range(view, copied, at).text(escapes[byte]!);
-    copied = at + 1;
+    if (byte === stop || byte < space || byte === quote || byte === backslash) {
+      break;
+    }
+    target.setUint8(at + shift, byte);
   }
-  out.range(view, copied, at);
+  out.length = at + shift;
   return at;
 }
 
