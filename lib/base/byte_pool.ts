@@ -48,7 +48,7 @@ export function returnBytes(bytes: Uint8Array): boolean {
   if (use === undefined) return false;
   const { byteOffset, length } = bytes;
   const isWhole = byteOffset <= prefixBytes && byteOffset + length === use.end;
-  if (isWhole && use.loans === 0) keep(bytes.buffer as ArrayBuffer);
+  if (isWhole && use.loans === 0) keepBuffer(bytes.buffer as ArrayBuffer);
   return true;
 }
 
@@ -93,7 +93,8 @@ function reused(size: number): ArrayBuffer | undefined {
   return buffer;
 }
 
-function keep(buffer: ArrayBuffer): void {
+/** Adds a buffer to the pool, also one that another thread has given back. */
+export function keepBuffer(buffer: ArrayBuffer): void {
   freeBytes += buffer.byteLength;
   free.push(buffer.transfer());
   while (free.length > pooledBuffersMax || freeBytes > pooledBytesMax) {

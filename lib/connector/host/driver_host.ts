@@ -22,7 +22,7 @@ import type {
 import { type CursorStore, firstNumber } from "../cursor/cursor_store.ts";
 import type { Inspector } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
-import { writeTimeoutShare } from "../limits.ts";
+import { movedBytesMin, writeTimeoutShare } from "../limits.ts";
 import { loadDriver } from "./load_driver.ts";
 import { resolvedOptions } from "./connector_options.ts";
 import { Link, type LinkPort } from "./link.ts";
@@ -39,6 +39,7 @@ import type {
   OfRead,
   RouterCalls,
   Sharing,
+  WriteAnswer,
   WriteRequest,
 } from "./worker_calls.ts";
 import { writeResults } from "./write_results.ts";
@@ -165,7 +166,7 @@ export class DriverHost implements DriverCalls {
   async write(
     request: WriteRequest,
     signal: AbortSignal,
-  ): Promise<Uint8Array | undefined> {
+  ): Promise<WriteAnswer> {
     const writer = await this.#opened() as Writer;
     const batch = BatchView.ofRequest(request.bytes);
     // The retry of a call that has timed out may have been written already.
@@ -181,11 +182,10 @@ export class DriverHost implements DriverCalls {
       },
     );
     if (failures.length > 0) {
-      return writeResults(batch, failures, this.#loaded.hide);
+      return { response: writeResults(batch, failures, this.#loaded.hide) };
     }
-    // Frees the memory at once. A sink makes little garbage, so collections are rare.
-    (request.bytes.buffer as ArrayBuffer).transfer(0);
-    return undefined;
+    const { bytes } = request;
+    return bytes.length < movedBytesMin ? {} : { bytes };
   }
 
   async lookUp(

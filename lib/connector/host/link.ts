@@ -52,7 +52,7 @@ export class Link<
     port.onmessage = ({ data }) => this.#receive(data);
   }
 
-  /** If the request has `bytes`, they belong to the other side afterwards. */
+  /** If the request or the answer has `bytes`, they belong to the other side afterwards. */
   async call<Name extends keyof Remote & string>(
     name: Name,
     request: Parameters<Remote[Name]>[0],
@@ -131,7 +131,7 @@ export class Link<
         request as never,
         call.signal,
       );
-      this.#send({ kind: "answer", id, value });
+      this.#send({ kind: "answer", id, value }, movedOf(value));
     } catch (thrown) {
       const { code, message, retryDelayMs } = asConveyorError(thrown);
       this.#send({ kind: "error", id, code, message, retryDelayMs });
@@ -141,7 +141,7 @@ export class Link<
   }
 }
 
-function movedOf(request: unknown): Transferable[] {
-  const { bytes } = (request ?? {}) as { bytes?: Uint8Array<ArrayBuffer> };
+function movedOf(value: unknown): Transferable[] {
+  const { bytes } = (value ?? {}) as { bytes?: Uint8Array<ArrayBuffer> };
   return bytes && bytes.length >= movedBytesMin ? [bytes.buffer] : [];
 }

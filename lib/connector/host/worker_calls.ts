@@ -59,6 +59,13 @@ export type Sharing = number | "local";
 /** A value for one read of a partition. The router numbers the reads. */
 export type OfRead<T> = T & { readonly read: number };
 
+export interface WriteAnswer {
+  /** A serialized WriteBatchResponse, unless all records are written. */
+  readonly response?: Uint8Array;
+  /** The bytes of a large request. The router writes a later request into them. */
+  readonly bytes?: Uint8Array;
+}
+
 export interface WriteRequest {
   /** A serialized WriteBatchRequest, or BatchLookupRequest. */
   readonly bytes: Uint8Array;
@@ -105,11 +112,7 @@ export interface DriverCalls {
   exists(): Promise<boolean>;
   holds(): Promise<string | undefined>;
   remove(): Promise<string | undefined>;
-  /** Resolves with a serialized WriteBatchResponse, unless all records are written. */
-  write(
-    request: WriteRequest,
-    signal: AbortSignal,
-  ): Promise<Uint8Array | undefined>;
+  write(request: WriteRequest, signal: AbortSignal): Promise<WriteAnswer>;
   /** Resolves with a serialized BatchLookupResponse. */
   lookUp(request: WriteRequest, signal: AbortSignal): Promise<Uint8Array>;
   skipped(): string | undefined;

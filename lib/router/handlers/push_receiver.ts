@@ -9,7 +9,7 @@ import type { SourceListener } from "../../records/flow/admission/source_listene
 import type { SourceSession } from "../../records/flow/admission/source_session.ts";
 import { producerPingMs, pushAnswersBytesMax } from "../limits.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
-import { varintSize } from "../../../proto/wire.ts";
+import { varintSize } from "../../../proto/field_reader.ts";
 import type { RecordRange } from "../../../proto/messages/common.ts";
 import { AnswerQueue } from "./answer_queue.ts";
 

@@ -1,5 +1,6 @@
 /** A hosted connector as the sink or the lookup of a stage. */
 import { WriteStatus } from "../../../proto/messages/sink.ts";
+import { keepBuffer } from "../../base/byte_pool.ts";
 import {
   asConveyorError,
   Code,
@@ -24,11 +25,11 @@ const written = Uint8Array.of(0x10, WriteStatus.Success);
 
 export class HostedSink {
   readonly #connector: HostedConnector;
-  readonly #method: "write" | "lookUp";
+  readonly #isLookup: boolean;
 
   constructor(stage: ConnectorStage, host: ConnectorHost) {
     this.#connector = new HostedConnector(stage, host);
-    this.#method = stage.role === "lookup" ? "lookUp" : "write";
+    this.#isLookup = stage.role === "lookup";
   }
 
   async call(bytes: Uint8Array, limits: CallLimits): Promise<Uint8Array> {
@@ -37,8 +38,12 @@ export class HostedSink {
         bytes,
         timeoutMs: limits.timeoutMs ?? attemptTimeoutMs,
       };
-      return await this.#connector.call(this.#method, request, limits) ??
-        written;
+      if (this.#isLookup) {
+        return await this.#connector.call("lookUp", request, limits);
+      }
+      const answer = await this.#connector.call("write", request, limits);
+      if (answer.bytes) keepBuffer(answer.bytes.buffer as ArrayBuffer);
+      return answer.response ?? written;
     } catch (thrown) {
       const { code, message, retryDelayMs } = asConveyorError(thrown);
       // The stage halves a batch that timed out. A single record waits, and is tested against others much later.

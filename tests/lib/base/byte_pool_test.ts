@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import {
   endLoan,
+  keepBuffer,
   lendWithPrefix,
   returnBytes,
   takeBytes,
@@ -72,4 +73,12 @@ Deno.test("lendWithPrefix() lends only whole messages with room for a prefix", (
   ) {
     assertEquals(lendWithPrefix(bytes), undefined);
   }
+});
+
+Deno.test("keepBuffer() reuses a buffer that has come from another thread", () => {
+  const sent = takeMessage(300_000).buffer as ArrayBuffer;
+  const back = structuredClone(sent, { transfer: [sent] });
+  keepBuffer(back);
+  assertEquals(back.byteLength, 0);
+  assertEquals(takeMessage(290_000).buffer.byteLength, 300_005);
 });
