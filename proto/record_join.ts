@@ -6,7 +6,7 @@
  */
 import { takeMessage } from "../lib/base/byte_pool.ts";
 import type { WriteOptions } from "./messages/sink.ts";
-import { varintSize } from "./wire.ts";
+import { varintSize } from "./field_reader.ts";
 import { WireWriter } from "./wire_writer.ts";
 
 /** RecordBatch.records */

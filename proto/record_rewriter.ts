@@ -5,11 +5,10 @@
  * A record never gets a second `id`. The specification merges the two, but protobufjs 7 keeps only
  * the last one.
  */
-import { FieldReader } from "./field_reader.ts";
+import { FieldReader, varintSize } from "./field_reader.ts";
 import { rewrittenBytesKept } from "./limits.ts";
 import type { RecordRanges } from "./record_join.ts";
 import { grown } from "./record_ids.ts";
-import { varintSize } from "./wire.ts";
 
 /** RecordBatch.records */
 const recordTag = 0x12;

@@ -8,7 +8,7 @@
  */
 import { invariant } from "../lib/base/invariant.ts";
 import { badTextField, type BadTexts } from "./bad_texts.ts";
-import { FieldReader } from "./field_reader.ts";
+import { FieldReader, varintSize } from "./field_reader.ts";
 import { grown, RecordIds } from "./record_ids.ts";
 import { MetadataReader } from "./metadata_reader.ts";
 import { checkStringEntry, checkTimestamp, checkWatermark } from "./shape.ts";
@@ -18,7 +18,6 @@ import {
   readUsualFields,
   readUsualIds,
 } from "./usual_records.ts";
-import { varintSize } from "./wire.ts";
 import { WireWriter } from "./wire_writer.ts";
 
 const empty: Uint8Array = new Uint8Array(0);

@@ -248,9 +248,3 @@ export class WireReader {
     return scratch;
   }
 }
-
-/** Size of `value`, an unsigned 32-bit integer, as a varint. */
-export function varintSize(value: number): number {
-  if (value < 0x4000) return value < 0x80 ? 1 : 2;
-  return (38 - Math.clz32(value)) / 7 | 0;
-}

@@ -1,6 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** Writes the protobuf wire format into a growing buffer. */
-import { varintSize } from "./wire.ts";
+import { varintSize } from "./field_reader.ts";
 import { invariant } from "../lib/base/invariant.ts";
 
 const encoder = new TextEncoder();

@@ -6,7 +6,7 @@
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { grown } from "../../proto/record_ids.ts";
-import { varintSize } from "../../proto/wire.ts";
+import { varintSize } from "../../proto/field_reader.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
 import { ByteWriter, copyRange, viewOf } from "./byte_writer.ts";
 import { spareBatchBytesMax, spareBatchesMax } from "./limits.ts";

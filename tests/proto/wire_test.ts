@@ -1,12 +1,8 @@
 import { assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import protobuf from "protobufjs";
 import { seededRandom } from "../../lib/base/random.ts";
-import {
-  varintSize,
-  WireError,
-  type WireErrorKind,
-  WireReader,
-} from "../../proto/wire.ts";
+import { varintSize } from "../../proto/field_reader.ts";
+import { WireError, type WireErrorKind, WireReader } from "../../proto/wire.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
 
 function reader(...bytes: number[]): WireReader {

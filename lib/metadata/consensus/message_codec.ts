@@ -14,7 +14,8 @@ import type {
   MessageType,
   Snapshot,
 } from "../raft/types.ts";
-import { varintSize, WireError, type WireReader } from "../../../proto/wire.ts";
+import { varintSize } from "../../../proto/field_reader.ts";
+import { WireError, type WireReader } from "../../../proto/wire.ts";
 import type { WireWriter } from "../../../proto/wire_writer.ts";
 import { exactNumber } from "./exact_number.ts";
 import { decodeSnapshot, encodeSnapshot } from "./snapshot_codec.ts";

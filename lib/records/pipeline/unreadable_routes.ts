@@ -69,10 +69,8 @@ export function withoutUnreadable(
 }
 
 function hasUnreadable({ recordTypes, count }: RecordView): boolean {
-  for (let i = 0; i < count; i++) {
-    if (recordTypes[i] === unreadableType) return true;
-  }
-  return false;
+  // The array can be longer, with the types of an earlier batch.
+  return count > 0 && recordTypes.lastIndexOf(unreadableType, count - 1) >= 0;
 }
 
 /** Why the source could not read record `i`. */

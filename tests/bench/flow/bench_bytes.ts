@@ -2,7 +2,8 @@
  * The messages of the peers in the flow bench, as bytes. The peers must cost little compared with the
  * router, so they copy and count instead of decoding.
  */
-import { varintSize, WireReader } from "../../../proto/wire.ts";
+import { varintSize } from "../../../proto/field_reader.ts";
+import { WireReader } from "../../../proto/wire.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
 import { recordMessage } from "../../fixtures/record_messages.ts";
 

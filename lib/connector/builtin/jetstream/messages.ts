@@ -3,9 +3,9 @@
  * source stage and the partition. Later versions must read these messages and choose the same
  * partitions.
  */
-import { FieldReader } from "../../../../proto/field_reader.ts";
+import { FieldReader, varintSize } from "../../../../proto/field_reader.ts";
 import { RecordView } from "../../../../proto/record_view.ts";
-import { varintSize, WireError } from "../../../../proto/wire.ts";
+import { WireError } from "../../../../proto/wire.ts";
 import { crc32cIn } from "../../../base/crc32c.ts";
 import type { BatchBuilder } from "../../../data/batch_builder.ts";
 import { BatchView } from "../../../data/batch_view.ts";

@@ -10,7 +10,7 @@ import {
   produceV9,
   Writer,
 } from "@platformatic/kafka";
-import { varintSize } from "../../../../proto/wire.ts";
+import { varintSize } from "../../../../proto/field_reader.ts";
 import { crc32c } from "../../../base/crc32c.ts";
 import type { ByteWriter } from "../../../data/byte_writer.ts";
 import { kafkaRequestTimeoutMs } from "../../limits.ts";
