@@ -1,17 +1,25 @@
 /**
  * Keeps the outermost members of the document that was read last. Most functions return many of them
- * unchanged and in order, and a copy of their bytes is much faster than encoding them again. If many
- * documents in a row have the same names, the next one is read by their layout.
+ * unchanged and in order, and a copy of their bytes is much faster than encoding them again. The values
+ * of a document with a known layout are cut from its text, which takes half the time of `JSON.parse`.
  */
 import { ByteWriter } from "./byte_writer.ts";
-import { JsonLayout } from "./json_layout.ts";
 import {
   type Holder,
   JsonFlag,
+  type JsonLayout,
   JsonParts,
   type JsonSource,
+  surplusBytes,
 } from "./json_scan.ts";
-import { layoutRepeatsMin, slicedDocumentCharsMax } from "./limits.ts";
+import { slicedDocumentCharsMax } from "./limits.ts";
+
+/** What all documents of one layout have in common. */
+interface Template {
+  readonly layout: JsonLayout;
+  readonly names: readonly string[];
+  readonly object: Holder;
+}
 
 export class JsonMembers extends JsonParts {
   flags = 0;
@@ -24,26 +32,43 @@ export class JsonMembers extends JsonParts {
   isInUse = false;
   /** A copy of the document, because a function can overwrite its payload. */
   readonly #text: ByteWriter = new ByteWriter();
-  #layout: JsonLayout | undefined;
-  /** The last object that the layout has made. */
-  #laidOut: Holder | undefined;
-  /** The documents in a row that had the names of the one before. */
-  #repeats = 0;
+  #template: Template | undefined;
+  /** The last object that was made from the template. */
+  #made: Holder | undefined;
   #start = 0;
   #kept = 0;
   #next = 0;
 
   /** The value of the text that was just scanned. Undefined if it has no known layout. */
   read(text: string, view: DataView, start: number): Holder | undefined {
-    const layout = this.#layout;
-    if (!layout || !this.#isPlain() || text.length > slicedDocumentCharsMax) {
-      return undefined;
-    }
+    const template = this.#template;
+    if (
+      !template || template.layout !== this.layout || !this.#isPlain() ||
+      text.length > slicedDocumentCharsMax
+    ) return undefined;
+    const names = this.names = template.names;
+    const values = this.values = this.#valuesIn(text, view, start);
+    const object = { ...template.object };
+    for (let i = 0; i < names.length; i++) object[names[i]!] = values[i];
+    return this.#made = object;
+  }
+
+  /** `text` is the range of `view` that begins at `start`. It has no escape and no odd number. */
+  #valuesIn(text: string, view: DataView, start: number): unknown[] {
     const isAscii = !(this.flags & JsonFlag.NonAscii);
-    const values = layout.valuesIn(text, view, start, this, isAscii);
-    if (!values) return undefined;
-    this.names = layout.names;
-    return this.#laidOut = layout.objectOf(this.values = values);
+    const values = new Array<unknown>(this.count);
+    // A position in `view` minus this number is the position in `text`.
+    let shift = start;
+    for (let i = 0; i < values.length; i++) {
+      const from = this.valueStarts[i]!, to = this.valueEnds[i]!;
+      if (!isAscii) shift += surplusBytes(view, this.nameStarts[i]!, from);
+      const first = from - shift;
+      if (!isAscii) shift += surplusBytes(view, from, to);
+      values[i] = view.getUint8(from) === 0x22
+        ? text.slice(first + 1, to - shift - 1)
+        : integerIn(view, from, to) ?? valueOf(text.slice(first, to - shift));
+    }
+    return values;
   }
 
   /** `value` is the result of the `readJson` that has filled these parts. */
@@ -51,7 +76,7 @@ export class JsonMembers extends JsonParts {
     this.#kept = this.#next = this.#text.length = 0;
     this.isFlat = false;
     if (value === undefined || !this.#isPlain()) return;
-    if (value !== this.#laidOut) this.#list(value as Holder);
+    if (value !== this.#made) this.#list(value as Holder);
     const { names, values } = this;
     let isFlat = true;
     for (let i = 0; i < values.length; i++) {
@@ -64,17 +89,13 @@ export class JsonMembers extends JsonParts {
   }
 
   #list(value: Holder): void {
-    const names = Object.keys(value), earlier = this.names;
+    const { layout } = this, names = this.names = Object.keys(value);
     this.values = Object.values(value);
-    if (
-      names.length !== earlier.length ||
-      names.some((name, i) => name !== earlier[i]) || !this.#isInOrder(names)
-    ) {
-      this.names = names;
-      this.#repeats = 0;
-    } else if (++this.#repeats === layoutRepeatsMin) {
-      this.#layout = new JsonLayout(names);
-    }
+    if (!layout || layout === this.#template?.layout) return;
+    if (!this.#isInOrder(names)) return;
+    // Of all ways to make an object, `JSON.parse` makes the fastest one to copy.
+    const members = names.map((name) => `${JSON.stringify(name)}:null`);
+    this.#template = { layout, names, object: JSON.parse(`{${members}}`) };
   }
 
   /** An object has a repeated name only once, and puts names that are integers first. */
@@ -123,4 +144,25 @@ export const lastMembers: JsonMembers = new JsonMembers();
 
 function isNested(value: unknown): boolean {
   return typeof value === "object" && value !== null;
+}
+
+function valueOf(text: string): unknown {
+  if (text === "null") return null;
+  if (text === "true" || text === "false") return text === "true";
+  return text.charCodeAt(0) <= 0x39 ? Number(text) : JSON.parse(text);
+}
+
+/** Undefined unless the range has only digits. */
+function integerIn(
+  view: DataView,
+  start: number,
+  end: number,
+): number | undefined {
+  let value = 0;
+  for (let at = start; at < end; at++) {
+    const digit = view.getUint8(at) - 0x30;
+    if (digit >>> 0 > 9) return undefined;
+    value = value * 10 + digit;
+  }
+  return value;
 }

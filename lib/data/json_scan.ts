@@ -3,6 +3,8 @@
  * accepts exactly what a strict UTF-8 decoder and `JSON.parse` accept, at any depth. A byte order
  * mark is refused.
  */
+import { ByteWriter } from "./byte_writer.ts";
+import { layoutDocumentBytesMax, layoutMissesMax } from "./limits.ts";
 
 /** Bytes in two forms, as a BatchView and a ByteWriter have them. */
 export interface JsonSource {
@@ -42,6 +44,79 @@ export class JsonParts {
   /** Values are whole JSON texts, without white space around them. */
   readonly valueStarts: number[] = [];
   readonly valueEnds: number[] = [];
+  /** Texts with the same layout have the same names. Undefined if the text has no known layout. */
+  layout: JsonLayout | undefined = undefined;
+  /** The layout that the next scan tries first, and the scans in a row that it has not fitted. */
+  expected: JsonLayout | undefined = undefined;
+  misses = 0;
+}
+
+/** The text around the values of an object. Most records share it, and to compare it is faster than to scan it. */
+export class JsonLayout {
+  /** The object with 0 for each value. */
+  readonly #text = new ByteWriter();
+  readonly #parts = new JsonParts();
+  readonly #flags: number;
+
+  constructor(view: DataView, start: number, end: number, parts: JsonParts) {
+    const text = this.#text;
+    let at = start;
+    for (let k = 0; k < parts.count; at = parts.valueEnds[k++]!) {
+      text.range(view, at, parts.valueStarts[k]!).byte(0x30);
+    }
+    text.range(view, at, end);
+    this.#flags = scanWhole(text.view, 0, text.length, this.#parts);
+  }
+
+  /** As `scanJson`. It also returns 0 for JSON with another layout. */
+  scan(
+    view: DataView,
+    start: number,
+    end: number,
+    parts: JsonParts,
+    oddNumbers: number[] | undefined,
+  ): number {
+    const { view: own, length } = this.#text;
+    const { count, nameStarts, nameEnds, valueStarts } = this.#parts;
+    found.flags = this.#flags;
+    let at = start | 0, from = 0;
+    for (let k = 0; k < count; k++) {
+      const to = valueStarts[k]!, shift = at - from | 0;
+      at = to + shift | 0;
+      if (at >= end || !hasWords(view, shift, own, from, to)) return 0;
+      parts.nameStarts[k] = nameStarts[k]! + shift;
+      parts.nameEnds[k] = nameEnds[k]! + shift;
+      parts.valueStarts[k] = at;
+      const byte = view.getUint8(at);
+      if (byte === 0x22) at = stringEnd(view, at + 1, end);
+      else if (byte <= 0x39) at = numberEnd(view, at, end, oddNumbers);
+      else at = valueEnd(view, at, end, undefined, oddNumbers);
+      if (at < 0) return 0;
+      parts.valueEnds[k] = at;
+      from = to + 1;
+    }
+    if (end - at !== length - from) return 0;
+    while (at < end) if (view.getUint8(at++) !== own.getUint8(from++)) return 0;
+    parts.count = count;
+    return found.flags;
+  }
+}
+
+/** True if `view` has a range of `own`, moved by `shift`. The range has at least four bytes. */
+function hasWords(
+  view: DataView,
+  shift: number,
+  own: DataView,
+  from: number,
+  to: number,
+): boolean {
+  const last = to - 4 | 0;
+  for (let at = from | 0; at < last; at = at + 4 | 0) {
+    if (view.getInt32(at + shift, true) !== own.getInt32(at, true)) {
+      return false;
+    }
+  }
+  return view.getInt32(last + shift, true) === own.getInt32(last, true);
 }
 
 /** The flags of the running scan. */
@@ -60,8 +135,50 @@ export function scanJson(
   parts?: JsonParts,
   oddNumbers?: number[],
 ): number {
+  if (parts === undefined) {
+    return scanWhole(view, start, end, parts, oddNumbers);
+  }
+  const oddCount = oddNumbers?.length ?? 0;
+  parts.layout = parts.expected;
+  let flags = parts.layout?.scan(view, start, end, parts, oddNumbers) ?? 0;
+  if (flags !== 0) {
+    parts.misses = 0;
+    return flags;
+  }
+  parts.layout = undefined;
+  if (oddNumbers && oddNumbers.length > oddCount) oddNumbers.length = oddCount;
+  flags = scanWhole(view, start, end, parts, oddNumbers);
+  if (
+    flags & JsonFlag.Object && end - start <= layoutDocumentBytesMax &&
+    ++parts.misses % layoutMissesMax === 0
+  ) parts.expected = new JsonLayout(view, start, end, parts);
+  return flags;
+}
+
+function scanWhole(
+  view: DataView,
+  start: number,
+  end: number,
+  parts: JsonParts | undefined,
+  oddNumbers?: number[],
+): number {
   found.flags = JsonFlag.Valid;
   if (parts !== undefined) parts.count = 0;
+  const first = spaceEnd(view, start, end), byte = byteAt(view, first, end);
+  if (byte === 0x7b) found.flags |= JsonFlag.Object;
+  else if (byte === 0x5b) found.flags |= JsonFlag.Array;
+  const at = valueEnd(view, first, end, parts, oddNumbers);
+  return at >= 0 && spaceEnd(view, at, end) === end ? found.flags : 0;
+}
+
+/** The position behind a value. Like the other functions that find an end, it returns -1 for a fault. */
+function valueEnd(
+  view: DataView,
+  start: number,
+  end: number,
+  parts: JsonParts | undefined,
+  oddNumbers: number[] | undefined,
+): number {
   let stack = usualStack;
   let depth = 0;
   let closer = 0;
@@ -70,12 +187,12 @@ export function scanJson(
     if (byte <= 0x20) byte = byteAt(view, at = spaceEnd(view, at, end), end);
     let nameStart = 0, nameEnd = 0;
     if (closer === 0x7d) {
-      if (byte !== 0x22) return 0;
+      if (byte !== 0x22) return -1;
       at = stringEnd(view, nameStart = at + 1, end);
-      if (at < 0) return 0;
+      if (at < 0) return -1;
       nameEnd = at - 1;
       if (byteAt(view, at, end) !== 0x3a) {
-        if (byteAt(view, at = spaceEnd(view, at, end), end) !== 0x3a) return 0;
+        if (byteAt(view, at = spaceEnd(view, at, end), end) !== 0x3a) return -1;
       }
       byte = byteAt(view, ++at, end);
       if (byte <= 0x20) byte = byteAt(view, at = spaceEnd(view, at, end), end);
@@ -88,9 +205,6 @@ export function scanJson(
     if (byte === 0x22) at = stringEnd(view, at + 1, end);
     else if (byte <= 0x39) at = numberEnd(view, at, end, oddNumbers);
     else if (byte === 0x7b || byte === 0x5b) {
-      if (depth === 0) {
-        found.flags |= byte === 0x7b ? JsonFlag.Object : JsonFlag.Array;
-      }
       at = spaceEnd(view, at + 1, end);
       if (byteAt(view, at, end) !== byte + 2) {
         if (depth === stack.length) stack = doubled(stack);
@@ -100,10 +214,10 @@ export function scanJson(
       }
       at++;
     } else at = wordEnd(view, at, end);
-    if (at < 0) return 0;
+    if (at < 0) return -1;
     // A value has ended. Each closing bracket ends one more.
     for (;; closer = stack[--depth]!) {
-      if (depth === 0) return spaceEnd(view, at, end) === end ? found.flags : 0;
+      if (depth === 0) return at;
       if (parts !== undefined && depth === 1) {
         parts.valueEnds[parts.count++] = at;
       }
@@ -111,7 +225,7 @@ export function scanJson(
       if (byte <= 0x20) byte = byteAt(view, at = spaceEnd(view, at, end), end);
       at++;
       if (byte === 0x2c) break;
-      if (byte !== closer) return 0;
+      if (byte !== closer) return -1;
     }
   }
 }
@@ -131,7 +245,7 @@ function spaceEnd(view: DataView, at: number, end: number): number {
   return at;
 }
 
-/** The position behind the closing quote. Like the functions below, it returns -1 for a fault. */
+/** The position behind the closing quote. */
 function stringEnd(view: DataView, at: number, end: number): number {
   for (const last = end - 4 | 0; at <= last; at = at + 4 | 0) {
     const word = view.getInt32(at, true);

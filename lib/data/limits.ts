@@ -13,7 +13,9 @@ export const jsonDepthMax = 2_000;
 export const comparedHoldersMax = 64;
 /** A document whose members are kept for copying. Those of a larger one are encoded again. */
 export const keptDocumentBytesMax = 64 * 1024;
-/** After this many documents with the same names, later ones are read by that layout. */
-export const layoutRepeatsMin = 16;
+/** After this many objects in a row without the expected layout, the layout of the last one is expected. */
+export const layoutMissesMax = 64;
+/** The layout of a larger object is not kept. */
+export const layoutDocumentBytesMax = 16 * 1024;
 /** A text that is cut from a document keeps the document in memory. So a longer one is parsed whole. */
 export const slicedDocumentCharsMax = 2_048;

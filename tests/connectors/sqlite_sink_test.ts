@@ -143,3 +143,22 @@ Deno.test("sqlite sink runs the file of its page, and stays in the granted folde
   await router.restart();
   assert(file.values("select * from ticks").length === 10);
 });
+
+Deno.test("sqlite sink finds the columns of long runs of records with other names", async () => {
+  using file = new SqliteFile();
+  file.exec("create table t (a text, b text)");
+  await using sink = await open(file);
+  const shapes = [
+    (n: number) => `{"a":"a${n}","b":"b${n}"}`,
+    (n: number) => `{"b":"b${n}","a":"a${n}"}`,
+    (n: number) => `{"c":[${n}],"B":"b${n}","a":0,"a":"a${n}"}`,
+  ];
+  const numbers = Array.from({ length: 900 }, (_, n) => n);
+  // Every 97th record has the names of the next run.
+  const shapeOf = (n: number) => (n / 150 | 0) + (n % 97 === 0 ? 1 : 0);
+  await sink.write(numbers.map((n) => shapes[shapeOf(n) % 3]!(n)));
+  assertEquals(
+    file.values("select a, b from t"),
+    numbers.map((n) => [`a${n}`, `b${n}`]),
+  );
+});

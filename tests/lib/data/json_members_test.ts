@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../../../lib/base/random.ts";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
+import { layoutMissesMax } from "../../../lib/data/limits.ts";
 import { JsonDocument } from "../../../lib/data/json_document.ts";
 import { pick } from "../../fixtures/mutations.ts";
 
@@ -70,12 +71,14 @@ Deno.test("JsonDocument reads a stream with few layouts as JSON.parse does", () 
   const random = seededRandom(1);
   const someNames = (): string[] =>
     Array.from({ length: 1 + random() * 4 }, () => pick(names, random));
-  for (let round = 0; round < 200; round++) {
+  for (let round = 0; round < 100; round++) {
     const usual = someNames();
-    for (let n = 0; n < 60; n++) {
-      const members = (n < 30 || random() < 0.7 ? usual : someNames()).map((
-        name,
-      ) => `"${name}"${pick([":", " :\n"], random)}${pick(values, random)}`);
+    const colon = pick([":", " :\n"], random);
+    for (let n = 0; n < layoutMissesMax + 40; n++) {
+      const members =
+        (n <= layoutMissesMax || random() < 0.7 ? usual : someNames()).map((
+          name,
+        ) => `"${name}"${colon}${pick(values, random)}`);
       const text = ` {${members}} `;
       const source = new ByteWriter().text(`é${text}`);
       const document = new JsonDocument(source, 2, source.length);

@@ -3,6 +3,7 @@ import { seededRandom } from "../../../lib/base/random.ts";
 import { ByteWriter, viewOf } from "../../../lib/data/byte_writer.ts";
 import { syntaxFault } from "../../../lib/data/json_reader.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../../lib/data/json_scan.ts";
+import { layoutMissesMax } from "../../../lib/data/limits.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
 
 function scan(text: string, parts?: JsonParts): number {
@@ -89,4 +90,66 @@ Deno.test("scanJson() finds the outermost members and elements", () => {
   ]);
   assertEquals(partsOf("[1 ,[2,3]]"), ["=1", "=[2,3]"]);
   assertEquals([partsOf("{}"), partsOf("1")], [[], []]);
+});
+
+/** All that a scan reports. */
+function findings(
+  view: DataView,
+  start: number,
+  end: number,
+  parts: JsonParts,
+): unknown {
+  const odd = [-1];
+  const flags = scanJson(view, start, end, parts, odd);
+  const { count, nameStarts, nameEnds, valueStarts, valueEnds } = parts;
+  const ranges = [nameStarts, nameEnds, valueStarts, valueEnds];
+  return flags && `${flags} ${odd} ${ranges.map((all) => all.slice(0, count))}`;
+}
+
+for (
+  const text of [
+    '{"":1.10,"delivery_at":"é","n":[1e3,{"a":null}],"t":true}',
+    ' {"é\\n" : -0,\n"b":{} } ',
+    "{}",
+  ]
+) {
+  Deno.test(`scanJson() reports the same with and without the layout of ${JSON.stringify(text)}`, () => {
+    const bytes = new TextEncoder().encode(text), parts = new JsonParts();
+    for (let n = 0; n <= layoutMissesMax; n++) scan(text, parts);
+    const { layout } = parts;
+    assert(layout);
+    const check = (view: DataView, start: number, end: number): void => {
+      parts.misses = 0;
+      const found = findings(view, start, end, parts);
+      if (found === findings(view, start, end, new JsonParts())) return;
+      throw new Error(
+        `Found ${found} in ${start} to ${end} of ${
+          new Uint8Array(view.buffer).toHex()
+        }`,
+      );
+    };
+    for (let at = 0; at < bytes.length; at++) {
+      check(viewOf(bytes), 0, at);
+      check(viewOf(bytes), at, bytes.length);
+      for (let byte = 0; byte < 256; byte++) {
+        check(viewOf(bytes.with(at, byte)), 0, bytes.length);
+      }
+    }
+    assertEquals(parts.expected, layout);
+  });
+}
+
+Deno.test("scanJson() gives a layout only to objects with its names, and follows a change of them", () => {
+  const parts = new JsonParts();
+  const layoutAfter = (count: number, text: string): unknown => {
+    for (let n = 0; n < count; n++) assert(scan(text, parts));
+    return parts.layout;
+  };
+  const first = layoutAfter(layoutMissesMax + 1, '{"é":1,"ab":2}');
+  assert(first && first === layoutAfter(1, '{"é":"😀","ab":[5]}'));
+  for (const other of ['{"ab":1,"é":1}', '{"é":1,"ac":1}', '{"é":1}', "[1]"]) {
+    assertEquals(layoutAfter(1, other), undefined, other);
+  }
+  const second = layoutAfter(layoutMissesMax, '{"c":1}');
+  assert(second && second !== first);
 });

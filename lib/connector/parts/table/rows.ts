@@ -1,9 +1,13 @@
 /** Finds the value of each column in the records of a batch, and refuses records that are no rows. */
-import { bytesEqual } from "../../../../proto/field_reader.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldJson, notJson } from "../../../data/field.ts";
 import { readJson } from "../../../data/json_reader.ts";
-import { JsonFlag, JsonParts, scanJson } from "../../../data/json_scan.ts";
+import {
+  JsonFlag,
+  type JsonLayout,
+  JsonParts,
+  scanJson,
+} from "../../../data/json_scan.ts";
 import { warnedNamesMax } from "../../limits.ts";
 import { deleteRefusal, refuseTombstone } from "../removals.ts";
 import { encodingFault } from "../write_encoded.ts";
@@ -25,13 +29,6 @@ const encoder = new TextEncoder();
 const unavailable = encoder.encode('"__debezium_unavailable_value"');
 const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
 
-/** The range of a field's name in the batch, and its member. */
-interface LastField {
-  readonly start: number;
-  readonly length: number;
-  readonly member: Member | undefined;
-}
-
 export class Rows<C extends StoredColumn = StoredColumn> {
   readonly table: Table<C>;
   readonly cells: Cells;
@@ -52,8 +49,9 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   readonly #others: readonly Column[];
   /** The new row of a change, if a row of the table cannot show that the change is a delete. */
   readonly #after: Member | undefined;
-  /** The outermost fields of the last record, by position. The next record often has the same names. */
-  readonly #lastFields: LastField[] = [];
+  /** The member for each field of a layout of the payload. */
+  readonly #laidOut: (Member | undefined)[] = [];
+  #layout: JsonLayout | undefined;
   /** The strays of the current record are at the start. */
   readonly #strays: Member[] = [];
 
@@ -158,22 +156,29 @@ export class Rows<C extends StoredColumn = StoredColumn> {
 
   /** Of a repeated name, the last one counts. */
   #findFields(outer: Member, flags: number): void {
-    const { view } = this.#batch;
     const parts = this.#parts;
+    const known = outer === this.#payload && parts.layout
+      ? this.#membersOf(parts.layout, flags)
+      : undefined;
     let strays = 0;
     for (let k = 0; k < parts.count; k++) {
-      const start = parts.nameStarts[k]!, end = parts.nameEnds[k]!;
-      const last = outer === this.#payload ? this.#lastFields[k] : undefined;
-      const member = last?.length === end - start &&
-          bytesEqual(view, last.start, start, last.length)
-        ? last.member
-        : this.#memberAt(outer, k, flags);
+      const member = known ? known[k] : this.#memberAt(outer, k, flags);
       if (!member) continue;
       if (member.isStray) this.#strays[strays++] = member;
       member.start = parts.valueStarts[k]!;
       member.end = parts.valueEnds[k]!;
     }
     if (strays > 0) this.#placeStrays(strays);
+  }
+
+  #membersOf(layout: JsonLayout, flags: number): (Member | undefined)[] {
+    const members = this.#laidOut;
+    if (layout === this.#layout) return members;
+    this.#layout = layout;
+    for (let k = 0; k < this.#parts.count; k++) {
+      members[k] = this.#memberAt(this.#payload, k, flags);
+    }
+    return members;
   }
 
   /** The member for field `k` of the scan. Undefined if the field has no meaning for the table. */
@@ -185,9 +190,6 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       : outer.namedAt(view, start, end);
     if (!member && this.table.matchesByName) {
       member = outer.stray(this.#nameAt(start, end));
-    }
-    if (outer === this.#payload) {
-      this.#lastFields[k] = { start, length: end - start, member };
     }
     return member;
   }
