@@ -295,6 +295,9 @@ export const filePollMs = 250;
 export const quietFilePollMs = 1_000;
 export const pollMsPerFile = 0.4;
 export const pollMsPerName = 0.1;
+export const pollMsPerSubfolder = 0.6;
+/** Folders that the `path` of a `file` source leads through. Further ones are skipped, as unreadable files are. */
+export const foldersMax = 50_000;
 /** An idle source lists its folder at least this often, because some file systems keep no time for a folder. */
 export const fileScanMsMax = 10_000;
 /** The coarsest clock of a file system. A folder that has changed within this time is always listed. */

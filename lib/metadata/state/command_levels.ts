@@ -27,6 +27,7 @@ import { schema } from "../../../proto/schema.ts";
 import {
   dedupeStagesIn,
   hasConnector,
+  hasFolderPattern,
   hasNetworkFunction,
   hasOption,
   hasOwnKeys,
@@ -149,6 +150,7 @@ function levelOfPipeline(
 function levelOfConfig(config: Uint8Array): number {
   if (dedupeStagesIn(config).length > 0) return dedupeLevel;
   if (hasOwnKeys(config)) return ownKeysLevel;
+  if (hasFolderPattern(config)) return laterOptionsLevel;
   if (hasNetworkFunction(config)) return laterOptionsLevel;
   if (hasOption(config, laterOptions)) return laterOptionsLevel;
   if (hasConnector(config, laterConnectors)) return laterOptionsLevel;

@@ -115,6 +115,15 @@ export function hasOption(
   });
 }
 
+/** True if a `file` stage that is a source has a `*` in the folders of its path. */
+export function hasFolderPattern(config: Uint8Array): boolean {
+  return hostedCountIn(config) > 0 &&
+    codec.decode(config).stages.some(({ connector, stageType }) =>
+      connector?.name === "file" && stageType === StageType.Source &&
+      /"path"\s*:\s*"(?:[^"*\\]|\\.)*\*(?:[^"/\\]|\\.)*\//.test(connector.options)
+    );
+}
+
 /** True if a stage of a stored configuration has one of these connectors. */
 export function hasConnector(
   config: Uint8Array,

@@ -6,6 +6,7 @@ import {
   duration,
   flag,
   group,
+  list,
   optional,
   required,
   text,
@@ -27,14 +28,16 @@ import {
   readFields,
   writeFields,
 } from "../../parts/format_options.ts";
+import { baseFolder, isPathPattern } from "./path_pattern.ts";
 
 const sourceOptions = group({
   path: required(
-    text(
-      "must be the path of a file, with * only after the last /",
-      (path) => /[^/]$/.test(path) && !dirname(path).includes("*"),
-    ),
-    "A file. `*` in its name stands for any text, but matches no hidden file.",
+    text("must be the path of a file, without .. after a *", isPathPattern),
+    "A file. `*` stands for any text in a name, and `**/` for any folders. Neither matches a hidden name.",
+  ),
+  exclude: optional(
+    list(text()),
+    "Patterns of files and folders to leave out, such as `*.tmp` or `pods/kube-system_*`. A relative pattern matches the end of a path.",
   ),
   follow: optional(
     flag,
@@ -56,7 +59,7 @@ export const fileSource: Spec<FileSourceOptions> = {
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   // A rotated file has another name in the same folder. The file can be a link to another folder.
-  uses: ({ path }) => ({ paths: [dirname(path), path] }),
+  uses: ({ path }) => ({ paths: [baseFolder(path), path] }),
 };
 
 const sinkOptions = group({

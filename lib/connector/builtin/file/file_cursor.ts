@@ -1,10 +1,11 @@
 /**
- * The cursor of a `file` source: a digest of its `path` option, the spans of its closed files, and a
+ * The cursor of a `file` source: a digest of `path` and `exclude`, the spans of its closed files, and a
  * bookmark for each other file. The cluster stores cursors, so later versions must read this form.
  * Earlier versions have no spans, and their bookmarks end after `checked`.
  */
 import { digest } from "../../parts/digest.ts";
 import type { Position } from "../../../formats/row.ts";
+import type { PathOptions } from "./path_pattern.ts";
 
 export interface Bookmark extends Position, FileNotes {
   /** The identity of the file, which a rename does not change. */
@@ -44,8 +45,8 @@ export function firstBookmark(id: string, generation = 0): Bookmark {
   return bookmarkOf(`${id}:${generation}`, false);
 }
 
-export function cursorStart(path: string): string {
-  return `file:${digest([path])}`;
+export function cursorStart({ path, exclude = [] }: PathOptions): string {
+  return `file:${digest([path, ...exclude])}`;
 }
 
 /** The text that a bookmark adds to a cursor. */

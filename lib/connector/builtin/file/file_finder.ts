@@ -2,7 +2,6 @@
  * Decides which files a `file` source must open, and at which bookmarks. A file is known by its
  * identity, or else by its content. A file that is gone with unread bytes is a gap.
  */
-import { basename } from "node:path";
 import { messageOf } from "../../../base/errors.ts";
 import type { ReadEvent, StageContext } from "../../contract.ts";
 import { openFilesMax } from "../../limits.ts";
@@ -20,17 +19,23 @@ import {
 import {
   failOn,
   filesAround,
-  folderVersion,
   type FoundFile,
+  hasSameNames,
   inTurns,
   type Listing,
   matchingFiles,
   openFound,
-  patternOf,
 } from "./listing.ts";
 import { gapOf } from "./losses.ts";
 import { type SourceFile, sourceFile } from "./open_binary_file.ts";
-import { findCopies, missedRotations, stemOf, type Trace } from "./rotation.ts";
+import {
+  findCopies,
+  missedRotations,
+  rotationsInNewFolders,
+  stemOf,
+  stemTest,
+  type Trace,
+} from "./rotation.ts";
 
 export class FileFinder implements Disposable {
   readonly #options: FileSourceOptions;
@@ -50,12 +55,11 @@ export class FileFinder implements Disposable {
   matching: Listing["files"] = new Map();
   /** The same files by their paths without links. */
   #byReal = new Map<string, FoundFile>();
-  /** The version of the folder whose new files are all held. */
-  #heldVersion: string | undefined;
-  /** The version of the folder before the last scan. Undefined with links, whose targets are elsewhere. */
-  #scannedVersion: string | undefined;
+  /** The last listing whose new files are all held. */
+  #heldListing: Listing | undefined;
+  #scanned: Listing | undefined;
   #isFirstScan = true;
-  /** After an edit of `path`, the files of the old path must not count as rotated or lost. */
+  /** After an edit of `path` or `exclude`, the files of the old path must not count as rotated or lost. */
   readonly #isSamePath: boolean;
 
   constructor(options: FileSourceOptions, cursor: string, stage: StageContext) {
@@ -63,7 +67,7 @@ export class FileFinder implements Disposable {
     this.#stage = stage;
     this.parked = bookmarksOf(cursor, options.follow);
     this.closed = new ClosedFiles(spansOf(cursor));
-    this.#isSamePath = cursor.startsWith(cursorStart(options.path));
+    this.#isSamePath = cursor.startsWith(cursorStart(options));
   }
 
   /** True if not all files can stay open. */
@@ -74,8 +78,11 @@ export class FileFinder implements Disposable {
 
   /** True if a scan would list the same files as the last one. */
   get hasSameNames(): boolean {
-    return this.#scannedVersion !== undefined &&
-      this.#scannedVersion === folderVersion(this.#options.path);
+    return hasSameNames(this.#scanned);
+  }
+
+  get subfolderCount(): number {
+    return (this.#scanned?.folders.length ?? 1) - 1;
   }
 
   /** True if the file matches, and is no rotation of another file that matches. */
@@ -86,11 +93,9 @@ export class FileFinder implements Disposable {
 
   /** `wasAway` is true if files can have grown and been cut since the last read. */
   async *scan(wasAway: boolean): AsyncGenerator<ReadEvent> {
-    const { path, follow } = this.#options, stage = this.#stage;
-    const version = folderVersion(path);
-    const listing = await matchingFiles(path, stage);
-    const { files, targets } = listing;
-    this.#scannedVersion = targets.length === 0 ? version : undefined;
+    const { follow } = this.#options, stage = this.#stage;
+    const listing = this.#scanned = await matchingFiles(this.#options, stage);
+    const { files } = listing;
     // If the folder is at fault, its files are not gone.
     if (files.size === 0 && this.open.size === 0) failOn(listing.faults);
     this.matching = files;
@@ -148,14 +153,10 @@ export class FileFinder implements Disposable {
 
   /** Opens new files for a later scan, as long as `mayHold` is true. */
   async hold(mayHold: () => boolean): Promise<void> {
-    const { path } = this.#options;
-    const version = folderVersion(path);
     // To list a very large folder each few seconds would slow the read.
-    if (
-      this.isCrowded && version !== undefined && version === this.#heldVersion
-    ) return;
-    const { files, targets } = await matchingFiles(path, this.#stage);
-    for await (const [id, found] of inTurns(files)) {
+    if (this.isCrowded && hasSameNames(this.#heldListing)) return;
+    const listing = await matchingFiles(this.#options, this.#stage);
+    for await (const [id, found] of inTurns(listing.files)) {
       if (!mayHold()) return;
       if (this.#isNamed(id) || this.waiting.has(id) || this.#held.has(id)) {
         continue;
@@ -167,7 +168,7 @@ export class FileFinder implements Disposable {
       const file = this.#tryOpen(found);
       if (file) this.#held.set(id, { found, file });
     }
-    this.#heldVersion = targets.length === 0 ? version : undefined;
+    this.#heldListing = { ...listing, files: new Map() };
   }
 
   [Symbol.dispose](): void {
@@ -183,9 +184,9 @@ export class FileFinder implements Disposable {
     fresh: readonly FoundFile[],
     wasAway: boolean,
   ): AsyncGenerator<ReadEvent, FoundFile[]> {
-    const { path, follow } = this.#options;
+    const options = this.#options, { path, follow } = options;
     let around: Promise<FoundFile[]> | undefined;
-    const neighbors = () => around ??= filesAround(path, listing, this.#stage);
+    const neighbors = () => around ??= filesAround(options, listing, this.#stage);
     const { files } = listing;
     const sought = new Set([...this.parked.keys(), ...this.waiting.keys()]);
     const isMissing = sought.values().some((id) => !files.has(id));
@@ -226,7 +227,7 @@ export class FileFinder implements Disposable {
         gone.length > 0 && this.open.get(file.id)?.isSkipped) &&
       !this.closed.has(file)
     );
-    const isFollowed = this.#stemTest(listing);
+    const isFollowed = stemTest(options, listing);
     const copies = await findCopies(
       lost.map(({ bookmark }) => bookmark),
       candidates.filter(({ id, real }) =>
@@ -247,6 +248,10 @@ export class FileFinder implements Disposable {
     const missed = follow
       ? missedRotations(traces, candidates, isFollowed)
       : [];
+    if (follow && this.#isFirstScan && this.#isSamePath) {
+      const others = candidates.filter((file) => !missed.includes(file));
+      missed.push(...rotationsInNewFolders(options, traces, others, fresh));
+    }
     const losses = lost.filter(({ bookmark: { id, byte, isOwed }, file }) => {
       // An unread file has no checksum, so its rotation counts as its copy.
       const isRotated = byte === 0 &&
@@ -325,13 +330,6 @@ export class FileFinder implements Disposable {
     places = this.matching,
   ): Trace {
     return { bookmark, file: places.get(bookmark.id) ?? found, isIntact };
-  }
-
-  /** Returns a test whether the source follows the file with this path, or a link to it. */
-  #stemTest({ targets }: Listing): (stem: string) => boolean {
-    const pattern = patternOf(this.#options.path);
-    const stems = new Set(targets.map(stemOf));
-    return (stem) => stems.has(stem) || pattern.test(basename(stem));
   }
 
   #isEarlyCopy(found: FoundFile): boolean {

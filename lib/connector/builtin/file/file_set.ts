@@ -18,6 +18,7 @@ import {
   openFilesMax,
   pollMsPerFile,
   pollMsPerName,
+  pollMsPerSubfolder,
 } from "../../limits.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { bookmarkText, cursorStart } from "./file_cursor.ts";
@@ -53,13 +54,14 @@ export class FileSet implements Disposable {
     this.#options = options;
     this.#stage = stage;
     this.#files = new FileFinder(options, cursor, stage);
-    this.#lastCursor = cursor || cursorStart(options.path);
+    this.#lastCursor = cursor || cursorStart(options);
   }
 
   /** The time that the source should leave to others between two looks at its files. */
   get restMs(): number {
-    const { open, matching } = this.#files;
-    return open.size * pollMsPerFile + matching.size * pollMsPerName;
+    const { open, matching, subfolderCount } = this.#files;
+    return open.size * pollMsPerFile + matching.size * pollMsPerName +
+      subfolderCount * pollMsPerSubfolder;
   }
 
   /** True if the next read has files to open, and needs no pause. */
@@ -132,7 +134,7 @@ export class FileSet implements Disposable {
   }
 
   /**
-   * True if a read would find nothing. It asks only for the times of the folder and of the open files, which
+   * True if a read would find nothing. It asks only for the times of the folders and of the open files, which
    * costs far less than a read. In doubt, it returns false.
    */
   looksUnchanged(nowMs: number): boolean {
@@ -213,7 +215,7 @@ export class FileSet implements Disposable {
 
   #cursorStart(): string {
     const { closed, parked } = this.#files;
-    return cursorStart(this.#options.path) + closed.text +
+    return cursorStart(this.#options) + closed.text +
       Array.from(parked.values(), bookmarkText).join("");
   }
 

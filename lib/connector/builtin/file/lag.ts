@@ -27,17 +27,18 @@ export function filesLag(
 }
 
 async function distanceOf(
-  { path, follow }: FileSourceOptions,
+  options: FileSourceOptions,
   cursor: string,
   stage: StageContext,
 ): Promise<Distance> {
+  const { follow } = options;
   const bookmarks = bookmarksOf(cursor, follow);
   const closed = new ClosedFiles(spansOf(cursor));
-  const listing = await matchingFiles(path, stage);
+  const listing = await matchingFiles(options, stage);
   const files = new Map(listing.files);
   // A rotation can have given a file another name.
   if (bookmarks.keys().some((id) => !files.has(id))) {
-    for (const file of await filesAround(path, listing, stage)) {
+    for (const file of await filesAround(options, listing, stage)) {
       if (bookmarks.has(file.id)) files.set(file.id, file);
     }
   }

@@ -1,13 +1,14 @@
 /** Finds and opens the files of a `file` source. No link leads out of the granted folders. */
-import { basename, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import { systemClock } from "../../../base/clock.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { nextTurn } from "../../../base/pause.ts";
 import type { StageContext } from "../../contract.ts";
-import { filesPerTurn, folderClockMs } from "../../limits.ts";
+import { filesPerTurn, folderClockMs, foldersMax } from "../../limits.ts";
 import { grantedPath, realPath } from "../../parts/granted_path.ts";
 import { ifFound } from "./disk.ts";
 import { identityOf } from "./file_cursor.ts";
+import { type PathOptions, PathPattern, type Steps } from "./path_pattern.ts";
 
 export interface FoundFile {
   readonly id: string;
@@ -25,50 +26,67 @@ export interface Listing {
   readonly faults: ReadonlyMap<string, string>;
   /** The targets of the links, also if they do not exist. */
   readonly targets: readonly string[];
+  readonly folders: readonly Folder[];
+}
+
+/** A folder that a listing has looked into. */
+export interface Folder {
+  readonly path: string;
+  readonly real: string;
+  readonly steps: Steps;
+  /** Its version before the listing. */
+  readonly version: string | undefined;
 }
 
 export async function matchingFiles(
-  path: string,
+  options: PathOptions,
   stage: StageContext,
   countMax = Infinity,
 ): Promise<Listing> {
+  const { path } = options, pattern = new PathPattern(options);
   if (ifFound(() => Deno.statSync(path))?.isDirectory) {
     throw new Error(`it is a folder; to read its files, write "${path}/*"`);
   }
-  const pattern = patternOf(path);
-  const matches = (name: string) => pattern.test(name) && countMax-- > 0;
-  return await filesIn(dirname(path), matches, stage);
-}
-
-/** As in a shell, `*` does not match the dot of a hidden file. */
-export function patternOf(path: string): RegExp {
-  const parts = basename(path).split(/\*+/).map(RegExp.escape);
-  const visible = parts[0] === "" ? "(?!\\.)" : "";
-  return new RegExp(`^${visible}${parts.join(".*")}$`, "s");
+  const matches = (name: string, path: string) =>
+    pattern.matchesFile(name) && !pattern.excludes(path, false) &&
+    countMax-- > 0;
+  return await filesOf(pattern, matches, stage);
 }
 
 /** All files in the folders where a rotation can have put a matching file. */
 export async function filesAround(
-  path: string,
-  { targets }: Listing,
+  options: PathOptions,
+  { targets, folders: listed }: Listing,
   stage: StageContext,
 ): Promise<FoundFile[]> {
-  const listings = [await filesIn(dirname(path), () => true, stage)];
+  const pattern = new PathPattern(options);
+  const listings = [await filesOf(pattern, () => true, stage)];
   const folders = new Set(targets.map((target) => dirname(target)));
-  folders.delete(realPath(dirname(path)));
+  for (const { real, steps } of listed) {
+    if (pattern.hasFiles(steps)) folders.delete(real);
+  }
   for (const folder of folders) {
+    const all = new PathPattern({ path: "*" }, folder);
     // The source may be allowed to read a target, but not to list its folder.
-    const listing = await filesIn(folder, () => true, stage).catch(() => {});
+    const listing = await filesOf(all, () => true, stage).catch(() => {});
     if (listing) listings.push(listing);
   }
   return listings.flatMap(({ files }) => [...files.values()]);
 }
 
-/** A text that changes with the names in the folder of `path`. Undefined just after a change. */
-export function folderVersion(path: string): string | undefined {
+/** True if another listing would have the same names. The targets of links can change unseen. */
+export function hasSameNames(listing: Listing | undefined): boolean {
+  return listing?.targets.length === 0 &&
+    listing.folders.every(({ path, version }) =>
+      version !== undefined && version === folderVersion(path)
+    );
+}
+
+/** A text that changes with the names in a folder. Undefined just after a change. */
+export function folderVersion(folder: string): string | undefined {
   let info: Deno.FileInfo;
   try {
-    info = Deno.statSync(dirname(path));
+    info = Deno.statSync(folder);
   } catch {
     // The listing reports the error.
     return undefined;
@@ -106,45 +124,68 @@ export async function* inTurns<T>(files: Iterable<T>): AsyncGenerator<T> {
   }
 }
 
-async function filesIn(
-  folder: string,
-  matches: (name: string) => boolean,
+/** Throws if the base folder cannot be listed. A subfolder is only a fault, and may vanish at any time. */
+async function filesOf(
+  pattern: PathPattern,
+  matches: (name: string, path: string) => boolean,
   stage: StageContext,
 ): Promise<Listing> {
-  const realFolder = realPath(grantedPath(folder, stage));
-  const entries = Array.from(Deno.readDirSync(realFolder))
-    .filter(({ name }) => matches(name))
-    .sort((a, b) => a.name < b.name ? -1 : 1);
-  const files: FoundFile[] = [], targets: string[] = [];
+  const files: FoundFile[] = [], targets: string[] = [], folders: Folder[] = [];
   const faults = new Map<string, string>();
-  const [start, realStart] = [folder, realFolder]
-    .map((each) => join(each, "x").slice(0, -1));
-  for (const [at, { name, isSymlink }] of entries.entries()) {
-    if ((at + 1) % filesPerTurn === 0) await nextTurn();
-    const path = start + name;
+  const enter = (path: string, real: string, steps: Steps): void => {
+    if (folders.length >= foldersMax) {
+      throw new Error(`at most ${foldersMax} folders may match; use "exclude"`);
+    }
+    folders.push({ path, real, steps, version: folderVersion(path) });
+  };
+  const { base } = pattern;
+  enter(base, realPath(grantedPath(base, stage)), pattern.first);
+  let count = 0;
+  for (const folder of folders) {
+    let entries: Deno.DirEntry[] = [];
     try {
-      const real = isSymlink
-        ? realPath(grantedPath(path, stage))
-        : realStart + name;
-      if (isSymlink) targets.push(real);
-      // `real` has no link. If it has become one, it is no file.
-      const info = ifFound(() => Deno.lstatSync(real));
-      if (info?.isSymlink) throw new Error("its links form a loop");
-      if (!info?.isFile) continue;
-      const modifiedMs = info.mtime?.getTime() ?? 0;
-      files.push({
-        id: identityOf(info),
-        path,
-        real,
-        size: info.size,
-        modifiedMs,
-      });
+      entries = Array.from(Deno.readDirSync(folder.real));
     } catch (error) {
-      faults.set(path, messageOf(error));
+      if (folder === folders[0]) throw error;
+      if (!isGone(error)) faults.set(folder.path, messageOf(error));
+    }
+    const hasFiles = pattern.hasFiles(folder.steps);
+    const [start, realStart] = [folder.path, folder.real]
+      .map((each) => join(each, "x").slice(0, -1));
+    entries.sort((a, b) => a.name < b.name ? -1 : 1);
+    for (const { name, isSymlink, isFile } of entries) {
+      const path = start + name;
+      const mayBeFile = hasFiles && matches(name, path);
+      const steps = isFile ? [] : pattern.below(folder.steps, name, isSymlink);
+      const mayBeFolder = steps.length > 0 && !pattern.excludes(path, true);
+      if (!mayBeFile && !mayBeFolder) continue;
+      if (++count % filesPerTurn === 0) await nextTurn();
+      try {
+        const real = isSymlink
+          ? realPath(grantedPath(path, stage))
+          : realStart + name;
+        // `real` has no link. If it has become one, it is no file.
+        const info = ifFound(() => Deno.lstatSync(real));
+        if (isSymlink && !(mayBeFolder && info?.isDirectory)) {
+          targets.push(real);
+        }
+        if (info?.isSymlink) throw new Error("its links form a loop");
+        if (mayBeFolder && info?.isDirectory) enter(path, real, steps);
+        if (!mayBeFile || !info?.isFile) continue;
+        const { size } = info, modifiedMs = info.mtime?.getTime() ?? 0;
+        files.push({ id: identityOf(info), path, real, size, modifiedMs });
+      } catch (error) {
+        faults.set(path, messageOf(error));
+      }
     }
   }
   files.sort((a, b) => a.modifiedMs - b.modifiedMs);
   const byId = new Map<string, FoundFile>();
   for (const file of files) if (!byId.has(file.id)) byId.set(file.id, file);
-  return { files: byId, faults, targets };
+  return { files: byId, faults, targets, folders };
+}
+
+function isGone(error: unknown): boolean {
+  return error instanceof Deno.errors.NotFound ||
+    error instanceof Deno.errors.NotADirectory;
 }

@@ -1,13 +1,30 @@
 /** Finds where a rotation or a copy has put the content of bookmarks. */
+import { basename, dirname, join } from "node:path";
 import { compressionOfName } from "../../../formats/format.ts";
 import { fileComparisonsMax, rotatedArchivesMax } from "../../limits.ts";
 import { bookmarkInCopy } from "./file_copy.ts";
 import type { Bookmark } from "./file_cursor.ts";
-import { type FoundFile, inTurns } from "./listing.ts";
+import { type FoundFile, inTurns, type Listing } from "./listing.ts";
+import { type PathOptions, PathPattern } from "./path_pattern.ts";
 
 /** The path before a rotation: `app.log` for `app.log.1`, `app.log-20240101` and `app.log.2.gz`. */
 export function stemOf(path: string): string {
   return path.replace(/([._-]\d[\d._T-]*)?(\.gz|\.zstd?)?$/, "");
+}
+
+/** Returns a test whether the source follows the file with this path, or a link to it. */
+export function stemTest(
+  options: PathOptions,
+  { targets, folders }: Listing,
+): (stem: string) => boolean {
+  const pattern = new PathPattern(options);
+  const stems = new Set(targets.map(stemOf));
+  const written = new Map(folders.map(({ real, path }) => [real, path]));
+  return (stem) => {
+    const name = basename(stem), folder = dirname(stem);
+    return stems.has(stem) || pattern.matchesFile(name) &&
+        !pattern.excludes(join(written.get(folder) ?? folder, name), false);
+  };
 }
 
 export interface Copy {
@@ -78,4 +95,24 @@ export function missedRotations(
     return stem !== real && isFollowed(stem) &&
       modifiedMs >= (seenMs.get(stem) ?? seenMs.get(undefined) ?? Infinity);
   });
+}
+
+/**
+ * The rotated files of the logs in folders that are new to the source. A pod can start, and its log can
+ * be rotated, while the router is down.
+ */
+export function rotationsInNewFolders(
+  options: PathOptions,
+  traces: readonly Trace[],
+  candidates: readonly FoundFile[],
+  fresh: readonly FoundFile[],
+): FoundFile[] {
+  if (!new PathPattern(options).hasSubfolders) return [];
+  const known = new Set(traces.map(({ file }) => file && dirname(file.real)));
+  const logs = new Set(fresh.map(({ real }) => real));
+  const seenMs = Math.max(0, ...traces.map((each) => each.bookmark.modifiedMs));
+  return candidates.filter(({ real, modifiedMs }) =>
+    stemOf(real) !== real && logs.has(stemOf(real)) &&
+    !known.has(dirname(real)) && modifiedMs >= seenMs
+  );
 }

@@ -43,11 +43,12 @@ export const driver: SourceDriver<FileSourceOptions> = {
 };
 
 async function warningsOf(
-  { path, follow }: FileSourceOptions,
+  options: FileSourceOptions,
   stage: StageContext,
 ): Promise<readonly string[]> {
+  const { path, follow } = options;
   const { files, faults: ofNames } = await matchingFiles(
-    path,
+    options,
     stage,
     openFilesMax,
   );

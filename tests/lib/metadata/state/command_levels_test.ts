@@ -120,6 +120,22 @@ Deno.test("levelsOf() is 3 for a pipeline that sets on_gap, is a mirror or has a
   assertEquals(levels, [3, 3, 3, 2, 3, 3, 2]);
 });
 
+Deno.test("levelsOf() needs level 3 for the options of logs", () => {
+  const levelOfSource = (options: object): number => {
+    const connector = { name: "file", options: JSON.stringify(options) };
+    const stages = [{ connector, stageType: StageType.Source }];
+    const config = configCodec.encode({ stages });
+    return levelsOf({ createPipeline: { config } }).least;
+  };
+  assertEquals(levelOfSource({ path: "logs/**", delimiter: "/" }), 2);
+  for (
+    const options of [
+      { path: "pods/*/*.log" },
+      { exclude: ["a"] },
+    ]
+  ) assertEquals(levelOfSource(options), 3);
+});
+
 Deno.test("levelsOf() needs level 3 for Parquet and for compression, but not for Kafka's compression", () => {
   const levels = [
     { name: "s3", options: '{"format":"parquet"}' },
