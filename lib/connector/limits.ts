@@ -312,6 +312,11 @@ export const fileQuietMs = 30_000;
 export const lastRowQuietMs = 60_000;
 /** The same without `follow`, for a file that the source has not seen grow. Later files wait. */
 export const lastRowOnceQuietMs = 5_000;
+/** Lines and bytes of an event of a log. The next line, or the next part of a line, begins a new record. */
+export const eventLinesMax = 10_000;
+export const eventBytesMax = 2 * 1024 * 1024;
+/** Characters at the start of a line that the pattern of `multiline` sees. */
+export const eventPatternCharsMax = 1_024;
 /** Bytes at the start of a file, and of the last line read, that show whether it was overwritten. */
 export const fileCheckBytes = 1_024;
 /** A file that grows is compared whole at this rate, so a file of 1 GB every three hours. */

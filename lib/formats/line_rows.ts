@@ -22,7 +22,7 @@ export class LineRows implements FormatReader {
   #cutByte: number;
 
   constructor(
-    format: Format,
+    format: Format | LineParser,
     options: ReadOptions,
     out: RowOutput,
     from: Start,
@@ -33,7 +33,9 @@ export class LineRows implements FormatReader {
       out.payload.range(line.raw.view, line.raw.start, line.raw.end);
       out.endRow(line, `line ${line.line} ${fault}`);
     };
-    const parser = this.#parser = parsers[format](out, refuse, options, from);
+    const parser = this.#parser = typeof format === "string"
+      ? parsers[format](out, refuse, options, from)
+      : format;
     this.#splitter = new LineSplitter(options.encoding, (line) => {
       const isNeeded = line.byte > from.byte || parser.needsHeader;
       if (line.start <= this.#cutByte && line.byte > this.#cutByte) {

@@ -10,6 +10,7 @@ import {
 import { hasCsv, hasJsonLines } from "./format_probe.ts";
 import { JsonRows } from "./json_rows.ts";
 import { readChunkBytes } from "./limits.ts";
+import type { LineParser } from "./line.ts";
 import { LineRows } from "./line_rows.ts";
 import {
   beginning,
@@ -24,14 +25,14 @@ export class RowReader {
   #probe: ((start: Uint8Array) => FormatReader | false) | undefined;
   readonly #encoding: string | undefined;
 
-  /** With `records_at`, any input is read as `json`. */
+  /** With `records_at`, any input is read as `json`. A parser in place of a format gets the lines. */
   constructor(
-    format: InputFormat,
+    format: InputFormat | LineParser,
     options: ReadOptions,
     out: RowOutput,
     from: Start = beginning,
   ) {
-    const lines = (format: Format): FormatReader =>
+    const lines = (format: Format | LineParser): FormatReader =>
       new LineRows(format, options, out, from);
     this.#encoding = options.encoding;
     if (format === "json" || options.records_at !== undefined) {

@@ -73,13 +73,32 @@ export class FileRecords implements RowOutput {
 
   endRow(end: RowEnd, fault?: string): void {
     const batch = this.#batch ??= new BatchBuilder();
-    const { byte, line, start, raw } = end;
+    const { line, start } = end;
     const { idempotencyKey: key, fields } = batch;
     const checksum = this.#checksumOf?.(end) ?? 0;
     key.range(this.#keyStart.view, 0, this.#keyStart.length).decimal(start);
     if (this.#checksumOf) key.byte(0x3a).decimal(checksum);
     if (fault === undefined) this.#fields.write(fields, line);
     else fields.raw(this.#unreadable(fault, line));
+    this.#mark(batch, end, checksum);
+  }
+
+  /** Ends a record of several lines. `seen` is the last line that was read, which can be a later one. */
+  endEvent(
+    seen: RowEnd,
+    key: string,
+    line: number,
+    time: { readonly seconds: number; readonly nanos: number } | undefined,
+  ): void {
+    const batch = this.#batch ??= new BatchBuilder();
+    batch.idempotencyKey.raw(this.#keyStart.written).text(key);
+    this.#fields.write(batch.fields, line);
+    if (time) batch.eventTime(time.seconds, time.nanos);
+    this.#mark(batch, seen, this.#checksumOf?.(seen) ?? 0);
+  }
+
+  #mark(batch: BatchBuilder, end: RowEnd, checksum: number): void {
+    const { byte, line, start, raw } = end;
     const marks = this.#marks, at = batch.count * markNumbers;
     marks[at] = byte;
     marks[at + 1] = line;
@@ -90,14 +109,14 @@ export class FileRecords implements RowOutput {
   }
 
   /** Removes the records so far, and returns them as one event or none. */
-  take(cursorAt: (mark: RowMark) => string): readonly ReadRecords[] {
+  take(cursorAt: (mark: RowMark, i: number) => string): readonly ReadRecords[] {
     const batch = this.#batch;
     const marks = this.#marks.slice(0, (batch?.count ?? 0) * markNumbers);
     this.#lastTaken = this.last;
     // A file that is at its end must not keep memory.
     if (!this.isFull) this.#marks = [];
     this.#batch = undefined;
-    const cursorAfter = (i: number): string => cursorAt(markAt(marks, i));
+    const cursorAfter = (i: number): string => cursorAt(markAt(marks, i), i);
     return batch?.count ? [{ kind: "records", batch, cursorAfter }] : [];
   }
 

@@ -88,6 +88,8 @@ const laterOptions = [
   "format=avro",
   "format=parquet",
   "partition_by",
+  "format=container",
+  "file.multiline",
   // Kafka has had this option before.
   ...["file", "s3", "http", "clickhouse", "elasticsearch", "opensearch"]
     .map((name) => `${name}.compression`),

@@ -117,11 +117,18 @@ export function hasOption(
 
 /** True if a `file` stage that is a source has a `*` in the folders of its path. */
 export function hasFolderPattern(config: Uint8Array): boolean {
-  return hostedCountIn(config) > 0 &&
-    codec.decode(config).stages.some(({ connector, stageType }) =>
-      connector?.name === "file" && stageType === StageType.Source &&
-      /"path"\s*:\s*"(?:[^"*\\]|\\.)*\*(?:[^"/\\]|\\.)*\//.test(connector.options)
-    );
+  if (hostedCountIn(config) === 0) return false;
+  return codec.decode(config).stages.some(({ connector, stageType }) => {
+    if (connector?.name !== "file" || stageType !== StageType.Source) {
+      return false;
+    }
+    try {
+      const { path } = JSON.parse(connector.options);
+      return path.slice(0, path.lastIndexOf("/") + 1).includes("*");
+    } catch {
+      return false;
+    }
+  });
 }
 
 /** True if a stage of a stored configuration has one of these connectors. */

@@ -14,7 +14,14 @@ import {
 } from "../../option.ts";
 import { partitionField } from "../../parts/partitions.ts";
 import { bulkBatch } from "../../parts/bulk_batch.ts";
-import { type Format, formatOfName, formats } from "../../../formats/format.ts";
+import {
+  type Format,
+  formatOfName,
+  formats,
+  type InputFormat,
+  inputFormat,
+  readFormats,
+} from "../../../formats/format.ts";
 import {
   type BinaryName,
   binaryNames,
@@ -29,6 +36,28 @@ import {
   writeFields,
 } from "../../parts/format_options.ts";
 import { baseFolder, isPathPattern } from "./path_pattern.ts";
+
+const multiline = group(
+  {
+    first_line: optional(
+      text(),
+      "An RE2 expression for the lines that begin an event, such as `^\\d{4}-`.",
+    ),
+    next_line: optional(
+      text(),
+      "In its place: an expression for the lines that continue an event, such as `^\\s`.",
+    ),
+    timeout: optional(
+      duration(100, 600_000),
+      "An event ends after this time without a further line.",
+      { default: "2s" },
+    ),
+  },
+  ({ first_line, next_line }) =>
+    (first_line === undefined) === (next_line === undefined)
+      ? 'needs either "first_line" or "next_line"'
+      : undefined,
+);
 
 const sourceOptions = group({
   path: required(
@@ -49,10 +78,33 @@ const sourceOptions = group({
     "A last line without a line end is taken after this time without a change, such as `5s`.",
     { unset: "when the file looks finished" },
   ),
+  multiline: optional(
+    multiline,
+    "Joins the lines of an event, such as a stack trace, into one record.",
+  ),
   ...readFields,
+  format: optional(
+    choice(...readFormats, ...binaryNames, "container"),
+    "`container` reads the logs of container runtimes.",
+    { unset: readFields.format.unset! },
+  ),
+}, ({ multiline, format = "text", records_at, encoding }) => {
+  const found = records_at === undefined ? format : "json";
+  if (multiline && found !== "text" && found !== "container") {
+    return `has "multiline", which needs the format text or container, found "${found}"`;
+  }
+  if (format === "container" && (records_at ?? encoding) !== undefined) {
+    const name = encoding === undefined ? "records_at" : "encoding";
+    return `has "${name}", which does not apply to the format container`;
+  }
 });
 
 export type FileSourceOptions = ValueOf<typeof sourceOptions>;
+
+/** The options, with the compiled pattern of `multiline`. */
+export interface FileSettings extends FileSourceOptions {
+  readonly beginsEvent?: ((line: string) => boolean) | undefined;
+}
 
 export const fileSource: Spec<FileSourceOptions> = {
   options: sourceOptions,
@@ -119,6 +171,16 @@ export const file: Connector = {
   source: fileSource,
   sink: fileSink,
 };
+
+/** The format of a file that is not binary. */
+export function sourceFormat(
+  { format, records_at, multiline }: FileSourceOptions,
+  path: string,
+): InputFormat {
+  if (multiline || format === "container") return "text";
+  if (records_at || isBinary(format)) return "json";
+  return format ?? inputFormat(formatOfName(path));
+}
 
 export function sinkFolder({ folder, path }: FileSinkOptions): string {
   return folder ?? dirname(path!);

@@ -18,7 +18,11 @@ export interface Bookmark extends Position, FileNotes {
   readonly checked: number;
   /** For a copy: the identity and generation of the first file, so that the keys stay the same. */
   readonly origin: string | undefined;
+  readonly open?: OpenEvents | undefined;
 }
+
+/** For each stream of a log, the start of an event that began before the bookmark and was not sent yet. */
+export type OpenEvents = readonly (Position | undefined)[];
 
 /** What the source last saw of the whole file. */
 export interface FileNotes {
@@ -55,9 +59,10 @@ export function bookmarkText(bookmark: Bookmark): string {
   const { isOwed, modifiedMs, summed, sum, origin } = bookmark;
   const notes = [Number(isOwed), modifiedMs, summed, sum]
     .map((each) => each.toString(36)).join(":");
+  const open = bookmark.open?.map((at) => at ? `~${at.byte}.${at.line}` : "~");
   return ` ${id}:${generation}:${byte}:${line}:${checksum}:${start}:${checked}:${notes}${
     origin === undefined ? "" : `:${origin}`
-  }`;
+  }${open?.join("") ?? ""}`;
 }
 
 export function spansOf(cursor: string): string {
@@ -77,7 +82,8 @@ export function bookmarksOf(
 }
 
 function bookmarkOf(text: string, follow: boolean): Bookmark {
-  const [id = "", ...parts] = text.split(":");
+  const [own = "", ...open] = text.split("~");
+  const [id = "", ...parts] = own.split(":");
   const number = (at: number, radix = 10): number =>
     parseInt(parts[at] ?? "0", radix);
   return {
@@ -93,5 +99,11 @@ function bookmarkOf(text: string, follow: boolean): Bookmark {
     summed: number(8, 36),
     sum: number(9, 36),
     origin: parts.slice(10).join(":") || undefined,
+    open: open.length > 0 ? open.map(positionOf) : undefined,
   };
+}
+
+function positionOf(text: string): Position | undefined {
+  const [byte = 0, line] = text.split(".").map(Number);
+  return line === undefined ? undefined : { byte, line };
 }

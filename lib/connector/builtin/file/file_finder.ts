@@ -7,7 +7,7 @@ import type { ReadEvent, StageContext } from "../../contract.ts";
 import { openFilesMax } from "../../limits.ts";
 import { reportDoubts } from "../../parts/listing_doubts.ts";
 import { ClosedFiles } from "./closed_files.ts";
-import type { FileSourceOptions } from "./definition.ts";
+import type { FileSettings } from "./definition.ts";
 import { isStartOf } from "./file_copy.ts";
 import {
   type Bookmark,
@@ -38,7 +38,7 @@ import {
 } from "./rotation.ts";
 
 export class FileFinder implements Disposable {
-  readonly #options: FileSourceOptions;
+  readonly #options: FileSettings;
   readonly #stage: StageContext;
   /** By identity, in the order of reading. */
   readonly open = new Map<string, SourceFile>();
@@ -62,7 +62,7 @@ export class FileFinder implements Disposable {
   /** After an edit of `path` or `exclude`, the files of the old path must not count as rotated or lost. */
   readonly #isSamePath: boolean;
 
-  constructor(options: FileSourceOptions, cursor: string, stage: StageContext) {
+  constructor(options: FileSettings, cursor: string, stage: StageContext) {
     this.#options = options;
     this.#stage = stage;
     this.parked = bookmarksOf(cursor, options.follow);

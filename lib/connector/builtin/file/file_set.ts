@@ -20,7 +20,7 @@ import {
   pollMsPerName,
   pollMsPerSubfolder,
 } from "../../limits.ts";
-import type { FileSourceOptions } from "./definition.ts";
+import type { FileSettings } from "./definition.ts";
 import { bookmarkText, cursorStart } from "./file_cursor.ts";
 import { FileFinder } from "./file_finder.ts";
 import { joinSmall } from "./joined_records.ts";
@@ -28,7 +28,7 @@ import { failOn, inTurns } from "./listing.ts";
 import type { SourceFile } from "./open_binary_file.ts";
 
 export class FileSet implements Disposable {
-  readonly #options: FileSourceOptions;
+  readonly #options: FileSettings;
   readonly #stage: StageContext;
   readonly #files: FileFinder;
   readonly #until: ReadStart["until"];
@@ -36,6 +36,8 @@ export class FileSet implements Disposable {
   #isReading = false;
   #lastReadMs = -Infinity;
   #lastScanMs = -Infinity;
+  /** The first read after the first one. Events of several lines wait from then on. */
+  #secondReadMs: number | undefined;
   #lastCursor: string;
   /** The waiting files of the last scan that were not yet tried. Undefined before the first scan. */
   #untried: string[] | undefined;
@@ -45,7 +47,7 @@ export class FileSet implements Disposable {
   #faultCount = 0;
 
   constructor(
-    options: FileSourceOptions,
+    options: FileSettings,
     cursor: string,
     stage: StageContext,
     until?: ReadStart["until"],
@@ -79,9 +81,15 @@ export class FileSet implements Disposable {
   /** True if each file was read to its present end, or cannot be read. */
   get isAtEnd(): boolean {
     const { open, waiting, faults } = this.#files;
+    const { follow, multiline } = this.#options;
+    // A busy log always has an open event, so the wait has an end.
+    const waitsForEvents = this.#lastReadMs - (this.#secondReadMs ?? Infinity) <
+      (multiline?.timeout ?? 0);
     return waiting.values().every(({ path }) => faults.has(path)) &&
       open.values().every((file) =>
-        this.#options.follow ? !file.isOverwritten : this.#ended.has(file)
+        follow
+          ? !file.isOverwritten && !(waitsForEvents && file.hasOpenEvent)
+          : this.#ended.has(file)
       );
   }
 
@@ -117,6 +125,7 @@ export class FileSet implements Disposable {
       );
       this.#untried = [...files.waiting.keys()].reverse();
     }
+    if (this.#lastReadMs > -Infinity) this.#secondReadMs ??= nowMs;
     this.#lastReadMs = nowMs;
     if (files.isCrowded) this.#closeOldest(nowMs);
     await this.#openNext();

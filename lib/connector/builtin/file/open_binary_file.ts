@@ -20,7 +20,7 @@ import {
   lastRowQuietMs,
 } from "../../limits.ts";
 import { FileRecords } from "../../parts/file_records.ts";
-import type { FileSourceOptions } from "./definition.ts";
+import type { FileSettings } from "./definition.ts";
 import { readAt } from "./disk.ts";
 import { type Bookmark, bookmarkText, firstBookmark } from "./file_cursor.ts";
 import type { FoundFile } from "./listing.ts";
@@ -34,7 +34,7 @@ export function sourceFile(
   file: Deno.FsFile,
   found: FoundFile,
   from: Bookmark | undefined,
-  options: FileSourceOptions,
+  options: FileSettings,
   stage: StageContext,
 ): SourceFile {
   const start = readAt(file, 0, binarySampleBytes);
@@ -46,7 +46,7 @@ export function sourceFile(
 
 interface Settings {
   readonly name: BinaryName;
-  readonly options: FileSourceOptions;
+  readonly options: FileSettings;
   readonly stage: StageContext;
 }
 
@@ -54,6 +54,7 @@ class OpenBinaryFile implements SourceFile {
   readonly handle: Deno.FsFile;
   readonly found: FoundFile;
   readonly isSkipped = false;
+  readonly hasOpenEvent = false;
   mayGrow = false;
   countsAge = false;
   isOverwritten = false;

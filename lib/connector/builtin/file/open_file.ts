@@ -4,27 +4,18 @@
  */
 import { returnBytes, takeBytes } from "../../../base/byte_pool.ts";
 import { systemClock } from "../../../base/clock.ts";
-import {
-  DamagedFile,
-  formatOfName,
-  type InputFormat,
-  inputFormat,
-} from "../../../formats/format.ts";
-import { isBinary } from "../../../formats/binary_format.ts";
+import { DamagedFile, type InputFormat } from "../../../formats/format.ts";
 import { binarySampleBytes, readChunkBytes } from "../../../formats/limits.ts";
-import { RowReader } from "../../../formats/row_reader.ts";
 import { readWholeFile } from "../../../formats/whole_file.ts";
 import type { ReadRecords, StageContext } from "../../contract.ts";
 import {
-  fileCheckBytes,
   fileQuietMs,
   fileReadBytes,
   lastRowOnceQuietMs,
   lastRowQuietMs,
 } from "../../limits.ts";
-import { FileRecords, type RowMark } from "../../parts/file_records.ts";
 import { ContentCheck } from "./content_check.ts";
-import type { FileSourceOptions } from "./definition.ts";
+import { type FileSettings, sourceFormat } from "./definition.ts";
 import { readAt } from "./disk.ts";
 import { compressionOfFile, isUnpacked, packedChecksum } from "./file_copy.ts";
 import {
@@ -33,19 +24,12 @@ import {
   type FileNotes,
   firstBookmark,
 } from "./file_cursor.ts";
-import { hasWholeRows, startAt } from "./last_row.ts";
+import { FilePass } from "./file_pass.ts";
+import { hasWholeRows } from "./last_row.ts";
 import type { FoundFile } from "./listing.ts";
 
 /** The source's cursor without the bookmark of this file. */
 type OtherBookmarks = string;
-
-/** The reading of one content of the file, from a bookmark on. */
-interface Pass {
-  readonly from: Bookmark;
-  readonly reader: RowReader;
-  readonly records: FileRecords;
-  readonly bookmarkAt: (mark: RowMark, notes: FileNotes) => Bookmark;
-}
 
 export class OpenFile {
   readonly handle: Deno.FsFile;
@@ -58,10 +42,10 @@ export class OpenFile {
   isOverwritten = false;
   /** True for a compressed file that `follow` does not read. */
   isSkipped: boolean;
-  readonly #options: FileSourceOptions;
+  readonly #options: FileSettings;
   readonly #stage: StageContext;
   readonly #format: InputFormat;
-  #pass: Pass;
+  #pass: FilePass;
   #check: ContentCheck;
   /** The size and the times of the file at the last read, and when they changed. */
   #version = "";
@@ -80,15 +64,14 @@ export class OpenFile {
     file: Deno.FsFile,
     found: FoundFile,
     from: Bookmark | undefined,
-    options: FileSourceOptions,
+    options: FileSettings,
     stage: StageContext,
   ) {
     this.handle = file;
     this.found = found;
     this.#options = options;
     this.#stage = stage;
-    const { format = inputFormat(formatOfName(found.path)) } = options;
-    this.#format = options.records_at || isBinary(format) ? "json" : format;
+    this.#format = sourceFormat(options, found.path);
     const bookmark = from ?? firstBookmark(found.id);
     this.isSkipped = this.#skipsPacked(bookmark) && !!compressionOfFile(file);
     this.mayGrow = options.follow && bookmark.isOwed;
@@ -99,9 +82,7 @@ export class OpenFile {
   }
 
   get bookmark(): Bookmark {
-    const { from, records: { last }, bookmarkAt } = this.#pass;
-    const notes = this.#notes();
-    return last ? bookmarkAt(last, notes) : { ...from, ...notes };
+    return this.#pass.bookmark(this.#notes());
   }
 
   /** The size at the last read. */
@@ -115,6 +96,11 @@ export class OpenFile {
 
   get hasUnreadBytes(): boolean {
     return this.#isBehind || this.#pass.reader.hasUnfinishedRow;
+  }
+
+  /** True if an event of several lines waits for its timeout. */
+  get hasOpenEvent(): boolean {
+    return !this.isOverwritten && !!this.#pass.events?.hasOpenEvent;
   }
 
   get hasGrown(): boolean {
@@ -165,7 +151,10 @@ export class OpenFile {
     others: OtherBookmarks,
   ): AsyncGenerator<ReadRecords> {
     const info = this.handle.statSync(), { size, mtime } = info;
-    if (versionOf(info) === this.#version) return this.#warnOfLastLine(nowMs);
+    if (versionOf(info) === this.#version) {
+      if (this.#pass.events) yield* this.#flush(nowMs, others);
+      return this.#warnOfLastLine(nowMs);
+    }
     if (await this.checkOverwritten()) return;
     this.#version = versionOf(info);
     this.#modifiedMs = mtime?.getTime() ?? 0;
@@ -183,9 +172,17 @@ export class OpenFile {
       throw error;
     }
     this.#isBehind = this.isOverwritten;
+    if (this.#pass.events) yield* this.#flush(nowMs, others);
+  }
+
+  #flush(nowMs: number, others: OtherBookmarks): readonly ReadRecords[] {
+    if (this.isOverwritten) return [];
+    this.#pass.events!.flush(nowMs, this.countsAge ? this.#ageMs : 0);
+    return this.#take(others);
   }
 
   #warnOfLastLine(nowMs: number): void {
+    if (this.#pass.events?.hasUnfinishedRow) return;
     if (this.hasUnfinishedRow && this.quietMs(nowMs) >= fileQuietMs) {
       this.#warn('Last line waits for its end: see "last_line_after"');
     }
@@ -218,7 +215,7 @@ export class OpenFile {
         ? quietMs >= (givenMs ?? lastRowQuietMs)
         : quietMs + this.#ageMs >= (givenMs ?? lastRowOnceQuietMs);
     }
-    if (givenMs !== undefined) return quietMs >= givenMs;
+    if (givenMs !== undefined) return quietMs >= givenMs && !this.hasOpenEvent;
     if (quietMs < lastRowQuietMs || this.#cutVersion === this.#version) {
       return false;
     }
@@ -231,7 +228,7 @@ export class OpenFile {
   /** A program that buffers its output can pause in the middle of a row for any time. */
   async #endsWithWholeRow(): Promise<boolean> {
     // A value in brackets is passed on as soon as it is whole.
-    if (this.#format === "json") return false;
+    if (this.#format === "json" || this.#pass.events) return false;
     // Half a line of text looks like a whole one, so the lines of a log always wait.
     if (this.#format === "text") {
       return !this.#hasGrown && this.#pass.from.byte === 0 &&
@@ -344,46 +341,19 @@ export class OpenFile {
   }
 
   #take(others: OtherBookmarks): readonly ReadRecords[] {
-    const { records, bookmarkAt } = this.#pass;
-    const notes = { ...this.#notes(), isOwed: true };
-    return records.take((mark) =>
-      others + bookmarkText(bookmarkAt(mark, notes))
-    );
+    return this.#pass.take(others, { ...this.#notes(), isOwed: true });
   }
 
   /** All rows of a compressed file have the checksum of the whole file. */
-  #newPass(from: Bookmark, ofWholeFile?: number): Pass {
-    const { id, generation, origin } = from;
-    const options = this.#options;
-    const records = new FileRecords(this.found.path, options.record_type, {
-      name: origin ?? `${id}:${generation}`,
+  #newPass(from: Bookmark, ofWholeFile?: number): FilePass {
+    return new FilePass(from, {
+      path: this.found.path,
+      format: this.#format,
+      settings: this.#options,
+      stage: this.#stage,
+      plain: ofWholeFile === undefined ? this.handle : undefined,
       checksumOf: (end) => ofWholeFile ?? this.#check.checksumOf(end),
-    }, this.#stage);
-    const checkedMax = ofWholeFile === undefined ? fileCheckBytes : 0;
-    return {
-      from,
-      records,
-      reader: new RowReader(
-        this.#format,
-        options,
-        records,
-        ofWholeFile === undefined ? startAt(this.handle, from) : from,
-      ),
-      bookmarkAt: ({ byte, line, checksum, start, length }, notes) => {
-        const checked = Math.min(length, checkedMax);
-        return {
-          id,
-          generation,
-          origin,
-          byte,
-          line,
-          checksum,
-          start,
-          checked,
-          ...notes,
-        };
-      },
-    };
+    });
   }
 
   #warn(message: string): void {

@@ -17,7 +17,7 @@ import {
   openFilesMax,
   quietFilePollMs,
 } from "../../limits.ts";
-import type { FileSourceOptions } from "./definition.ts";
+import type { FileSettings, FileSourceOptions } from "./definition.ts";
 import { diskError } from "./disk.ts";
 import { FileSet } from "./file_set.ts";
 import { filesLag } from "./lag.ts";
@@ -27,6 +27,7 @@ export const driver: SourceDriver<FileSourceOptions> = {
   async check(options, stage) {
     const { path } = options;
     try {
+      await settingsOf(options);
       return await warningsOf(options, stage);
     } catch (error) {
       throw diskError(`read "${path}"`, error);
@@ -41,6 +42,12 @@ export const driver: SourceDriver<FileSourceOptions> = {
     };
   },
 };
+
+async function settingsOf(options: FileSourceOptions): Promise<FileSettings> {
+  if (options.multiline === undefined) return options;
+  const { eventStartTest } = await import("./event_pattern.ts");
+  return { ...options, beginsEvent: eventStartTest(options.multiline) };
+}
 
 async function warningsOf(
   options: FileSourceOptions,
@@ -80,7 +87,8 @@ async function* read(
 ): AsyncGenerator<ReadEvent> {
   const { path, follow } = options;
   try {
-    using files = new FileSet(options, cursor, stage, until);
+    const settings = await settingsOf(options);
+    using files = new FileSet(settings, cursor, stage, until);
     running.add(files);
     using _entry = { [Symbol.dispose]: () => void running.delete(files) };
     await using _holder = follow ? holdNewFiles(files, stage) : undefined;

@@ -12,6 +12,7 @@ import {
   restoreLevel,
 } from "../../../../lib/metadata/state/command_levels.ts";
 import { sourceIdLabel } from "../../../../lib/metadata/state/pull_shares.ts";
+import { StageType } from "../../../../proto/messages/router.ts";
 import type { Command } from "../../../../proto/messages/state.ts";
 
 /** Levels as if leaving groups and the preferences of members were added later. */
@@ -132,6 +133,8 @@ Deno.test("levelsOf() needs level 3 for the options of logs", () => {
     const options of [
       { path: "pods/*/*.log" },
       { exclude: ["a"] },
+      { format: "container" },
+      { multiline: {} },
     ]
   ) assertEquals(levelOfSource(options), 3);
 });

@@ -1,0 +1,84 @@
+/** The reading of one content of a file from a bookmark on: its reader, its records and their bookmarks. */
+import type { InputFormat } from "../../../formats/format.ts";
+import type { Position, RowEnd } from "../../../formats/row.ts";
+import { RowReader } from "../../../formats/row_reader.ts";
+import type { ReadRecords, StageContext } from "../../contract.ts";
+import { fileCheckBytes } from "../../limits.ts";
+import { FileRecords, type RowMark } from "../../parts/file_records.ts";
+import type { FileSettings } from "./definition.ts";
+import {
+  type Bookmark,
+  bookmarkText,
+  type FileNotes,
+  type OpenEvents,
+} from "./file_cursor.ts";
+import { startAt } from "./last_row.ts";
+import { LogEvents } from "./log_events.ts";
+
+export interface PassParts {
+  readonly path: string;
+  readonly format: InputFormat;
+  readonly settings: FileSettings;
+  readonly stage: StageContext;
+  /** Absent for a compressed file, whose positions are not those of the disk. */
+  readonly plain: Deno.FsFile | undefined;
+  readonly checksumOf: (end: RowEnd) => number;
+}
+
+export class FilePass {
+  readonly from: Bookmark;
+  readonly reader: RowReader;
+  readonly records: FileRecords;
+  readonly events: LogEvents | undefined;
+  readonly #checkedMax: number;
+
+  constructor(from: Bookmark, parts: PassParts) {
+    const { path, format, settings, stage, plain, checksumOf } = parts;
+    const name = from.origin ?? `${from.id}:${from.generation}`;
+    const keys = { name, checksumOf };
+    this.from = from;
+    this.records = new FileRecords(path, settings.record_type, keys, stage);
+    this.#checkedMax = plain ? fileCheckBytes : 0;
+    if (settings.format === "container" || settings.multiline) {
+      this.events = new LogEvents(this.records, from, path, settings);
+    }
+    const first = (from.open ?? []).reduce<Position>(
+      (first, each) => each && each.byte < first.byte ? each : first,
+      from,
+    );
+    this.reader = new RowReader(
+      this.events ?? format,
+      settings,
+      this.events ?? this.records,
+      plain ? startAt(plain, first) : first,
+    );
+  }
+
+  /** The bookmark after the last record. */
+  bookmark(notes: FileNotes): Bookmark {
+    const { last } = this.records;
+    return last
+      ? bookmarkAt(this.from, last, this.#checkedMax, notes, this.events?.lastOpen)
+      : { ...this.from, ...notes };
+  }
+
+  /** Removes the records so far. `others` is the source's cursor without the bookmark of this file. */
+  take(others: string, notes: FileNotes): readonly ReadRecords[] {
+    const { from } = this, checkedMax = this.#checkedMax;
+    const open = this.events?.takeOpen();
+    return this.records.take((mark, i) =>
+      others + bookmarkText(bookmarkAt(from, mark, checkedMax, notes, open?.[i]))
+    );
+  }
+}
+
+function bookmarkAt(
+  { id, generation, origin }: Bookmark,
+  { length, ...mark }: RowMark,
+  checkedMax: number,
+  notes: FileNotes,
+  open: OpenEvents | undefined,
+): Bookmark {
+  const checked = Math.min(length, checkedMax);
+  return { id, generation, origin, open, checked, ...mark, ...notes };
+}
