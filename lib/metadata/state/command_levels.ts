@@ -90,6 +90,7 @@ const laterOptions = [
   "partition_by",
   "format=container",
   "file.multiline",
+  "file.start",
   // Kafka has had this option before.
   ...["file", "s3", "http", "clickhouse", "elasticsearch", "opensearch"]
     .map((name) => `${name}.compression`),

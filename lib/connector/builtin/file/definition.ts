@@ -73,6 +73,11 @@ const sourceOptions = group({
     "`true` waits for new lines and files. `false` reads what is new when the stage starts, and nothing later.",
     { default: false },
   ),
+  start: optional(
+    choice("beginning", "end"),
+    "`end` skips the lines that exist at the first start. Later files are read from their beginning.",
+    { default: "beginning" },
+  ),
   last_line_after: optional(
     duration(0, 86_400_000),
     "A last line without a line end is taken after this time without a change, such as `5s`.",

@@ -19,6 +19,8 @@ import {
 } from "../../limits.ts";
 import type { FileSettings, FileSourceOptions } from "./definition.ts";
 import { diskError } from "./disk.ts";
+import { endCursor } from "./end_cursor.ts";
+import { spansOf } from "./file_cursor.ts";
 import { FileSet } from "./file_set.ts";
 import { filesLag } from "./lag.ts";
 import { inTurns, matchingFiles, openFound } from "./listing.ts";
@@ -88,6 +90,10 @@ async function* read(
   const { path, follow } = options;
   try {
     const settings = await settingsOf(options);
+    if (options.start === "end" && spansOf(cursor) === "") {
+      cursor = await endCursor(options, stage);
+      yield { kind: "progress", cursor };
+    }
     using files = new FileSet(settings, cursor, stage, until);
     running.add(files);
     using _entry = { [Symbol.dispose]: () => void running.delete(files) };

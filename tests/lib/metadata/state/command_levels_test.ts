@@ -135,6 +135,7 @@ Deno.test("levelsOf() needs level 3 for the options of logs", () => {
       { exclude: ["a"] },
       { format: "container" },
       { multiline: {} },
+      { start: "end" },
     ]
   ) assertEquals(levelOfSource(options), 3);
 });
