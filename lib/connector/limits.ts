@@ -312,6 +312,8 @@ export const fileQuietMs = 30_000;
 export const lastRowQuietMs = 60_000;
 /** The same without `follow`, for a file that the source has not seen grow. Later files wait. */
 export const lastRowOnceQuietMs = 5_000;
+/** Time after which a `file` source tries again if it could not delete or move a file. */
+export const fileRemovalRetryMs = 10_000;
 /** Lines and bytes of an event of a log. The next line, or the next part of a line, begins a new record. */
 export const eventLinesMax = 10_000;
 export const eventBytesMax = 2 * 1024 * 1024;

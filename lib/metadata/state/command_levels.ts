@@ -91,6 +91,7 @@ const laterOptions = [
   "format=container",
   "file.multiline",
   "file.start",
+  "when_done",
   // Kafka has had this option before.
   ...["file", "s3", "http", "clickhouse", "elasticsearch", "opensearch"]
     .map((name) => `${name}.compression`),

@@ -59,6 +59,25 @@ const multiline = group(
       : undefined,
 );
 
+const whenDone = group(
+  {
+    delete: optional(flag, "`true` deletes the file.", { default: false }),
+    move_to: optional(
+      text(),
+      "In its place: a folder on the same file system that gets the file.",
+    ),
+    after: optional(
+      duration(0, 86_400_000),
+      "The file must not have changed for this time.",
+      { default: "5s" },
+    ),
+  },
+  (options) =>
+    options.delete === (options.move_to !== undefined)
+      ? 'needs either "delete: true" or "move_to"'
+      : undefined,
+);
+
 const sourceOptions = group({
   path: required(
     text("must be the path of a file, without .. after a *", isPathPattern),
@@ -87,13 +106,21 @@ const sourceOptions = group({
     multiline,
     "Joins the lines of an event, such as a stack trace, into one record.",
   ),
+  when_done: optional(
+    whenDone,
+    "Removes a file when all its records are settled.",
+    { unset: "files stay" },
+  ),
   ...readFields,
   format: optional(
     choice(...readFormats, ...binaryNames, "container"),
     "`container` reads the logs of container runtimes.",
     { unset: readFields.format.unset! },
   ),
-}, ({ multiline, format = "text", records_at, encoding }) => {
+}, ({ multiline, format = "text", records_at, encoding, start, when_done }) => {
+  if (when_done && start === "end") {
+    return 'has "when_done" and "start: end", which would remove unread files';
+  }
   const found = records_at === undefined ? format : "json";
   if (multiline && found !== "text" && found !== "container") {
     return `has "multiline", which needs the format text or container, found "${found}"`;
@@ -116,7 +143,9 @@ export const fileSource: Spec<FileSourceOptions> = {
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   // A rotated file has another name in the same folder. The file can be a link to another folder.
-  uses: ({ path }) => ({ paths: [baseFolder(path), path] }),
+  uses: ({ path, when_done }) => ({
+    paths: [baseFolder(path), path, when_done?.move_to ?? []].flat(),
+  }),
 };
 
 const sinkOptions = group({

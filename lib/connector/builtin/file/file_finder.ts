@@ -93,7 +93,7 @@ export class FileFinder implements Disposable {
 
   /** `wasAway` is true if files can have grown and been cut since the last read. */
   async *scan(wasAway: boolean): AsyncGenerator<ReadEvent> {
-    const { follow } = this.#options, stage = this.#stage;
+    const { follow, when_done } = this.#options, stage = this.#stage;
     const listing = this.#scanned = await matchingFiles(this.#options, stage);
     const { files } = listing;
     // If the folder is at fault, its files are not gone.
@@ -102,10 +102,10 @@ export class FileFinder implements Disposable {
     this.#byReal = new Map(files.values().map((file) => [file.real, file]));
     const faultsBefore = this.faults;
     this.faults = new Map(listing.faults);
-    if (this.#isFirstScan && !this.#isSamePath) {
-      for (const id of this.parked.keys()) {
-        if (!files.has(id)) this.parked.delete(id);
-      }
+    for (const [id, { isOwed }] of this.#isFirstScan ? this.parked : []) {
+      // A new file with the content of a removed one must not count as its copy.
+      const isOver = !this.#isSamePath || when_done && !isOwed;
+      if (isOver && !files.has(id)) this.parked.delete(id);
     }
     const unnamed = [...files.values()].filter(({ id }) => !this.#isNamed(id));
     const doubts = await this.closed.compare(inTurns(unnamed));

@@ -3,6 +3,7 @@
  * are bounded: if too many files match, the source opens them in steps and closes finished files.
  */
 import { messageOf } from "../../../base/errors.ts";
+import { pause } from "../../../base/pause.ts";
 import type {
   ReadEvent,
   ReadRecords,
@@ -12,6 +13,7 @@ import type {
 import {
   fileAwayMs,
   fileFaultsLoggedMax,
+  filePollMs,
   fileQuietMs,
   fileScanMsMax,
   filesPerStep,
@@ -21,6 +23,7 @@ import {
   pollMsPerSubfolder,
 } from "../../limits.ts";
 import type { FileSettings } from "./definition.ts";
+import { DoneFiles } from "./done_files.ts";
 import { bookmarkText, cursorStart } from "./file_cursor.ts";
 import { FileFinder } from "./file_finder.ts";
 import { joinSmall } from "./joined_records.ts";
@@ -31,6 +34,8 @@ export class FileSet implements Disposable {
   readonly #options: FileSettings;
   readonly #stage: StageContext;
   readonly #files: FileFinder;
+  /** Absent without `when_done`. */
+  readonly #done: DoneFiles | undefined;
   readonly #until: ReadStart["until"];
   /** True from the end of a scan to the end of its read. */
   #isReading = false;
@@ -56,6 +61,7 @@ export class FileSet implements Disposable {
     this.#options = options;
     this.#stage = stage;
     this.#files = new FileFinder(options, cursor, stage);
+    this.#done = options.when_done && new DoneFiles(options, cursor, stage);
     this.#lastCursor = cursor || cursorStart(options);
   }
 
@@ -75,6 +81,7 @@ export class FileSet implements Disposable {
   get isDone(): boolean {
     const { open, waiting, faults } = this.#files;
     return !this.#options.follow && waiting.size + faults.size === 0 &&
+      this.#done?.waitMs === undefined &&
       open.values().every((file) => this.#ended.has(file));
   }
 
@@ -106,11 +113,28 @@ export class FileSet implements Disposable {
     return { kind: "end" };
   }
 
-  /** Describes the files that cannot be read now. */
+  /** The cluster has stored this cursor. */
+  stored(cursor: string): void {
+    if (this.#done) this.#done.stored = cursor;
+  }
+
+  /** Removes the files after the last cursor of a read with `until` is stored. Throws if it cannot. */
+  async removeLast(signal: AbortSignal): Promise<void> {
+    const done = this.#done, { open, matching } = this.#files;
+    if (done === undefined) return;
+    await done.remove(open, matching, Infinity);
+    if (done.waitMs && !done.fault) {
+      await pause(done.waitMs + filePollMs, signal);
+      if (!signal.aborted) await done.remove(open, matching, Infinity);
+    }
+    if (done.fault) throw new Error(done.fault);
+  }
+
+  /** Describes the files that cannot be read or removed now. */
   get skipped(): string | undefined {
     const [first] = this.#loggedFaults;
-    return first &&
-      `Files skipped: ${this.#faultCount}. Cannot read ${
+    if (first === undefined) return this.#done?.fault;
+    return `Files skipped: ${this.#faultCount}. Cannot read ${
         JSON.stringify(first[0])
       }: ${first[1]}`;
   }
@@ -118,6 +142,7 @@ export class FileSet implements Disposable {
   /** Looks for new files, and yields the new records of all files. */
   async *read(nowMs: number): AsyncGenerator<ReadEvent> {
     const files = this.#files;
+    if (this.#untried === undefined) await this.#done?.recover();
     if (this.#needsScan) {
       this.#lastScanMs = nowMs;
       yield* files.scan(
@@ -134,6 +159,7 @@ export class FileSet implements Disposable {
       this.#lastCursor = event.cursorAfter(event.batch.count - 1);
       yield event;
     }
+    await this.#done?.remove(files.open, files.matching, nowMs);
     const cursor = this.#cursorStart() + this.#bookmarkTexts().join("");
     if (cursor !== this.#lastCursor) {
       yield { kind: "progress", cursor: this.#lastCursor = cursor };
@@ -152,7 +178,7 @@ export class FileSet implements Disposable {
       if (
         nowMs - this.#lastScanMs >= fileScanMsMax ||
         waiting.size + faults.size > 0 || open.size !== matching.size ||
-        !this.#files.hasSameNames
+        this.#done?.waitMs !== undefined || !this.#files.hasSameNames
       ) return false;
       for (const [id, file] of open) {
         if (!matching.has(id) || file.isOverwritten) return false;
@@ -193,7 +219,8 @@ export class FileSet implements Disposable {
     for await (const [id, file] of inTurns(open)) {
       after = after.slice(texts[at++]!.length);
       const others = before + after;
-      file.mayGrow = follow && this.#files.isLive(id);
+      // The source itself removes the files of a drop folder, which must be no gap after a crash.
+      file.mayGrow = follow && !this.#done && this.#files.isLive(id);
       // A single pass cannot watch a file for a minute.
       file.countsAge ||= follow && this.#until !== undefined;
       let isOver = false;
@@ -248,6 +275,7 @@ export class FileSet implements Disposable {
     const { open, closed, matching } = this.#files;
     const read = [...open.values()]
       .filter((file) => matching.has(file.found.id) && file.isAtRest(nowMs))
+      .filter((file) => !this.#done?.takes(file, matching.get(file.found.id)!))
       .map((file) => ({ file, bookmark: file.bookmark }))
       .sort((a, b) => a.bookmark.modifiedMs - b.bookmark.modifiedMs);
     const isFull = open.size >= openFilesMax && read.length <= filesPerStep;
@@ -267,7 +295,7 @@ export class FileSet implements Disposable {
     if (open.size === 0 && closed.text === "") {
       failOn(faults);
       // For a job that empties a folder, a day without files is no fault.
-      const mayBeEmpty = follow || this.#until && path.includes("*");
+      const mayBeEmpty = follow || this.#done || this.#until && path.includes("*");
       if (!mayBeEmpty && matching.size === 0) {
         throw new Error("no file matches");
       }

@@ -1,6 +1,7 @@
 /**
  * One file of a `file` source in a binary format. In its bookmark, `byte` and `line` count rows,
  * `checksum` is that of the format, and `start` is the size of the file once all of it is reported.
+ * `checked` is 1 if the file is damaged.
  */
 import { systemClock } from "../../../base/clock.ts";
 import { nextTurn } from "../../../base/pause.ts";
@@ -86,6 +87,10 @@ class OpenBinaryFile implements SourceFile {
     return !this.isOverwritten && this.#cut !== undefined;
   }
 
+  get isDamaged(): boolean {
+    return this.bookmark.checked === 1;
+  }
+
   get hasUnreadBytes(): boolean {
     return this.bookmark.isOwed;
   }
@@ -120,7 +125,7 @@ class OpenBinaryFile implements SourceFile {
     const before = this.bookmark;
     if (size === before.start && modifiedMs === before.modifiedMs) return;
     const checksum = await this.#checksum(size);
-    this.bookmark = { ...before, checksum, modifiedMs, start: 0, isOwed: true };
+    this.bookmark = { ...before, checksum, modifiedMs, start: 0, checked: 0, isOwed: true };
     try {
       if (size > 0) yield* this.#rows(others);
       this.#end();
@@ -151,6 +156,7 @@ class OpenBinaryFile implements SourceFile {
   finish(others: string): readonly ReadRecords[] {
     const fault = this.#cut!;
     this.#end();
+    this.bookmark = { ...this.bookmark, checked: 1 };
     const { id, generation, byte } = this.bookmark;
     const key = `${id}:${generation}:${byte}:damaged`;
     const cursor = others + bookmarkText(this.bookmark);

@@ -42,6 +42,8 @@ export class OpenFile {
   isOverwritten = false;
   /** True for a compressed file that `follow` does not read. */
   isSkipped: boolean;
+  /** True if a dead letter without the bytes stands for the rest of the file. */
+  isDamaged = false;
   readonly #options: FileSettings;
   readonly #stage: StageContext;
   readonly #format: InputFormat;
@@ -246,6 +248,7 @@ export class OpenFile {
   /** Yields one unreadable record for the whole file. A bookmark with a line and no byte says so. */
   *#refuse(fault: string, others: OtherBookmarks): Generator<ReadRecords> {
     const { id, generation, byte, line } = this.bookmark;
+    this.isDamaged = true;
     if (byte === 0 && line > 0) return;
     const refused = { ...firstBookmark(id, generation + 1), line: 1 };
     this.#check = new ContentCheck(this.handle, refused);
@@ -313,6 +316,7 @@ export class OpenFile {
       yield* this.#take(others);
     } catch (error) {
       if (!(error instanceof DamagedFile)) throw error;
+      this.isDamaged = true;
       yield* this.#take(others);
       const key = `${this.bookmark.id}:${checksum}`;
       const cursor = others + bookmarkText(this.bookmark);

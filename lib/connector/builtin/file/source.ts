@@ -19,6 +19,7 @@ import {
 } from "../../limits.ts";
 import type { FileSettings, FileSourceOptions } from "./definition.ts";
 import { diskError } from "./disk.ts";
+import { requireRemovable } from "./done_files.ts";
 import { endCursor } from "./end_cursor.ts";
 import { spansOf } from "./file_cursor.ts";
 import { FileSet } from "./file_set.ts";
@@ -30,6 +31,7 @@ export const driver: SourceDriver<FileSourceOptions> = {
     const { path } = options;
     try {
       await settingsOf(options);
+      if (options.when_done) requireRemovable(options, stage);
       return await warningsOf(options, stage);
     } catch (error) {
       throw diskError(`read "${path}"`, error);
@@ -39,6 +41,7 @@ export const driver: SourceDriver<FileSourceOptions> = {
     const running = new Set<FileSet>();
     return {
       read: (start) => read(options, start, stage, running),
+      stored: (_, cursor) => running.forEach((files) => files.stored(cursor)),
       skipped: () => [...running].at(-1)?.skipped,
       lag: filesLag(options, stage),
     };
@@ -106,7 +109,10 @@ async function* read(
         isIdle = false;
         yield event;
       }
-      if (until && files.isAtEnd) return yield files.end();
+      if (until && files.isAtEnd) {
+        yield files.end();
+        return await files.removeLast(signal);
+      }
       if (isIdle) yield { kind: "idle" };
       else busyMs = systemClock.monotonicMs();
       if (files.isDone) stage.log.info("Files read to their end", { path });

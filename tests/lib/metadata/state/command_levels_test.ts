@@ -136,6 +136,7 @@ Deno.test("levelsOf() needs level 3 for the options of logs", () => {
       { format: "container" },
       { multiline: {} },
       { start: "end" },
+      { when_done: {} },
     ]
   ) assertEquals(levelOfSource(options), 3);
 });

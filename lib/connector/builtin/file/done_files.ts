@@ -1,0 +1,218 @@
+/**
+ * Deletes or moves the files of a drop folder. A file is done when the cluster has stored a cursor with
+ * its last bookmark, and it has not changed since.
+ *
+ * A writer can append to a name or replace it between a check and a removal. So the file is first renamed
+ * into a hidden folder, and checked there. A file that fails this check, or that a crash has left there,
+ * goes back to its name.
+ */
+import { basename, dirname, join, relative, sep } from "node:path";
+import { systemClock } from "../../../base/clock.ts";
+import { messageOf, quote } from "../../../base/errors.ts";
+import { processPermits } from "../../../base/permissions.ts";
+import type { StageContext } from "../../contract.ts";
+import { fileRemovalRetryMs } from "../../limits.ts";
+import { grantedPath, isInside, realPath } from "../../parts/granted_path.ts";
+import type { FileSourceOptions } from "./definition.ts";
+import { bookmarkText, identityOf } from "./file_cursor.ts";
+import { type FoundFile, inTurns, matchingFiles } from "./listing.ts";
+import type { SourceFile } from "./open_binary_file.ts";
+import { baseFolder, PathPattern } from "./path_pattern.ts";
+
+/** Has a folder for each file, so that the file keeps its name. */
+const claimsName = ".conveyor-done";
+
+export class DoneFiles {
+  /** The time until all files that wait were quiet for long enough. Undefined if no file waits. */
+  waitMs: number | undefined;
+  /** Says why a file could not be removed. */
+  fault: string | undefined;
+  /** The last cursor that the cluster has stored. */
+  stored: string;
+  readonly #options: FileSourceOptions;
+  readonly #stage: StageContext;
+  /** The hidden folders that may have files. */
+  readonly #claims = new Set<string>();
+  #retryMs = -Infinity;
+
+  constructor(options: FileSourceOptions, stored: string, stage: StageContext) {
+    this.#options = options;
+    this.#stage = stage;
+    this.stored = stored;
+  }
+
+  /** Puts back what a crash has left. It must come before the first scan. */
+  async recover(): Promise<void> {
+    requireRemovable(this.#options, this.#stage);
+    const { folders } = await matchingFiles(this.#options, this.#stage, 0);
+    for (const { real } of folders) this.#claims.add(join(real, claimsName));
+    await this.#putBack();
+  }
+
+  /** True if the file will be removed. An empty file may be one that its writer has only opened. */
+  takes(file: SourceFile, found: FoundFile): boolean {
+    return this.#infoOf(file, found) !== undefined;
+  }
+
+  /** Removes the open files that are done, and closes them. */
+  async remove(
+    open: Map<string, SourceFile>,
+    matching: ReadonlyMap<string, FoundFile>,
+    nowMs: number,
+  ): Promise<void> {
+    if (nowMs < this.#retryMs) return;
+    const stored = new Set(this.stored.split(" "));
+    let waitMs: number | undefined, fault: string | undefined;
+    for await (const [id, file] of inTurns(open)) {
+      const found = matching.get(id), info = found && this.#infoOf(file, found);
+      if (!info || file.hasUnreadBytes || !hasSameContent(info, file)) continue;
+      const changedMs = (info.ctime ?? info.mtime)?.getTime() ?? 0;
+      const leftMs = this.#options.when_done!.after -
+        Math.max(0, systemClock.nowMs() - changedMs);
+      if (leftMs > 0 || !stored.has(bookmarkText(file.bookmark).slice(1))) {
+        waitMs = Math.max(waitMs ?? 0, leftMs);
+        continue;
+      }
+      try {
+        // If a writer with an open file was just in time, the source still reads its lines.
+        if (!this.#removeFile(file, found)) continue;
+        if (!hasSameContent(file.handle.statSync(), file)) continue;
+        open.delete(id);
+        file.close();
+      } catch (error) {
+        fault ??= `Cannot remove ${quote(found.path)}: ${messageOf(error)}`;
+        waitMs ??= 0;
+      }
+    }
+    await this.#putBack();
+    if (fault) this.#retryMs = nowMs + fileRemovalRetryMs;
+    if (fault && fault !== this.fault) {
+      this.#stage.log.warn("Finished file not removed", { error: fault });
+    }
+    [this.waitMs, this.fault] = [waitMs, fault];
+  }
+
+  /** Undefined for a link, and for a file whose content would be lost. */
+  #infoOf(file: SourceFile, found: FoundFile): Deno.FileInfo | undefined {
+    if (file.isSkipped || file.isOverwritten) return undefined;
+    if (file.isDamaged && this.#options.when_done!.delete) return undefined;
+    const info = infoOf(found.path);
+    return info?.size && identityOf(info) === found.id ? info : undefined;
+  }
+
+  /** Returns false if the file has changed. */
+  #removeFile(file: SourceFile, found: FoundFile): boolean {
+    const folder = grantedPath(dirname(found.path), this.#stage);
+    const claims = join(folder, claimsName), name = basename(found.path);
+    const target = this.#targetOf(found);
+    // A link of this name would lead out of the granted folders.
+    if (!infoOf(claims)?.isDirectory) Deno.mkdirSync(claims);
+    this.#claims.add(claims);
+    const own = Deno.makeTempDirSync({ dir: claims }), path = join(own, name);
+    Deno.renameSync(join(folder, name), path);
+    const info = Deno.lstatSync(path);
+    if (identityOf(info) !== found.id || !hasSameContent(info, file)) {
+      return false;
+    }
+    if (target === undefined) Deno.removeSync(path);
+    else Deno.renameSync(path, target);
+    Deno.removeSync(own);
+    return true;
+  }
+
+  /** A free name in `move_to`, with the folders that the file has below the base of `path`. */
+  #targetOf(found: FoundFile): string | undefined {
+    const { path, when_done } = this.#options;
+    if (when_done!.move_to === undefined) return undefined;
+    const wanted = join(
+      when_done!.move_to,
+      relative(baseFolder(path), found.path),
+    );
+    const folder = grantedPath(dirname(wanted), this.#stage);
+    Deno.mkdirSync(folder, { recursive: true });
+    const first = join(folder, basename(wanted));
+    let target = first;
+    for (let n = systemClock.nowMs(); infoOf(target); n++) {
+      target = `${first}.${Math.floor(n)}`;
+    }
+    return target;
+  }
+
+  /** A file whose name belongs to a newer file stays hidden until that one is done. */
+  async #putBack(): Promise<void> {
+    for await (const claims of inTurns(this.#claims)) {
+      try {
+        for (const own of foldersIn(claims)) {
+          for (const { name } of [...Deno.readDirSync(own)]) {
+            const path = join(dirname(claims), name);
+            if (!infoOf(path)) Deno.renameSync(join(own, name), path);
+          }
+          if ([...Deno.readDirSync(own)].length === 0) Deno.removeSync(own);
+        }
+        if (infoOf(claims)?.isDirectory) Deno.removeSync(claims);
+        this.#claims.delete(claims);
+      } catch {
+        // The next call tries again.
+      }
+    }
+  }
+}
+
+/** Throws if the options of `when_done` cannot work. */
+export function requireRemovable(
+  options: FileSourceOptions,
+  stage: StageContext,
+): void {
+  const pattern = new PathPattern(options), { base } = pattern;
+  const target = options.when_done!.move_to;
+  for (const path of target === undefined ? [base] : [base, target]) {
+    if (processPermits.query({ name: "write", path })) continue;
+    throw new Error(
+      `"when_done" needs to write: start the router with --allow-write=${path}`,
+    );
+  }
+  if (target === undefined) return;
+  const real = realPath(grantedPath(target, stage));
+  let existing = real;
+  while (!infoOf(existing) && dirname(existing) !== existing) {
+    existing = dirname(existing);
+  }
+  const device = infoOf(existing)?.dev;
+  const found = `found ${quote(target)}`;
+  if (device !== undefined && device !== Deno.statSync(base).dev) {
+    throw new Error(`"move_to" must be on the same file system, ${found}`);
+  }
+  if (!isInside(base, real)) return;
+  let steps = pattern.first, path = base;
+  for (const name of relative(realPath(base), real).split(sep)) {
+    if (name === "") continue;
+    if (pattern.excludes(path = join(path, name), true)) return;
+    steps = pattern.below(steps, name, false);
+  }
+  if (steps.length === 0) return;
+  throw new Error(
+    `"move_to" must not be a folder that "path" reads, ${found}; choose another one, or add it to "exclude"`,
+  );
+}
+
+function hasSameContent(info: Deno.FileInfo, file: SourceFile): boolean {
+  return info.size === file.size &&
+    info.mtime?.getTime() === file.bookmark.modifiedMs;
+}
+
+/** Follows no link. */
+function foldersIn(folder: string): string[] {
+  if (!infoOf(folder)?.isDirectory) return [];
+  return Array.from(Deno.readDirSync(folder))
+    .filter(({ isDirectory }) => isDirectory)
+    .map(({ name }) => join(folder, name));
+}
+
+/** Undefined if the name does not exist, or cannot be looked at. */
+function infoOf(path: string): Deno.FileInfo | undefined {
+  try {
+    return Deno.lstatSync(path);
+  } catch {
+    return undefined;
+  }
+}
