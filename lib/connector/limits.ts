@@ -266,63 +266,12 @@ export const cursorLagRecordsMax = 100_000;
 export const deliveredRecordsMax = 100_000;
 export const deliveredBytesMax = 64 * 1024 * 1024;
 
-/** Bytes that a `file` source reads from the disk at a time. */
-export const fileReadBytes = 512 * 1024;
-/** Files that a `file` source looks at in a row. Then the other stages of its Worker get a turn. */
-export const filesPerTurn = 200;
 /** Bytes that a `file` sink copies into the system's cache itself. Another thread writes more. */
 export const directWriteBytesMax = 64 * 1024;
 /** Longest pause between two attempts to lock a file. The attempts end with the write's timeout. */
 export const fileLockPollMsMax = 8;
-/** Files that a `file` source keeps open. If more match, it closes finished files. */
-export const openFilesMax = 4_000;
-/** Files that such a source opens at a time, and read files that it keeps open. Others wait or are closed. */
-export const filesPerStep = 500;
-/** The records of a file with at most so many bytes join those of the next files, up to the maximum. */
-export const smallEventBytes = 16 * 1024;
-export const joinedBytesMax = 256 * 1024;
-/** Unreadable files that the log and `apply` name. More are only counted. */
-export const fileFaultsLoggedMax = 20;
-/** Comparisons of lost files with new files in one scan. Then the rest count as lost and as new. */
-export const fileComparisonsMax = 50_000;
-/** Time between two reads above which a file that was cut may have had unread lines. That is a gap. */
-export const fileAwayMs = 1_500;
 /** Links that are followed in one path. With more, the system refuses the path too. */
 export const linksInPathMax = 64;
-/** Time between checks for new files and lines. It grows with the files, as the work does. */
-export const filePollMs = 250;
-/** The same after `fileQuietMs` without a record. It must stay below `fileAwayMs`. */
-export const quietFilePollMs = 1_000;
-export const pollMsPerFile = 0.4;
-export const pollMsPerName = 0.1;
-export const pollMsPerSubfolder = 0.6;
-/** Folders that the `path` of a `file` source leads through. Further ones are skipped, as unreadable files are. */
-export const foldersMax = 50_000;
-/** An idle source lists its folder at least this often, because some file systems keep no time for a folder. */
-export const fileScanMsMax = 10_000;
-/** The coarsest clock of a file system. A folder that has changed within this time is always listed. */
-export const folderClockMs = 2_000;
-/** Time between checks for new files under backpressure. A file that is there for less can be missed. */
-export const fileHoldPollMs = 1_000;
-/** The newest gzip files that are compared with a file that is gone. Older ones are not read. */
-export const rotatedArchivesMax = 16;
-/** Time without a change after which a rotated or deleted file is closed. */
-export const fileQuietMs = 30_000;
-/** Time without a change after which a last row without a line end counts as complete. */
-export const lastRowQuietMs = 60_000;
-/** The same without `follow`, for a file that the source has not seen grow. Later files wait. */
-export const lastRowOnceQuietMs = 5_000;
-/** Time after which a `file` source tries again if it could not delete or move a file. */
-export const fileRemovalRetryMs = 10_000;
-/** Lines and bytes of an event of a log. The next line, or the next part of a line, begins a new record. */
-export const eventLinesMax = 10_000;
-export const eventBytesMax = 2 * 1024 * 1024;
-/** Characters at the start of a line that the pattern of `multiline` sees. */
-export const eventPatternCharsMax = 1_024;
-/** Bytes at the start of a file, and of the last line read, that show whether it was overwritten. */
-export const fileCheckBytes = 1_024;
-/** A file that grows is compared whole at this rate, so a file of 1 GB every three hours. */
-export const fileCompareBytesPerMs = 100;
 /** A sink looks this far back for the last member of a gzip file. */
 export const gzipMemberBytesMax: number = 64 * 1024 * 1024;
 /** Timeout of a request to a server, if the stage's timeout does not apply. */

@@ -10,10 +10,7 @@ import {
 } from "@std/assert";
 import { fileSource } from "../../lib/connector/builtin/file/definition.ts";
 import { driver } from "../../lib/connector/builtin/file/source.ts";
-import {
-  fileRemovalRetryMs,
-  openFilesMax,
-} from "../../lib/connector/limits.ts";
+import { fileRemovalRetryMs, openFilesMax } from "../../lib/connector/builtin/file/limits.ts";
 import { append, Follower } from "../fixtures/file_follower.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
 import { OnceFolder } from "../fixtures/once_folder.ts";

@@ -2,16 +2,12 @@
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { seededRandom } from "../../lib/base/random.ts";
 import { podOf } from "../../lib/connector/builtin/file/container_line.ts";
 import { fileSource } from "../../lib/connector/builtin/file/definition.ts";
 import { driver } from "../../lib/connector/builtin/file/source.ts";
 import type { Reader } from "../../lib/connector/contract.ts";
-import {
-  eventBytesMax,
-  eventLinesMax,
-  fileQuietMs,
-  lastRowQuietMs,
-} from "../../lib/connector/limits.ts";
+import { eventBytesMax, eventLinesMax, fileQuietMs, lastRowQuietMs } from "../../lib/connector/builtin/file/limits.ts";
 import { recordsOf } from "../fixtures/batches.ts";
 import { append, Follower } from "../fixtures/file_follower.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
@@ -202,4 +198,21 @@ Deno.test("a read until now takes the last event, and apply refuses a pattern wi
       Error,
       '"multiline.first_line" must be an RE2 expression, found "^(?!a)"',
     );
+  }));
+
+Deno.test("container reads on after any damage", () =>
+  inFolder(async (folder) => {
+    const docker = JSON.stringify({ log: "d\n", stream: "stdout", time });
+    const whole = `${cri("oPa", "eFb", "eF c", "oFd")}${docker}\n`.repeat(3);
+    for (let seed = 1; seed <= 100; seed++) {
+      const random = seededRandom(seed), bytes = Buffer.from(whole);
+      for (let n = 0; n < 4; n++) {
+        bytes[2 + Math.floor(random() * (bytes.length - 2))] = random() * 256;
+      }
+      const path = `${folder}/${seed}`;
+      Deno.writeFileSync(path, bytes);
+      append(path, `\n${cri("oF", "oFend", "oFnext")}`);
+      using source = new Follower(path, "", { ...container, multiline });
+      assertEquals(messages(await source.read()).at(-1), "end", `SEED ${seed}`);
+    }
   }));

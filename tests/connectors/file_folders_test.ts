@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { gzipSync } from "node:zlib";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { folderVersion } from "../../lib/connector/builtin/file/listing.ts";
-import { fileQuietMs } from "../../lib/connector/limits.ts";
+import { fileQuietMs } from "../../lib/connector/builtin/file/limits.ts";
 import { append, Follower } from "../fixtures/file_follower.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
 import { until } from "../fixtures/until.ts";

@@ -1,7 +1,7 @@
 /** An idle `file` source skips its reads while nothing changes, so its short look must miss no change. */
 import { assert, assertEquals } from "@std/assert";
 import { folderVersion } from "../../lib/connector/builtin/file/listing.ts";
-import { fileScanMsMax } from "../../lib/connector/limits.ts";
+import { fileScanMsMax } from "../../lib/connector/builtin/file/limits.ts";
 import { append, Follower } from "../fixtures/file_follower.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
 import { until } from "../fixtures/until.ts";

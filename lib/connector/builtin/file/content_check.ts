@@ -4,7 +4,7 @@ import { systemClock } from "../../../base/clock.ts";
 import { crc32c, crc32cIn } from "../../../base/crc32c.ts";
 import { sameBytes } from "../../../base/same_bytes.ts";
 import type { RowEnd } from "../../../formats/row.ts";
-import { fileCheckBytes, fileCompareBytesPerMs } from "../../limits.ts";
+import { fileCheckBytes, fileCompareBytesPerMs } from "./limits.ts";
 import { readAt } from "./disk.ts";
 import { chunksOf, hasBytesOf } from "./file_copy.ts";
 import type { Bookmark } from "./file_cursor.ts";

@@ -11,7 +11,7 @@ import { systemClock } from "../../../base/clock.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
 import { processPermits } from "../../../base/permissions.ts";
 import type { StageContext } from "../../contract.ts";
-import { fileRemovalRetryMs } from "../../limits.ts";
+import { fileRemovalRetryMs } from "./limits.ts";
 import { grantedPath, isInside, realPath } from "../../parts/granted_path.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { bookmarkText, identityOf } from "./file_cursor.ts";

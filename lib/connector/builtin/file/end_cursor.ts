@@ -9,7 +9,7 @@ import { compressionOf } from "../../../formats/compression.ts";
 import { lineBytesMax, readChunkBytes } from "../../../formats/limits.ts";
 import { LineSplitter } from "../../../formats/line_splitter.ts";
 import type { StageContext } from "../../contract.ts";
-import { fileCheckBytes, filesPerStep, openFilesMax } from "../../limits.ts";
+import { fileCheckBytes, filesPerStep, openFilesMax } from "./limits.ts";
 import { ClosedFiles } from "./closed_files.ts";
 import { type FileSourceOptions, sourceFormat } from "./definition.ts";
 import { readAt } from "./disk.ts";

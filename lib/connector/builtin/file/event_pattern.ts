@@ -1,7 +1,7 @@
 /** Compiles the pattern of `multiline`. Only a source with that option loads this file and its library. */
 import { quote } from "../../../base/errors.ts";
 import { compileRegex } from "../../../records/pipeline/regex.ts";
-import { eventPatternCharsMax } from "../../limits.ts";
+import { eventPatternCharsMax } from "./limits.ts";
 import type { FileSourceOptions } from "./definition.ts";
 
 /** Returns a test whether a line begins an event. Throws if the pattern is invalid. */

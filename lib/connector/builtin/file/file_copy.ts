@@ -11,7 +11,7 @@ import {
   magicBytes,
 } from "../../../formats/compression.ts";
 import { readChunkBytes } from "../../../formats/limits.ts";
-import { fileCheckBytes } from "../../limits.ts";
+import { fileCheckBytes } from "./limits.ts";
 import { readAt } from "./disk.ts";
 import { type Bookmark, identityOf } from "./file_cursor.ts";
 

@@ -4,7 +4,7 @@
  */
 import { messageOf } from "../../../base/errors.ts";
 import type { ReadEvent, StageContext } from "../../contract.ts";
-import { openFilesMax } from "../../limits.ts";
+import { openFilesMax } from "./limits.ts";
 import { reportDoubts } from "../../parts/listing_doubts.ts";
 import { ClosedFiles } from "./closed_files.ts";
 import type { FileSettings } from "./definition.ts";

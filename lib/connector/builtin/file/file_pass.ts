@@ -3,7 +3,7 @@ import type { InputFormat } from "../../../formats/format.ts";
 import type { Position, RowEnd } from "../../../formats/row.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import type { ReadRecords, StageContext } from "../../contract.ts";
-import { fileCheckBytes } from "../../limits.ts";
+import { fileCheckBytes } from "./limits.ts";
 import { FileRecords, type RowMark } from "../../parts/file_records.ts";
 import type { FileSettings } from "./definition.ts";
 import {

@@ -10,18 +10,7 @@ import type {
   ReadStart,
   StageContext,
 } from "../../contract.ts";
-import {
-  fileAwayMs,
-  fileFaultsLoggedMax,
-  filePollMs,
-  fileQuietMs,
-  fileScanMsMax,
-  filesPerStep,
-  openFilesMax,
-  pollMsPerFile,
-  pollMsPerName,
-  pollMsPerSubfolder,
-} from "../../limits.ts";
+import { fileAwayMs, fileFaultsLoggedMax, filePollMs, fileQuietMs, fileScanMsMax, filesPerStep, openFilesMax, pollMsPerFile, pollMsPerName, pollMsPerSubfolder } from "./limits.ts";
 import type { FileSettings } from "./definition.ts";
 import { DoneFiles } from "./done_files.ts";
 import { bookmarkText, cursorStart } from "./file_cursor.ts";

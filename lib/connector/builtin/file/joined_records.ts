@@ -1,6 +1,6 @@
 /** Joins the records of small files, because the router's work for a batch is more than that for a file. */
 import type { ReadRecords } from "../../contract.ts";
-import { joinedBytesMax, smallEventBytes } from "../../limits.ts";
+import { joinedBytesMax, smallEventBytes } from "./limits.ts";
 
 export async function* joinSmall(
   events: AsyncIterable<ReadRecords>,

@@ -4,7 +4,7 @@ import { systemClock } from "../../../base/clock.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { nextTurn } from "../../../base/pause.ts";
 import type { StageContext } from "../../contract.ts";
-import { filesPerTurn, folderClockMs, foldersMax } from "../../limits.ts";
+import { filesPerTurn, folderClockMs, foldersMax } from "./limits.ts";
 import { grantedPath, realPath } from "../../parts/granted_path.ts";
 import { ifFound } from "./disk.ts";
 import { identityOf } from "./file_cursor.ts";

@@ -9,12 +9,7 @@ import { crc32 } from "node:zlib";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { bytesIn, type Line, type LineParser } from "../../../formats/line.ts";
 import type { Position, RowEnd, RowOutput } from "../../../formats/row.ts";
-import {
-  eventBytesMax,
-  eventLinesMax,
-  fileCheckBytes,
-  lastRowQuietMs,
-} from "../../limits.ts";
+import { eventBytesMax, eventLinesMax, fileCheckBytes, lastRowQuietMs } from "./limits.ts";
 import type { FileRecords } from "../../parts/file_records.ts";
 import {
   type ContainerLine,

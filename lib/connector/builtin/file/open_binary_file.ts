@@ -15,11 +15,7 @@ import {
 import { DamagedFile } from "../../../formats/format.ts";
 import { binarySampleBytes } from "../../../formats/limits.ts";
 import type { ReadRecords, StageContext } from "../../contract.ts";
-import {
-  fileQuietMs,
-  lastRowOnceQuietMs,
-  lastRowQuietMs,
-} from "../../limits.ts";
+import { fileQuietMs, lastRowOnceQuietMs, lastRowQuietMs } from "./limits.ts";
 import { FileRecords } from "../../parts/file_records.ts";
 import type { FileSettings } from "./definition.ts";
 import { readAt } from "./disk.ts";

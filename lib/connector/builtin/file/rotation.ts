@@ -1,7 +1,7 @@
 /** Finds where a rotation or a copy has put the content of bookmarks. */
 import { basename, dirname, join } from "node:path";
 import { compressionOfName } from "../../../formats/format.ts";
-import { fileComparisonsMax, rotatedArchivesMax } from "../../limits.ts";
+import { fileComparisonsMax, rotatedArchivesMax } from "./limits.ts";
 import { bookmarkInCopy } from "./file_copy.ts";
 import type { Bookmark } from "./file_cursor.ts";
 import { type FoundFile, inTurns, type Listing } from "./listing.ts";
