@@ -10,7 +10,10 @@ import {
 } from "@std/assert";
 import { fileSource } from "../../lib/connector/builtin/file/definition.ts";
 import { driver } from "../../lib/connector/builtin/file/source.ts";
-import { fileRemovalRetryMs, openFilesMax } from "../../lib/connector/builtin/file/limits.ts";
+import {
+  fileRemovalRetryMs,
+  openFilesMax,
+} from "../../lib/connector/builtin/file/limits.ts";
 import { append, Follower } from "../fixtures/file_follower.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
 import { OnceFolder } from "../fixtures/once_folder.ts";
@@ -49,7 +52,10 @@ for (const follow of [true, false]) {
       for (const record of source.records) {
         source.files.stored(record.cursor);
         await source.read();
-        assertEquals([namesIn(folder), source.files.isDone], [["a.csv"], false]);
+        assertEquals([namesIn(folder), source.files.isDone], [
+          ["a.csv"],
+          false,
+        ]);
       }
       await settle(source);
       assertEquals([namesIn(folder), source.files.isDone], [[], !follow]);

@@ -7,7 +7,12 @@ import { podOf } from "../../lib/connector/builtin/file/container_line.ts";
 import { fileSource } from "../../lib/connector/builtin/file/definition.ts";
 import { driver } from "../../lib/connector/builtin/file/source.ts";
 import type { Reader } from "../../lib/connector/contract.ts";
-import { eventBytesMax, eventLinesMax, fileQuietMs, lastRowQuietMs } from "../../lib/connector/builtin/file/limits.ts";
+import {
+  eventBytesMax,
+  eventLinesMax,
+  fileQuietMs,
+  lastRowQuietMs,
+} from "../../lib/connector/builtin/file/limits.ts";
 import { recordsOf } from "../fixtures/batches.ts";
 import { append, Follower } from "../fixtures/file_follower.ts";
 import { inFolder } from "../fixtures/in_folder.ts";

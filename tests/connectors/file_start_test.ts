@@ -48,7 +48,7 @@ for (const follow of [true, false]) {
         if (more === undefined) continue;
         const bytes = Buffer.from(more);
         Deno.writeFileSync(`${folder}/${name}`, bytes, { append: true });
-        wanted.push(row);
+        wanted.push(row!);
       }
       append(`${folder}/later.log`, "later\n");
       using source = new Follower(`${folder}/*`, cursor, { follow });

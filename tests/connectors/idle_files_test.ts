@@ -33,7 +33,9 @@ Deno.test("an idle file source sees each kind of change at its next look", () =>
       if (name === "linked") Deno.symlinkSync(`${path}.d/target`, path);
       append(path, "old\n");
     }
-    await until(() => names.every((name) => folderVersion(`${folder}/${name}`)));
+    await until(() =>
+      names.every((name) => folderVersion(`${folder}/${name}`))
+    );
     for (const [name, change] of Object.entries(changes)) {
       using follower = new Follower(`${folder}/${name}/*.log`);
       const { files } = follower;

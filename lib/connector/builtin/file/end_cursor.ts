@@ -19,7 +19,12 @@ import {
   cursorStart,
   firstBookmark,
 } from "./file_cursor.ts";
-import { type FoundFile, inTurns, matchingFiles, openFound } from "./listing.ts";
+import {
+  type FoundFile,
+  inTurns,
+  matchingFiles,
+  openFound,
+} from "./listing.ts";
 
 type LastLine = Pick<Bookmark, "byte" | "line" | "start" | "checked">;
 
@@ -80,11 +85,14 @@ function lastLine(
 ): LastLine | undefined {
   for (const tailBytes of [readChunkBytes, lineBytesMax]) {
     let last: LastLine | undefined;
-    const splitter = new LineSplitter(encoding, ({ byte, line, start, raw }) => {
-      const checked = Math.min(raw.end - raw.start, fileCheckBytes);
-      last = { byte, line, start, checked };
-      return true;
-    });
+    const splitter = new LineSplitter(
+      encoding,
+      ({ byte, line, start, raw }) => {
+        const checked = Math.min(raw.end - raw.start, fileCheckBytes);
+        last = { byte, line, start, checked };
+        return true;
+      },
+    );
     splitter.push(head, false);
     // A unit of UTF-16 begins at an even position.
     const byte = Math.max(head.length, size - size % 2 - tailBytes);

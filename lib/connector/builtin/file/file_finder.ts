@@ -186,7 +186,8 @@ export class FileFinder implements Disposable {
   ): AsyncGenerator<ReadEvent, FoundFile[]> {
     const options = this.#options, { path, follow } = options;
     let around: Promise<FoundFile[]> | undefined;
-    const neighbors = () => around ??= filesAround(options, listing, this.#stage);
+    const neighbors = () =>
+      around ??= filesAround(options, listing, this.#stage);
     const { files } = listing;
     const sought = new Set([...this.parked.keys(), ...this.waiting.keys()]);
     const isMissing = sought.values().some((id) => !files.has(id));

@@ -58,7 +58,13 @@ export class FilePass {
   bookmark(notes: FileNotes): Bookmark {
     const { last } = this.records;
     return last
-      ? bookmarkAt(this.from, last, this.#checkedMax, notes, this.events?.lastOpen)
+      ? bookmarkAt(
+        this.from,
+        last,
+        this.#checkedMax,
+        notes,
+        this.events?.lastOpen,
+      )
       : { ...this.from, ...notes };
   }
 
@@ -67,7 +73,8 @@ export class FilePass {
     const { from } = this, checkedMax = this.#checkedMax;
     const open = this.events?.takeOpen();
     return this.records.take((mark, i) =>
-      others + bookmarkText(bookmarkAt(from, mark, checkedMax, notes, open?.[i]))
+      others +
+      bookmarkText(bookmarkAt(from, mark, checkedMax, notes, open?.[i]))
     );
   }
 }

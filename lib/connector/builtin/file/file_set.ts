@@ -10,7 +10,18 @@ import type {
   ReadStart,
   StageContext,
 } from "../../contract.ts";
-import { fileAwayMs, fileFaultsLoggedMax, filePollMs, fileQuietMs, fileScanMsMax, filesPerStep, openFilesMax, pollMsPerFile, pollMsPerName, pollMsPerSubfolder } from "./limits.ts";
+import {
+  fileAwayMs,
+  fileFaultsLoggedMax,
+  filePollMs,
+  fileQuietMs,
+  fileScanMsMax,
+  filesPerStep,
+  openFilesMax,
+  pollMsPerFile,
+  pollMsPerName,
+  pollMsPerSubfolder,
+} from "./limits.ts";
 import type { FileSettings } from "./definition.ts";
 import { DoneFiles } from "./done_files.ts";
 import { bookmarkText, cursorStart } from "./file_cursor.ts";
@@ -124,8 +135,8 @@ export class FileSet implements Disposable {
     const [first] = this.#loggedFaults;
     if (first === undefined) return this.#done?.fault;
     return `Files skipped: ${this.#faultCount}. Cannot read ${
-        JSON.stringify(first[0])
-      }: ${first[1]}`;
+      JSON.stringify(first[0])
+    }: ${first[1]}`;
   }
 
   /** Looks for new files, and yields the new records of all files. */
@@ -284,7 +295,8 @@ export class FileSet implements Disposable {
     if (open.size === 0 && closed.text === "") {
       failOn(faults);
       // For a job that empties a folder, a day without files is no fault.
-      const mayBeEmpty = follow || this.#done || this.#until && path.includes("*");
+      const mayBeEmpty = follow || this.#done ||
+        this.#until && path.includes("*");
       if (!mayBeEmpty && matching.size === 0) {
         throw new Error("no file matches");
       }

@@ -9,7 +9,12 @@ import { crc32 } from "node:zlib";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { bytesIn, type Line, type LineParser } from "../../../formats/line.ts";
 import type { Position, RowEnd, RowOutput } from "../../../formats/row.ts";
-import { eventBytesMax, eventLinesMax, fileCheckBytes, lastRowQuietMs } from "./limits.ts";
+import {
+  eventBytesMax,
+  eventLinesMax,
+  fileCheckBytes,
+  lastRowQuietMs,
+} from "./limits.ts";
 import type { FileRecords } from "../../parts/file_records.ts";
 import {
   type ContainerLine,
@@ -223,7 +228,8 @@ export class LogEvents implements LineParser, RowOutput {
       payload.text(JSON.stringify(fields).slice(0, -1) + this.#podFields);
     }
     // The fields of the pod depend on the path, which a rotation changes.
-    const end = payload.length - (head ? Buffer.byteLength(this.#podFields) : 0);
+    const end = payload.length -
+      (head ? Buffer.byteLength(this.#podFields) : 0);
     const sum = crc32(payload.bytes.subarray(start, end));
     const key = `${from.byte}-${toByte}:${sum}`;
     this.#records.endEvent(this.#seen!, key, from.line + 1, head?.eventTime);

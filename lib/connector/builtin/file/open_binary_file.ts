@@ -121,7 +121,14 @@ class OpenBinaryFile implements SourceFile {
     const before = this.bookmark;
     if (size === before.start && modifiedMs === before.modifiedMs) return;
     const checksum = await this.#checksum(size);
-    this.bookmark = { ...before, checksum, modifiedMs, start: 0, checked: 0, isOwed: true };
+    this.bookmark = {
+      ...before,
+      checksum,
+      modifiedMs,
+      start: 0,
+      checked: 0,
+      isOwed: true,
+    };
     try {
       if (size > 0) yield* this.#rows(others);
       this.#end();

@@ -8,7 +8,12 @@ import { DamagedFile, type InputFormat } from "../../../formats/format.ts";
 import { binarySampleBytes, readChunkBytes } from "../../../formats/limits.ts";
 import { readWholeFile } from "../../../formats/whole_file.ts";
 import type { ReadRecords, StageContext } from "../../contract.ts";
-import { fileQuietMs, fileReadBytes, lastRowOnceQuietMs, lastRowQuietMs } from "./limits.ts";
+import {
+  fileQuietMs,
+  fileReadBytes,
+  lastRowOnceQuietMs,
+  lastRowQuietMs,
+} from "./limits.ts";
 import { ContentCheck } from "./content_check.ts";
 import { type FileSettings, sourceFormat } from "./definition.ts";
 import { readAt } from "./disk.ts";

@@ -9,7 +9,14 @@ import type {
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
-import { fileFaultsLoggedMax, fileHoldPollMs, filePollMs, fileQuietMs, openFilesMax, quietFilePollMs } from "./limits.ts";
+import {
+  fileFaultsLoggedMax,
+  fileHoldPollMs,
+  filePollMs,
+  fileQuietMs,
+  openFilesMax,
+  quietFilePollMs,
+} from "./limits.ts";
 import type { FileSettings, FileSourceOptions } from "./definition.ts";
 import { diskError } from "./disk.ts";
 import { requireRemovable } from "./done_files.ts";

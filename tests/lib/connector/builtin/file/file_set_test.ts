@@ -2,7 +2,11 @@ import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { FileSet } from "../../../../../lib/connector/builtin/file/file_set.ts";
 import { fileSource } from "../../../../../lib/connector/builtin/file/definition.ts";
-import { fileQuietMs, lastRowOnceQuietMs, lastRowQuietMs } from "../../../../../lib/connector/builtin/file/limits.ts";
+import {
+  fileQuietMs,
+  lastRowOnceQuietMs,
+  lastRowQuietMs,
+} from "../../../../../lib/connector/builtin/file/limits.ts";
 import { outputRows } from "../../../../../lib/formats/limits.ts";
 import {
   optionsOf,
