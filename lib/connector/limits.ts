@@ -287,6 +287,15 @@ export const unchangedRetriesMax = 2;
 export const httpAnswerBytesMax = 32 * 1024 * 1024;
 /** Characters of an HTTP answer in an error. The rest is cut. */
 export const httpErrorCharsMax = 1_000;
+/** Time and bytes of the answer to a request for an OAuth token. Then the request fails. */
+export const tokenRequestMs = 10_000;
+export const tokenAnswerBytesMax = 256 * 1024;
+/** Time that a caller waits for a renewal while the previous token is valid. Then it uses that token. */
+export const tokenRenewalWaitMs = 1_000;
+/** Time between two renewals of a token that has not expired, after a failure or a refusal. */
+export const tokenRetryMs = 10_000;
+/** Time after which a token without `expires_in` is renewed. */
+export const tokenUnknownLifeMs = 5 * 60_000;
 /** Bytes of one request to a source: the default, and the upper bound of the option. */
 export const requestBytes = 4 * 1024 * 1024;
 export const requestBytesMax = 32 * 1024 * 1024;

@@ -82,6 +82,7 @@ const laterOptions = [
   "exclude_columns",
   "mirror",
   "replace_rows",
+  "oauth",
   "registry",
   "value_schema",
   "key_schema",
