@@ -309,6 +309,14 @@ export const requestBodyMs = 30_000;
 export const lastAnswersMs = 1_000;
 /** Time for the runtime to send an answer that is ready, before the connections are cut. */
 export const answerSendMs = 10;
+/** The keys of an AWS role are renewed this long before they expire, or at half of a shorter life. */
+export const awsRenewEarlyMs = 300_000;
+/** Pause after a renewal has failed. The old keys are used until they expire. */
+export const awsRenewPauseMs = 15_000;
+/** Time for the endpoint of a role to answer. Then it counts as down. */
+export const awsRequestMs = 5_000;
+/** Bytes of that answer, and of a token file. More are refused. */
+export const awsAnswerBytesMax = 64 * 1024;
 /** Bytes of an object that are fetched at a time. */
 export const objectRangeBytes = 4 * 1024 * 1024;
 /** Unread objects that are kept from a listing. The next listing finds the newer ones. */

@@ -14,6 +14,7 @@ import {
   objectFailuresMax,
   objectsRememberedMax,
 } from "../../lib/connector/limits.ts";
+import { AwsCredentials } from "../../lib/connector/parts/aws_credentials.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
 import {
@@ -45,7 +46,7 @@ testOrSkip(
     const stage = stageOf();
     const open = async (cursor?: string) =>
       new Reading(await driver.open(options, stage) as Reader, cursor);
-    using bucket = new Bucket(options);
+    using bucket = new Bucket(options, new AwsCredentials(options, stage));
     // MinIO's replication sets the time of an object in this way.
     const put = (key: string, second: number) =>
       bucket.send(key, {

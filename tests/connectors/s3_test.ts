@@ -12,6 +12,7 @@ import { driver as sourceDriver } from "../../lib/connector/builtin/s3/source.ts
 import { s3Sink, s3Source } from "../../lib/connector/builtin/s3/definition.ts";
 import type { CursorRecord } from "../../lib/connector/kit/cursor_record.ts";
 import type { Reader } from "../../lib/connector/contract.ts";
+import { AwsCredentials } from "../../lib/connector/parts/aws_credentials.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
@@ -35,7 +36,8 @@ testOrSkip(pythonMissing, "s3", async ({ step }) => {
   await server.restart();
   const keys = JSON.parse(Deno.readTextFileSync(`${server.folder}/keys.json`));
   const shop = { endpoint: server.url, bucket: "shop", ...keys };
-  using bucket = new Bucket(optionsOf(s3Sink, shop));
+  const login = optionsOf(s3Sink, shop);
+  using bucket = new Bucket(login, new AwsCredentials(login, stageOf()));
   const sinkOf = (prefix: string) =>
     openSink(sinkDriver, optionsOf(s3Sink, { ...shop, prefix }));
   const reading = async (prefix: string, cursor?: string): Promise<Reading> => {

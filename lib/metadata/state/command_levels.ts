@@ -93,6 +93,8 @@ const laterOptions = [
   "file.multiline",
   "file.start",
   "when_done",
+  "web_identity",
+  "container_credentials",
   // Kafka has had this option before.
   ...["file", "s3", "http", "clickhouse", "elasticsearch", "opensearch"]
     .map((name) => `${name}.compression`),

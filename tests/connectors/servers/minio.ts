@@ -54,11 +54,19 @@ export class MinioServer extends ServerProgram {
   }
 
   /** Sends a signed request. Fails unless the server accepts it. */
-  async ask(method: string, path: string, body?: string): Promise<string> {
+  async ask(
+    method: string,
+    path: string,
+    body?: string,
+    service: "s3" | "sts" = "s3",
+  ): Promise<string> {
     const response = await fetch(
       await this.#client.sign(`${this.url}/${path}`, {
         method,
         body: body ?? null,
+        aws: { service },
+        ...service === "sts" &&
+          { headers: { "content-type": "application/x-www-form-urlencoded" } },
       }),
     );
     const text = await response.text();

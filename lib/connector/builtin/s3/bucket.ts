@@ -2,6 +2,8 @@
 import { createHash } from "node:crypto";
 import { AwsV4Signer } from "aws4fetch";
 import { Code, type ConveyorError } from "../../../base/errors.ts";
+import type { AwsCredentials } from "../../parts/aws_credentials.ts";
+import { element } from "../../parts/aws_xml.ts";
 import {
   type Answer,
   answerError,
@@ -19,12 +21,22 @@ export interface ListedObject {
   readonly modifiedMs: number;
 }
 
+const aboutOldKeys = new Set([
+  "ExpiredToken",
+  "InvalidAccessKeyId",
+  "InvalidToken",
+  "InvalidTokenId",
+  "TokenRefreshRequired",
+]);
+
 export class Bucket implements Disposable {
   readonly #options: BucketOptions;
+  readonly #credentials: AwsCredentials;
   readonly #client: HttpClient;
 
-  constructor(options: BucketOptions) {
+  constructor(options: BucketOptions, credentials: AwsCredentials) {
     this.#options = options;
+    this.#credentials = credentials;
     this.#client = new HttpClient(options);
   }
 
@@ -79,7 +91,16 @@ export class Bucket implements Disposable {
     this.close();
   }
 
+  /** The keys of a role can end early, or by another clock. Then the request is repeated with new keys. */
   async #send(target: string, request: HttpRequest): Promise<Answer> {
+    const answer = await this.#sendOnce(target, request);
+    const hasRole = this.#options.access_key_id === undefined;
+    if (!hasRole || !aboutOldKeys.has(errorName(answer))) return answer;
+    this.#credentials.forget();
+    return await this.#sendOnce(target, request);
+  }
+
+  async #sendOnce(target: string, request: HttpRequest): Promise<Answer> {
     const options = this.#options;
     // With this hash the server refuses a body that was damaged on its way.
     const hash = createHash("sha256").update(request.body ?? "").digest("hex");
@@ -89,9 +110,7 @@ export class Bucket implements Disposable {
       headers: { ...request.headers, "x-amz-content-sha256": hash },
       service: "s3",
       region: options.region,
-      accessKeyId: options.access_key_id,
-      secretAccessKey: options.secret_access_key,
-      ...options.session_token && { sessionToken: options.session_token },
+      ...await this.#credentials.get(),
     }).sign();
     return this.#client.send(url, {
       ...request,
@@ -122,17 +141,5 @@ function escaped(text: string): string {
   return encodeURIComponent(text).replace(
     /[!'()*]/g,
     (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`,
-  );
-}
-
-const entities = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
-
-/** The text of the first element with this name. The answers of S3 need no more of XML. */
-function element(xml: string, name: string): string {
-  const text = new RegExp(`<${name}>([^<]*)<`).exec(xml)?.[1] ?? "";
-  return text.replace(
-    /&(?:(amp|lt|gt|quot|apos)|#(\d+|x[\da-fA-F]+));/g,
-    (_, named: keyof typeof entities | undefined, number) =>
-      named ? entities[named] : String.fromCodePoint(Number(`0${number}`)),
   );
 }

@@ -1,4 +1,4 @@
-/** Defines `s3`. Credentials come from the options alone. */
+/** Defines `s3`. */
 import {
   type Connector,
   driverAt,
@@ -12,11 +12,16 @@ import {
   hostOf,
   optional,
   required,
-  secret,
   text,
   type ValueOf,
   type ValuesOf,
 } from "../../option.ts";
+import {
+  awsLoginConflict,
+  awsLoginFields,
+  awsRegion,
+  awsUses,
+} from "../../parts/aws_options.ts";
 import { partitionField } from "../../parts/partitions.ts";
 import { bulkBatch } from "../../parts/bulk_batch.ts";
 import { datedName } from "../../parts/dated_name.ts";
@@ -30,12 +35,7 @@ import {
   readFields,
   writeFields,
 } from "../../parts/format_options.ts";
-import {
-  headerValue,
-  httpsField,
-  httpUrl,
-  tlsConflict,
-} from "../../parts/http_options.ts";
+import { httpsField, httpUrl, tlsConflict } from "../../parts/http_options.ts";
 
 const bucketFields = {
   bucket: required(
@@ -50,22 +50,10 @@ const bucketFields = {
     "The URL of another server. The bucket is added as a path.",
     { unset: "Amazon's, by `region`" },
   ),
-  region: optional(
-    text(
-      'must be a region such as "eu-west-1"',
-      (name) => /^[\w-]+$/.test(name),
-    ),
-    "The region of the bucket.",
-    { default: "us-east-1" },
-  ),
-  access_key_id: required(headerValue, "The id of the access key."),
-  secret_access_key: secret(required(text(), "The secret of the access key.")),
-  session_token: secret(
-    optional(
-      headerValue,
-      "For temporary credentials, which the connector does not renew.",
-    ),
-  ),
+  region: optional(awsRegion, "The region of the bucket.", {
+    default: "us-east-1",
+  }),
+  ...awsLoginFields,
   tls: httpsField,
 };
 
@@ -87,7 +75,13 @@ export function fitsUrl(key: string): boolean {
 }
 
 function uses(options: BucketOptions): Uses {
-  return { hosts: [hostOf(bucketUrl(options))] };
+  const { hosts, paths } = awsUses(options);
+  return { hosts: [hostOf(bucketUrl(options)), ...hosts], paths };
+}
+
+function bucketConflict(options: BucketOptions): string | undefined {
+  return awsLoginConflict(options) ??
+    tlsConflict(options.endpoint, options.tls);
 }
 
 const sinkOptions = group(
@@ -111,7 +105,7 @@ const sinkOptions = group(
     partition_by: partitionField,
   },
   (options) =>
-    tlsConflict(options.endpoint, options.tls) ?? binaryConflict(options) ??
+    bucketConflict(options) ?? binaryConflict(options) ??
       columnsConflict(options),
 );
 
@@ -140,7 +134,7 @@ const sourceOptions = group({
     default: "10s",
   }),
   ...readFields,
-}, ({ endpoint, tls }) => tlsConflict(endpoint, tls));
+}, bucketConflict);
 
 export type S3SourceOptions = ValueOf<typeof sourceOptions>;
 

@@ -17,6 +17,7 @@ import type {
   StageName,
   WriteCall,
 } from "../../contract.ts";
+import { AwsCredentials } from "../../parts/aws_credentials.ts";
 import { namesFor } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";
 import { fileCompression } from "../../parts/format_options.ts";
@@ -61,7 +62,7 @@ const digestHeader = "x-amz-meta-conveyor-digest";
 export const driver: SinkDriver<S3SinkOptions> = {
   async check(options, stage) {
     await objectFormats(options, stage);
-    using bucket = new Bucket(options);
+    using bucket = new Bucket(options, new AwsCredentials(options, stage));
     const answer = await bucket.probe(options.prefix.split("{{")[0]!);
     if (answer.ok) return [];
     const error = s3Error(answer);
@@ -71,7 +72,7 @@ export const driver: SinkDriver<S3SinkOptions> = {
   },
   async open(options, stage) {
     const nextFormat = await objectFormats(options, stage);
-    const bucket = new Bucket(options);
+    const bucket = new Bucket(options, new AwsCredentials(options, stage));
     const { partition_by: partitions } = options,
       named = namesFor(options.prefix);
     const prefixOf: typeof named = partitions

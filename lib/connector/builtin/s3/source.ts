@@ -26,6 +26,7 @@ import {
   objectRangeBytes,
   objectsListedMax,
 } from "../../limits.ts";
+import { AwsCredentials } from "../../parts/aws_credentials.ts";
 import { FileRecords } from "../../parts/file_records.ts";
 import { answerError } from "../../parts/http_answer.ts";
 import { reportDoubts } from "../../parts/listing_doubts.ts";
@@ -43,8 +44,8 @@ interface Reading {
 }
 
 export const driver: SourceDriver<S3SourceOptions> = {
-  async check(options) {
-    using bucket = new Bucket(options);
+  async check(options, stage) {
+    using bucket = new Bucket(options, new AwsCredentials(options, stage));
     const answer = await bucket.probe(options.prefix);
     if (!answer.ok) throw s3Error(answer);
     return [];
@@ -62,6 +63,7 @@ class ObjectReader implements Reader {
   readonly lag: LagMeter;
   readonly #options: S3SourceOptions;
   readonly #stage: StageContext;
+  readonly #credentials: AwsCredentials;
   /** The errors of the last listing's refused objects. Each is logged once. */
   #refusals: ReadonlySet<string> = new Set();
   /** The cursor of the last read. It knows more than its text. */
@@ -72,7 +74,8 @@ class ObjectReader implements Reader {
   constructor(options: S3SourceOptions, stage: StageContext) {
     this.#options = options;
     this.#stage = stage;
-    this.lag = objectsLag(options);
+    this.#credentials = new AwsCredentials(options, stage);
+    this.lag = objectsLag(options, this.#credentials);
   }
 
   skipped(): string | undefined {
@@ -94,7 +97,7 @@ class ObjectReader implements Reader {
     { cursor: stored, signal, until }: ReadStart,
   ): AsyncGenerator<ReadEvent> {
     const options = this.#options;
-    using bucket = new Bucket(options);
+    using bucket = new Bucket(options, this.#credentials);
     const scope = [bucketUrl(options), options.prefix, options.suffix];
     const cursor = this.#cursor = new ObjectCursor(scope, stored, this.#cursor);
     const reading = { bucket, options, cursor, signal, stage: this.#stage };
