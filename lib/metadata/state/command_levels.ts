@@ -95,6 +95,8 @@ const laterOptions = [
   "when_done",
   "web_identity",
   "container_credentials",
+  "s3.encryption",
+  "s3.customer_key",
   // Kafka has had this option before.
   ...["file", "s3", "http", "clickhouse", "elasticsearch", "opensearch"]
     .map((name) => `${name}.compression`),

@@ -1,7 +1,12 @@
 /** A MinIO server for one test. `.ci/servers/minio` installs it. */
 import { AwsClient } from "aws4fetch";
 import { freePort } from "../../fixtures/free_ports.ts";
-import { findProgram, ServerProgram, serversFolder } from "./server_program.ts";
+import {
+  findProgram,
+  ServerProgram,
+  serversFolder,
+  tlsFolder,
+} from "./server_program.ts";
 
 const program = findProgram("minio", `${serversFolder}/minio/bin`);
 
@@ -22,13 +27,16 @@ export class MinioServer extends ServerProgram {
     region: "us-east-1",
   });
 
-  static async start(): Promise<MinioServer> {
-    const server = new MinioServer(freePort());
+  /** The option `tls` of the connector, for a server with TLS. */
+  readonly tls = { ca: Deno.readTextFileSync(`${tlsFolder}/address.pem`) };
+
+  static async start({ hasTls = false } = {}): Promise<MinioServer> {
+    const server = new MinioServer(freePort(), hasTls);
     await server.restart();
     return server;
   }
 
-  private constructor(port: number) {
+  private constructor(port: number, hasTls: boolean) {
     super(
       [
         program!,
@@ -40,13 +48,19 @@ export class MinioServer extends ServerProgram {
       JSON.stringify({ version: "v1", pools: [["data"]] }),
     );
     this.port = port;
-    this.url = `http://127.0.0.1:${port}`;
+    this.url = `${hasTls ? "https" : "http"}://127.0.0.1:${port}`;
+    if (!hasTls) return;
+    const certs = `${this.folder}/certs`;
+    Deno.mkdirSync(certs);
+    Deno.copyFileSync(`${tlsFolder}/address.pem`, `${certs}/public.crt`);
+    Deno.copyFileSync(`${tlsFolder}/address.key`, `${certs}/private.key`);
   }
 
   restart(): Promise<void> {
     return this.launch(async () => await this.ask("GET", "") !== "", {
       MINIO_ROOT_USER: this.keys.access_key_id,
       MINIO_ROOT_PASSWORD: this.keys.secret_access_key,
+      MINIO_KMS_SECRET_KEY: `test-key:${btoa("k".repeat(32))}`,
       MINIO_BROWSER: "off",
       // Otherwise the server asks its makers for a newer version.
       MINIO_UPDATE: "off",
@@ -60,6 +74,7 @@ export class MinioServer extends ServerProgram {
     body?: string,
     service: "s3" | "sts" = "s3",
   ): Promise<string> {
+    using client = Deno.createHttpClient({ caCerts: [this.tls.ca] });
     const response = await fetch(
       await this.#client.sign(`${this.url}/${path}`, {
         method,
@@ -68,6 +83,7 @@ export class MinioServer extends ServerProgram {
         ...service === "sts" &&
           { headers: { "content-type": "application/x-www-form-urlencoded" } },
       }),
+      { client },
     );
     const text = await response.text();
     if (!response.ok) throw new Error(`${method} ${path} failed: ${text}`);

@@ -13,6 +13,7 @@ import {
 } from "../../parts/http_answer.ts";
 import { HttpClient, type HttpRequest } from "../../parts/http_client.ts";
 import { type BucketOptions, bucketUrl } from "./definition.ts";
+import { customerKeyHeaders } from "./encryption.ts";
 
 export interface ListedObject {
   readonly key: string;
@@ -41,7 +42,10 @@ export class Bucket implements Disposable {
   }
 
   send(key: string, request: HttpRequest): Promise<Answer> {
-    return this.#send(`/${key.split("/").map(escaped).join("/")}`, request);
+    return this.#send(`/${key.split("/").map(escaped).join("/")}`, {
+      ...request,
+      headers: { ...request.headers, ...customerKeyHeaders(this.#options) },
+    });
   }
 
   /** Asks for one key, which shows whether the bucket exists and the credentials are right. */

@@ -12,6 +12,7 @@ import {
   hostOf,
   optional,
   required,
+  secret,
   text,
   type ValueOf,
   type ValuesOf,
@@ -35,7 +36,12 @@ import {
   readFields,
   writeFields,
 } from "../../parts/format_options.ts";
-import { httpsField, httpUrl, tlsConflict } from "../../parts/http_options.ts";
+import {
+  headerValue,
+  httpsField,
+  httpUrl,
+  tlsConflict,
+} from "../../parts/http_options.ts";
 
 const bucketFields = {
   bucket: required(
@@ -54,6 +60,15 @@ const bucketFields = {
     default: "us-east-1",
   }),
   ...awsLoginFields,
+  customer_key: secret(
+    optional(
+      text(
+        'must be 32 bytes as Base64, as from "openssl rand -base64 32"',
+        (key) => /^[A-Za-z\d+/]{43}=$/.test(key),
+      ),
+      "Your own key for all objects (SSE-C): 32 bytes as Base64. It needs `https://`.",
+    ),
+  ),
   tls: httpsField,
 };
 
@@ -80,6 +95,9 @@ function uses(options: BucketOptions): Uses {
 }
 
 function bucketConflict(options: BucketOptions): string | undefined {
+  if (options.customer_key && options.endpoint?.startsWith("http://")) {
+    return 'has "customer_key", which needs an "endpoint" that begins with https://, found http://';
+  }
   return awsLoginConflict(options) ??
     tlsConflict(options.endpoint, options.tls);
 }
@@ -103,10 +121,25 @@ const sinkOptions = group(
     ...writeFields,
     value_schema: fileSchemaField,
     partition_by: partitionField,
+    encryption: optional(
+      choice("s3", "kms"),
+      "Asks for encryption with a key of S3 (SSE-S3) or of KMS (SSE-KMS).",
+      { unset: "the bucket's" },
+    ),
+    kms_key_id: optional(headerValue, "The id or ARN of the key for `kms`.", {
+      unset: "the account's key for S3",
+    }),
   },
-  (options) =>
-    bucketConflict(options) ?? binaryConflict(options) ??
-      columnsConflict(options),
+  (options) => {
+    if (options.encryption && options.customer_key) {
+      return 'must have either "encryption" or "customer_key"';
+    }
+    if (options.kms_key_id && options.encryption !== "kms") {
+      return 'has "kms_key_id", which needs "encryption: kms"';
+    }
+    return bucketConflict(options) ?? binaryConflict(options) ??
+      columnsConflict(options);
+  },
 );
 
 export type S3SinkOptions = ValueOf<typeof sinkOptions>;

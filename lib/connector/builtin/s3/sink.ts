@@ -33,6 +33,7 @@ import {
 import { fileWriters } from "../../schemas/file_writer.ts";
 import { Bucket, errorName, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
+import { encryptionHeaders } from "./encryption.ts";
 
 interface Entry {
   readonly i: number;
@@ -174,7 +175,10 @@ async function store(target: Target, entries: readonly Entry[]): Promise<void> {
       if (await create(target, name + extension, rest)) return;
       found = await look();
     }
-    if (!found.ok) throw s3Error(found);
+    // S3 does not describe an object that has another customer key.
+    const hasOtherKey = found.status === 400 ||
+      found.status === 403 && options.customer_key !== undefined;
+    if (!found.ok && !hasOtherKey) throw s3Error(found);
     const stored = rest.slice(0, Number(found.headers.get(countHeader)) || 1);
     if (digestOf(stored) !== found.headers.get(digestHeader)) {
       // If an object has this name, it has exactly these records.
@@ -196,6 +200,7 @@ async function create(
     method: "PUT",
     headers: {
       "if-none-match": "*",
+      ...encryptionHeaders(options),
       "content-type": compression
         ? `application/${compression}`
         : mediaTypes[options.format],
