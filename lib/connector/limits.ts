@@ -319,6 +319,11 @@ export const awsRequestMs = 5_000;
 export const awsAnswerBytesMax = 64 * 1024;
 /** Bytes of an object that are fetched at a time. */
 export const objectRangeBytes = 4 * 1024 * 1024;
+/** Bounds for the parts of an upload. S3 refuses a smaller part, and a sink holds a part in memory. */
+export const uploadPartBytesMin = 5 * 1024 * 1024;
+export const uploadPartBytesMax = 64 * 1024 * 1024;
+/** Time to abort an upload that has failed. Then the next upload of its key aborts it. */
+export const uploadAbortMs = 2_000;
 /** Unread objects that are kept from a listing. The next listing finds the newer ones. */
 export const objectsListedMax = 10_000;
 /** Objects that the cursor of an `s3` source names. Above the maximum, the oldest go into spans. */

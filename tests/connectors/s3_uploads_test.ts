@@ -1,11 +1,13 @@
 /** What `s3` needs in a company's bucket, against MinIO. */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Code } from "../../lib/base/errors.ts";
 import { Bucket } from "../../lib/connector/builtin/s3/bucket.ts";
 import { s3Sink, s3Source } from "../../lib/connector/builtin/s3/definition.ts";
 import { driver as sinkDriver } from "../../lib/connector/builtin/s3/sink.ts";
 import { driver as sourceDriver } from "../../lib/connector/builtin/s3/source.ts";
+import { upload } from "../../lib/connector/builtin/s3/upload.ts";
 import type { Reader } from "../../lib/connector/contract.ts";
+import { uploadPartBytesMin } from "../../lib/connector/limits.ts";
 import { AwsCredentials } from "../../lib/connector/parts/aws_credentials.ts";
 import { Faults } from "../../lib/records/pipeline/faults.ts";
 import { MockRoles } from "../fixtures/aws_roles.ts";
@@ -120,6 +122,71 @@ testOrSkip(minioMissing, "s3 with MinIO", async ({ step }) => {
     }
     assertEquals((await keysIn("own")).length, 3);
   });
+
+  await step("a large batch is uploaded in parts, and only once", async () => {
+    const shop = { ...await place("parts"), ...minio.keys, customer_key };
+    const lines = ["1", "2", "3"].map((n) => `"${n.repeat(2_000_000)}"`);
+    await using sink = await sinkOf({
+      ...shop,
+      part_bytes: uploadPartBytesMin,
+    });
+    await sink.write(lines);
+    await sink.write(lines);
+    const listing = await minio.ask("GET", "parts?list-type=2");
+    assertMatch(`${listing.match(/(?<=<ETag>)[^<]*/g)}`, /^[^,]*-2&[^,]*$/);
+    assert(`${await read(shop, 3)}` === `${lines}`);
+  });
+
+  await step("an upload leaves no parts, and replaces nothing", async () => {
+    using bucket = bucketOf({ ...await place("orphans"), ...minio.keys });
+    const key = "a é&b", partBytes = uploadPartBytesMin;
+    const chunk = new Uint8Array(partBytes + 1);
+    const put = (chunks: Iterable<Uint8Array>) =>
+      upload(bucket, { key, headers: {}, chunks, partBytes }, {});
+    const unfinished = async () =>
+      textOf((await bucket.ask({ uploads: "", prefix: key }, {})).body)
+        .split("<Upload>").length - 1;
+    // A router that crashed has left this upload.
+    await bucket.send(key, { method: "POST" }, { uploads: "" });
+    assertEquals(await unfinished(), 1);
+    function* failing(): Generator<Uint8Array> {
+      yield chunk;
+      throw new Error("no more");
+    }
+    await assertRejects(() => put(failing()), Error, "no more");
+    assertEquals([await unfinished(), await keysIn("orphans")], [0, []]);
+    assertEquals([await put([chunk]), await put([chunk])], [true, false]);
+    assertEquals(await unfinished(), 0);
+  });
+});
+
+Deno.test("s3 sink takes no error with status 200 for a finished upload", async () => {
+  const aborted: string[] = [];
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    async (request) => {
+      const { method, url } = request, { search } = new URL(url);
+      await request.bytes();
+      if (method === "HEAD") return new Response(null, { status: 404 });
+      if (method === "DELETE") aborted.push(search);
+      return new Response(
+        search === "?uploads="
+          ? "<UploadId>7</UploadId>"
+          : " <Error><Code>InternalError</Code></Error>",
+      );
+    },
+  );
+  await using sink = await sinkOf({
+    endpoint: `http://127.0.0.1:${server.addr.port}`,
+    bucket: "shop",
+    access_key_id: "a",
+    secret_access_key: "b",
+    part_bytes: uploadPartBytesMin,
+  });
+  const written = sink.write([`"${"x".repeat(uploadPartBytesMin)}"`]);
+  const { message } = await rejection(written, Code.Unavailable);
+  assertMatch(message, /InternalError/);
+  assertEquals(aborted, ["?uploadId=7"]);
 });
 
 Deno.test("s3 refuses options of encryption that cannot work, and shows no key", () => {

@@ -1,4 +1,4 @@
-/** Reads the answers of S3 and STS, which need no more of XML than this. */
+/** As much of XML as the messages of S3 and STS need. */
 
 const entities = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
 
@@ -10,4 +10,8 @@ export function element(xml: string, name: string): string {
     (_, named: keyof typeof entities | undefined, number) =>
       named ? entities[named] : String.fromCodePoint(Number(`0${number}`)),
   );
+}
+
+export function xmlText(text: string): string {
+  return text.replace(/[&<>\r\n]/g, (char) => `&#${char.charCodeAt(0)};`);
 }

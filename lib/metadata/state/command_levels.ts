@@ -95,6 +95,7 @@ const laterOptions = [
   "when_done",
   "web_identity",
   "container_credentials",
+  "s3.part_bytes",
   "s3.encryption",
   "s3.customer_key",
   // Kafka has had this option before.

@@ -22,6 +22,8 @@ export interface ListedObject {
   readonly modifiedMs: number;
 }
 
+type Query = Readonly<Record<string, string>>;
+
 const aboutOldKeys = new Set([
   "ExpiredToken",
   "InvalidAccessKeyId",
@@ -41,17 +43,27 @@ export class Bucket implements Disposable {
     this.#client = new HttpClient(options);
   }
 
-  send(key: string, request: HttpRequest): Promise<Answer> {
-    return this.#send(`/${key.split("/").map(escaped).join("/")}`, {
+  /** Sends a request about one object. */
+  send(key: string, request: HttpRequest, query: Query = {}): Promise<Answer> {
+    const path = key.split("/").map(escaped).join("/");
+    const own = request.method === "DELETE"
+      ? {}
+      : customerKeyHeaders(this.#options);
+    return this.#send(`/${path}${queryText(query)}`, {
       ...request,
-      headers: { ...request.headers, ...customerKeyHeaders(this.#options) },
+      headers: { ...request.headers, ...own },
     });
+  }
+
+  /** Sends a request about the bucket. */
+  ask(query: Query, request: HttpRequest): Promise<Answer> {
+    return this.#send(queryText(query), request);
   }
 
   /** Asks for one key, which shows whether the bucket exists and the credentials are right. */
   async probe(prefix: string): Promise<Answer> {
-    const query = `?list-type=2&max-keys=1&prefix=${escaped(prefix)}`;
-    return refuseWebPage(await this.#send(query, {}), "endpoint");
+    const query = { "list-type": "2", "max-keys": "1", prefix };
+    return refuseWebPage(await this.ask(query, {}), "endpoint");
   }
 
   /** Yields all objects with this prefix, page by page. */
@@ -59,11 +71,11 @@ export class Bucket implements Disposable {
     prefix: string,
     signal: AbortSignal,
   ): AsyncGenerator<readonly ListedObject[]> {
-    const query = `?list-type=2&encoding-type=url&prefix=${escaped(prefix)}`;
+    const query = { "list-type": "2", "encoding-type": "url", prefix };
     let token = "";
     do {
-      const from = token && `&continuation-token=${escaped(token)}`;
-      const answer = await this.#send(query + from, { signal });
+      const from = token && { "continuation-token": token };
+      const answer = await this.ask({ ...query, ...from }, { signal });
       const xml = textOf(answer);
       if (!xml.includes("</ListBucketResult>")) throw s3Error(answer);
       const isEncoded = element(xml, "EncodingType") === "url";
@@ -138,6 +150,12 @@ export function s3Error(answer: Answer): ConveyorError {
     isTemporary ? Code.Unavailable : blamelessCode(answer.status),
     name ? `${name}: ${element(xml, "Message")}` : xml,
   );
+}
+
+function queryText(query: Query): string {
+  return Object.entries(query).map(([name, value], n) =>
+    `${n === 0 ? "?" : "&"}${name}=${escaped(value)}`
+  ).join("");
 }
 
 /** Escapes as the signature does. */

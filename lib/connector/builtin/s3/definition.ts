@@ -5,11 +5,13 @@ import {
   type Spec,
   type Uses,
 } from "../../definition.ts";
+import { uploadPartBytesMax, uploadPartBytesMin } from "../../limits.ts";
 import {
   choice,
   duration,
   group,
   hostOf,
+  integer,
   optional,
   required,
   secret,
@@ -121,6 +123,10 @@ const sinkOptions = group(
     ...writeFields,
     value_schema: fileSchemaField,
     partition_by: partitionField,
+    part_bytes: optional(
+      integer(uploadPartBytesMin, uploadPartBytesMax),
+      "A larger object is a multipart upload, with parts of this size.",
+    ),
     encryption: optional(
       choice("s3", "kms"),
       "Asks for encryption with a key of S3 (SSE-S3) or of KMS (SSE-KMS).",

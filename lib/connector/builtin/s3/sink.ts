@@ -21,7 +21,6 @@ import { AwsCredentials } from "../../parts/aws_credentials.ts";
 import { namesFor } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";
 import { fileCompression } from "../../parts/format_options.ts";
-import { refuseWebPage } from "../../parts/http_answer.ts";
 import { foldersOf } from "../../parts/partitions.ts";
 import { repeatingBeforeHalving } from "../../parts/unknown_fault.ts";
 import {
@@ -34,6 +33,7 @@ import { fileWriters } from "../../schemas/file_writer.ts";
 import { Bucket, errorName, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
+import { upload } from "./upload.ts";
 
 interface Entry {
   readonly i: number;
@@ -196,10 +196,9 @@ async function create(
   entries: readonly Entry[],
 ): Promise<boolean> {
   const compression = fileCompression(options);
-  const answer = await bucket.send(key, {
-    method: "PUT",
+  return await upload(bucket, {
+    key,
     headers: {
-      "if-none-match": "*",
       ...encryptionHeaders(options),
       "content-type": compression
         ? `application/${compression}`
@@ -207,11 +206,9 @@ async function create(
       [countHeader]: `${entries.length}`,
       [digestHeader]: digestOf(entries),
     },
-    body: await body(entries.map(({ row }) => row)),
-    ...call,
-  });
-  if (!answer.ok && answer.status !== 412) throw s3Error(answer);
-  return refuseWebPage(answer, "endpoint").ok;
+    chunks: [await body(entries.map(({ row }) => row))],
+    partBytes: options.part_bytes ?? Infinity,
+  }, call);
 }
 
 function digestOf(entries: readonly Entry[]): string {

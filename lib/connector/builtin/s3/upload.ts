@@ -1,0 +1,165 @@
+/**
+ * Creates an object with one request, or in parts. An object appears whole or not at all, and never
+ * replaces another.
+ *
+ * S3 keeps the parts of an unfinished upload, and charges for them. So a failed upload is aborted. If
+ * that fails too, or the router dies, the next upload of the key aborts it first.
+ */
+import { systemClock } from "../../../base/clock.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
+import { uploadAbortMs } from "../../limits.ts";
+import { element, xmlText } from "../../parts/aws_xml.ts";
+import {
+  type Answer,
+  answerError,
+  refuseWebPage,
+  textOf,
+} from "../../parts/http_answer.ts";
+import type { HttpRequest } from "../../parts/http_client.ts";
+import { joined } from "../../parts/node_buffer.ts";
+import { type Bucket, errorName, s3Error } from "./bucket.ts";
+
+type Call = Pick<HttpRequest, "signal" | "deadlineMs">;
+type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+
+export interface NewObject {
+  readonly key: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly chunks: Chunks;
+  /** A larger object is uploaded in parts of this size. */
+  readonly partBytes: number;
+}
+
+const ifNew = { "if-none-match": "*" };
+
+/** Returns false if the key exists. */
+export async function upload(
+  bucket: Bucket,
+  { key, headers, chunks, partBytes }: NewObject,
+  call: Call,
+): Promise<boolean> {
+  let uploadId: string | undefined;
+  let isCreated = false;
+  try {
+    const etags: string[] = [];
+    for await (const { body, isLast } of partsOf(chunks, partBytes)) {
+      const put = { method: "PUT", body, ...call };
+      if (isLast && uploadId === undefined) {
+        const whole = { ...put, headers: { ...headers, ...ifNew } };
+        return wasCreated(await bucket.send(key, whole));
+      }
+      uploadId ??= await begin(bucket, key, headers, call);
+      const partNumber = `${etags.length + 1}`;
+      const answer = await bucket.send(key, put, { partNumber, uploadId });
+      if (!answer.ok) throw s3Error(answer);
+      etags.push(answer.headers.get("etag") ?? "");
+    }
+    return isCreated = await complete(bucket, key, uploadId!, etags, call);
+  } finally {
+    if (uploadId !== undefined && !isCreated) {
+      const deadlineMs = systemClock.monotonicMs() + uploadAbortMs;
+      await abort(bucket, key, uploadId, { deadlineMs }).catch(() => {});
+    }
+  }
+}
+
+/** Aborts all unfinished uploads of a key. */
+export async function abortUploads(
+  bucket: Bucket,
+  key: string,
+  call: Call,
+): Promise<void> {
+  const answer = await bucket.ask({ uploads: "", prefix: key }, call);
+  if (!answer.ok) throw withRight(answer, "s3:ListBucketMultipartUploads");
+  // No key of a sink begins with another, so all of these uploads have this key.
+  for (const entry of textOf(answer).split("<Upload>").slice(1)) {
+    await abort(bucket, key, element(entry, "UploadId"), call);
+  }
+}
+
+/** All parts but the last have the same size, which some servers require. */
+async function* partsOf(
+  chunks: Chunks,
+  partBytes: number,
+): AsyncGenerator<{ readonly body: Uint8Array; readonly isLast: boolean }> {
+  let held: Uint8Array[] = [], size = 0;
+  for await (const chunk of chunks) {
+    held.push(chunk);
+    for (size += chunk.length; size > partBytes; size -= partBytes) {
+      const all = joined(held);
+      held = [all.subarray(partBytes)];
+      yield { body: all.subarray(0, partBytes), isLast: false };
+    }
+  }
+  yield { body: joined(held), isLast: true };
+}
+
+async function begin(
+  bucket: Bucket,
+  key: string,
+  headers: NewObject["headers"],
+  call: Call,
+): Promise<string> {
+  await abortUploads(bucket, key, call);
+  const request = { method: "POST", headers, ...call };
+  const answer = await bucket.send(key, request, { uploads: "" });
+  const uploadId = element(textOf(answer), "UploadId");
+  if (!answer.ok || uploadId === "") throw s3Error(answer);
+  return uploadId;
+}
+
+async function complete(
+  bucket: Bucket,
+  key: string,
+  uploadId: string,
+  etags: readonly string[],
+  call: Call,
+): Promise<boolean> {
+  const parts = etags.map((etag, n) =>
+    `<Part><PartNumber>${n + 1}</PartNumber>` +
+    `<ETag>${xmlText(etag)}</ETag></Part>`
+  ).join("");
+  const body = new TextEncoder().encode(
+    `<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`,
+  );
+  const request = { method: "POST", headers: ifNew, body, ...call };
+  const answer = await bucket.send(key, request, { uploadId });
+  if (!wasCreated(answer)) return false;
+  // S3 sends status 200 before it joins the parts, and reports a failure in the body.
+  const xml = textOf(answer);
+  if (xml.includes("<CompleteMultipartUploadResult")) return true;
+  const name = element(xml, "Code") || "no result";
+  throw answerError(
+    answer,
+    Code.Unavailable,
+    `${name} at the end of an upload`,
+  );
+}
+
+function wasCreated(answer: Answer): boolean {
+  // MinIO has no status 412 for an object with a customer key, if the request has no key.
+  const exists = answer.status === 412 || answer.status === 400 &&
+      textOf(answer).includes("The object was stored using");
+  if (!answer.ok && !exists) throw s3Error(answer);
+  return refuseWebPage(answer, "endpoint").ok;
+}
+
+async function abort(
+  bucket: Bucket,
+  key: string,
+  uploadId: string,
+  call: Call,
+): Promise<void> {
+  const request = { method: "DELETE", ...call };
+  const answer = await bucket.send(key, request, { uploadId });
+  if (answer.ok || errorName(answer) === "NoSuchUpload") return;
+  throw withRight(answer, "s3:AbortMultipartUpload");
+}
+
+/** The error of a request that needs a right which a plain upload does not. */
+export function withRight(answer: Answer, right: string): ConveyorError {
+  const error = s3Error(answer);
+  return errorName(answer) === "AccessDenied"
+    ? new ConveyorError(error.code, `${error.message}; grant ${right}`)
+    : error;
+}
