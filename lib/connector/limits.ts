@@ -319,6 +319,9 @@ export const awsRequestMs = 5_000;
 export const awsAnswerBytesMax = 64 * 1024;
 /** Bytes of an object that are fetched at a time. */
 export const objectRangeBytes = 4 * 1024 * 1024;
+/** Further objects whose first range is fetched during a read, and the bytes of these ranges. The rest waits. */
+export const objectsAheadMax = 8;
+export const objectsAheadBytesMax = 16 * 1024 * 1024;
 /** Bounds for the parts of an upload. S3 refuses a smaller part, and a sink holds a part in memory. */
 export const uploadPartBytesMin = 5 * 1024 * 1024;
 export const uploadPartBytesMax = 64 * 1024 * 1024;

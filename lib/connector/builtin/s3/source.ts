@@ -32,6 +32,7 @@ import { answerError } from "../../parts/http_answer.ts";
 import { reportDoubts } from "../../parts/listing_doubts.ts";
 import { Bucket, errorName, type ListedObject, s3Error } from "./bucket.ts";
 import { bucketUrl, fitsUrl, type S3SourceOptions } from "./definition.ts";
+import { type Fetched, fetchedAhead } from "./fetched_ahead.ts";
 import { objectsLag } from "./lag.ts";
 import { ObjectCursor, timeOf, versionOf } from "./object_cursor.ts";
 
@@ -112,9 +113,15 @@ class ObjectReader implements Reader {
       }
       if (!wasExact) continue;
       const refusals = new Set<string>();
-      for (const object of objects) {
+      const ahead = fetchedAhead(
+        objects,
+        (object, signal) => rangeOf({ ...reading, signal }, object, 0),
+        signal,
+      );
+      for await (const fetched of ahead) {
+        const { object } = fetched;
         try {
-          yield* recordsOf(reading, object);
+          yield* recordsOf(reading, fetched);
         } catch (error) {
           if (!(error instanceof RefusedObject)) throw error;
           if (!this.#isAtFault(object, error) || !cursor.skip(object)) {
@@ -188,9 +195,9 @@ function lostGap(
 
 async function* recordsOf(
   reading: Reading,
-  object: ListedObject,
+  fetched: Fetched,
 ): AsyncGenerator<ReadEvent> {
-  const { options, cursor, stage } = reading;
+  const { options, cursor, stage } = reading, { object } = fetched;
   const version = versionOf(object);
   const name = `${options.bucket}:${version}`;
   const records = new FileRecords(
@@ -200,7 +207,7 @@ async function* recordsOf(
     stage,
   );
   const cursorAt = cursor.textsIn(version);
-  const steps = stepsOf(reading, object, records);
+  const steps = stepsOf(reading, fetched, records);
   try {
     for await (const _ of steps) {
       if (records.isFull) yield* records.take(cursorAt);
@@ -219,12 +226,12 @@ async function* recordsOf(
 
 async function* stepsOf(
   reading: Reading,
-  object: ListedObject,
+  { object, start }: Fetched,
   records: FileRecords,
 ): AsyncGenerator<void> {
   const { options, cursor } = reading, { key, size } = object;
   const from = cursor.startOf(versionOf(object));
-  const first = await rangeOf(reading, object, 0);
+  const first = start ?? await rangeOf(reading, object, 0);
   const format = binaryNameOf(first, key, options) ?? options.format ??
     inputFormat(formatOfName(key));
   if (!isBinary(format)) {
