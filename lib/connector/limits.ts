@@ -18,6 +18,23 @@ export const bulkBatchBytes = 16 * 1024 * 1024;
 export const parquetBatchRecords = 80_000;
 export const parquetBatchBytes = 24 * 1024 * 1024;
 export const parquetLingerMs = 10_000;
+/** Bytes of small Parquet files at which they are merged: the default, and the upper bound of the option. */
+export const mergedBytes = 64 * 1024 * 1024;
+export const mergedBytesMax = 1024 * 1024 * 1024;
+/** They are also merged at this number, which S3 deletes in one request, and at this size of their footers. */
+export const mergedFilesMax = 1_000;
+export const mergedFooterBytes = 2 * 1024 * 1024;
+/** Files of all partitions that wait for their merge. A further file stays as it is. */
+export const mergeWaitingFilesMax = 20_000;
+/** Attempts of a merge, and the pause between them. Then its files stay as they are. */
+export const mergeAttemptsMax = 5;
+export const mergeRetryMs = 30_000;
+/** Time for the last merges of a sink that closes. It leaves time to delete before the router stops waiting. */
+export const mergeCloseMs = 1_200;
+/** Bytes of an object that a merge reads. A larger object fails the merge. */
+export const mergedObjectBytesMax = 256 * 1024 * 1024;
+/** The default size of the parts of a merged object. */
+export const mergePartBytes = 8 * 1024 * 1024;
 /** Bytes of the name of a partition's folder, as disks allow it. A record with a longer one is refused. */
 export const partitionNameBytesMax = 255;
 /** Records and bytes of a batch for a mirror. More go into the next batch. */

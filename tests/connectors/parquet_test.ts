@@ -13,6 +13,7 @@ import { inFolder } from "../fixtures/in_folder.ts";
 import { MockRegistry } from "../fixtures/mock_registry.ts";
 import { OnceFolder } from "../fixtures/once_folder.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { until } from "../fixtures/until.ts";
 import {
   openSink,
   optionsOf,
@@ -176,6 +177,30 @@ Deno.test("pyarrow and DuckDB read what the sink writes with a schema", {
       );
     }
     assertEquals((await peers(folder, "check", "50")).split("\n").length, 3);
+  }));
+
+Deno.test("pyarrow and DuckDB read a file that the sink has merged", {
+  ignore,
+}, () =>
+  inFolder(async (folder) => {
+    const options = { value_schema: { text: schema } };
+    // The size of the files decides the merge, so that no time does.
+    await using plain = await sinkIn(`${folder}/plain`, options);
+    await plain.write(repeated(10));
+    const { size } = Deno.statSync(
+      `${folder}/plain/${namesIn(`${folder}/plain`)}`,
+    );
+    const own = `${folder}/merged`;
+    await using sink = await sinkIn(own, {
+      ...options,
+      merge: { bytes: 5 * size },
+    });
+    for (let n = 0; n < 5; n++) await sink.write(repeated(10));
+    await until(() => /^\w+-\w+-\w+\.parquet$/.test(`${namesIn(own)}`));
+    const path = `${folder}/ours_merged.parquet`;
+    Deno.renameSync(`${own}/${namesIn(own)}`, path);
+    assertEquals(await peers(folder, "check", "50"), "ours_merged.parquet");
+    assertEquals(await rowsIn(path, 100), repeated(50).slice(100));
   }));
 
 Deno.test("parquet sink lets an inferred schema grow, and changes no value", () =>

@@ -13,6 +13,7 @@ import { Faults } from "../../lib/records/pipeline/faults.ts";
 import { MockRoles } from "../fixtures/aws_roles.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { until } from "../fixtures/until.ts";
 import {
   openSink,
   optionsOf,
@@ -157,6 +158,33 @@ testOrSkip(minioMissing, "s3 with MinIO", async ({ step }) => {
     assertEquals([await unfinished(), await keysIn("orphans")], [0, []]);
     assertEquals([await put([chunk]), await put([chunk])], [true, false]);
     assertEquals(await unfinished(), 0);
+  });
+
+  await step("small Parquet files become one object", async () => {
+    const shop = { ...await place("lake"), ...minio.keys, customer_key };
+    const lines = Array.from({ length: 120 }, (_, n) => {
+      const text = crypto.getRandomValues(new Uint8Array(60_000)).toBase64();
+      return `{"n":${n},"text":"${text}"}`;
+    });
+    const stage = stageOf();
+    const options = optionsOf(s3Sink, {
+      ...shop,
+      prefix: "a&b/c-",
+      format: "parquet",
+      merge: { bytes: 6_000_000 },
+      part_bytes: uploadPartBytesMin,
+    });
+    await using sink = await openSink(sinkDriver, options, stage);
+    for (const from of [0, 0, 40, 80]) {
+      await sink.write(lines.slice(from, from + 40));
+    }
+    await until(async () => (await keysIn("lake")).length === 1);
+    assertMatch(
+      await minio.ask("GET", "lake?list-type=2"),
+      /<Key>a&amp;b\/c-\w+-\w+\.parquet<.*-2&[^<]*<\/ETag>/,
+    );
+    assert(`${await read(shop, lines.length)}` === `${lines}`);
+    assertEquals(stage.logged, []);
   });
 });
 

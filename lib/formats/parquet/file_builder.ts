@@ -38,15 +38,20 @@ export async function parquetFile(
     2: BigInt(size),
     3: count,
   };
-  const start = file.length;
-  writeStruct(file, {
+  return appendFooter(file, {
     1: 1,
     2: elements,
     3: count,
     4: count > 0n ? [group] : [],
     6: "conveyor version 1 (build 0)",
     7: columns.map(() => ({ 1: {} })),
-  }).reserve(8);
+  });
+}
+
+/** Ends a file, and returns all written bytes. */
+export function appendFooter(file: ByteWriter, footer: Fields): Uint8Array {
+  const start = file.length;
+  writeStruct(file, footer).reserve(8);
   file.view.setUint32(file.length, file.length - start, true);
   file.length += 4;
   return file.raw(magic).written;

@@ -144,3 +144,24 @@ function writeValue(out: ByteWriter, value: Field): unknown {
   if (value.length >= 15) out.varint(value.length);
   for (const each of value) writeValue(out, each);
 }
+
+/** The reverse of `writeStruct`, only for bytes that it has written. Texts come back as bytes. */
+export function readStruct(input: ByteReader): Fields {
+  const fields: Record<number, Field> = {};
+  for (let id = 0, head; (head = input.byte()) !== 0;) {
+    fields[id += head >> 4] = readValue(input, head & 15);
+  }
+  return fields;
+}
+
+function readValue(input: ByteReader, type: number): Field {
+  if (type < 3) return type === 1;
+  if (type === 3) return { byte: input.byte() };
+  if (type === 5) return input.count();
+  if (type === 6) return BigInt(input.long());
+  if (type === 8) return input.take(Number(input.varint()));
+  if (type === 12) return readStruct(input);
+  const head = input.byte();
+  const length = head < 0xf0 ? head >> 4 : Number(input.varint());
+  return Array.from({ length }, () => readValue(input, head & 15));
+}

@@ -12,6 +12,7 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
+import { mergeConflict, mergeField } from "../../parts/merge_option.ts";
 import { partitionField } from "../../parts/partitions.ts";
 import { bulkBatch } from "../../parts/bulk_batch.ts";
 import {
@@ -168,6 +169,7 @@ const sinkOptions = group({
   ...writeFields,
   value_schema: fileSchemaField,
   partition_by: partitionField,
+  merge: mergeField,
 }, (options) => {
   if ((options.folder === undefined) === (options.path === undefined)) {
     return 'needs either "folder" or "path"';
@@ -182,7 +184,7 @@ const sinkOptions = group({
   if (isBinary(options.format) && options.path) {
     return `has the format ${options.format}, which needs "folder"`;
   }
-  return binaryConflict(options) ??
+  return binaryConflict(options) ?? mergeConflict(options) ??
     columnsConflict({ ...options, format: sinkFormat(options) });
 });
 

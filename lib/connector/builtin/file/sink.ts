@@ -1,6 +1,5 @@
 /** Writes each batch as a new file of a folder, or appends it to one file. Both flush the disk. */
 import { Buffer } from "node:buffer";
-import { dirname, join, resolve } from "node:path";
 import { systemClock } from "../../../base/clock.ts";
 import { type FileWriter, isBinary } from "../../../formats/binary_format.ts";
 import {
@@ -16,7 +15,6 @@ import type {
   WriteCall,
   Writer,
 } from "../../contract.ts";
-import { digest } from "../../parts/digest.ts";
 import { fileCompression } from "../../parts/format_options.ts";
 import { grantedPath } from "../../parts/granted_path.ts";
 import { foldersOf } from "../../parts/partitions.ts";
@@ -28,22 +26,12 @@ import {
 import { WriteQueue } from "../../parts/write_queue.ts";
 import { fileWriters } from "../../schemas/file_writer.ts";
 import { append, faultOfHeader, isPlain, membersFor } from "./append.ts";
-import { type FileSinkOptions, sinkFolder, sinkFormat } from "./definition.ts";
-import {
-  diskError,
-  ifFound,
-  openToWrite,
-  syncFolder,
-  writeAll,
-} from "./disk.ts";
+import { type FileSinkOptions, sinkFormat } from "./definition.ts";
+import { diskError, ifFound } from "./disk.ts";
 import type { Header } from "./file_header.ts";
+import { SinkFolder } from "./sink_folder.ts";
 
-/** `below` names the folders of a partition. */
-type WriteRows = (
-  rows: Uint8Array,
-  call: WriteCall,
-  below?: string,
-) => Promise<void>;
+type WriteRows = (rows: Uint8Array, call: WriteCall) => Promise<unknown>;
 
 export const driver: SinkDriver<FileSinkOptions> = {
   check: (options, stage) =>
@@ -93,10 +81,9 @@ export const driver: SinkDriver<FileSinkOptions> = {
           batch,
           row,
           ({ bytes }) =>
-            queue.run(
-              call.signal,
-              () => writing(options, () => write(bytes, call)),
-            ),
+            queue.run(call.signal, async () => {
+              await writing(options, () => write(bytes, call));
+            }),
         ),
     };
   },
@@ -108,10 +95,20 @@ async function wholeFiles(
   options: FileSinkOptions,
   stage: StageContext,
 ): Promise<Writer> {
-  const noHead = new Uint8Array(0), queue = new WriteQueue();
-  const write = await writing(options, () => newFiles(options, noHead, stage));
-  const { partition_by: partitions = [] } = options;
+  const queue = new WriteQueue(), compression = fileCompression(options);
+  const folder = await writing(options, () => new SinkFolder(options, stage));
+  const { partition_by: partitions = [], merge } = options;
+  const merging = merge && await import("../../parts/file_merger.ts");
+  const merger = merging && new merging.FileMerger(folder, merge, stage);
+  const write = async (bytes: Uint8Array, below: string): Promise<void> => {
+    const path = await folder.add(
+      compression ? await compressed(bytes, compression) : bytes,
+      below,
+    );
+    merger?.add(path, bytes);
+  };
   return {
+    close: () => merger?.close(),
     async write(batch, call) {
       const { row, file } = await nextWriter(), folders: string[] = [];
       const encode: Encode = (batch, i, out) => {
@@ -137,7 +134,7 @@ async function wholeFiles(
                 ) break;
                 await writing(
                   options,
-                  async () => write(await file(own), call, below),
+                  async () => write(await file(own), below),
                 );
                 stored.add(below);
               }
@@ -223,51 +220,17 @@ async function writing<T>(
   }
 }
 
-/** A file is hidden until it is complete. Names sort in the order of writing. */
 function newFiles(
   options: FileSinkOptions,
   head: Uint8Array,
   stage: StageContext,
 ): WriteRows {
-  const { pipelineId, stageId, nodeId } = stage;
-  const granted = (): string => grantedPath(sinkFolder(options), stage);
+  const folder = new SinkFolder(options, stage);
   const compression = fileCompression(options);
-  const extension = extensionOf(sinkFormat(options), compression);
-  const hidden = `.${digest([pipelineId, stageId, `${nodeId}`])}-`;
-  for (
-    const { name } of ifFound(() => [...Deno.readDirSync(granted())]) ?? []
-  ) {
-    if (name.startsWith(hidden)) Deno.removeSync(join(granted(), name));
-  }
-  const writer = crypto.randomUUID().slice(-12);
-  let lastMs = 0;
-  return async (rows, _, below) => {
-    const folder = granted(), draft = join(folder, `${hidden}${writer}.tmp`);
+  return async (rows) => {
     const bytes = withHead(head, rows);
-    try {
-      // A new file cannot be a link. A draft can be left from a rename that failed.
-      ifFound(() => Deno.removeSync(draft));
-      using file = openToWrite(draft, { write: true, createNew: true });
-      await writeAll(
-        file,
-        compression ? await compressed(bytes, compression) : bytes,
-      );
-      await file.sync();
-    } catch (error) {
-      // The draft would keep the last free bytes of a full disk.
-      ifFound(() => Deno.removeSync(draft));
-      throw error;
-    }
-    lastMs = Math.max(lastMs + 1, systemClock.nowMs());
-    const time = new Date(lastMs).toISOString().replace(/[-:.]/g, "");
-    const target = below ? grantedPath(resolve(folder, below), stage) : folder;
-    if (below) await Deno.mkdir(target, { recursive: true });
-    await Deno.rename(draft, join(target, `${time}-${writer}${extension}`));
-    // The folders of a partition can be new.
-    let synced = target;
-    for (const _ of (below ?? "").split("/")) {
-      await syncFolder(synced);
-      synced = dirname(synced);
-    }
+    await folder.add(
+      compression ? await compressed(bytes, compression) : bytes,
+    );
   };
 }

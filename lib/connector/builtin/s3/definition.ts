@@ -25,6 +25,7 @@ import {
   awsRegion,
   awsUses,
 } from "../../parts/aws_options.ts";
+import { mergeConflict, mergeField } from "../../parts/merge_option.ts";
 import { partitionField } from "../../parts/partitions.ts";
 import { bulkBatch } from "../../parts/bulk_batch.ts";
 import { datedName } from "../../parts/dated_name.ts";
@@ -123,6 +124,7 @@ const sinkOptions = group(
     ...writeFields,
     value_schema: fileSchemaField,
     partition_by: partitionField,
+    merge: mergeField,
     part_bytes: optional(
       integer(uploadPartBytesMin, uploadPartBytesMax),
       "A larger object is a multipart upload, with parts of this size.",
@@ -144,6 +146,7 @@ const sinkOptions = group(
       return 'has "kms_key_id", which needs "encryption: kms"';
     }
     return bucketConflict(options) ?? binaryConflict(options) ??
+      mergeConflict(options) ??
       columnsConflict(options);
   },
 );

@@ -20,6 +20,7 @@ import type {
 import { AwsCredentials } from "../../parts/aws_credentials.ts";
 import { namesFor } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";
+import type { FileMerger } from "../../parts/file_merger.ts";
 import { fileCompression } from "../../parts/format_options.ts";
 import { foldersOf } from "../../parts/partitions.ts";
 import { repeatingBeforeHalving } from "../../parts/unknown_fault.ts";
@@ -33,6 +34,7 @@ import { fileWriters } from "../../schemas/file_writer.ts";
 import { Bucket, errorName, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
+import { objectStore, rootOf } from "./merge_store.ts";
 import { upload } from "./upload.ts";
 
 interface Entry {
@@ -54,6 +56,7 @@ interface Target {
   readonly options: S3SinkOptions;
   readonly stage: StageName;
   readonly body: ObjectFormat["body"];
+  readonly merger: FileMerger | undefined;
   readonly call: WriteCall;
 }
 
@@ -74,6 +77,10 @@ export const driver: SinkDriver<S3SinkOptions> = {
   async open(options, stage) {
     const nextFormat = await objectFormats(options, stage);
     const bucket = new Bucket(options, new AwsCredentials(options, stage));
+    const { merge } = options;
+    const merging = merge && await import("../../parts/file_merger.ts");
+    const merger = merging &&
+      new merging.FileMerger(objectStore(bucket, options), merge, stage);
     const { partition_by: partitions } = options,
       named = namesFor(options.prefix);
     const prefixOf: typeof named = partitions
@@ -82,7 +89,7 @@ export const driver: SinkDriver<S3SinkOptions> = {
     return {
       write: repeatingBeforeHalving(async (batch, call) => {
         const { row, body } = await nextFormat();
-        const target = { bucket, options, stage, body, call };
+        const target = { bucket, options, stage, body, merger, call };
         const prefixes: string[] = [];
         const encode: Encode = (batch, i, out) => {
           prefixes[i] = prefixOf(batch, i);
@@ -94,7 +101,10 @@ export const driver: SinkDriver<S3SinkOptions> = {
           (rows) => storeByPrefix(target, entriesOf(batch, rows, prefixes)),
         );
       }),
-      close: () => bucket.close(),
+      async close() {
+        await merger?.close();
+        bucket.close();
+      },
     };
   },
 };
@@ -164,6 +174,12 @@ async function storeByPrefix(
 async function store(target: Target, entries: readonly Entry[]): Promise<void> {
   const { bucket, options, stage: { pipelineId, stageId }, call } = target;
   const extension = extensionOf(options.format, fileCompression(options));
+  if (target.merger) {
+    // A merge deletes by name, so a name must never get other records.
+    const name = digest([pipelineId, stageId, digestOf(entries)]);
+    await create(target, entries[0]!.prefix + name + extension, entries);
+    return;
+  }
   for (let rest = entries; rest.length > 0;) {
     const { prefix, id, row } = rest[0]!;
     const name = prefix + digest([pipelineId, stageId, id, row]);
@@ -191,12 +207,13 @@ async function store(target: Target, entries: readonly Entry[]): Promise<void> {
 
 /** Returns false if the object exists. */
 async function create(
-  { bucket, options, body, call }: Target,
+  { bucket, options, body, merger, call }: Target,
   key: string,
   entries: readonly Entry[],
 ): Promise<boolean> {
   const compression = fileCompression(options);
-  return await upload(bucket, {
+  const bytes = await body(entries.map(({ row }) => row));
+  const isCreated = await upload(bucket, {
     key,
     headers: {
       ...encryptionHeaders(options),
@@ -206,9 +223,11 @@ async function create(
       [countHeader]: `${entries.length}`,
       [digestHeader]: digestOf(entries),
     },
-    chunks: [await body(entries.map(({ row }) => row))],
+    chunks: [bytes],
     partBytes: options.part_bytes ?? Infinity,
   }, call);
+  if (isCreated) merger?.add(key.slice(rootOf(options).length), bytes);
+  return isCreated;
 }
 
 function digestOf(entries: readonly Entry[]): string {

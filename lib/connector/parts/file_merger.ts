@@ -1,0 +1,231 @@
+/**
+ * Replaces the small Parquet files of a sink by large ones. A record is settled only when its file is
+ * complete, and the flow has a bound for unsettled records. So no first file can be large.
+ *
+ * A merge stores its plan, writes the large file, and deletes the small files only if the large file
+ * exists. So each record is in a complete file at all times. After a crash the stored plan lets the
+ * next run delete the rest. Merges run one at a time, and no write waits for them.
+ */
+import { crc32 } from "node:zlib";
+import { messageOf } from "../../base/errors.ts";
+import { pause } from "../../base/pause.ts";
+import { type Scheduler, systemScheduler } from "../../base/scheduler.ts";
+import {
+  footerStart,
+  joinedFile,
+  schemaBytes,
+} from "../../formats/parquet/file_joiner.ts";
+import type { StageContext } from "../contract.ts";
+import {
+  mergeAttemptsMax,
+  mergeCloseMs,
+  mergedFilesMax,
+  mergedFooterBytes,
+  mergeRetryMs,
+  mergeWaitingFilesMax,
+} from "../limits.ts";
+import { digest } from "./digest.ts";
+import type { MergeOptions } from "./merge_option.ts";
+
+/** The folder or the prefix of a sink. A path that a sink has added must never get other records. */
+export interface MergeStore {
+  /** Undefined if the file is missing. */
+  read(path: string): Promise<Uint8Array | undefined>;
+  has(path: string): Promise<boolean>;
+  /** The file appears whole and durable, or not at all. */
+  write(
+    path: string,
+    chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<void>;
+  /** Frees what an unfinished `write` has left. */
+  discard?(path: string): Promise<void>;
+  /** A missing file is no fault. */
+  remove(paths: readonly string[]): Promise<void>;
+}
+
+/** Files of one folder and one schema. */
+interface Group {
+  readonly schema: string;
+  /** By path. */
+  readonly checksums: Map<string, number>;
+  readonly cancelTimer: () => void;
+  bytes: number;
+  footerBytes: number;
+}
+
+/** The path of the large file, then the paths of the small files. It is stored as JSON. */
+type Plan = readonly [string, ...string[]];
+
+const extension = ".parquet";
+
+export class FileMerger {
+  readonly #store: MergeStore;
+  readonly #options: MergeOptions;
+  readonly #stage: StageContext;
+  readonly #scheduler: Pick<Scheduler, "after">;
+  /** Query engines skip a name that begins with a dot. */
+  readonly #planPath: string;
+  /** The groups that still take files, by folder, the oldest first. */
+  readonly #open = new Map<string, Group>();
+  readonly #closing = new AbortController();
+  readonly #timeUp = new AbortController();
+  #waitingFiles = 0;
+  #work: Promise<void>;
+
+  constructor(
+    store: MergeStore,
+    options: MergeOptions,
+    stage: StageContext,
+    scheduler: Pick<Scheduler, "after"> = systemScheduler,
+  ) {
+    this.#store = store;
+    this.#options = options;
+    this.#stage = stage;
+    this.#scheduler = scheduler;
+    const { pipelineId, stageId, nodeId } = stage;
+    this.#planPath = `.merge-${digest([pipelineId, stageId, `${nodeId}`])}`;
+    this.#work = this.#retrying(() => this.#finishStoredPlan());
+  }
+
+  /** Notes a file that the sink has just created. */
+  add(path: string, file: Uint8Array): void {
+    if (this.#closing.signal.aborted) return;
+    if (this.#waitingFiles >= mergeWaitingFilesMax) {
+      // The file stays small. Merging the oldest group makes room for later files.
+      const [oldest] = this.#open.keys();
+      return oldest === undefined ? undefined : this.#end(oldest);
+    }
+    const folder = path.slice(0, path.lastIndexOf("/") + 1);
+    const schema = digest([schemaBytes(file)]);
+    if (this.#open.get(folder)?.schema !== schema) this.#end(folder);
+    const group = this.#open.get(folder) ?? this.#begin(folder, schema);
+    if (group.checksums.has(path)) return;
+    this.#waitingFiles++;
+    group.checksums.set(path, crc32(file));
+    group.bytes += file.length;
+    group.footerBytes += file.length - footerStart(file);
+    const isFull = group.bytes >= this.#options.bytes ||
+      group.footerBytes >= mergedFooterBytes ||
+      group.checksums.size >= mergedFilesMax;
+    if (isFull) this.#end(folder);
+  }
+
+  /** Merges the rest, as far as the time allows. */
+  async close(): Promise<void> {
+    for (const folder of this.#open.keys()) this.#end(folder);
+    this.#closing.abort();
+    const cancel = this.#scheduler.after(
+      mergeCloseMs,
+      () => this.#timeUp.abort(new Error("the stage has stopped")),
+    );
+    await this.#work.finally(cancel);
+  }
+
+  #begin(folder: string, schema: string): Group {
+    const group = {
+      schema,
+      checksums: new Map(),
+      cancelTimer: this.#scheduler.after(
+        this.#options.after,
+        () => this.#end(folder),
+      ),
+      bytes: 0,
+      footerBytes: 0,
+    };
+    this.#open.set(folder, group);
+    return group;
+  }
+
+  #end(folder: string): void {
+    const group = this.#open.get(folder);
+    if (!group) return;
+    this.#open.delete(folder);
+    group.cancelTimer();
+    const { size } = group.checksums;
+    this.#work = this.#work.then(async () => {
+      if (size > 1) await this.#retrying(() => this.#merge(group));
+      this.#waitingFiles -= size;
+    });
+  }
+
+  async #retrying(work: () => Promise<void>): Promise<void> {
+    const { signal } = this.#closing;
+    for (let n = 1; !this.#timeUp.signal.aborted; n++) {
+      try {
+        return await work();
+      } catch (error) {
+        if (error === this.#timeUp.signal.reason) return;
+        this.#stage.log.warn("Merge of files failed", {
+          error: messageOf(error),
+        });
+      }
+      if (n === mergeAttemptsMax || signal.aborted) return;
+      await pause(mergeRetryMs, signal, this.#scheduler);
+    }
+  }
+
+  async #merge({ checksums }: Group): Promise<void> {
+    const store = this.#store, { signal } = this.#timeUp;
+    const paths = [...checksums.keys()];
+    const large = largePath(paths);
+    await this.#finishStoredPlan();
+    const json = new TextEncoder().encode(JSON.stringify([large, ...paths]));
+    await store.write(this.#planPath, [json], signal);
+    try {
+      if (!await store.has(large)) {
+        await store.write(large, joinedFile(this.#files(checksums)), signal);
+      }
+    } catch (error) {
+      // A write can fail after its file has appeared.
+      await this.#finishStoredPlan().catch(() => {});
+      throw error;
+    }
+    await store.remove(paths);
+    await store.remove([this.#planPath]);
+  }
+
+  async *#files(checksums: Group["checksums"]): AsyncGenerator<Uint8Array> {
+    for (const [path, checksum] of checksums) {
+      this.#timeUp.signal.throwIfAborted();
+      const file = await this.#store.read(path);
+      if (!file || crc32(file) !== checksum) {
+        throw new Error(`another program has changed or deleted "${path}"`);
+      }
+      yield file;
+    }
+  }
+
+  /** Deletes the plan even if there is none. So a sink that may not delete never makes a second copy. */
+  async #finishStoredPlan(): Promise<void> {
+    const store = this.#store;
+    const plan = planIn(await store.read(this.#planPath));
+    if (plan) {
+      const [large, ...small] = plan;
+      if (await store.has(large)) await store.remove(small);
+      else await store.discard?.(large);
+    }
+    await store.remove([this.#planPath]);
+  }
+}
+
+/** Others can write to the store too. So a plan counts only if its paths give the name of its large file. */
+function planIn(json: Uint8Array | undefined): Plan | undefined {
+  try {
+    const plan: Plan = JSON.parse(new TextDecoder().decode(json));
+    const [large, ...small] = plan;
+    const isOwn = large === largePath(small) &&
+      small.every((path) =>
+        path.endsWith(extension) && !path.split(/[/\\]/).includes("..")
+      );
+    return isOwn ? plan : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** It sorts next to the first of the small files. */
+function largePath(small: readonly string[]): string {
+  const start = small[0]!.slice(0, -extension.length);
+  return `${start}-${digest(small).slice(0, 16)}${extension}`;
+}
