@@ -31,10 +31,6 @@ export const mergeAttemptsMax = 5;
 export const mergeRetryMs = 30_000;
 /** Time for the last merges of a sink that closes. It leaves time to delete before the router stops waiting. */
 export const mergeCloseMs = 1_200;
-/** Bytes of an object that a merge reads. A larger object fails the merge. */
-export const mergedObjectBytesMax = 256 * 1024 * 1024;
-/** The default size of the parts of a merged object. */
-export const mergePartBytes = 8 * 1024 * 1024;
 /** Bytes of the name of a partition's folder, as disks allow it. A record with a longer one is refused. */
 export const partitionNameBytesMax = 255;
 /** Records and bytes of a batch for a mirror. More go into the next batch. */
@@ -334,29 +330,10 @@ export const awsRenewPauseMs = 15_000;
 export const awsRequestMs = 5_000;
 /** Bytes of that answer, and of a token file. More are refused. */
 export const awsAnswerBytesMax = 64 * 1024;
-/** Bytes of an object that are fetched at a time. */
-export const objectRangeBytes = 4 * 1024 * 1024;
-/** Further objects whose first range is fetched during a read, and the bytes of these ranges. The rest waits. */
-export const objectsAheadMax = 8;
-export const objectsAheadBytesMax = 16 * 1024 * 1024;
-/** Bounds for the parts of an upload. S3 refuses a smaller part, and a sink holds a part in memory. */
-export const uploadPartBytesMin = 5 * 1024 * 1024;
-export const uploadPartBytesMax = 64 * 1024 * 1024;
-/** Time to abort an upload that has failed. Then the next upload of its key aborts it. */
-export const uploadAbortMs = 2_000;
-/** Unread objects that are kept from a listing. The next listing finds the newer ones. */
-export const objectsListedMax = 10_000;
-/** Objects that the cursor of an `s3` source names. Above the maximum, the oldest go into spans. */
-export const objectsRemembered = 2_000;
-export const objectsRememberedMax = 2_500;
 /** Spans of time in which a cursor has older files or objects. With more, two small ones are joined. */
 export const readSpansMax = 256;
 /** Files or objects of a new span. A later time starts the next span. */
 export const readSpanEntries = 16;
-/** Server errors in a row for one object, while listings work. Then the object is skipped. */
-export const objectFailuresMax = 3;
-/** Unreadable objects that an `s3` source skips and tries again. At the next one it waits. */
-export const objectsSkippedMax = 1_000;
 /** Age of the column types that a `clickhouse` sink uses. Then the next write asks for them again. */
 export const clickHouseTableAgeMs = 10_000;
 /** Bytes of a document's id in Elasticsearch. A record with a longer one becomes a dead letter. */

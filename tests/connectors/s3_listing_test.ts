@@ -13,7 +13,7 @@ import type { Reader } from "../../lib/connector/contract.ts";
 import {
   objectFailuresMax,
   objectsRememberedMax,
-} from "../../lib/connector/limits.ts";
+} from "../../lib/connector/builtin/s3/limits.ts";
 import { AwsCredentials } from "../../lib/connector/parts/aws_credentials.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";

@@ -7,7 +7,7 @@ import { driver as sinkDriver } from "../../lib/connector/builtin/s3/sink.ts";
 import { driver as sourceDriver } from "../../lib/connector/builtin/s3/source.ts";
 import { upload } from "../../lib/connector/builtin/s3/upload.ts";
 import type { Reader } from "../../lib/connector/contract.ts";
-import { uploadPartBytesMin } from "../../lib/connector/limits.ts";
+import { uploadPartBytesMin } from "../../lib/connector/builtin/s3/limits.ts";
 import { AwsCredentials } from "../../lib/connector/parts/aws_credentials.ts";
 import { Faults } from "../../lib/records/pipeline/faults.ts";
 import { MockRoles } from "../fixtures/aws_roles.ts";

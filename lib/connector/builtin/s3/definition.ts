@@ -5,7 +5,7 @@ import {
   type Spec,
   type Uses,
 } from "../../definition.ts";
-import { uploadPartBytesMax, uploadPartBytesMin } from "../../limits.ts";
+import { uploadPartBytesMax, uploadPartBytesMin } from "./limits.ts";
 import {
   choice,
   duration,

@@ -6,7 +6,7 @@ import {
   objectRangeBytes,
   objectsAheadBytesMax,
   objectsAheadMax,
-} from "../../limits.ts";
+} from "./limits.ts";
 import type { ListedObject } from "./bucket.ts";
 
 export interface Fetched {

@@ -1,7 +1,7 @@
 /** The objects of a sink, for the merge of its Parquet files. */
 import { createHash } from "node:crypto";
 import { Code } from "../../../base/errors.ts";
-import { mergedObjectBytesMax, mergePartBytes } from "../../limits.ts";
+import { mergedObjectBytesMax, mergePartBytes } from "./limits.ts";
 import { element, xmlText } from "../../parts/aws_xml.ts";
 import type { MergeStore } from "../../parts/file_merger.ts";
 import { type Answer, answerError, textOf } from "../../parts/http_answer.ts";

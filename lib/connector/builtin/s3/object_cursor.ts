@@ -11,7 +11,7 @@ import {
   objectsRemembered,
   objectsRememberedMax,
   objectsSkippedMax,
-} from "../../limits.ts";
+} from "./limits.ts";
 import { digest } from "../../parts/digest.ts";
 import { type Doubts, type Entry, ReadSpans } from "../../parts/read_spans.ts";
 import { beginning, type Position } from "../../../formats/row.ts";

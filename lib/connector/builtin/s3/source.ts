@@ -25,7 +25,7 @@ import {
   objectFailuresMax,
   objectRangeBytes,
   objectsListedMax,
-} from "../../limits.ts";
+} from "./limits.ts";
 import { AwsCredentials } from "../../parts/aws_credentials.ts";
 import { FileRecords } from "../../parts/file_records.ts";
 import { answerError } from "../../parts/http_answer.ts";

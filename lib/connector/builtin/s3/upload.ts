@@ -7,7 +7,7 @@
  */
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
-import { uploadAbortMs } from "../../limits.ts";
+import { uploadAbortMs } from "./limits.ts";
 import { element, xmlText } from "../../parts/aws_xml.ts";
 import {
   type Answer,

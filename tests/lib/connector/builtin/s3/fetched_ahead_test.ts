@@ -4,7 +4,7 @@ import {
   objectRangeBytes,
   objectsAheadBytesMax,
   objectsAheadMax,
-} from "../../../../../lib/connector/limits.ts";
+} from "../../../../../lib/connector/builtin/s3/limits.ts";
 
 const { signal } = new AbortController();
 const objectsOf = (count: number, size: number) =>

@@ -4,7 +4,7 @@ import {
   ObjectCursor,
   versionOf,
 } from "../../../../../lib/connector/builtin/s3/object_cursor.ts";
-import { objectsRememberedMax } from "../../../../../lib/connector/limits.ts";
+import { objectsRememberedMax } from "../../../../../lib/connector/builtin/s3/limits.ts";
 
 const object = (key: unknown, modifiedMs: number) => ({
   key: `${key}`,

@@ -1,0 +1,25 @@
+/** The limits of `s3`. Each name contains the unit, and each comment says what happens at the limit. */
+
+/** Bytes of an object that are fetched at a time. */
+export const objectRangeBytes = 4 * 1024 * 1024;
+/** Further objects whose first range is fetched during a read, and the bytes of these ranges. The rest waits. */
+export const objectsAheadMax = 8;
+export const objectsAheadBytesMax = 16 * 1024 * 1024;
+/** Bounds for the parts of an upload. S3 refuses a smaller part, and a sink holds a part in memory. */
+export const uploadPartBytesMin = 5 * 1024 * 1024;
+export const uploadPartBytesMax = 64 * 1024 * 1024;
+/** Time to abort an upload that has failed. Then the next upload of its key aborts it. */
+export const uploadAbortMs = 2_000;
+/** Unread objects that are kept from a listing. The next listing finds the newer ones. */
+export const objectsListedMax = 10_000;
+/** Objects that the cursor of an `s3` source names. Above the maximum, the oldest go into spans. */
+export const objectsRemembered = 2_000;
+export const objectsRememberedMax = 2_500;
+/** Server errors in a row for one object, while listings work. Then the object is skipped. */
+export const objectFailuresMax = 3;
+/** Unreadable objects that an `s3` source skips and tries again. At the next one it waits. */
+export const objectsSkippedMax = 1_000;
+/** Bytes of an object that a merge reads. A larger object fails the merge. */
+export const mergedObjectBytesMax = 256 * 1024 * 1024;
+/** The default size of the parts of a merged object. */
+export const mergePartBytes = 8 * 1024 * 1024;
