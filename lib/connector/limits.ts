@@ -339,12 +339,6 @@ export const clickHouseTableAgeMs = 10_000;
 /** Bytes of a document's id in Elasticsearch. A record with a longer one becomes a dead letter. */
 export const documentIdBytesMax = 512;
 
-/**
- * Time for the requests of an `otlp` source that closes. Then it cuts its connections, before the
- * router stops waiting.
- */
-export const otlpDrainMs = 1_000;
-
 /** Rows of a source that `verify` compares at once. A page also has the size of a chunk at most. */
 export const inspectionPageRows = 5_000;
 /** Keys of a target that `verify` looks up at the source at once. */

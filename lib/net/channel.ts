@@ -76,12 +76,18 @@ export class Channel implements Transport {
 
   /**
    * Creates a channel that dials at its first call. If the server is away, calls fail at once with
-   * the reason.
+   * the reason. `more` has further options of grpc-js.
    */
-  static async open(url: string, options?: ConnectOptions): Promise<Channel> {
+  static async open(
+    url: string,
+    options?: ConnectOptions,
+    more?: ResolvedConnectOptions["channel"],
+  ): Promise<Channel> {
     warnAboutRelease();
     const address = parseAddress(url);
-    return new Channel(address, await resolveConnectOptions(address, options));
+    const resolved = await resolveConnectOptions(address, options);
+    const channel = { ...resolved.channel, ...more };
+    return new Channel(address, { ...resolved, channel });
   }
 
   async unary<I, O>(

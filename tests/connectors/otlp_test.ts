@@ -2,12 +2,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { inTime } from "../../lib/base/pause.ts";
 import { driver as sinkDriver } from "../../lib/connector/builtin/otlp/sink.ts";
-import { driver as sourceDriver } from "../../lib/connector/builtin/otlp/source.ts";
-import {
-  otlpSink,
-  otlpSource,
-} from "../../lib/connector/builtin/otlp/definition.ts";
-import type { Deliver, Listener } from "../../lib/connector/contract.ts";
+import { otlpSink } from "../../lib/connector/builtin/otlp/definition.ts";
 import { drainTimeoutMs } from "../../lib/net/limits.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { freePort } from "../fixtures/free_ports.ts";
@@ -22,7 +17,7 @@ import {
   stageOf,
   textOf,
 } from "./direct_stage.ts";
-import { pageExample } from "./page_example.ts";
+import { listening } from "./otlp_peers.ts";
 import {
   python,
   pythonMissing,
@@ -39,17 +34,6 @@ async function exported(port: number, ...names: string[]): Promise<void> {
     ],
   }).output();
   assertEquals(textOf(stdout), "SUCCESS\n", textOf(stderr));
-}
-
-async function listening(given: object, deliver: Deliver) {
-  const port = freePort();
-  const options = optionsOf(otlpSource, {
-    listen: `127.0.0.1:${port}`,
-    ...given,
-  });
-  const source = await sourceDriver.open(options, stageOf()) as Listener;
-  await source.listen(deliver);
-  return { port, [Symbol.asyncDispose]: async () => await source.close() };
 }
 
 testOrSkip(
@@ -122,12 +106,17 @@ Deno.test("otlp source needs its token, and answers with a partial success or a 
 
 testOrSkip(
   pythonMissing,
-  "otlp runs the documented pipeline, and waits for its server",
+  "otlp forwards requests, and waits for its server",
   async () => {
     await using server = new PythonServer("otlp_server.py");
     await using router = await HostedRouter.start();
     const port = freePort();
-    await router.apply(pageExample("otlp", { 4317: port, 5317: server.port }));
+    await router.apply(`id: telemetry
+enabled: true
+stages:
+  - { id: receive, connector: { otlp: { listen: "127.0.0.1:${port}" } } }
+  - { id: forward, connector: { otlp: { url: "${server.url}" } } }
+edges: [receive -> forward]`);
     const answered = exported(port, "a", "b");
     await until(async () =>
       /Cannot export/.test(

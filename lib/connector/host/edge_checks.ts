@@ -106,10 +106,18 @@ function loopFinding(
 /** Checks that the sink can take the source's payloads. */
 function misfitOf(source: OptionsAs, sink: OptionsAs, name: string): Verdict {
   const wayOut = "put a transform between them";
-  if (source(otlpSource) && needsJson(sink)) {
+  const splits = source(otlpSource)?.split;
+  if (splits === false && needsJson(sink)) {
     return {
       description:
-        `needs JSON, but the source ${name} gives OTLP requests as protobuf: ${wayOut}, or use the sink "otlp"`,
+        `needs JSON, but the source ${name} gives OTLP requests as protobuf: set "split: true" at the source, or use the sink "otlp"`,
+      isCertain: true,
+    };
+  }
+  if (splits && sink(otlpSink)) {
+    return {
+      description:
+        `needs OTLP requests, but the source ${name} splits them: remove "split", or ${wayOut}`,
       isCertain: true,
     };
   }
@@ -119,7 +127,7 @@ function misfitOf(source: OptionsAs, sink: OptionsAs, name: string): Verdict {
   if (givesText && sink(otlpSink)) {
     return {
       description:
-        `needs OTLP requests as protobuf, but the source ${name} gives JSON or text: ${wayOut}`,
+        `needs OTLP requests as protobuf or JSON, but the source ${name} can give other JSON or text: ${wayOut}`,
       isCertain: false,
     };
   }

@@ -101,6 +101,9 @@ const laterOptions = [
   // Kafka has had this option before.
   ...["file", "s3", "http", "clickhouse", "elasticsearch", "opensearch"]
     .map((name) => `${name}.compression`),
+  "otlp.compression",
+  "otlp.protocol",
+  "otlp.split",
   "create",
   "query",
 ];

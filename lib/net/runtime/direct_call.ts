@@ -10,6 +10,7 @@ import { prefixBytes } from "../../base/byte_pool.ts";
 import { systemClock } from "../../base/clock.ts";
 import { afterTimeout, timeoutHeader } from "./call_deadlines.ts";
 import { grpc } from "./grpc.ts";
+import { codingOption } from "./compressed_calls.ts";
 import { framed } from "./grpc_frames.ts";
 import { isOwnHttp2Chosen } from "./own_http2.ts";
 
@@ -68,7 +69,7 @@ interface InternalChannel {
 /** Only the HTTP/2 of this package reports when it has written a message. */
 const isSupported = isOwnHttp2Chosen();
 
-/** Sends the request. Returns undefined and sends nothing if the channel is not ready, or the time is up. */
+/** Sends the request. Returns undefined and sends nothing if the channel is not ready or compresses, or the time is up. */
 export function startDirectCall(
   client: grpc.Client,
   { path, metadata, deadline, message }: UnaryRequest,
@@ -82,6 +83,7 @@ export function startDirectCall(
   if (!isSupported || !isReady || timeoutMs <= 0 || timeoutMs === Infinity) {
     return undefined;
   }
+  if (codingOption in channel.options) return undefined;
   metadata.set("grpc-accept-encoding", "identity,deflate,gzip");
   metadata.set("accept-encoding", "identity");
   metadata.set("grpc-timeout", timeoutHeader(timeoutMs));

@@ -31,28 +31,34 @@ export class Collector extends ServerProgram {
   readonly urls: { readonly grpc: string; readonly "http/protobuf": string };
   readonly #listener: Deno.HttpServer;
 
-  constructor() {
+  /** With the settings of `exporters`, all signals go there, and a request waits for their answers. */
+  constructor(exporters?: readonly object[]) {
     const [grpc, http, port] = freePorts(3);
     const protocols = {
       grpc: { endpoint: `127.0.0.1:${grpc}` },
       http: { endpoint: `127.0.0.1:${http}` },
     };
+    const own = {
+      endpoint: `http://127.0.0.1:${port}`,
+      encoding: "json",
+      compression: "none",
+    };
+    const named = exporters?.map((settings, at) => [
+      `otlp_http/${at}`,
+      { ...settings, sending_queue: { enabled: false }, timeout: "60s" },
+    ]) ?? [["otlp_http", own]];
+    const pipeline = {
+      receivers: ["otlp"],
+      exporters: named.map(([name]) => name),
+    };
     super(
       [program!, "--config"],
       JSON.stringify({
         receivers: { otlp: { protocols } },
-        exporters: {
-          otlp_http: {
-            endpoint: `http://127.0.0.1:${port}`,
-            encoding: "json",
-            compression: "none",
-          },
-        },
+        exporters: Object.fromEntries(named),
         service: {
           telemetry: { metrics: { level: "none" } },
-          pipelines: {
-            traces: { receivers: ["otlp"], exporters: ["otlp_http"] },
-          },
+          pipelines: { traces: pipeline, metrics: pipeline, logs: pipeline },
         },
       }),
     );

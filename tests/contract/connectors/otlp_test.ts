@@ -38,11 +38,11 @@ function namesIn(message: Uint8Array, depth = 4): string[] {
   return names;
 }
 
-function targetOf(server: PythonServer): FaultyTarget {
+function targetOf(server: PythonServer, more?: object): FaultyTarget {
   const { folder } = server;
   Deno.writeTextFileSync(`${folder}/spans`, "");
   return {
-    options: { url: server.url, signal: "traces" },
+    options: { url: server.url, signal: "traces", ...more },
     outage: server,
     login: { password, options: { headers } },
     payloadOf: (row) => requestOf([row]),
@@ -59,6 +59,14 @@ function targetOf(server: PythonServer): FaultyTarget {
   };
 }
 
+const exempt = {
+  "lag": "the senders keep their backlog",
+  "gap": "a sender repeats what was not acknowledged",
+  "resume at any cursor": "a port has no cursor",
+  "outage": "the source is the server",
+  "busy partition": "a port has no partitions",
+};
+
 accept({
   connector: "otlp",
   missing: pythonMissing,
@@ -69,12 +77,8 @@ accept({
   },
   source: {
     exempt: {
-      "lag": "the senders keep their backlog",
-      "gap": "a sender repeats what was not acknowledged",
+      ...exempt,
       "unreadable input": "the source does not read the payloads",
-      "resume at any cursor": "a port has no cursor",
-      "outage": "the source is the server",
-      "busy partition": "a port has no partitions",
     },
     open(trial) {
       const listen = `127.0.0.1:${freePort()}`;
@@ -105,4 +109,43 @@ accept({
     exempt: { "slow batch": "each record is a request of its own" },
     open: (_trial, server) => targetOf(server),
   },
+});
+
+const overHttp = { protocol: "http/protobuf" };
+
+accept({
+  connector: "otlp",
+  variant: "over HTTP, split",
+  missing: pythonMissing,
+  async start() {
+    const server = new PythonServer("otlp_server.py", "http");
+    await server.restart();
+    return server;
+  },
+  source: {
+    exempt: { ...exempt, "unreadable input": "a request has no lines" },
+    open(trial) {
+      const listen = `127.0.0.1:${freePort()}`;
+      const send = async (rows: readonly string[]): Promise<boolean> => {
+        const answer = await fetch(`http://${listen}/v1/traces`, {
+          method: "POST",
+          headers: { ...headers, "content-type": "application/x-protobuf" },
+          body: requestOf(rows) as BodyInit,
+        });
+        return (await answer.bytes()).length === 0 && answer.ok;
+      };
+      return {
+        options: { listen, protocol: "http", split: true },
+        login: { password, options: { token: password } },
+        listens: true,
+        rowsIn: (payload) => [JSON.parse(textOf(payload)).name],
+        async put(rows) {
+          for (const chunk of chunksOf(rows, 500)) {
+            await trial.until(() => send(chunk).catch(() => false));
+          }
+        },
+      };
+    },
+  },
+  sink: { open: (_trial, server) => targetOf(server, overHttp) },
 });

@@ -1,18 +1,20 @@
 /** Defines `otlp`. */
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import { hasReference } from "../../host/secret_references.ts";
 import {
   choice,
+  flag,
   group,
   hostOf,
   integer,
   optional,
   required,
-  text,
   type ValueOf,
 } from "../../option.ts";
 import {
   headersField,
   httpsField,
+  httpUrl,
   listenFields,
   portCannotGoBack,
   portIsEndless,
@@ -29,6 +31,16 @@ const sourceOptions = group({
     help:
       `${listenFields.listen.help} With \`--connector-hosts\`, use an IP address.`,
   },
+  protocol: optional(
+    choice("grpc", "http"),
+    "`http` takes protobuf and JSON at `/v1/traces`, `/v1/metrics` and `/v1/logs`.",
+    { default: "grpc" },
+  ),
+  split: optional(
+    flag,
+    "Makes one JSON record of each span, log record and data point.",
+    { default: false },
+  ),
 });
 
 export type OtlpSourceOptions = ValueOf<typeof sourceOptions>;
@@ -43,13 +55,16 @@ export const otlpSource: Spec<OtlpSourceOptions> = {
 
 const sinkOptions = group({
   url: required(
-    text(
-      'must be the URL of a gRPC port without a path, such as "http://127.0.0.1:4317"',
-      (text) => /^https?:\/\/[^/@?#]+\/?$/.test(text) && URL.canParse(text),
-    ),
-    "The gRPC port, with `http://` or `https://`.",
+    httpUrl,
+    "The server. Over HTTP, the sink adds a path such as `/v1/logs`.",
   ),
-  headers: headersField("Metadata of each request, such as `authorization`."),
+  protocol: optional(
+    choice("grpc", "http/protobuf", "http/json"),
+    "The transport and the encoding.",
+    { default: "grpc" },
+  ),
+  compression: optional(choice("gzip", "zstd"), "Compresses each request."),
+  headers: headersField("Headers of each request, such as `authorization`."),
   tls: httpsField,
   signal: optional(
     choice(...signals),
@@ -60,7 +75,13 @@ const sinkOptions = group({
     "Requests at a time. With more than one, they have no order.",
     { default: 1 },
   ),
-}, ({ url, tls }) => tlsConflict(url, tls));
+}, ({ url, tls, protocol }) => {
+  const isPort = hasReference(url) || /^https?:\/\/[^/?#]+\/?$/.test(url);
+  if (protocol === "grpc" && !isPort) {
+    return 'has a "url" with a path, which gRPC cannot use: remove the path, or set "protocol" to http/protobuf';
+  }
+  return tlsConflict(url, tls);
+});
 
 export type OtlpSinkOptions = ValueOf<typeof sinkOptions>;
 

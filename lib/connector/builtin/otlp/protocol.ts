@@ -3,6 +3,8 @@ import { type Method, rawCodec } from "../../../../proto/service.ts";
 import { WireReader } from "../../../../proto/wire.ts";
 import { WireWriter } from "../../../../proto/wire_writer.ts";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
+import { Misfit } from "../../../formats/misfit.ts";
+import type { WriteCall } from "../../contract.ts";
 import type { Signal } from "./definition.ts";
 
 export const serviceNames: Readonly<Record<Signal, string>> = {
@@ -34,16 +36,25 @@ const itemPaths: Readonly<Record<Signal, FieldPath>> = {
 
 /** The spans, data points or log records of a request. Throws InvalidArgument if it is malformed. */
 export function countItems(signal: Signal, request: Uint8Array): number {
+  return readAs(signal, () => count(request, itemPaths[signal], 0));
+}
+
+/** Turns each fault of `read` into InvalidArgument. */
+export function readAs<T>(signal: Signal, read: () => T): T {
   try {
-    return count(request, itemPaths[signal], 0);
+    return read();
   } catch (error) {
     throw new ConveyorError(
       Code.InvalidArgument,
       `Cannot read the bytes as an OTLP request with ${signal}: ${
-        messageOf(error)
+        faultOf(error)
       }`,
     );
   }
+}
+
+export function faultOf(error: unknown): string {
+  return error instanceof Misfit ? error.sentence : messageOf(error);
 }
 
 function count(message: Uint8Array, path: FieldPath, depth: number): number {
@@ -60,6 +71,31 @@ export interface PartialSuccess {
   readonly rejected: number;
   readonly message: string;
 }
+
+/** A transport of the sink. Its errors have the codes of a driver. */
+export interface Exporter {
+  /** Checks the address and the login with an empty request, which stores nothing. */
+  check(): Promise<void>;
+  /** `request` is protobuf. */
+  send(
+    signal: Signal,
+    request: Uint8Array,
+    call: WriteCall,
+  ): Promise<PartialSuccess>;
+  close(): void | Promise<void>;
+}
+
+/** A transport of the source. */
+export interface Receiver {
+  listen(accept: Accept): void | Promise<void>;
+  close(): void | Promise<void>;
+}
+
+/** Answers a request of the source, or throws a ConveyorError. Both messages are protobuf. */
+export type Accept = (
+  signal: Signal,
+  request: Uint8Array,
+) => Promise<Uint8Array>;
 
 const partialSuccessTag = 1 << 3 | 2;
 const rejectedTag = 1 << 3;

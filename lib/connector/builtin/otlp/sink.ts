@@ -1,49 +1,25 @@
-/** Sends each record as one OTLP request over gRPC. */
-import { systemClock } from "../../../base/clock.ts";
-import {
-  asConveyorError,
-  Code,
-  ConveyorError,
-  quote,
-  UnansweredError,
-} from "../../../base/errors.ts";
-import { Channel } from "../../../net/channel.ts";
+/** Sends each record as one OTLP request. */
+import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import { Misfit } from "../../../formats/misfit.ts";
+import { exactJson } from "../../../formats/typed_values.ts";
 import type { SinkDriver, WriteCall } from "../../contract.ts";
-import { hostOf } from "../../option.ts";
-import { httpRequestMs } from "../../limits.ts";
 import { sendEach } from "../../parts/send_each.ts";
-import { unknownFault } from "../../parts/unknown_fault.ts";
-import {
-  countItems,
-  exportMethod,
-  readAnswer,
-  recordTypeOf,
-} from "./protocol.ts";
 import { type OtlpSinkOptions, type Signal, signals } from "./definition.ts";
+import { grpcExporter } from "./grpc_exporter.ts";
+import { httpExporter } from "./http_exporter.ts";
+import { requests } from "./messages.ts";
+import { countItems, type Exporter, readAs, recordTypeOf } from "./protocol.ts";
+import { encode } from "./transcoding.ts";
 
 export const driver: SinkDriver<OtlpSinkOptions> = {
   async check(options) {
-    const channel = await channelTo(options);
-    const { url, signal = "traces" } = options;
-    try {
-      // An empty request stores nothing.
-      await channel.unary(exportMethod(signal), new Uint8Array(0), {
-        timeoutMs: httpRequestMs,
-      });
-    } catch (thrown) {
-      const { code } = asConveyorError(thrown);
-      const servesOthers = code === Code.Unimplemented && !options.signal;
-      if (code !== Code.InvalidArgument && !servesOthers) {
-        throw exportError(url, thrown, checkCode);
-      }
-    } finally {
-      await channel.close();
-    }
+    const exporter = await exporterOf(options);
+    await exporter.check().finally(() => exporter.close());
     return [];
   },
   async open(options, { log }) {
-    const { url, concurrency } = options;
-    const channel = await channelTo(options);
+    const { origin } = new URL(options.url);
+    const exporter = await exporterOf(options);
     let lastWarning = "";
     const send = async (
       recordType: string,
@@ -51,21 +27,15 @@ export const driver: SinkDriver<OtlpSinkOptions> = {
       call: WriteCall,
     ): Promise<void> => {
       const signal = signalOf(recordType, options.signal);
+      const request = requestOf(signal, payload);
       // Many servers answer Internal to malformed bytes, which would look like an outage.
-      const items = countItems(signal, payload);
-      const leftMs = call.deadlineMs - systemClock.monotonicMs();
-      const { rejected, message } = await channel.unary(
-        exportMethod(signal),
-        payload,
-        { signal: call.signal, timeoutMs: Math.max(1, Math.ceil(leftMs)) },
-      ).then(({ message }) => readAnswer(message)).catch((error) => {
-        throw exportError(url, error, writeCode);
-      });
+      const items = countItems(signal, request);
+      const { rejected, message } = await exporter.send(signal, request, call);
       // OTLP forbids a retry after a partial success, and does not say which items were rejected.
       if (rejected > 0) {
         throw new ConveyorError(
           Code.InvalidArgument,
-          `${url} rejected ${rejected} of ${items} items: ${message}`,
+          `${origin} rejected ${rejected} of ${items} items: ${message}`,
         );
       }
       if (message === "" || message === lastWarning) return;
@@ -77,23 +47,26 @@ export const driver: SinkDriver<OtlpSinkOptions> = {
         sendEach(
           batch,
           call,
-          concurrency,
+          options.concurrency,
           (i) => send(batch.recordType(i), batch.payload(i), call),
         ),
-      close: () => channel.close(),
+      close: () => exporter.close(),
     };
   },
 };
 
-function channelTo({ url, headers, tls }: OtlpSinkOptions): Promise<Channel> {
-  return Channel.open(`${new URL(url).protocol}//${hostOf(url)}`, {
-    metadata: Object.fromEntries(headers),
-    ...tls && {
-      tls: {
-        ...tls.ca && { ca: tls.ca },
-        ...tls.cert && tls.key && { cert: tls.cert, key: tls.key },
-      },
-    },
+function exporterOf(options: OtlpSinkOptions): Exporter | Promise<Exporter> {
+  return (options.protocol === "grpc" ? grpcExporter : httpExporter)(options);
+}
+
+/** A payload is a request as protobuf or as JSON. No field of a request has the tag "{". */
+function requestOf(signal: Signal, payload: Uint8Array): Uint8Array {
+  if (payload[0] !== 0x7b) return payload;
+  return readAs(signal, () => {
+    const request = encode(requests[signal], exactJson(payload));
+    if (request.length > 0) return request;
+    // A server would ignore all fields of other JSON, and answer with success.
+    throw new Misfit(`has no "${requests[signal].fields[0]!.jsonName}"`);
   });
 }
 
@@ -111,57 +84,4 @@ function signalOf(
       quote(recordType)
     }`,
   );
-}
-
-function exportError(
-  url: string,
-  thrown: unknown,
-  codeOf: (error: ConveyorError) => Code,
-): ConveyorError {
-  const error = asConveyorError(thrown);
-  return new ConveyorError(
-    codeOf(error),
-    `Cannot export to ${url}: ${error.message}`,
-    {
-      retryDelayMs: error.retryDelayMs,
-    },
-  );
-}
-
-/** OTLP expects no success from a retry after these codes, but they do not say who is at fault. */
-const lasting: ReadonlySet<Code> = new Set([
-  Code.AlreadyExists,
-  Code.FailedPrecondition,
-  Code.Internal,
-  Code.NotFound,
-  Code.PermissionDenied,
-  Code.Unimplemented,
-  Code.Unknown,
-]);
-
-function writeCode(error: ConveyorError): Code {
-  if (error.code === Code.DeadlineExceeded) return error.code;
-  return lasting.has(error.code) && !(error instanceof UnansweredError)
-    ? unknownFault
-    : checkCode(error);
-}
-
-function checkCode(error: ConveyorError): Code {
-  switch (error.code) {
-    case Code.InvalidArgument:
-      return error instanceof UnansweredError
-        ? Code.Unavailable
-        : Code.InvalidArgument;
-    case Code.ResourceExhausted:
-      // Servers use this code for a request that is too large, and for overload.
-      return /larger than max|exceeds maximum size/i.test(error.message)
-        ? Code.InvalidArgument
-        : Code.Unavailable;
-    case Code.Unauthenticated:
-    case Code.PermissionDenied:
-    case Code.Unimplemented:
-      return Code.FailedPrecondition;
-    default:
-      return Code.Unavailable;
-  }
 }

@@ -1,74 +1,93 @@
-/** Receives OTLP over gRPC. A request is one record, and is answered when that record is settled. */
+/** Receives OTLP. A request is answered when all its records are settled. */
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
+import type { Log } from "../../../base/log.ts";
 import { RpcServer } from "../../../net/rpc/server.ts";
-import type { Deliver, SourceDriver } from "../../contract.ts";
-import { otlpDrainMs } from "../../limits.ts";
+import { decompressing } from "../../../net/runtime/compressed_calls.ts";
+import type { Deliver, Listener, SourceDriver } from "../../contract.ts";
 import { hasToken } from "../../parts/http_credentials.ts";
+import { type OtlpSourceOptions, signals } from "./definition.ts";
+import { grpcCoding } from "./grpc_coding.ts";
+import { httpReceiver } from "./http_receiver.ts";
+import { itemRecords } from "./items.ts";
+import { otlpDrainMs } from "./limits.ts";
 import {
+  type Accept,
   countItems,
   exportMethod,
+  type Receiver,
   recordTypeOf,
   serviceNames,
   writeAnswer,
 } from "./protocol.ts";
-import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
+
+export const driver: SourceDriver<OtlpSourceOptions> = {
+  open(options, { log }): Listener {
+    const receiver = options.protocol === "grpc"
+      ? grpcReceiver(options, log)
+      : httpReceiver(options);
+    return {
+      listen: (deliver) => receiver.listen(acceptor(deliver, options.split)),
+      close: () => receiver.close(),
+    };
+  },
+};
+
+function acceptor(deliver: Deliver, split: boolean): Accept {
+  return async (signal, payload) => {
+    const success = new Uint8Array(0);
+    if (payload.length === 0) return success;
+    const itemsEach = split ? 1 : countItems(signal, payload);
+    const records = split ? itemRecords(signal, payload) : [{
+      recordType: recordTypeOf(signal),
+      payload,
+      metadata: { items: `${itemsEach}` },
+    }];
+    const reasons = await deliver(records).catch((error) => {
+      // Every exporter retries after Unavailable. After ResourceExhausted, many drop their data.
+      throw new ConveyorError(Code.Unavailable, messageOf(error));
+    });
+    const [message] = reasons;
+    return message === undefined
+      ? success
+      : writeAnswer({ rejected: reasons.length * itemsEach, message });
+  };
+}
 
 interface Methods {
   readonly export: { request: Uint8Array; response: Uint8Array; kind: "unary" };
 }
 
-export const driver: SourceDriver<OtlpSourceOptions> = {
-  open({ listen, token, tls, max_bytes: messageBytesMax }, { log }) {
-    let server: RpcServer | undefined;
-    return {
-      async listen(deliver) {
-        // The port may have been in use at the last attempt.
-        await server?.close();
-        server = new RpcServer(
-          { messageBytesMax, ...tls && { tls } },
-          (path, error) =>
-            log.error("Request failed", { path, error: messageOf(error) }),
-        );
-        for (const signal of signals) {
-          const methods = { export: exportMethod(signal) };
-          server.add<Methods>({ name: serviceNames[signal], methods }, {
-            export: (request, { metadata }) => {
-              if (hasToken(metadata["authorization"]?.[0], token)) {
-                return accept(signal, request, deliver);
-              }
-              throw new ConveyorError(
-                Code.Unauthenticated,
-                "The bearer token is missing or wrong",
-              );
-            },
-          });
-        }
-        await server.listen(listen, "listen");
-      },
-      close: () => server?.close(otlpDrainMs),
-    };
-  },
-};
-
-async function accept(
-  signal: Signal,
-  payload: Uint8Array,
-  deliver: Deliver,
-): Promise<Uint8Array> {
-  const success = new Uint8Array(0);
-  if (payload.length === 0) return success;
-  const items = countItems(signal, payload);
-  const [message] = await deliver([
-    {
-      recordType: recordTypeOf(signal),
-      payload,
-      metadata: { items: `${items}` },
+function grpcReceiver(
+  { listen, token, tls, max_bytes: messageBytesMax }: OtlpSourceOptions,
+  log: Log,
+): Receiver {
+  let server: RpcServer | undefined;
+  return {
+    async listen(accept) {
+      // The port may have been in use at the last attempt.
+      await server?.close();
+      server = new RpcServer(
+        { messageBytesMax, ...tls && { tls } },
+        (path, error) =>
+          log.error("Request failed", { path, error: messageOf(error) }),
+        decompressing(grpcCoding("zstd", messageBytesMax)),
+      );
+      for (const signal of signals) {
+        const methods = { export: exportMethod(signal) };
+        server.add<Methods>({ name: serviceNames[signal], methods }, {
+          export: (request, { metadata }) => {
+            if (hasToken(metadata["authorization"]?.[0], token)) {
+              return accept(signal, request);
+            }
+            throw new ConveyorError(
+              Code.Unauthenticated,
+              "The bearer token is missing or wrong",
+            );
+          },
+        });
+      }
+      await server.listen(listen, "listen");
     },
-  ]).catch((error) => {
-    // Every exporter retries after Unavailable. After ResourceExhausted, many drop their data.
-    throw new ConveyorError(Code.Unavailable, messageOf(error));
-  });
-  return message === undefined
-    ? success
-    : writeAnswer({ rejected: items, message });
+    close: () => server?.close(otlpDrainMs),
+  };
 }

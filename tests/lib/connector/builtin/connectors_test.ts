@@ -74,3 +74,7 @@ Deno.test("Each source without a port has on_gap, and so has the buffer in both 
   assertEquals(faultsOf("jetstream", "sink", "stop"), 0);
   assertEquals(faultsOf("kafka", "sink", "stop"), 1);
 });
+
+Deno.test("otlp refuses a URL with a path for gRPC", () => {
+  assertRefused(["otlp"], { url: `${url}/v1/logs` }, /http\/protobuf/);
+});

@@ -147,9 +147,12 @@ Deno.test("levelsOf() needs level 3 for Parquet and for compression, but not for
     { name: "s3", options: '{"partition_by":["date"]}' },
     { name: "http", options: '{"compression":"zstd"}' },
     { name: "kafka", options: '{"compression":"zstd"}' },
+    { name: "otlp", options: '{"protocol":"http"}' },
+    { name: "otlp", options: '{"split":true}' },
+    { name: "otlp", options: '{"compression":"gzip"}' },
   ].map((connector) => {
     const config = configCodec.encode({ stages: [{ connector }] });
     return levelsOf({ createPipeline: { config } }).least;
   });
-  assertEquals(levels, [3, 3, 3, 2]);
+  assertEquals(levels, [3, 3, 3, 2, 3, 3, 3]);
 });

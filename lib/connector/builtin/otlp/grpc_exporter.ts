@@ -1,0 +1,117 @@
+/** Sends OTLP requests over gRPC. */
+import { systemClock } from "../../../base/clock.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  UnansweredError,
+} from "../../../base/errors.ts";
+import { Channel } from "../../../net/channel.ts";
+import { compressing } from "../../../net/runtime/compressed_calls.ts";
+import { httpAnswerBytesMax, httpRequestMs } from "../../limits.ts";
+import { hostOf } from "../../option.ts";
+import { unknownFault } from "../../parts/unknown_fault.ts";
+import type { OtlpSinkOptions } from "./definition.ts";
+import { grpcCoding } from "./grpc_coding.ts";
+import { type Exporter, exportMethod, readAnswer } from "./protocol.ts";
+
+export async function grpcExporter(
+  options: OtlpSinkOptions,
+): Promise<Exporter> {
+  const { url } = options;
+  const channel = await channelTo(options);
+  return {
+    async check() {
+      const method = exportMethod(options.signal ?? "traces");
+      try {
+        await channel.unary(method, new Uint8Array(0), {
+          timeoutMs: httpRequestMs,
+        });
+      } catch (thrown) {
+        const { code } = asConveyorError(thrown);
+        const servesOthers = code === Code.Unimplemented && !options.signal;
+        if (code !== Code.InvalidArgument && !servesOthers) {
+          throw exportError(url, thrown, checkCode);
+        }
+      }
+    },
+    send(signal, request, call) {
+      const leftMs = call.deadlineMs - systemClock.monotonicMs();
+      return channel.unary(
+        exportMethod(signal),
+        request,
+        { signal: call.signal, timeoutMs: Math.max(1, Math.ceil(leftMs)) },
+      ).then(({ message }) => readAnswer(message)).catch((error) => {
+        throw exportError(url, error, writeCode);
+      });
+    },
+    close: () => channel.close(),
+  };
+}
+
+function channelTo(
+  { url, headers, tls, compression }: OtlpSinkOptions,
+): Promise<Channel> {
+  return Channel.open(`${new URL(url).protocol}//${hostOf(url)}`, {
+    metadata: Object.fromEntries(headers),
+    ...tls && {
+      tls: {
+        ...tls.ca && { ca: tls.ca },
+        ...tls.cert && tls.key && { cert: tls.cert, key: tls.key },
+      },
+    },
+  }, compression && compressing(grpcCoding(compression, httpAnswerBytesMax)));
+}
+
+function exportError(
+  url: string,
+  thrown: unknown,
+  codeOf: (error: ConveyorError) => Code,
+): ConveyorError {
+  const error = asConveyorError(thrown);
+  return new ConveyorError(
+    codeOf(error),
+    `Cannot export to ${url}: ${error.message}`,
+    {
+      retryDelayMs: error.retryDelayMs,
+    },
+  );
+}
+
+/** OTLP expects no success from a retry after these codes, but they do not say who is at fault. */
+const lasting: ReadonlySet<Code> = new Set([
+  Code.AlreadyExists,
+  Code.FailedPrecondition,
+  Code.Internal,
+  Code.NotFound,
+  Code.PermissionDenied,
+  Code.Unimplemented,
+  Code.Unknown,
+]);
+
+function writeCode(error: ConveyorError): Code {
+  if (error.code === Code.DeadlineExceeded) return error.code;
+  return lasting.has(error.code) && !(error instanceof UnansweredError)
+    ? unknownFault
+    : checkCode(error);
+}
+
+function checkCode(error: ConveyorError): Code {
+  switch (error.code) {
+    case Code.InvalidArgument:
+      return error instanceof UnansweredError
+        ? Code.Unavailable
+        : Code.InvalidArgument;
+    case Code.ResourceExhausted:
+      // Servers use this code for a request that is too large, and for overload.
+      return /larger than max|exceeds maximum size/i.test(error.message)
+        ? Code.InvalidArgument
+        : Code.Unavailable;
+    case Code.Unauthenticated:
+    case Code.PermissionDenied:
+    case Code.Unimplemented:
+      return Code.FailedPrecondition;
+    default:
+      return Code.Unavailable;
+  }
+}

@@ -1,0 +1,30 @@
+/** The two encodings of OTLP over HTTP. Inside the connector, each message is protobuf. */
+import { exactJson } from "../../../formats/typed_values.ts";
+import type { Message } from "./messages.ts";
+import { decode, encode } from "./transcoding.ts";
+
+export interface Encoding {
+  readonly type: string;
+  read(message: Message, body: Uint8Array): Uint8Array;
+  write(message: Message, protobuf: Uint8Array): Uint8Array;
+}
+
+export const protobuf: Encoding = {
+  type: "application/x-protobuf",
+  read: (_, body) => body,
+  write: (_, bytes) => bytes,
+};
+
+export const json: Encoding = {
+  type: "application/json",
+  read: (message, body) =>
+    body.length === 0 ? body : encode(message, exactJson(body)),
+  write: (message, bytes) =>
+    new TextEncoder().encode(JSON.stringify(decode(message, bytes))),
+};
+
+/** The encoding that `Content-Type` names. */
+export function encodingOf(headers: Headers): Encoding | undefined {
+  const type = headers.get("content-type")?.replace(/\s*;.*/, "").toLowerCase();
+  return [protobuf, json].find((encoding) => encoding.type === type);
+}

@@ -1,0 +1,97 @@
+/**
+ * Lets a channel or a server use a compression that grpc-js lacks, such as zstd. Only the channels
+ * and servers that ask for it are changed.
+ */
+import { Buffer } from "node:buffer";
+import { CompressionFilterFactory } from "@grpc/grpc-js/build/src/compression-filter.js";
+import { prefixBytes } from "../../base/byte_pool.ts";
+import { asConveyorError } from "../../base/errors.ts";
+import type { grpc } from "./grpc.ts";
+
+export interface MessageCoding {
+  /** The value of `grpc-encoding`. */
+  readonly name: string;
+  compress(message: Uint8Array): Promise<Uint8Array>;
+  /** Rejects with a ConveyorError, which becomes the status of the call. */
+  decompress(message: Uint8Array): Promise<Uint8Array>;
+}
+
+/** The channel option with a MessageCoding for all requests. */
+export const codingOption = "conveyor.message_coding";
+
+interface Filter {
+  currentCompressionAlgorithm: string;
+  sendCompression: { writeMessage(message: Uint8Array): Promise<Buffer> };
+  receiveMetadata(metadata: grpc.Metadata): grpc.Metadata;
+  receiveMessage(frame: Promise<Buffer>): Promise<Buffer>;
+}
+
+interface Filters {
+  readonly options: { readonly [codingOption]?: MessageCoding };
+  createFilter(): Filter;
+}
+
+let isInstalled = false;
+
+/** The options of a channel that compresses its requests. */
+export function compressing(coding: MessageCoding): grpc.ChannelOptions {
+  if (!isInstalled) {
+    isInstalled = true;
+    const filters = CompressionFilterFactory.prototype as unknown as Filters;
+    const { createFilter } = filters;
+    filters.createFilter = function (this: Filters) {
+      const filter = createFilter.call(this), own = this.options[codingOption];
+      return own ? withCoding(filter, own) : filter;
+    };
+  }
+  return { [codingOption]: coding };
+}
+
+function withCoding(filter: Filter, coding: MessageCoding): Filter {
+  filter.currentCompressionAlgorithm = coding.name;
+  filter.sendCompression = {
+    async writeMessage(message) {
+      const packed = await coding.compress(message);
+      const frame = Buffer.concat([Uint8Array.of(1, 0, 0, 0, 0), packed]);
+      frame.writeUInt32BE(packed.length, 1);
+      return frame;
+    },
+  };
+  const { receiveMetadata } = filter;
+  // A server in Go answers with the compression of the request, whatever the client accepts.
+  filter.receiveMetadata = (metadata) => {
+    if (metadata.get("grpc-encoding")[0] === coding.name) {
+      filter.receiveMessage = async (frame) => unpacked(await frame, coding);
+    }
+    return receiveMetadata.call(filter, metadata);
+  };
+  return filter;
+}
+
+interface ServedCall {
+  decompressMessage(frame: Buffer, encoding: string): Buffer | Promise<Buffer>;
+}
+
+/** A gate for a server that also reads requests with this compression. */
+export function decompressing(coding: MessageCoding): grpc.ServerInterceptor {
+  return (_, call) => {
+    const served = call as unknown as ServedCall;
+    const { decompressMessage } = served;
+    served.decompressMessage = (frame, encoding) =>
+      encoding === coding.name
+        ? unpacked(frame, coding)
+        : decompressMessage.call(served, frame, encoding);
+    return call as grpc.ServerInterceptingCall;
+  };
+}
+
+async function unpacked(frame: Buffer, coding: MessageCoding): Promise<Buffer> {
+  const message = frame.subarray(prefixBytes);
+  if (frame[0] === 0) return message;
+  try {
+    return Buffer.from(await coding.decompress(message));
+  } catch (error) {
+    const { code, message: details } = asConveyorError(error);
+    throw { code, details };
+  }
+}
