@@ -23,12 +23,14 @@ import {
   basicLoginFields,
   clientConflict,
   clientFields,
+  type ClientOptions,
   compressionField,
   headerName,
   listenFields,
   portCannotGoBack,
   portIsEndless,
 } from "../../parts/http_options.ts";
+import { oauthField, oauthHosts } from "../../parts/oauth_option.ts";
 import {
   hasSchema,
   schemaConflict,
@@ -107,6 +109,7 @@ const sinkOptions = group(
         'Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. `raw` is sent as `application/json` unless `Content-Type` is set.',
     }),
     ...basicLoginFields,
+    oauth: oauthField,
     compression: compressionField("gzip", "zstd"),
     method: optional(
       choice("POST", "PUT", "PATCH"),
@@ -132,15 +135,28 @@ const sinkOptions = group(
     ...schemaFields,
   },
   (options) =>
-    clientConflict(options) ?? columnsConflict(options) ?? rawConflict(options),
+    clientConflict(options) ?? oauthConflict(options) ??
+      columnsConflict(options) ?? rawConflict(options),
 );
+
+function oauthConflict(
+  { oauth, username, headers }: ClientOptions & { readonly oauth: unknown },
+): string | undefined {
+  const hasLogin = username !== undefined ||
+    [...headers.keys()].some((name) => /^authorization$/i.test(name));
+  return oauth && hasLogin
+    ? 'has "oauth", and also "username" or the header Authorization: keep one login'
+    : undefined;
+}
 
 export type HttpSinkOptions = ValueOf<typeof sinkOptions>;
 
 export const httpSink: Spec<HttpSinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  uses: (options) => withSchemaUses(options, { hosts: [hostOf(options.url)] }),
+  uses: (options) => withSchemaUses(options, {
+      hosts: [hostOf(options.url), ...oauthHosts(options.oauth)],
+    }),
   subjectStart: (_, { pipelineId }) => pipelineId,
   keyScope: ({ url }) =>
     hasReference(url) ? "an HTTP server" : `the server ${hostOf(url)}`,

@@ -1,12 +1,15 @@
 /** Sends each record, or each batch, as one request. */
+import { Buffer } from "node:buffer";
+import { systemClock } from "../../../base/clock.ts";
 import { Code } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { mediaTypes } from "../../../formats/format.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
 import type { SinkDriver, WriteCall, Writer } from "../../contract.ts";
 import { digest } from "../../parts/digest.ts";
-import { answerError } from "../../parts/http_answer.ts";
+import { type Answer, answerError, textOf } from "../../parts/http_answer.ts";
 import { HttpClient } from "../../parts/http_client.ts";
+import { OAuthTokens } from "../../parts/oauth_tokens.ts";
 import { sendEach } from "../../parts/send_each.ts";
 import { repeatingBeforeHalving } from "../../parts/unknown_fault.ts";
 import { type Encoded, writeEncoded } from "../../parts/write_encoded.ts";
@@ -14,37 +17,86 @@ import { hasSchema } from "../../schemas/options.ts";
 import type { HttpSinkOptions } from "./definition.ts";
 
 export const driver: SinkDriver<HttpSinkOptions> = {
+  async check({ oauth }) {
+    await using tokens = oauth && new OAuthTokens(oauth);
+    await tokens?.get();
+    return [];
+  },
   open(options, { log }) {
     const client = new HttpClient(options, options.compression);
-    return { write: writer(client, options, log), close: () => client.close() };
+    const tokens = options.oauth && new OAuthTokens(options.oauth);
+    const post = poster(client, options);
+    return {
+      write: writer(tokens ? loggedIn(post, tokens) : post, options, log),
+      close: () => {
+        client.close();
+        return tokens?.close();
+      },
+    };
   },
 };
 
-function writer(
-  client: HttpClient,
-  options: HttpSinkOptions,
-  log: Log,
-): Writer["write"] {
-  const { format, method, concurrency } = options;
+/** Sends one request. `key` is its idempotency key. */
+type Post = (
+  body: Uint8Array,
+  key: string,
+  call: WriteCall,
+  token?: string,
+) => Promise<Answer>;
+
+function poster(client: HttpClient, options: HttpSinkOptions): Post {
+  const { format, method } = options;
   const url = new URL(options.url);
   const type = hasSchema(options)
     ? "application/octet-stream"
     : format === "raw" || format === "json"
     ? "application/json"
     : `${mediaTypes[format]}; charset=utf-8`;
-  const send = async (
-    body: Uint8Array,
-    keys: readonly Uint8Array[],
-    call: WriteCall,
-  ): Promise<void> => {
-    const headers = { "content-type": type, "idempotency-key": digest(keys) };
-    const answer = await client.send(url, {
+  return (body, key, call, token) => {
+    const headers: Record<string, string> = {
+      "content-type": type,
+      "idempotency-key": key,
+    };
+    if (token) headers.authorization = `Bearer ${token}`;
+    return client.send(url, {
       method,
       headers,
       body,
       needsOnlyStatus: true,
       ...call,
     });
+  };
+}
+
+/** After a 401, the request is sent once more with a new token. */
+function loggedIn(post: Post, tokens: OAuthTokens): Post {
+  return async (body, key, call) => {
+    for (let isFirst = true;; isFirst = false) {
+      // If the request ran out of time because of this wait, the stage would suspect the record.
+      const leftMs = call.deadlineMs - systemClock.monotonicMs();
+      const token = await tokens.get(leftMs / 2);
+      const answer = await post(body, key, call, token.value);
+      if (answer.ok) return answer;
+      if (answer.status === 401 && isFirst && tokens.refused(token)) continue;
+      // The words of the server reach the log and the dead letters.
+      const words = textOf(answer).replaceAll(token.value, "…");
+      return { ...answer, body: Buffer.from(words) };
+    }
+  };
+}
+
+function writer(
+  post: Post,
+  options: HttpSinkOptions,
+  log: Log,
+): Writer["write"] {
+  const { format, concurrency } = options;
+  const send = async (
+    body: Uint8Array,
+    keys: readonly Uint8Array[],
+    call: WriteCall,
+  ): Promise<void> => {
+    const answer = await post(body, digest(keys), call);
     if (options.dead_letter_statuses.includes(answer.status)) {
       throw answerError(answer, Code.InvalidArgument);
     }
