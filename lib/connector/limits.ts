@@ -316,6 +316,9 @@ export const requestBytesMax = 32 * 1024 * 1024;
 export const openRequestBytesMax = 128 * 1024 * 1024;
 /** Declared bytes of a body that is read in one piece. A larger body is counted as it arrives. */
 export const smallBodyBytesMax = 32 * 1024;
+/** Default and largest distance between a signed time and the clock. Then a request gets status 401. */
+export const signatureAgeMs = 5 * 60_000;
+export const signatureAgeMsMax = 24 * 60 * 60_000;
 /** Time for the body of a request to arrive. Then the request gets status 408. */
 export const requestBodyMs = 30_000;
 /** Time for the last answers of an `http` source that stops. Then its connections are cut. */

@@ -17,6 +17,7 @@ Deno.test("the binary has the router and the connectors, and nothing of the test
     const needless = [
       "vega-datasets",
       "playwright",
+      "stripe",
       "reflection-client",
       "typescript",
       "core-js",

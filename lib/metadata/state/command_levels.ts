@@ -83,6 +83,8 @@ const laterOptions = [
   "mirror",
   "replace_rows",
   "oauth",
+  "signature/scheme",
+  "signature/other_secrets",
   "registry",
   "value_schema",
   "key_schema",

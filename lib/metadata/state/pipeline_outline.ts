@@ -95,7 +95,7 @@ export function hostedConfigs(
     .map(({ config }) => codec.decode(config));
 }
 
-/** True if a connector or the buffer of a stored configuration sets one of these options: `NAME`, `NAME=VALUE` or `CONNECTOR.NAME`. */
+/** True if a connector or the buffer of a stored configuration sets one of these options: `NAME`, `NAME=VALUE`, `GROUP/NAME` or `CONNECTOR.NAME`. */
 export function hasOption(
   config: Uint8Array,
   names: readonly string[],
@@ -107,6 +107,8 @@ export function hasOption(
       const options = JSON.parse(each?.options ?? "{}");
       return names.some((name) => {
         const [own = "", value] = name.replace(`${each?.name}.`, "").split("=");
+        const [outer = "", inner] = own.split("/");
+        if (inner) return inner in Object(options[outer]);
         return value === undefined ? own in options : options[own] === value;
       });
     } catch {

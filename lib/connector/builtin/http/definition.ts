@@ -7,8 +7,6 @@ import {
   integer,
   list,
   optional,
-  required,
-  secret,
   text,
   type ValueOf,
 } from "../../option.ts";
@@ -38,6 +36,7 @@ import {
   type SchemaOptions,
   withSchemaUses,
 } from "../../schemas/options.ts";
+import { sinkSignature, sourceSignature } from "./signature_options.ts";
 
 const sourceOptions = group({
   ...listenFields,
@@ -49,16 +48,7 @@ const sourceOptions = group({
     "The only path that is accepted.",
     { unset: "any" },
   ),
-  signature: optional(
-    group({
-      header: required(
-        headerName,
-        "The header with the HMAC, in hex or base64, with or without `sha256=`.",
-      ),
-      secret: secret(required(text(), "The key of the HMAC.")),
-    }),
-    "Requests need the HMAC-SHA256 of their body.",
-  ),
+  signature: sourceSignature,
   id_header: optional(
     headerName,
     "Requests with the same value of this header, path and body get the same idempotency keys.",
@@ -110,6 +100,7 @@ const sinkOptions = group(
     }),
     ...basicLoginFields,
     oauth: oauthField,
+    signature: sinkSignature,
     compression: compressionField("gzip", "zstd"),
     method: optional(
       choice("POST", "PUT", "PATCH"),
@@ -136,8 +127,17 @@ const sinkOptions = group(
   },
   (options) =>
     clientConflict(options) ?? oauthConflict(options) ??
+      signedConflict(options) ??
       columnsConflict(options) ?? rawConflict(options),
 );
+
+function signedConflict(
+  options: { readonly signature: unknown; readonly compression: unknown },
+): string | undefined {
+  return options.signature && options.compression
+    ? 'has "signature" and "compression", but receivers differ in which bytes they check: remove one of them'
+    : undefined;
+}
 
 function oauthConflict(
   { oauth, username, headers }: ClientOptions & { readonly oauth: unknown },
@@ -154,7 +154,8 @@ export type HttpSinkOptions = ValueOf<typeof sinkOptions>;
 export const httpSink: Spec<HttpSinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  uses: (options) => withSchemaUses(options, {
+  uses: (options) =>
+    withSchemaUses(options, {
       hosts: [hostOf(options.url), ...oauthHosts(options.oauth)],
     }),
   subjectStart: (_, { pipelineId }) => pipelineId,

@@ -44,6 +44,7 @@ export function recordsOfRequest(
   query: string,
   body: Uint8Array,
   options: HttpSourceOptions,
+  signedId?: string,
 ): readonly MessageInit<Record>[] {
   const { keep_headers: kept, record_type: recordType } = options;
   const metadata = kept.length === 0 ? { path } : Object.fromEntries([
@@ -54,7 +55,7 @@ export function recordsOfRequest(
   if (query !== "") {
     Object.assign(metadata, queryMetadata(query, options.keep_query));
   }
-  const id = headers.get(options.id_header);
+  const id = signedId ?? headers.get(options.id_header);
   // A sender that reuses an id for another body must not lose that body.
   const key = id && digest([id, path, body]);
   const contentType = headers.get("content-type") ?? "";

@@ -15,6 +15,7 @@ import { repeatingBeforeHalving } from "../../parts/unknown_fault.ts";
 import { type Encoded, writeEncoded } from "../../parts/write_encoded.ts";
 import { hasSchema } from "../../schemas/options.ts";
 import type { HttpSinkOptions } from "./definition.ts";
+import { Signatures } from "./signatures.ts";
 
 export const driver: SinkDriver<HttpSinkOptions> = {
   async check({ oauth }) {
@@ -52,11 +53,15 @@ function poster(client: HttpClient, options: HttpSinkOptions): Post {
     : format === "raw" || format === "json"
     ? "application/json"
     : `${mediaTypes[format]}; charset=utf-8`;
+  const signatures = options.signature && new Signatures(options.signature);
   return (body, key, call, token) => {
     const headers: Record<string, string> = {
       "content-type": type,
       "idempotency-key": key,
     };
+    if (signatures) {
+      Object.assign(headers, signatures.sign(key, body, systemClock.nowMs()));
+    }
     if (token) headers.authorization = `Bearer ${token}`;
     return client.send(url, {
       method,

@@ -1,11 +1,12 @@
 /** Receives webhooks. A request is answered when its records are settled. */
 import { bareHost } from "../../../base/address_forms.ts";
 import { bindError } from "../../../base/bind_error.ts";
+import { systemClock } from "../../../base/clock.ts";
 import { asConveyorError, Code, quote } from "../../../base/errors.ts";
 import { inTime, pause } from "../../../base/pause.ts";
 import type { Deliver, Listener, SourceDriver } from "../../contract.ts";
 import { answerSendMs, lastAnswersMs } from "../../limits.ts";
-import { hasToken, isSigned } from "../../parts/http_credentials.ts";
+import { hasToken } from "../../parts/http_credentials.ts";
 import type { HttpSourceOptions } from "./definition.ts";
 import { RequestBodies } from "./request_bodies.ts";
 import {
@@ -13,6 +14,7 @@ import {
   recordsOfRequest,
   RefusedRequest,
 } from "./request_records.ts";
+import { Signatures } from "./signatures.ts";
 
 export const driver: SourceDriver<HttpSourceOptions> = {
   open: (options) => new Webhook(options),
@@ -29,6 +31,7 @@ class Webhook implements Listener {
   readonly #options: HttpSourceOptions;
   #server: Deno.HttpServer | undefined;
   readonly #bodies: RequestBodies;
+  readonly #signatures: Signatures | undefined;
   readonly #cut = new AbortController();
   #openRequests = 0;
   /** During `close`, resolves when no request is open. */
@@ -37,6 +40,7 @@ class Webhook implements Listener {
   constructor(options: HttpSourceOptions) {
     this.#options = options;
     this.#bodies = new RequestBodies(options.max_bytes);
+    this.#signatures = options.signature && new Signatures(options.signature);
   }
 
   listen(deliver: Deliver): void {
@@ -77,7 +81,12 @@ class Webhook implements Listener {
       const path = pathOf(url);
       requireAllowed(request, path, options);
       body = await this.#bodies.read(request);
-      requireSigned(request, body, options);
+      const signed = this.#signatures
+        ?.check(headers, body, systemClock.nowMs());
+      if (signed?.kind === "challenge") return new Response(signed.challenge);
+      if (signed?.kind === "refused") {
+        throw new RefusedRequest(401, signed.reason);
+      }
       const coding = headers.get("content-encoding")?.toLowerCase();
       const plain = coding === undefined
         ? body
@@ -88,8 +97,13 @@ class Webhook implements Listener {
         queryOf(url),
         plain,
         options,
+        signed?.id,
       );
       const reasons = records.length > 0 ? await deliver(records) : [];
+      // Slack would show the body of the answer to its user.
+      if (options.signature?.scheme === "slack" && reasons.length === 0) {
+        return new Response();
+      }
       const accepted = records.length - reasons.length;
       return reasons.length === 0
         ? Response.json({ accepted })
@@ -136,17 +150,6 @@ function requireAllowed(
       `The method must be POST or PUT, found ${quote(method)}`,
     );
   }
-}
-
-function requireSigned(
-  { headers }: Request,
-  body: Uint8Array,
-  { signature }: HttpSourceOptions,
-): void {
-  if (signature === undefined) return;
-  const { header, secret } = signature;
-  if (isSigned(headers.get(header), body, secret)) return;
-  throw new RefusedRequest(401, `The header ${header} is missing or wrong`);
 }
 
 function refusalOf(error: unknown): Response {

@@ -141,6 +141,20 @@ Deno.test("levelsOf() needs level 3 for the options of logs", () => {
   ) assertEquals(levelOfSource(options), 3);
 });
 
+Deno.test("levelsOf() needs level 3 for OAuth and the new fields of a signature", () => {
+  const levels = [
+    '{"oauth":{}}',
+    '{"signature":{"scheme":"stripe"}}',
+    '{"signature":{"header":"a","other_secrets":["b"]}}',
+    '{"signature":{"header":"a"}}',
+  ].map((options) => {
+    const stages = [{ connector: { name: "http", options } }];
+    const config = configCodec.encode({ stages });
+    return levelsOf({ createPipeline: { config } }).least;
+  });
+  assertEquals(levels, [3, 3, 3, 2]);
+});
+
 Deno.test("levelsOf() needs level 3 for Parquet and for compression, but not for Kafka's compression", () => {
   const levels = [
     { name: "s3", options: '{"format":"parquet"}' },
