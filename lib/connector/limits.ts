@@ -223,6 +223,11 @@ export const redisSilenceMs = 10_000;
 export const redisReadEntries = 500;
 export const redisReadBytes = 1024 * 1024;
 export const redisBlockMs = 1_000;
+/** Nodes of a Redis Cluster that one command tries, and the pause after the second. Then it fails. */
+export const redisHopsMax = 16;
+export const redisHopPauseMs = 50;
+/** Time for the replicas of Redis to confirm a batch. Then its records wait. */
+export const redisReplicaMs = 1_000;
 /** Fields of an entry that a sink adds to Redis. A record with more becomes a dead letter. */
 export const redisEntryFieldsMax = 1_000;
 /** A batch above this size and above half of Redis's memory is halved if Redis is out of memory. */

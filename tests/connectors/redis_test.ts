@@ -7,7 +7,6 @@ import { freePort } from "../fixtures/free_ports.ts";
 import { rejection } from "../fixtures/rejection.ts";
 import { TcpProxy } from "../fixtures/tcp_proxy.ts";
 import { testOrSkip } from "../fixtures/test_or_skip.ts";
-import { until } from "../fixtures/until.ts";
 import { bytesOf, openSink, Reading, stageOf } from "./direct_stage.ts";
 import { numbers, openReader, payloadsOf, readAfter } from "./open_reader.ts";
 import { redisMissing, RedisServer } from "./servers/redis.ts";
@@ -170,28 +169,6 @@ test("redis sink leaves a batch above a limit of the server to the stage's inqui
   await rejection(sink.write(["x".repeat(5_000_000)]), Code.Aborted);
   assertEquals(await sink.write(["a"]), ["ok"]);
 });
-
-testOrSkip(
-  redisMissing,
-  "redis check refuses a sink on Redis Cluster",
-  async () => {
-    await using server = await RedisServer.start(
-      "cluster-enabled yes",
-      `cluster-port ${freePort()}`,
-    );
-    await server.use(async (redis) => {
-      await redis.call("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
-      await until(async () =>
-        (await redis.cluster("INFO")).includes("state:ok")
-      );
-    });
-    const check = sinkDriver.check!(sinkOptions(server), stageOf());
-    assertMatch(
-      (await rejection(check, Code.FailedPrecondition)).message,
-      /Redis Cluster is not supported/,
-    );
-  },
-);
 
 test("redis sink warns of a path that no record has, and of a right that its ids need", async (server) => {
   await server.use((redis) => redis.acl("SETUSER", "default", "-xrange"));

@@ -85,6 +85,8 @@ const laterOptions = [
   "oauth",
   "signature/scheme",
   "signature/other_secrets",
+  "redis.nodes",
+  "redis.replicas",
   "registry",
   "value_schema",
   "key_schema",

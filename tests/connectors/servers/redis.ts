@@ -1,7 +1,7 @@
 /** A Redis server for one test. `.ci/servers/redis` installs it. */
 import { cpSync } from "node:fs";
 import type { Redis } from "ioredis";
-import { redisConnection } from "../../../lib/connector/builtin/redis/connection.ts";
+import { nodeConnection } from "../../../lib/connector/builtin/redis/connection.ts";
 import type { RedisOptions } from "../../../lib/connector/builtin/redis/definition.ts";
 import { freePort } from "../../fixtures/free_ports.ts";
 import { findProgram, ServerProgram } from "./server_program.ts";
@@ -15,6 +15,7 @@ export const redisMissing: string | undefined = program
 
 export class RedisServer extends ServerProgram {
   readonly port: number;
+  readonly address: string;
   readonly url: string;
 
   /** `settings` are further lines of the configuration. */
@@ -36,7 +37,8 @@ export class RedisServer extends ServerProgram {
       ].join("\n"),
     );
     this.port = port;
-    this.url = `redis://127.0.0.1:${port}`;
+    this.address = `127.0.0.1:${port}`;
+    this.url = `redis://${this.address}`;
   }
 
   restart(): Promise<void> {
@@ -47,7 +49,10 @@ export class RedisServer extends ServerProgram {
 
   /** Runs `work` with a connection of its own. */
   async use<T>(work: (redis: Redis) => Promise<T>): Promise<T> {
-    await using connection = redisConnection({ url: this.url } as RedisOptions);
+    await using connection = nodeConnection(
+      { url: this.url } as RedisOptions,
+      this.address,
+    );
     return await connection.use(work);
   }
 

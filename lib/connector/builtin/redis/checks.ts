@@ -26,9 +26,10 @@ export async function checkSource(
 /** Throws if a right is missing. Returns warnings. `keys` is the set of idempotency keys. */
 export async function checkSink(
   redis: Redis,
-  { stream, id, max_length: length, remembered_keys: count }: RedisSinkOptions,
+  options: RedisSinkOptions,
   keys: string,
 ): Promise<readonly string[]> {
+  const { stream, id, max_length: length, remembered_keys: count } = options;
   await requireRights(redis, [
     ["EVAL", "return 0", 2, stream, keys],
     ["EXISTS", stream, keys],
@@ -38,6 +39,7 @@ export async function checkSink(
     ["ZREMRANGEBYRANK", keys, "invalid", "invalid"],
     ...count === 0 ? [] : [["ZADD", keys, "invalid", ""] as const],
     ...length ? [["XTRIM", stream, "MAXLEN", "invalid"] as const] : [],
+    ...options.replicas ? [["WAIT", 0, "invalid"] as const] : [],
   ]);
   const info = await serverInfo(redis);
   const warnings = serverWarnings(info);
@@ -85,9 +87,10 @@ async function requireRights(
 /** The error of Redis if the login may not run the command, or if the server cannot run it. */
 function refusalOf(redis: Redis, [name, ...args]: Command): Promise<unknown> {
   return redis.call(name, args).then(() => undefined, (error) => {
-    if (!isReply(error)) throw error;
-    return /^(NOPERM|CROSSSLOT|MOVED|ERR unknown command)/.test(
-      messageOf(error),
-    ) && error;
+    const words = messageOf(error);
+    if (!isReply(error) || /^(MOVED|ASK|TRYAGAIN|CLUSTERDOWN) /.test(words)) {
+      throw error;
+    }
+    return /^(NOPERM|ERR unknown command)/.test(words) && error;
   });
 }

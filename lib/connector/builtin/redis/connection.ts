@@ -1,48 +1,66 @@
-/** Connects to Redis, and translates the errors of its library. */
+/** Connects to one Redis server, and translates the errors of its library. */
 import { Redis } from "ioredis";
 import { bareHost } from "../../../base/address_forms.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
-import { hostOf } from "../../option.ts";
 import { redisSilenceMs } from "../../limits.ts";
 import { Redialer } from "../../parts/redialer.ts";
-import { type RedisOptions, redisPort } from "./definition.ts";
+import type { RedisOptions } from "./definition.ts";
 
 const needsOperator =
-  /^(NOAUTH|WRONGPASS|NOPERM|WRONGTYPE|MOVED|CROSSSLOT|ERR (?!max number))|certificate|^URI malformed/i;
+  /^(NOAUTH|WRONGPASS|NOPERM|WRONGTYPE|ERR (?!max number))|certificate|--allow-net|^URI malformed/i;
 
 /** The way out for errors of Redis, by their first word. */
 const advice: Readonly<Record<string, string>> = {
   NOAUTH: 'set "password"',
   WRONGPASS: 'check "username" and "password"',
   NOPERM: "allow it with ACL SETUSER",
-  MOVED: "Redis Cluster is not supported",
-  CROSSSLOT: "Redis Cluster is not supported",
+  TRYAGAIN: 'if this lasts, finish the move with "redis-cli --cluster fix"',
   READONLY: 'set "url" to the primary',
   OOM: 'raise "maxmemory", or set "max_length"',
 };
 
-export function redisConnection(options: RedisOptions): Redialer<Redis> {
+/** `address` is a `host:port`. `prepare` runs for each new connection. */
+export function nodeConnection(
+  options: RedisOptions,
+  address: string,
+  prepare?: (redis: Redis) => Promise<void>,
+): Redialer<Redis> {
   return new Redialer({
-    dial: () => dial(options),
+    dial: () => dial(options, address, prepare),
     isOpen: ({ status }) => status === "ready",
     close: closeRedis,
     // After a failover, the same name can lead to the new primary.
     isUseless: (error) => messageOf(error).startsWith("READONLY"),
     explain: (error) =>
-      new ConveyorError(
+      new NodeError(
         needsOperator.test(messageOf(error))
           ? Code.FailedPrecondition
           : Code.Unavailable,
-        `Cannot use stream ${quote(options.stream)} of Redis at ${
-          hostOf(options.url, redisPort)
-        }: ${reasonOf(messageOf(error))}`,
+        `Cannot use stream ${quote(options.stream)} of Redis at ${address}: ${
+          reasonOf(messageOf(error))
+        }`,
+        isReply(error) ? messageOf(error) : undefined,
       ),
   });
+}
+
+/** A failed command. It does not keep the library's error, which can have the password. */
+export class NodeError extends ConveyorError {
+  /** The words of Redis. Undefined if it did not answer. */
+  readonly reply: string | undefined;
+
+  constructor(code: Code, message: string, reply: string | undefined) {
+    super(code, message);
+    this.reply = reply;
+  }
 }
 
 function reasonOf(words: string): string {
   if (/^(Connection is closed|Stream isn't writeable)/.test(words)) {
     return "the connection was closed, or the server did not answer in time";
+  }
+  if (words.includes("--allow-net")) {
+    return "connectors may not use this node of the cluster; add it to --connector-hosts and --allow-net";
   }
   const wayOut = advice[words.split(" ", 1)[0]!];
   return wayOut ? `${words.replace(/\.$/, "")}; ${wayOut}` : words;
@@ -56,8 +74,9 @@ export function isReply(error: unknown): boolean {
 /** Returns the fields of INFO. All are undefined if the login lacks that right. */
 export async function serverInfo(
   redis: Redis,
+  ...sections: string[]
 ): Promise<(name: string) => string | undefined> {
-  const info = await redis.info().catch((error) => {
+  const info = await redis.info(...sections).catch((error) => {
     if (!isReply(error)) throw error;
     return "";
   });
@@ -66,12 +85,15 @@ export async function serverInfo(
 
 async function dial(
   { url, username, password, tls }: RedisOptions,
+  address: string,
+  prepare: ((redis: Redis) => Promise<void>) | undefined,
 ): Promise<Redis> {
   // The library would read any of its options from the query of a URL, such as another host.
   const parts = new URL(url);
+  const colon = address.lastIndexOf(":");
   const redis = new Redis({
-    host: bareHost(parts.hostname),
-    port: Number(parts.port || redisPort),
+    host: bareHost(address.slice(0, colon)),
+    port: Number(address.slice(colon + 1)),
     username: username ?? decodeURIComponent(parts.username),
     password: password ?? decodeURIComponent(parts.password),
     ...(tls || parts.protocol === "rediss:") && { tls: { ...tls } },
@@ -92,6 +114,7 @@ async function dial(
     await redis.connect();
     // With its option "db", the library stays in database 0 if the number is wrong.
     if (parts.pathname.length > 1) await redis.select(parts.pathname.slice(1));
+    await prepare?.(redis);
     return redis;
   } catch (error) {
     await closeRedis(redis);

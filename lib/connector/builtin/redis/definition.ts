@@ -7,9 +7,11 @@ import {
   type Uses,
 } from "../../definition.ts";
 import {
+  address,
   group,
   hostOf,
   integer,
+  list,
   optional,
   required,
   text,
@@ -38,6 +40,10 @@ const fields = {
   url: required(
     url("redis", "rediss"),
     "`redis://user:password@host:port/database`, or `rediss://` for TLS.",
+  ),
+  nodes: optional(
+    list(address),
+    "Further nodes of a Redis Cluster, as `host:port`, for a start while `url` is down.",
   ),
   username: { ...loginFields.username, unset: "from `url`" },
   password: { ...loginFields.password, unset: "from `url`" },
@@ -76,6 +82,11 @@ const sinkOptions = group(
       integer(0, 100_000_000),
       "How many of the latest idempotency keys Redis keeps. 0 keeps none.",
       { unset: `${redisRememberedKeys}, or fewer in a small Redis` },
+    ),
+    replicas: optional(
+      integer(0, 100),
+      "How many replicas must have a record before it is settled.",
+      { unset: "all that are online in a cluster, otherwise 0" },
     ),
     ...schemaFields,
   },
@@ -119,7 +130,8 @@ export const redis: Connector = {
 };
 
 function uses(options: RedisOptions & SchemaOptions): Uses {
-  return withSchemaUses(options, { hosts: [hostOf(options.url, redisPort)] });
+  const hosts = [hostOf(options.url, redisPort), ...options.nodes ?? []];
+  return withSchemaUses(options, { hosts });
 }
 
 /** A source marks its stream with a consumer group. This is the prefix of the group's name. */

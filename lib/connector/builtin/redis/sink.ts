@@ -14,7 +14,6 @@ import {
   redisRememberedKeys,
 } from "../../limits.ts";
 import { bufferOf } from "../../parts/node_buffer.ts";
-import type { Redialer } from "../../parts/redialer.ts";
 import { unknownFault } from "../../parts/unknown_fault.ts";
 import {
   type Encode,
@@ -22,20 +21,17 @@ import {
   writeEncoded,
 } from "../../parts/write_encoded.ts";
 import { checkSink } from "./checks.ts";
-import {
-  closeRedis,
-  hasStream,
-  isReply,
-  redisConnection,
-  serverInfo,
-} from "./connection.ts";
+import { closeRedis, hasStream, isReply, serverInfo } from "./connection.ts";
 import { writeEntry } from "./entry.ts";
 import { listOfLists, PackedList } from "./packed_list.ts";
-import { keysName, type RedisSinkOptions } from "./definition.ts";
+import type { RedisSinkOptions } from "./definition.ts";
+import { type Connection, redisConnection, Route } from "./route.ts";
+import { keysOf, replicasOnline, replicated } from "./sink_cluster.ts";
 
 /**
- * ARGV has the number of keys to remember, the length of the stream or 0, and the records from
- * `encoder`. The answer has the index and the error of each record that Redis refused.
+ * ARGV has the number of keys to remember, the length of the stream or 0, the records from `encoder`,
+ * and the number of replicas to wait for. The answer has the index and the error of each record that
+ * Redis refused. WAIT only covers the writes of its own connection, so a repeated batch must write too.
  */
 const append = `
 local stream, keys, remembered = KEYS[1], KEYS[2], tonumber(ARGV[1])
@@ -57,7 +53,7 @@ if redis.call('EXISTS', stream) == 0 and redis.call('EXISTS', keys) == 1 then
   redis.call('UNLINK', keys)
 end
 local rank = tonumber(redis.call('ZRANGE', keys, -1, -1, 'WITHSCORES')[2] or 0)
-local refused = {}
+local refused, first_rank = {}, rank
 for at, record in ipairs(cmsgpack.unpack(ARGV[3])) do
   local key, id = record[1], record[2]
   if not redis.call('ZSCORE', keys, key) then
@@ -73,6 +69,10 @@ for at, record in ipairs(cmsgpack.unpack(ARGV[3])) do
     end
   end
 end
+if ARGV[4] ~= '0' and rank == first_rank then
+  redis.call('ZADD', keys, -1, '')
+  redis.call('ZREMRANGEBYRANK', keys, 0, 0)
+end
 forget()
 if ARGV[2] ~= '0' then redis.call('XTRIM', stream, 'MAXLEN', ARGV[2]) end
 return refused
@@ -82,8 +82,8 @@ export const driver: SinkDriver<RedisSinkOptions> = {
   check: async (options, stage) => {
     await using connection = redisConnection(options);
     await connection.use((redis) => hasStream(redis, options.stream));
-    const warnings = await connection.use((redis) =>
-      checkSink(redis, options, keysName(options.stream, stage))
+    const warnings = await connection.use(async (redis) =>
+      checkSink(redis, options, await keysOf(redis, options.stream, stage))
     );
     const bytesMax = await connection.use(memoryMax);
     const keys = keysToRemember(options, bytesMax, 0);
@@ -97,9 +97,10 @@ export const driver: SinkDriver<RedisSinkOptions> = {
   },
   open: (options, stage) => {
     const { stream, max_length: length = 0 } = options;
-    const head = [append, 2, stream, keysName(stream, stage)];
-    const connection = redisConnection(options);
+    const route = new Route(options);
+    const connection = route.connect();
     const encode = encoder(options);
+    let keys: string | undefined;
     let bytesMax: number | undefined;
     let isFirst = true;
     return {
@@ -116,14 +117,22 @@ export const driver: SinkDriver<RedisSinkOptions> = {
           }
           isFirst = false;
           const records = bufferOf(listOfLists(indexes.length, bytes));
+          keys ??= await connection.use((redis) =>
+            keysOf(redis, stream, stage)
+          );
           bytesMax ??= length > 0 ? await connection.use(memoryMax) : Infinity;
           const remembered = keysToRemember(options, bytesMax, indexes.length);
-          const args = [...head, remembered, length, records];
-          const refused = await connection.use((redis) =>
-            redis.call("EVAL", args).catch(async (error) => {
-              throw await faultOf(connection, error, records.length);
-            })
-          ) as [at: number, reason: string][];
+          const args = [append, 2, stream, keys, remembered, length, records];
+          const refused = await connection.use(async (redis) => {
+            const replicas = options.replicas ??
+              (route.isCluster ? await replicasOnline(redis) : 0);
+            const answer = await redis.call("EVAL", [...args, replicas])
+              .catch(async (error) => {
+                throw await faultOf(connection, stream, error, records.length);
+              });
+            if (replicas > 0) await replicated(redis, replicas);
+            return answer as [at: number, reason: string][];
+          });
           return refused.map(([at, reason]) =>
             failureAt(indexes[at]!, refusal(reason))
           );
@@ -133,8 +142,8 @@ export const driver: SinkDriver<RedisSinkOptions> = {
   },
   remove: async (options, stage) => {
     await using connection = redisConnection(options);
-    await connection.use((redis) =>
-      redis.unlink(keysName(options.stream, stage))
+    await connection.use(async (redis) =>
+      redis.unlink(await keysOf(redis, options.stream, stage))
     );
   },
 };
@@ -149,14 +158,15 @@ async function memoryMax(redis: Redis): Promise<number> {
  * and a command counts as used memory. So smaller batches and other records must show the cause.
  */
 async function faultOf(
-  connection: Redialer<Redis>,
+  connection: Connection,
+  stream: string,
   error: unknown,
   bytes: number,
 ): Promise<unknown> {
   const words = messageOf(error);
   if (!isReply(error)) {
-    // This throws if the server is down.
-    await connection.use(serverInfo);
+    // This throws if the server of the stream is down.
+    await connection.use((redis) => redis.exists(stream));
   } else if (words.startsWith("OOM") && bytes > redisLargeBatchBytes) {
     if (bytes <= await connection.use(memoryMax) / 2) return error;
     // Redis keeps the memory of the command for this connection.

@@ -21,12 +21,12 @@ import {
   redisReadEntries,
 } from "../../limits.ts";
 import { digest } from "../../parts/digest.ts";
-import type { Redialer } from "../../parts/redialer.ts";
 import { sourceKey } from "../../parts/source_key.ts";
 import { checkSource } from "./checks.ts";
-import { hasStream, redisConnection } from "./connection.ts";
+import { hasStream } from "./connection.ts";
 import { recordOf } from "./entry.ts";
 import { streamLag } from "./lag.ts";
+import { type Connection, redisConnection, Route } from "./route.ts";
 import { groupPrefix, type RedisSourceOptions } from "./definition.ts";
 import {
   beginning,
@@ -57,10 +57,13 @@ export const driver: SourceDriver<RedisSourceOptions> = {
         : [missing(options.stream)],
     ]);
   },
-  open: (options, stage) => ({
-    read: (start) => read(options, stage, start),
-    lag: streamLag(options, parseCursor),
-  }),
+  open: (options, stage) => {
+    const route = new Route(options);
+    return {
+      read: (start) => read(route, options, stage, start),
+      lag: streamLag(options, route, parseCursor),
+    };
+  },
   exists: async (options, stage) => {
     const { stream } = options;
     await using connection = redisConnection(options);
@@ -82,13 +85,14 @@ export const driver: SourceDriver<RedisSourceOptions> = {
 };
 
 async function* read(
+  route: Route,
   options: RedisSourceOptions,
   stage: StageContext,
   readStart: ReadStart,
 ): AsyncGenerator<ReadEvent> {
   const { cursor, signal } = readStart;
   const { stream } = options;
-  await using connection = redisConnection(options);
+  await using connection = route.connect();
   // Only the end of its connection ends a blocked read.
   const stop = (): void => void connection.close();
   signal.addEventListener("abort", stop);
@@ -122,7 +126,7 @@ async function* read(
 
 /** Yields the entries after `start`, until the mark is gone. */
 async function* follow(
-  connection: Redialer<Redis>,
+  connection: Connection,
   { stream, record_type: recordType }: RedisSourceOptions,
   stage: StageContext,
   { mark, after, passed }: Cursor,
@@ -148,9 +152,11 @@ async function* follow(
   let mayCount = true;
   /** The last entry at the start of a read with `until`. */
   let endId: string | undefined;
+  let previous: Redis | undefined;
   for (let isFirst = true; !signal.aborted; isFirst = false) {
-    const [answer, counts, marksNow] = await connection.use((redis) =>
+    const [server, answer, counts, marksNow] = await connection.use((redis) =>
       Promise.all([
+        redis,
         redis.xreadBuffer(
           "COUNT",
           count,
@@ -173,8 +179,10 @@ async function* follow(
     const entries: readonly Entry[] = answer?.[0]?.[1] ?? [];
     if (entries.length > 0) count = nextCount(entries);
     const ids = entries.map(([id]) => id.toString());
-    // A server that has lost entries was restarted, so only the first answer can show that.
-    const back = isFirst && counts && setBackTo(counts, after, passed);
+    // A server that has lost entries was restarted or replaced, so only a new connection can show that.
+    const back = server !== previous && counts &&
+      setBackTo(counts, after, passed);
+    previous = server;
     if (back) {
       yield gap(
         `Redis stream ${

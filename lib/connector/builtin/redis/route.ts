@@ -1,0 +1,158 @@
+/**
+ * Finds the server that has the stream. A stage uses one slot of a Redis Cluster, so it needs no map of
+ * slots. It follows MOVED and ASK, and asks another node if its node fails. The library's cluster
+ * client would queue and repeat commands, which hides an outage.
+ */
+import type { Redis } from "ioredis";
+import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
+import { pause } from "../../../base/pause.ts";
+import { redisHopPauseMs, redisHopsMax } from "../../limits.ts";
+import { hostOf } from "../../option.ts";
+import type { Redialer } from "../../parts/redialer.ts";
+import { isReply, nodeConnection, NodeError } from "./connection.ts";
+import { type RedisOptions, redisPort } from "./definition.ts";
+import { addressOf, type Redirect, redirectOf } from "./redirect.ts";
+
+/** What a stage knows about its servers. It outlives the connections. */
+export class Route {
+  readonly #options: RedisOptions;
+  readonly #given: readonly string[];
+  #addresses: readonly string[];
+  /** False until a server has said it, and if the login may not ask. */
+  isCluster = false;
+  #mayAsk = true;
+  /** The `host:port` that gets the next command. */
+  current: string;
+
+  constructor(options: RedisOptions) {
+    this.#options = options;
+    this.current = hostOf(options.url, redisPort);
+    this.#addresses = this.#given = [
+      ...new Set([this.current, ...options.nodes ?? []]),
+    ];
+  }
+
+  connect(): Connection {
+    return new Connection(this, this.#options);
+  }
+
+  /** Turns to the next node, unless another call has left this one already. */
+  leave(address: string): void {
+    if (address !== this.current) return;
+    const all = this.#addresses;
+    this.current = all[(all.indexOf(address) + 1) % all.length]!;
+  }
+
+  /** Asks a new connection for the nodes of its cluster. */
+  async learn(redis: Redis, address: string): Promise<void> {
+    if (!this.#mayAsk) return;
+    try {
+      const ranges = await redis.cluster("SLOTS");
+      const found = ranges.flatMap(([, , ...nodes]) =>
+        nodes.map(([host, port]) => addressOf(host, port, address))
+      );
+      this.#addresses = [...new Set([...this.#given, ...found])];
+      this.isCluster = true;
+    } catch (error) {
+      const words = messageOf(error);
+      if (!isReply(error) || !/^(ERR (?!max number)|NOPERM)/.test(words)) {
+        throw error;
+      }
+      // Servers that are no cluster would each get a part of the records.
+      if (this.#addresses.length > 1 && words.includes("support disabled")) {
+        throw new ConveyorError(
+          Code.FailedPrecondition,
+          `Redis at ${address} is not in a cluster: check "url", or remove "nodes"`,
+        );
+      }
+      this.#mayAsk = false;
+    }
+  }
+}
+
+/** A connection to the server of the stream, for a single use. */
+export function redisConnection(options: RedisOptions): Connection {
+  return new Route(options).connect();
+}
+
+export class Connection implements AsyncDisposable {
+  readonly #route: Route;
+  readonly #options: RedisOptions;
+  readonly #nodes = new Map<string, Redialer<Redis>>();
+  #isClosed = false;
+
+  constructor(route: Route, options: RedisOptions) {
+    this.#route = route;
+    this.#options = options;
+  }
+
+  /**
+   * Runs `work`, and runs it again if a node has redirected one of its commands. A command whose answer
+   * is lost is not repeated. Rejects only with a ConveyorError.
+   */
+  async use<T>(work: (redis: Redis) => T | Promise<T>): Promise<T> {
+    const route = this.#route;
+    const unreached = new Set<string>();
+    let redirect: Redirect | undefined;
+    for (let hops = 1;; hops++) {
+      const address = redirect?.address ?? route.current;
+      const node = this.#node(address, redirect?.kind === "ask");
+      let isReached = false;
+      try {
+        return await node.use((redis) => (isReached = true, work(redis)));
+      } catch (error) {
+        if (!(error instanceof NodeError)) throw error;
+        const { reply } = error;
+        if (!isReached || !reply || reply.startsWith("CLUSTERDOWN")) {
+          route.leave(address);
+        }
+        if (hops === redisHopsMax) throw error;
+        if (!isReached) {
+          // If the cluster has named this node, no other node can help.
+          if (redirect || unreached.add(address).has(route.current)) {
+            throw error;
+          }
+          continue;
+        }
+        redirect = redirectOf(reply ?? "", address);
+        if (!redirect && !reply?.startsWith("TRYAGAIN")) throw error;
+        if (redirect?.kind === "moved") route.current = redirect.address;
+        // The nodes disagree, or the keys are on two nodes. Both end when the slot has moved.
+        if (hops > 2) await pause(redisHopPauseMs);
+      }
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all(Array.from(this.#nodes.values(), (node) => node.close()));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #node(address: string, isAsking: boolean): Redialer<Redis> {
+    if (this.#isClosed) {
+      throw new ConveyorError(Code.Unavailable, "The connector is closed");
+    }
+    const name = `${address} ${isAsking}`;
+    const node = this.#nodes.get(name) ??
+      nodeConnection(this.#options, address, async (redis) => {
+        if (isAsking) askBeforeEachCommand(redis);
+        else await this.#route.learn(redis, address);
+      });
+    this.#nodes.set(name, node);
+    return node;
+  }
+}
+
+/** A node that imports a slot serves its keys only to a command that follows ASKING. */
+function askBeforeEachCommand(redis: Redis): void {
+  const send = redis.sendCommand.bind(redis);
+  redis.sendCommand = (command) => {
+    // If ASKING fails, the command fails too, and reports it.
+    if (command.name !== "asking") redis.asking().catch(() => {});
+    return send(command);
+  };
+}
