@@ -7,6 +7,7 @@ import { appendFile, open, rename, unlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { standardInput, systemReasonOf } from "../../lib/base/platform.ts";
+import type { BinaryInput } from "../../lib/formats/binary_format.ts";
 import { pipelineFileBytesMax } from "../limits.ts";
 import { requirePermissions } from "./require_permissions.ts";
 
@@ -73,6 +74,37 @@ export async function* readBytes(path: string): AsyncGenerator<Uint8Array> {
     if (bytesRead === 0) return;
     yield piece.slice(0, bytesRead);
   }
+}
+
+/** False for standard input, for a pipe, and for a path that cannot be read. */
+export function isRegularFile(path: string): boolean {
+  try {
+    return path !== "-" && statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+/** Opens a file for a reader that jumps around in it. `format` is for the error. */
+export async function openSeekable(
+  path: string,
+  format: string,
+): Promise<BinaryInput & AsyncDisposable> {
+  if (!isRegularFile(path)) {
+    throw new Error(
+      `${format} needs a file, not a pipe: save it, and give its path`,
+    );
+  }
+  const file = await named("read", path, () => open(path));
+  return {
+    size: (await file.stat()).size,
+    async readAt(byte, length) {
+      const bytes = new Uint8Array(length);
+      const { bytesRead } = await file.read(bytes, 0, length, byte);
+      return bytes.subarray(0, bytesRead);
+    },
+    [Symbol.asyncDispose]: () => file.close(),
+  };
 }
 
 /** Writes a file at once: until it is complete, the old file stays. */

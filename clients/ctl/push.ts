@@ -1,4 +1,5 @@
 /** `push`: sends the lines of a file as records of a source, and waits until they are settled. */
+import process from "node:process";
 import { abortable } from "../../lib/base/abortable.ts";
 import {
   asConveyorError,
@@ -6,6 +7,7 @@ import {
   ConveyorError,
   quote,
 } from "../../lib/base/errors.ts";
+import { runInDeno } from "../../lib/cli/deno_launcher.ts";
 import { hostedName } from "../../lib/metadata/state/pipeline_outline.ts";
 import { sourceIdLabel } from "../../lib/metadata/state/pull_shares.ts";
 import type { ConnectorConfig } from "../../proto/messages/router.ts";
@@ -15,7 +17,12 @@ import type { Call, Command } from "./command.ts";
 import { LetterReasons, lettersText } from "./letter_reasons.ts";
 import { partitionOf } from "./offsets.ts";
 import { PushedLetters } from "./pushed_letters.ts";
-import { inputFlags, type InputRecord, readRecords } from "./record_input.ts";
+import {
+  inputFlags,
+  type InputRecord,
+  needsDeno,
+  readRecords,
+} from "./record_input.ts";
 import type { Session } from "./session.ts";
 import { sourceReading } from "./source_reading.ts";
 
@@ -48,9 +55,11 @@ export const pushCommand: Command = {
 async function push(call: Call): Promise<void> {
   const { words, flags, session, say, fail } = call;
   const id = { partition: partitionOf(flags) };
+  const path = flags.text("file") ?? "-";
+  if (await needsDeno(path, flags)) process.exit(await runInDeno());
   const connector = await connectorOf(session, words[0]!);
   const input = readRecords(
-    flags.text("file") ?? "-",
+    path,
     flags,
     connector && sourceReading(connector),
   );

@@ -6,12 +6,23 @@ import {
   invalidArgument,
   messageOf,
 } from "../../lib/base/errors.ts";
-import { standardInput } from "../../lib/base/platform.ts";
+import {
+  denoVersion,
+  requireDeno,
+  standardInput,
+} from "../../lib/base/platform.ts";
 import { unreadableType } from "../../lib/base/unreadable_type.ts";
 import type { Flag, Flags } from "../../lib/cli/flags.ts";
 import { BatchBuilder } from "../../lib/data/batch_builder.ts";
 import { BatchView } from "../../lib/data/batch_view.ts";
 import { fieldNamed, fieldText } from "../../lib/data/field.ts";
+import {
+  binaryFormat,
+  type BinaryName,
+  binaryNameOf,
+  binaryNames,
+} from "../../lib/formats/binary_format.ts";
+import { compressionOf } from "../../lib/formats/compression.ts";
 import {
   type InputFormat,
   inputFormat,
@@ -27,7 +38,7 @@ import { readWholeFile } from "../../lib/formats/whole_file.ts";
 import { messageBytesMax } from "../../lib/net/limits.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { pushBatchRecords } from "../limits.ts";
-import { readBytes } from "./files.ts";
+import { isRegularFile, openSeekable, readBytes } from "./files.ts";
 import { integerFlag } from "./integer_flag.ts";
 import { shownFormat, type SourceReading } from "./source_reading.ts";
 
@@ -35,7 +46,7 @@ export const inputFlags: readonly Flag[] = [
   {
     name: "format",
     value: "FORMAT",
-    help: "text, json, jsonl, csv, tsv, or whole (default: by name)",
+    help: "json, jsonl, csv, tsv, text, avro, parquet or whole",
   },
   { name: "encoding", value: "NAME", help: "encoding, if not UTF-8 or UTF-16" },
   {
@@ -101,10 +112,10 @@ export function readRecords(
     named.startsWith("json") !== ofSource.startsWith("json");
   const format = flags.text("format") ??
     (isSample ? named : source?.format ?? named ?? ofSource ?? "text");
-  if (![...readFormats, "whole"].includes(format)) {
+  if (![...readFormats, ...binaryNames, "whole"].includes(format)) {
     throw invalidArgument(
       "--format",
-      "must be text, json, jsonl, csv, tsv or whole",
+      "must be text, json, jsonl, csv, tsv, avro, parquet or whole",
       format,
     );
   }
@@ -116,13 +127,27 @@ export function readRecords(
   const known = format as ReadFormat;
   const chunks = path === "-" ? standardInput() : readBytes(path);
   return recordsOf(
-    format === "whole"
-      ? oneRow(chunks)
-      : rowsOf(chunks, isSet ? known : inputFormat(known), options),
+    format === "whole" ? oneRow(chunks) : rowsOf(
+      path,
+      chunks,
+      flags.text("format"),
+      isSet ? known : inputFormat(known),
+      options,
+    ),
     recordMaker(flags, path, source),
     path === "-" ? "standard input" : `"${path}"`,
     source?.readsFiles ? path : undefined,
   );
+}
+
+/** True under Node.js for a file in zstd, Avro or Parquet. Only Deno has their codecs. */
+export async function needsDeno(path: string, flags: Flags): Promise<boolean> {
+  if (denoVersion !== undefined || !isRegularFile(path)) return false;
+  for await (const first of readBytes(path)) {
+    return compressionOf(first) === "zstd" ||
+      binaryNameOf(first, path, { format: flags.text("format") }) !== undefined;
+  }
+  return false;
 }
 
 async function* recordsOf(
@@ -174,18 +199,45 @@ function withFlagNames(fault: string): string {
   );
 }
 
+/** Without the flag `--format`, the first bytes show a binary format. */
 async function* rowsOf(
+  path: string,
   chunks: AsyncIterable<Uint8Array>,
+  flag: string | undefined,
   format: InputFormat,
   options: ReadOptions,
 ): AsyncGenerator<readonly InputRow[]> {
   const iterator = chunks[Symbol.asyncIterator]();
-  const rows = new RowList();
+  const next = async () => (await iterator.next()).value ?? none;
+  const first = await next(), unread = [first], rows = new RowList();
+  const binary = binaryNameOf(first, path, { format: flag });
+  if (binary) {
+    await iterator.return?.();
+    return yield* binaryRows(path, binary);
+  }
+  if (compressionOf(first) === "zstd") {
+    requireDeno("read zstd from a pipe", "conveyor push --file");
+  }
   const steps = readWholeFile(
     new RowReader(format, options, rows),
-    async () => (await iterator.next()).value ?? new Uint8Array(0),
+    () => unread.pop() ?? next(),
   );
   for await (const _ of steps) yield rows.take();
+}
+
+async function* binaryRows(
+  path: string,
+  name: BinaryName,
+): AsyncGenerator<readonly InputRow[]> {
+  await using file = await openSeekable(path, name);
+  const rows = new RowList(), format = await binaryFormat(name);
+  try {
+    for await (const _ of format.read(file, rows, 0)) yield rows.take();
+  } catch (error) {
+    yield rows.take();
+    throw error;
+  }
+  yield rows.take();
 }
 
 async function* oneRow(

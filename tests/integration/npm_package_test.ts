@@ -4,6 +4,7 @@
  * npm's registry.
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { zstdFrame } from "../../lib/formats/zstd.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { pageFiles } from "../../lib/router/dashboard/page_files.ts";
 import packageJson from "../../package.json" with { type: "json" };
@@ -166,6 +167,13 @@ END
   assertStringIncludes(
     await user.output(`echo tock | ${ctl} run logged.yaml`),
     "TOCK",
+  );
+  // Node.js 20 has no zstd.
+  const packed = zstdFrame(new TextEncoder().encode("tock\n")).toBase64();
+  assertStringIncludes(
+    await user.output(`echo ${packed} | base64 -d > in.zst
+      ${ctl} push logged/ticks --partition 1 --file in.zst`),
+    "1 record",
   );
 
   // The connector dials its server as soon as its library is there.
