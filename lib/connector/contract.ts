@@ -19,6 +19,7 @@ import type { Record } from "../../proto/messages/common.ts";
 import type { Log } from "../base/log.ts";
 import type { BatchBuilder } from "../data/batch_builder.ts";
 import type { BatchView } from "../data/batch_view.ts";
+import type { DataType } from "../formats/data_type.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { LagMeter } from "./lag.ts";
 
@@ -41,6 +42,17 @@ export interface StageContext extends StageName {
   countValues(kind: ValueWarningKind, count: number): void;
   /** Absent if no router hosts the stage. */
   readonly memory?: SinkMemory;
+  readonly types?: PipelineTypes;
+}
+
+/** The types that the cluster keeps for a pipeline until it is deleted. Each call can throw Unavailable. */
+export interface PipelineTypes {
+  /** A source with a schema awaits this before it sends the first record of this type. */
+  announce(type: DataType): Promise<void>;
+  /** `atSource` joins what all sources have announced. `earlier` joins what this sink has kept for `target`. */
+  load(target?: string): Promise<{ atSource: DataType; earlier: DataType }>;
+  /** Adds to `earlier`. Returns false if another router has just given one of the fields another type. */
+  keep(target: string, type: DataType): Promise<boolean>;
 }
 
 /** What the cluster keeps for a mirror, on all routers and over restarts. */

@@ -370,3 +370,5 @@ export const latestSchemaAgeMs = 60_000;
 export const registryRequestMs = 10_000;
 /** Bytes of decoded keys and values that are passed on together. More go into the next batch. */
 export const decodedEventBytes = 2 * 1024 * 1024;
+/** Bytes of the JSON that describes the records of a source. Sinks do not learn of further fields. */
+export const sourceTypeBytesMax = 256 * 1024;

@@ -4,6 +4,7 @@
  */
 import type { BatchView } from "../data/batch_view.ts";
 import { type ByteWriter, viewOf } from "../data/byte_writer.ts";
+import type { DataType } from "./data_type.ts";
 import { DamagedFile, type PageCompression } from "./format.ts";
 import type { Schema } from "./message_codec.ts";
 import type { RowOutput } from "./row.ts";
@@ -27,7 +28,17 @@ export interface BinaryFormat {
     skipped: number,
   ): AsyncIterable<void>;
   /** Throws InvalidSchema. Only Parquet can infer its schema, and has a choice of the compression. */
-  writer(schema: Schema | undefined, compression?: PageCompression): FileWriter;
+  writer(
+    schema: Schema | undefined,
+    compression?: PageCompression,
+    known?: KnownTypes,
+  ): FileWriter;
+}
+
+/** The start of an inferred schema: the type of the earlier files, and of the records at their source. */
+export interface KnownTypes {
+  readonly earlier?: DataType;
+  readonly atSource?: DataType;
 }
 
 export interface FileWriter {
@@ -35,6 +46,8 @@ export interface FileWriter {
   readonly row: (batch: BatchView, i: number, out: ByteWriter) => void;
   /** The whole file with these rows. */
   file(rows: readonly Uint8Array[]): Promise<Uint8Array>;
+  /** For an inferred schema: fixes the types of all rows so far, and returns them. Call it before `file`. */
+  inferredType?(): DataType;
 }
 
 /** The file ends too early. If its writer is still at work, a later read finds the rest. */

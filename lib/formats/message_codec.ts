@@ -1,6 +1,7 @@
 /** What Avro, Protobuf and JSON Schema have in common. The code of each is loaded on first use. */
 import type { ByteWriter } from "../data/byte_writer.ts";
 import type { ByteReader } from "./byte_reader.ts";
+import type { DataType } from "./data_type.ts";
 
 export const schemaTypes = ["avro", "protobuf", "json"] as const;
 export type SchemaType = typeof schemaTypes[number];
@@ -28,11 +29,13 @@ export type Decode = (input: ByteReader, out: ByteWriter) => string;
 /** Appends the bytes for a JSON text. Throws a Misfit, or InvalidArgument if it is not JSON. */
 export type Encode = (json: Uint8Array, out: ByteWriter) => void;
 
-/** Both functions throw InvalidSchema. */
+/** The functions throw InvalidSchema. */
 export interface MessageFormat {
   /** With `wanted`, the JSON has the form of that schema, and not of the writer's. */
   decoder(schema: Schema, options: CodecOptions, wanted?: Schema): Decode;
   encoder(schema: Schema, options: CodecOptions): Encode | Promise<Encode>;
+  /** The type of the JSON that `decoder` makes with this schema. */
+  dataType?(schema: Schema, options: CodecOptions): DataType;
   /** The names of the files that a text imports, without the files that the format has itself. */
   imports?(text: string): readonly string[];
 }

@@ -3,6 +3,7 @@
  * no object. Nothing here depends on how a format separates its rows.
  */
 import type { ByteWriter } from "../data/byte_writer.ts";
+import type { DataType } from "./data_type.ts";
 
 /** A position between two rows: the bytes and the lines before it. */
 export interface Position {
@@ -32,6 +33,8 @@ export interface RowOutput {
   /** If true, the reader returns at the next line end. */
   readonly isFull: boolean;
   endRow(end: RowEnd, fault?: string): void;
+  /** Gets the type of the rows before the first row, if the file has a schema. */
+  describe?(type: DataType): Promise<void> | undefined;
 }
 
 /** The reader of one format. `RowReader` describes the members. */

@@ -1,14 +1,8 @@
 /** Converts between the counted times of binary formats and texts of ISO 8601, without rounding. */
 import type { ByteWriter } from "../data/byte_writer.ts";
+import type { TimeType } from "./data_type.ts";
 import { writeInteger } from "./json_values.ts";
 import { Misfit } from "./misfit.ts";
-
-export interface TimeType {
-  /** A `date` counts days since 1970, and a `clock` counts from midnight. `local` has no zone. */
-  readonly form: "date" | "clock" | "instant" | "local";
-  /** The digits after the seconds: 6 for microseconds. */
-  readonly digits: 0 | 3 | 6 | 9;
-}
 
 const daySeconds = 86_400;
 /** The years 0 to 9999. */
@@ -32,9 +26,7 @@ export function writeTime(
   }
   if (fraction < 0) [fraction, seconds] = [fraction + unit, seconds - 1];
   const day = form === "date" ? seconds : Math.floor(seconds / daySeconds);
-  if (form === "clock" ? day !== 0 : day < firstDay || day > lastDay) {
-    return writeInteger(out, value);
-  }
+  if (!isWritten(day, form)) return writeInteger(out, value);
   out.byte(0x22);
   if (form !== "clock") writeDate(out, day | 0);
   if (form !== "date") {
@@ -47,6 +39,18 @@ export function writeTime(
     if (form === "instant") out.byte(0x5a);
   }
   out.byte(0x22);
+}
+
+/** False if `writeTime` writes this count as a number. */
+export function hasText(count: number, { form, digits }: TimeType): boolean {
+  const day = form === "date"
+    ? count
+    : Math.floor(count / 10 ** digits / daySeconds);
+  return isWritten(day, form);
+}
+
+function isWritten(day: number, form: TimeType["form"]): boolean {
+  return form === "clock" ? day === 0 : day >= firstDay && day <= lastDay;
 }
 
 function writeDate(out: ByteWriter, day: number): void {

@@ -65,13 +65,27 @@ export function stringOf(value: unknown): string {
 
 /** Reads Base64, and the hex text with `\x` that PostgreSQL has for `bytea`. */
 export function bytesOf(value: unknown): Uint8Array {
+  const bytes = typeof value === "string" &&
+    (hexBytes(value) ?? base64Bytes(value));
+  if (bytes) return bytes;
+  throw Misfit.of("must be a text in Base64", value);
+}
+
+/** Undefined unless the text is `\x` and pairs of hex digits. */
+export function hexBytes(text: string): Uint8Array | undefined {
+  const isHex = text.startsWith("\\x") && text.length % 2 === 0 &&
+    !/[^\da-f]/i.test(text.slice(2));
+  return isHex ? Uint8Array.fromHex(text.slice(2)) : undefined;
+}
+
+/** The runtime's decoder skips spaces and spare bits, so it would take most sentences. Padding is optional. */
+export function base64Bytes(text: string): Uint8Array | undefined {
+  if (/[^A-Za-z\d+/=]/.test(text)) return undefined;
   try {
-    const text = stringOf(value);
-    return text.startsWith("\\x")
-      ? Uint8Array.fromHex(text.slice(2))
-      : Uint8Array.fromBase64(text);
+    const padded = text.padEnd(4 * Math.ceil(text.length / 4), "=");
+    return Uint8Array.fromBase64(padded, { lastChunkHandling: "strict" });
   } catch {
-    throw Misfit.of("must be a text in Base64", value);
+    return undefined;
   }
 }
 

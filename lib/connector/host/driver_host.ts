@@ -29,6 +29,7 @@ import { Link, type LinkPort } from "./link.ts";
 import type { LookupCalls } from "./lookup_calls.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { SourceReads } from "./source_reads.ts";
+import { StageTypes } from "./stage_types.ts";
 import type {
   CheckRequest,
   DriverCalls,
@@ -70,6 +71,7 @@ export class DriverHost implements DriverCalls {
   async load(setup: DriverSetup): Promise<void> {
     const { secrets, pipelineId, stageId, nodeId, dirs } = setup;
     const options = resolvedOptions(setup, secrets);
+    const log = logOf(this.#router);
     this.#loaded = {
       driver: await loadDriver(setup, options) as Loaded["driver"],
       options,
@@ -79,10 +81,14 @@ export class DriverHost implements DriverCalls {
         stageId,
         nodeId,
         dirs,
-        log: logOf(this.#router),
+        log,
         countValues: (kind, count) =>
           this.#router.notify("countValues", { kind, count }),
         memory: memoryOf(this.#router),
+        types: new StageTypes(stageId, log, {
+          load: () => this.#router.call("loadTypes", undefined),
+          save: (entry) => this.#router.call("saveType", entry),
+        }),
       },
       hide: secretHider(secrets),
     };

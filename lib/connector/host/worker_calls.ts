@@ -27,6 +27,7 @@ import type {
 } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
 import type { Secrets } from "./secret_references.ts";
+import type { StoredType } from "./stage_types.ts";
 
 /** The methods of a Worker. */
 export interface WorkerCalls {
@@ -143,6 +144,10 @@ export interface RouterCalls {
   saveCursor(
     cursor: SavedCursor & { readonly partition: number },
   ): Promise<void>;
+  /** Sees every save that was answered. The order is the same on all routers. */
+  loadTypes(): Promise<readonly StoredType[]>;
+  /** Replaces the entry of this stage and this router. */
+  saveType(entry: Omit<StoredType, "stageId">): Promise<void>;
   loadNote(): string;
   saveNote(text: string): Promise<void>;
   keepReport(report: CopyReport): Promise<void>;

@@ -6,6 +6,7 @@ import {
   sharedFields,
 } from "../../data/batch_builder.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
+import type { DataType } from "../../formats/data_type.ts";
 import { outputBytes, outputRows } from "../../formats/limits.ts";
 import type { Position, RowEnd, RowOutput } from "../../formats/row.ts";
 import type { ReadRecords, StageContext } from "../contract.ts";
@@ -106,6 +107,10 @@ export class FileRecords implements RowOutput {
     marks[at + 3] = raw.end - raw.start;
     marks[at + 4] = checksum | 0;
     batch.end();
+  }
+
+  describe(type: DataType): Promise<void> | undefined {
+    return this.#stage.types?.announce(type);
   }
 
   /** Removes the records so far, and returns them as one event or none. */

@@ -7,6 +7,7 @@ import type { RecordField } from "../../data/field.ts";
 import type {
   Driver,
   Listener,
+  PipelineTypes,
   Reader,
   SinkDriver,
   StageContext,
@@ -32,7 +33,12 @@ export function withDecoding<Source extends Reader | Listener>(
       }),
     open: (options, stage) =>
       withRegistry(options, async (registry) => {
-        const decoders = await decodersOf(options, registry, stage);
+        const decoders = await decodersOf(
+          options,
+          registry,
+          stage,
+          stage.types,
+        );
         const records = new DecodedRecords(decoders, stage.log);
         const source = await driver.open(options, stage);
         decodeAll(source, records);
@@ -93,11 +99,12 @@ async function decodersOf(
   options: Options,
   registry: Registry | undefined,
   stage: StageContext,
+  types?: PipelineTypes,
 ): Promise<Decoders> {
   const { key, value } = choicesOf(options);
   return {
     key: key && await PartDecoder.open(key, registry, stage),
-    value: value && await PartDecoder.open(value, registry, stage),
+    value: value && await PartDecoder.open(value, registry, stage, types),
   };
 }
 

@@ -1,27 +1,37 @@
 /** Opens the writer of a binary format for a sink of files or objects. */
+import { Code, ConveyorError } from "../../base/errors.ts";
 import {
   binaryFormat,
   type BinaryName,
   type FileWriter,
 } from "../../formats/binary_format.ts";
+import { changedPaths, type DataType } from "../../formats/data_type.ts";
 import type { PageCompression } from "../../formats/format.ts";
 import type { StageContext } from "../contract.ts";
+import { digest } from "../parts/digest.ts";
 import { localSchema, usable } from "./local_schema.ts";
 import type { FileSchemaChoice } from "./options.ts";
 import { Registry } from "./registry.ts";
 
+const widened =
+  'Parquet column has a wider type than in the earlier files. Query them with union_by_name, or set "value_schema"';
+
 interface Options {
   readonly value_schema: FileSchemaChoice | undefined;
   readonly compression: PageCompression | undefined;
+  /** The place of the files. An inferred schema belongs to it. */
+  readonly folder?: string | undefined;
+  readonly bucket?: string;
+  readonly prefix?: string;
 }
 
 /**
  * Returns a function that gives the writer for the next batch. That writer has the latest schema of a
- * registry. Both throw FailedPrecondition if the schema cannot be used.
+ * registry, or the schema that the cluster has inferred so far. Both throw FailedPrecondition if the schema cannot be used.
  */
 export async function fileWriters(
   name: BinaryName,
-  { value_schema: choice, compression }: Options,
+  { value_schema: choice, compression, folder, bucket, prefix }: Options,
   stage: StageContext,
 ): Promise<() => Promise<FileWriter>> {
   const format = await binaryFormat(name);
@@ -39,6 +49,21 @@ export async function fileWriters(
     await latest();
     return latest;
   }
+  const { types } = stage;
+  if (!choice && types) {
+    const target = digest([folder ?? `${bucket}/${prefix}`]);
+    return async () => {
+      const known = await types.load(target);
+      const writer = format.writer(undefined, compression, known);
+      return keepingType(writer, async (type) => {
+        if (!await types.keep(target, type)) return false;
+        for (const column of changedPaths(known.earlier, type)) {
+          stage.log.warn(widened, { column });
+        }
+        return true;
+      });
+    };
+  }
   const schema = choice &&
     await localSchema({ ...choice, type: "avro" }, stage);
   const writer = await usable(
@@ -46,4 +71,24 @@ export async function fileWriters(
     () => format.writer(schema, compression),
   );
   return () => Promise.resolve(writer);
+}
+
+/** The cluster gets a grown schema before any file has it. So all routers give a field the same type. */
+function keepingType(
+  writer: FileWriter,
+  keep: (type: DataType) => Promise<boolean>,
+): FileWriter {
+  let kept: Promise<boolean> | undefined;
+  return {
+    ...writer,
+    async file(rows) {
+      if (await (kept ??= keep(writer.inferredType!()))) {
+        return await writer.file(rows);
+      }
+      throw new ConveyorError(
+        Code.Unavailable,
+        "Another batch has given a new field another type, so this batch is encoded again",
+      );
+    },
+  };
 }

@@ -8,7 +8,7 @@ import {
   type Schema,
 } from "../../formats/message_codec.ts";
 import { InvalidSchema, Misfit } from "../../formats/misfit.ts";
-import type { StageContext } from "../contract.ts";
+import type { PipelineTypes, StageContext } from "../contract.ts";
 import { schemaFaultAgeMs, schemasCachedMax } from "../limits.ts";
 import { localSchema, usable } from "./local_schema.ts";
 import { isLocal, type SchemaChoice } from "./options.ts";
@@ -27,8 +27,16 @@ export class PartDecoder {
   /** The ids without a usable schema. The registry can get them later. */
   readonly #faultTimesMs = new Map<number, number>();
   readonly #loading = new Map<number, Promise<void>>();
+  /** Set for values, whose types the sinks can use. */
+  readonly #types: PipelineTypes | undefined;
 
-  private constructor(registry?: Registry, wanted?: Schema, only?: Decode) {
+  private constructor(
+    types: PipelineTypes | undefined,
+    registry?: Registry,
+    wanted?: Schema,
+    only?: Decode,
+  ) {
+    this.#types = types;
     this.#registry = registry;
     this.#wanted = wanted;
     this.#only = only;
@@ -38,19 +46,23 @@ export class PartDecoder {
     choice: SchemaChoice,
     registry: Registry | undefined,
     stage: StageContext,
+    types?: PipelineTypes,
   ): Promise<PartDecoder> {
     const { subject, version, message } = choice;
     return usable(choice, async () => {
       if (!isLocal(choice) && subject === undefined) {
-        if (version === undefined) return new PartDecoder(registry);
+        if (version === undefined) return new PartDecoder(types, registry);
         throw new Error('in a source, "version" needs "subject"');
       }
       const schema = isLocal(choice)
         ? await localSchema(choice, stage)
         : (await registry!.bySubject(subject!, version)).schema;
-      const decode = (await messageFormat(schema.type))
-        .decoder(schema, { isFramed: false, message });
-      return new PartDecoder(registry, schema, registry ? undefined : decode);
+      const format = await messageFormat(schema.type);
+      const decode = format.decoder(schema, { isFramed: false, message });
+      const type = format.dataType?.(schema, { isFramed: !!registry, message });
+      if (type) await types?.announce(type);
+      const only = registry ? undefined : decode;
+      return new PartDecoder(types, registry, schema, only);
     });
   }
 
@@ -69,7 +81,7 @@ export class PartDecoder {
     return decode ? decode(input, out) : id;
   }
 
-  /** Rejects only if the registry is at fault. Partitions that need the same id share one request. */
+  /** Rejects only if the registry or the cluster is at fault. Partitions that need the same id share one request. */
   load(id: number): Promise<void> {
     const loading = this.#loading.get(id) ??
       this.#load(id).finally(() => this.#loading.delete(id));
@@ -107,8 +119,11 @@ export class PartDecoder {
     if (wanted && wanted.type !== schema.type) {
       throw new InvalidSchema(`it is ${schema.type}, and not ${wanted.type}`);
     }
-    return (await messageFormat(schema.type))
-      .decoder(schema, { isFramed: true }, wanted);
+    const format = await messageFormat(schema.type);
+    const decode = format.decoder(schema, { isFramed: true }, wanted);
+    const type = !wanted && format.dataType?.(schema, { isFramed: true });
+    if (type) await this.#types?.announce(type);
+    return decode;
   }
 
   #forget(id: number): void {

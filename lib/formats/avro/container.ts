@@ -33,9 +33,10 @@ import type { RowOutput } from "../row.ts";
 import { unsnappy } from "../snappy.ts";
 import { exactJson } from "../typed_values.ts";
 import { unzstd } from "../zstd.ts";
+import { avroDataType } from "./data_type.ts";
 import { avroReader, type Read } from "./decoder.ts";
 import { writeAvro } from "./encoder.ts";
-import { avroType } from "./schema.ts";
+import { type AvroType, avroType } from "./schema.ts";
 
 const magic = Buffer.from("Obj\x01");
 const syncBytes = 16;
@@ -168,7 +169,9 @@ async function* read(
       }`,
     );
   }
-  const readRow = rowReader(entries.get("avro.schema") ?? "");
+  const type = rowType(entries.get("avro.schema") ?? "");
+  const readRow = avroReader(type);
+  await out.describe?.(avroDataType(type));
   for (let rows = 0; file.position < input.size;) {
     const { position } = file, before = rows;
     const { count, packed } = await file.next((bytes) => blockIn(bytes, sync));
@@ -196,9 +199,9 @@ async function* read(
   }
 }
 
-function rowReader(text: string): Read {
+function rowType(text: string): AvroType {
   try {
-    return avroReader(avroType({ type: "avro", text, references: new Map() }));
+    return avroType({ type: "avro", text, references: new Map() });
   } catch (error) {
     if (!(error instanceof InvalidSchema)) throw error;
     throw new DamagedFile(`its Avro schema is invalid: ${error.message}`);

@@ -110,7 +110,9 @@ function matchIn(wanted: AvroType, type: AvroType): AvroType | undefined {
     [nameOf(each), ...each.kind === "record" ? each.aliases : []]
       .some((other) => lastPart(other) === name);
   // As in Avro's Java library, names count only in a union.
-  return (wanted.kind === "union" ? alike.find(isNamed) : alike[0]) ??
+  const inUnion = alike.find((each) => nameOf(each) === nameOf(type)) ??
+    alike.find(isNamed);
+  return (wanted.kind === "union" ? inUnion : alike[0]) ??
     all.find(({ kind }) =>
       !("size" in type) && promotions[type.kind]?.includes(kind)
     );

@@ -1,9 +1,9 @@
 /** Parses the schemas of Avro 1.12. As the specification says, an invalid logical type is ignored. */
 import { messageOf, quote } from "../../base/errors.ts";
+import type { TimeType } from "../data_type.ts";
 import { decimalDigitsMax, valueDepthMax } from "../limits.ts";
 import { referencesOf, type Schema } from "../message_codec.ts";
 import { InvalidSchema } from "../misfit.ts";
-import type { TimeType } from "../times.ts";
 import { exactJson, isMembers, type Members } from "../typed_values.ts";
 
 export type AvroType =

@@ -5,7 +5,7 @@ import type { PageCompression } from "../format.ts";
 import { snappy } from "../snappy.ts";
 import { zstdFrame } from "../zstd.ts";
 import { codecNames, Encoding, PageType, Physical } from "./codes.ts";
-import type { LeafType } from "./column_types.ts";
+import type { LeafType } from "./leaf_types.ts";
 import { type Fields, writeStruct } from "./thrift.ts";
 
 const packers = {

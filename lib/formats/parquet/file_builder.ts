@@ -5,6 +5,8 @@ import { ByteWriter } from "../../data/byte_writer.ts";
 import type { PageCompression } from "../format.ts";
 import { parquetPageRows, parquetPagesBytes } from "../limits.ts";
 import { Converted, Logical, magic, Physical, Repetition } from "./codes.ts";
+import { ValueType } from "./column_types.ts";
+import { ColumnWriter } from "./column_writer.ts";
 import {
   doubleType,
   jsonType,
@@ -12,9 +14,7 @@ import {
   longType,
   numberType,
   stringType,
-  ValueType,
-} from "./column_types.ts";
-import { ColumnWriter } from "./column_writer.ts";
+} from "./leaf_types.ts";
 import { Tag } from "./row_encoder.ts";
 import { type Fields, writeStruct } from "./thrift.ts";
 
@@ -128,7 +128,7 @@ class Splitter {
     };
     // Parquet has no group without fields.
     const leaf = kind === "number"
-      ? numberType(type.numbers)!
+      ? numberType(type.numbers)
       : kind === "object"
       ? jsonType
       : type.leaf;

@@ -25,6 +25,7 @@ import {
   type GroupInput,
   rangeOf,
 } from "./column_reader.ts";
+import { parquetDataType } from "./data_type.ts";
 import { fileSchema } from "./file_schema.ts";
 import { assembler, disagreement } from "./row_assembly.ts";
 import { Struct } from "./thrift.ts";
@@ -42,6 +43,7 @@ export async function* read(
   const { schema, groups, groupAt } = await footerOf(input).then(parsed).catch(
     damagedFooter,
   );
+  await out.describe?.(parquetDataType(schema.row, schema.leaves));
   let before = 0;
   for (const [n, { at, count }] of groups.entries()) {
     if (count > 0 && before + count > skipped) {

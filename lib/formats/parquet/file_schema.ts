@@ -2,6 +2,7 @@
 import type { ByteWriter } from "../../data/byte_writer.ts";
 import { scanJson } from "../../data/json_scan.ts";
 import { type ByteReader, tooDeep } from "../byte_reader.ts";
+import { type DataType, decimalType, type TimeType } from "../data_type.ts";
 import {
   decimalText,
   signedInteger,
@@ -17,7 +18,7 @@ import {
   valueDepthMax,
 } from "../limits.ts";
 import { Misfit } from "../misfit.ts";
-import { type TimeType, writeTime } from "../times.ts";
+import { writeTime } from "../times.ts";
 import { Converted, Logical, Physical, Repetition } from "./codes.ts";
 import type { Struct } from "./thrift.ts";
 
@@ -37,6 +38,7 @@ export interface Leaf {
   readonly defined: number;
   readonly repeated: number;
   readonly write: WriteValue;
+  readonly type: DataType;
 }
 
 /** A value is null if its definition level is below `defined`. It has the leaves `from` to before `to`. */
@@ -205,13 +207,43 @@ function logicalOf(fields: Struct): number | undefined {
     : logicalByConverted.get(fields.integer(6));
 }
 
-function leafType(fields: Struct): Pick<Leaf, "physical" | "width" | "write"> {
+function leafType(fields: Struct): Omit<Leaf, "path" | "defined" | "repeated"> {
   const physical = fields.count(1);
   const width = physical === Physical.Fixed
     ? fields.count(2) || undefined
     : [1, 4, 8, 12, 4, 8, 0][physical];
   if (width === undefined) throw Misfit.of("has an invalid type", physical);
-  return { physical, width, write: writerOf(fields, physical, width) };
+  const write = writerOf(fields, physical, width);
+  return { physical, width, write, type: dataTypeOf(fields, physical, width) };
+}
+
+function dataTypeOf(fields: Struct, physical: number, width: number): DataType {
+  const logical = logicalOf(fields);
+  if (physical === Physical.Boolean) return { kind: "boolean" };
+  if (physical === Physical.Float) return { kind: "float" };
+  if (physical === Physical.Double) return { kind: "double" };
+  // Spark writes microseconds, and nanoseconds would not reach the year 9999.
+  if (physical === Physical.Int96) {
+    return { kind: "time", form: "instant", digits: 6 };
+  }
+  if (logical === Logical.Null) return { kind: "null" };
+  if (logical === Logical.Decimal) {
+    const precision = fields.has(10)
+      ? fields.struct(10).struct(logical).integer(2)
+      : fields.integer(8);
+    return decimalType(precision || Infinity, scaleIn(fields));
+  }
+  if (physical === Physical.Int32 || physical === Physical.Int64) {
+    const time = timeIn(fields);
+    if (time) return { kind: "time", ...time };
+    if (!isUnsignedIn(fields)) return { kind: width === 4 ? "int" : "long" };
+    return width === 4 ? { kind: "long" } : decimalType(20, 0);
+  }
+  if (logical === Logical.Json) return { kind: "json" };
+  if (logical === Logical.Float16 && width === 2) return { kind: "float" };
+  const isText = logical === Logical.String || logical === Logical.Enum ||
+    logical === Logical.Uuid && width === 16;
+  return { kind: isText ? "string" : "bytes" };
 }
 
 /** The Julian day of 1970-01-01. */
@@ -266,11 +298,15 @@ function writerOf(fields: Struct, physical: number, width: number): WriteValue {
     writeBytes(out, bytes.subarray(start, end));
 }
 
-function integerWriter(fields: Struct, width: number): WriteValue {
-  const logical = logicalOf(fields), converted = fields.integer(6) ?? -1;
-  const isUnsigned = logical === Logical.Integer
-    ? !fields.struct(10).struct(logical).flag(2, true)
+function isUnsignedIn(fields: Struct): boolean {
+  const converted = fields.integer(6) ?? -1;
+  return logicalOf(fields) === Logical.Integer
+    ? !fields.struct(10).struct(Logical.Integer).flag(2, true)
     : converted >= Converted.Uint8 && converted <= Converted.Uint64;
+}
+
+function integerWriter(fields: Struct, width: number): WriteValue {
+  const logical = logicalOf(fields), isUnsigned = isUnsignedIn(fields);
   const read = (view: DataView, at: number): number | bigint => {
     const high = isUnsigned
       ? view.getUint32(at + width - 4, true)

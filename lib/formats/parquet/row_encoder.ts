@@ -13,19 +13,18 @@ import {
   scanJson,
 } from "../../data/json_scan.ts";
 import { tooDeep } from "../byte_reader.ts";
-import { inferredColumnsMax, valueDepthMax } from "../limits.ts";
+import { joinedNumbers, type Numbers, typeAt } from "../data_type.ts";
+import {
+  inferredColumnsMax,
+  inferredDigitsMax,
+  valueDepthMax,
+} from "../limits.ts";
 import { Misfit } from "../misfit.ts";
 import { scanObject } from "../row_writer.ts";
 import { stringOf, unscaledOf } from "../typed_values.ts";
-import {
-  booleanType,
-  inferredDigitsMax,
-  jsonType,
-  type Numbers,
-  numberType,
-  stringType,
-  ValueType,
-} from "./column_types.ts";
+import { ValueType } from "./column_types.ts";
+import { inferFrom, sizeOf, weightOf } from "./inferred_type.ts";
+import { booleanType, jsonType, stringType } from "./leaf_types.ts";
 
 /**
  * `Plain` and `Digits` have a length of 4 bytes before their bytes, and `Double` has 8 bytes. `List` has a
@@ -46,13 +45,15 @@ export class RowEncoder {
   readonly #parts: JsonParts[] = [new JsonParts()];
   /** Takes back what the present record has added to the schema. */
   readonly #undo: (() => void)[] = [];
-  #columns = 0;
+  /** The size of an inferred schema, in fields. */
+  #size: number;
   #objects = 0;
   #hasEscapes = false;
 
-  constructor(given: ValueType | undefined) {
-    this.#isInferred = given === undefined;
-    this.type = given ?? Object.assign(new ValueType(), { kind: "object" });
+  constructor(type: ValueType, isInferred: boolean) {
+    this.type = type;
+    this.#isInferred = isInferred;
+    this.#size = sizeOf(type);
   }
 
   /** Throws a Misfit, or InvalidArgument if the payload is no JSON object. */
@@ -82,7 +83,7 @@ export class RowEncoder {
       if (!type.isNullable) throw new Misfit("must not be null");
       return void out.byte(Tag.Null);
     }
-    if (type.kind === "null") this.#infer(type, first);
+    if (type.kind === "null") this.#infer(type, json, start, end);
     const { kind } = type;
     if (kind === "leaf") return this.#leaf(type, json, start, end, out);
     if (kind === "number" && first !== 0x22 && first <= 0x39) {
@@ -199,31 +200,29 @@ export class RowEncoder {
         "is not in the schema: add it there, or remove it in a function",
       );
     }
-    if (this.#columns === inferredColumnsMax) {
-      throw new Misfit(
-        `is one more than the ${inferredColumnsMax} fields that can be inferred: set "value_schema"`,
-      );
-    }
-    const added = type.add(stringOf(name), new ValueType());
-    this.#columns++;
+    this.#grow(weightOf(name));
+    const field = new ValueType(typeAt(type.atSource, [name]));
+    const added = type.add(stringOf(name), field);
     this.#undo.push(() => {
       type.fields.pop();
       type.indexes.delete(name);
-      this.#columns--;
     });
     return added;
   }
 
-  #infer(type: ValueType, first: number): void {
-    const { leaf } = type;
-    this.#undo.push(() => Object.assign(type, { kind: "null", leaf }));
-    if (first === 0x7b) type.kind = "object";
-    else if (first === 0x5b) [type.kind, type.item] = ["list", new ValueType()];
-    else if (first !== 0x22 && first <= 0x39) type.kind = "number";
-    else {[type.kind, type.leaf] = [
-        "leaf",
-        first === 0x22 ? stringType : booleanType,
-      ];}
+  #infer(type: ValueType, json: JsonSource, start: number, end: number): void {
+    const { kind, leaf, item } = type;
+    this.#undo.push(() => Object.assign(type, { kind, leaf, item }));
+    inferFrom(type, json, start, end);
+    if (type.item) this.#grow(1);
+  }
+
+  #grow(fields: number): void {
+    this.#undo.push(() => this.#size -= fields);
+    if ((this.#size += fields) <= inferredColumnsMax) return;
+    throw new Misfit(
+      `is one more than the ${inferredColumnsMax} fields that can be inferred`,
+    );
   }
 
   #leaf(
@@ -303,14 +302,8 @@ export class RowEncoder {
   }
 
   #widen(type: ValueType, found: Numbers, text: string): void {
-    const before = type.numbers;
-    const numbers = {
-      digits: Math.max(before.digits, found.digits),
-      scale: Math.max(before.scale, found.scale),
-      isInteger: before.isInteger && found.isInteger,
-      isDouble: before.isDouble && found.isDouble,
-    };
-    if (!numberType(numbers)) {
+    const before = type.numbers, numbers = joinedNumbers(before, found);
+    if (!numbers) {
       throw new Misfit(
         `must fit a double or a decimal of ${inferredDigitsMax} digits together with its earlier values, found ${
           text.slice(0, 80)

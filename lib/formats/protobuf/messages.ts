@@ -4,6 +4,7 @@ import type { ByteReader } from "../byte_reader.ts";
 import type { MessageFormat } from "../message_codec.ts";
 import { InvalidSchema, Misfit } from "../misfit.ts";
 import { exactJson, writeZigzag } from "../typed_values.ts";
+import { outermost, protoDataType } from "./data_type.ts";
 import { readMessage } from "./decoder.ts";
 import { writeMessage } from "./encoder.ts";
 import { isKnownFile } from "./known_types.ts";
@@ -36,6 +37,14 @@ export const format: MessageFormat = {
       input.requireRoom(out, 0);
       return type.name;
     };
+  },
+  dataType(schema, { isFramed, message }) {
+    const all = protoMessages(schema);
+    return protoDataType(
+      isFramed && message === undefined
+        ? outermost(all)
+        : [named(all, message).type],
+    );
   },
   encoder(schema, { isFramed, message }) {
     const { type, path } = named(protoMessages(schema), message);

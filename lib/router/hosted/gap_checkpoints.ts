@@ -7,6 +7,7 @@ import type { MessageInit } from "../../../proto/codec.ts";
 import type { SaveCheckpointRequest } from "../../../proto/messages/checkpoint.ts";
 import type { Checkpoint } from "../../../proto/messages/state.ts";
 import type { StageName } from "../../connector/contract.ts";
+import type { StoredType } from "../../connector/host/stage_types.ts";
 import { digest } from "../../connector/parts/digest.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { GapList } from "./gap_list.ts";
@@ -33,7 +34,10 @@ export interface NoteEntry extends Owner {
   readonly note: string;
 }
 
-export type GapEntry = FoundEntry | AcceptedEntry | NoteEntry;
+/** The type of a stage's records, as far as one router has seen them. */
+export type TypeEntry = Owner & StoredType;
+
+export type GapEntry = FoundEntry | AcceptedEntry | NoteEntry | TypeEntry;
 
 const checkpointId = "conveyor/gaps";
 /** Begins the service id of each such checkpoint. */
@@ -46,7 +50,7 @@ export function gapKeysOf(pipelineId: string): string {
 
 export function gapKey(
   { pipelineId, stageId }: StageName,
-  part: number | "accepted" | "copy" | "note",
+  part: number | "accepted" | "copy" | "note" | `type-${number}`,
 ): string {
   return `${gapKeysOf(pipelineId)}${digest([stageId])}/${part}/`;
 }

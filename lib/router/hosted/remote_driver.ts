@@ -129,6 +129,8 @@ export class RemoteDriver implements Tenant {
             waitsFor: hide(table.waitsFor),
           })),
         }),
+      loadTypes: () => gaps.types(stage.pipelineId),
+      saveType: (entry) => gaps.keepType(stage, nodeId, entry),
       loadNote: () => gaps.note(stage),
       saveNote: (text) => gaps.keepNote(stage, text),
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),

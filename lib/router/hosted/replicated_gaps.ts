@@ -17,6 +17,7 @@ import type {
 import { cursorKey } from "../../connector/cursor/cursor_store.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import { mirrorStages } from "../../connector/host/mirror_paths.ts";
+import type { StoredType } from "../../connector/host/stage_types.ts";
 import { digest } from "../../connector/parts/digest.ts";
 import { chosenOnGap } from "../../connector/parts/gap_option.ts";
 import { recopyWayOut } from "../../connector/parts/mirror_options.ts";
@@ -92,6 +93,30 @@ export class ReplicatedGaps {
       `store a note of source "${hostedName(pipelineId, stageId)}"`,
       gapKey({ pipelineId, stageId }, "note"),
       { pipelineId, stageId, createdAtMs, note },
+      AbortSignal.timeout(cursorTimeoutMs),
+    );
+  }
+
+  async types(pipelineId: string): Promise<readonly StoredType[]> {
+    const signal = AbortSignal.timeout(cursorTimeoutMs);
+    const state = await this.#replicated.upToDate(signal);
+    return state.checkpoints.under(gapKeysOf(pipelineId)).flatMap((each) => {
+      const entry = gapEntryIn(state, each);
+      return entry && "type" in entry ? [entry] : [];
+    });
+  }
+
+  async keepType(
+    { pipelineId, stageId }: StageName,
+    nodeId: number,
+    entry: Omit<StoredType, "stageId">,
+  ): Promise<void> {
+    const { pipelines } = this.#replicated.state;
+    const { createdAtMs } = pipelines.get(pipelineId) ?? noPipeline(pipelineId);
+    await this.#save(
+      `store the schema of stage "${hostedName(pipelineId, stageId)}"`,
+      gapKey({ pipelineId, stageId }, `type-${nodeId}`),
+      { pipelineId, stageId, createdAtMs, ...entry },
       AbortSignal.timeout(cursorTimeoutMs),
     );
   }

@@ -252,3 +252,16 @@ Deno.test("avro files refuse a block that is too large when it is unpacked", asy
     );
   }
 });
+
+Deno.test("avro tells apart branches whose names differ only in their namespace", async () => {
+  const branch = (name: string, field: string) => (
+    { type: "record", name, fields: [{ name: field, type: "long" }] }
+  );
+  const text = JSON.stringify([branch("a.Item", "x"), branch("b.Item", "y")]);
+  const codec = await codecOf(
+    schemaOf("avro", text),
+    {},
+    schemaOf("avro", text),
+  );
+  assertEquals(codec.decode(codec.encode('{"y":1}')), '{"y":1}');
+});

@@ -80,6 +80,8 @@ export interface ChangeObserver {
 }
 
 export class ChangeRecords {
+  /** Without an observer, the tables that the server has described. The reader removes them. */
+  readonly newTables: Relation[] = [];
   readonly #observer: ChangeObserver | undefined;
   readonly #origin: string;
   readonly #keyHead: DataView;
@@ -204,6 +206,7 @@ export class ChangeRecords {
         return;
       case tag.relation:
         this.replace(readRelation(view, at, this.#primaryKeys));
+        if (!this.#observer) this.newTables.push(this.#described!);
         return this.#observer?.relation(this.#described!);
       case tag.message:
         if (this.#inTransaction && this.#nextIsNew(view, lsnAt)) {

@@ -73,9 +73,9 @@ async function check(
 function keeperOf(
   sql: Sql,
   options: SinkOptions,
-  { log }: StageContext,
+  stage: StageContext,
 ): TableKeeper<PostgresColumn> {
-  return new TableKeeper(options, tableStore(sql, options), log);
+  return new TableKeeper(options, tableStore(sql, options), stage);
 }
 
 /** The timeouts make the server release the locks of a sink that has lost its connection. */
@@ -118,7 +118,7 @@ class TableSession implements Session {
   async write(batch: BatchView, call: SessionCall): Promise<void> {
     this.#oneRowEach = false;
     try {
-      let rows = this.#keeper.rowsAsBefore(batch);
+      let rows = await this.#keeper.rowsAsBefore(batch);
       if (!rows || !await this.#writeAsBefore(rows, call)) {
         rows = await this.#keeper.rows(batch, call);
         if (!rows) return;

@@ -23,6 +23,7 @@ import {
 } from "../../limits.ts";
 import { answerOf } from "../../parts/session_writer.ts";
 import { ChangeRecords } from "./change_records.ts";
+import { changeType } from "./change_type.ts";
 import { forkGap, mirrorGap, stateAtStart } from "./copy/copy_start.ts";
 import { type CopyState, streamCursorOf } from "./copy/copy_state.ts";
 import { MirrorRead } from "./copy/mirror_read.ts";
@@ -236,6 +237,10 @@ class SlotReader implements Reader {
         const hasRead = wal.read(changes.add);
         while (gaps.length > 0) yield gaps.shift()!;
         if (!hasRead) continue;
+        if (changes.newTables.length > 0) {
+          const type = changeType(changes.newTables.splice(0));
+          await this.#stage.types?.announce(type);
+        }
         const records = changes.take();
         count = records?.batch.count ?? 0;
         if (records && checksText) this.#checkText(records);

@@ -8,6 +8,7 @@ import { textIn } from "../../../../proto/text_cache.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { fieldJson } from "../../../data/field.ts";
 import { JsonFlag } from "../../../data/json_scan.ts";
+import { hexBytes } from "../../../formats/typed_values.ts";
 import { sqliteStatementValues } from "../../limits.ts";
 import { bufferOf } from "../../parts/node_buffer.ts";
 import { type Cells, char, hasEscape } from "../../parts/table/cells.ts";
@@ -114,7 +115,8 @@ export class Inserts {
     if (
       quotes && flags & JsonFlag.Escapes && hasEscape(source.view, start, size)
     ) {
-      return wellFormed(fieldJson(source, start, size) as string, column);
+      const text = fieldJson(source, start, size) as string;
+      return column.isBytes && hexBytes(text) || wellFormed(text, column);
     }
     const text = end < 0 || flags & JsonFlag.NonAscii
       ? textIn(source.bytes, start + quotes, size - quotes)

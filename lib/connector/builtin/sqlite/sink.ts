@@ -45,9 +45,9 @@ async function check(
 function keeperOf(
   database: Database,
   options: SinkOptions,
-  { log }: StageContext,
+  stage: StageContext,
 ): TableKeeper<SqliteColumn> {
-  return new TableKeeper(options, tableStore(database, options), log);
+  return new TableKeeper(options, tableStore(database, options), stage);
 }
 
 class TableSession implements Session {
@@ -69,7 +69,7 @@ class TableSession implements Session {
   async write(batch: BatchView, call: SessionCall): Promise<void> {
     const database = this.#database;
     try {
-      let rows = this.#keeper.rowsAsBefore(batch);
+      let rows = await this.#keeper.rowsAsBefore(batch);
       const isCurrent = rows && database.exists &&
         rows.table.version === await database.read(() => database.version());
       if (!isCurrent) rows = await this.#keeper.rows(batch, call);

@@ -164,6 +164,7 @@ function columnOf(
     isArray: false,
     isText: affinity === "text",
     isTime: false,
+    isBytes: affinity === "blob" && /blob/i.test(type),
     dropsOffset: false,
     keepsSpelling: true,
     emptyIsNull: affinity !== "text" && affinity !== "blob",

@@ -6,8 +6,10 @@ import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldNamed } from "../../../data/field.ts";
+import type { StageContext } from "../../contract.ts";
 import { createdColumnsMax, tableChangesMax } from "../../limits.ts";
 import type { SessionCall } from "../session_writer.ts";
+import { BinaryValues } from "./binary_values.ts";
 import { fieldsOf, kindOf, type NewColumn } from "./new_columns.ts";
 import type { TableOptions } from "./options.ts";
 import { noFieldRefusal } from "./row_refusals.ts";
@@ -42,10 +44,16 @@ export class TableKeeper<C extends StoredColumn> {
   readonly #options: TableOptions;
   readonly #store: TableStore<C>;
   readonly #log: Log;
+  readonly #binaries: BinaryValues;
   /** The table as the last batch found it. */
   #table: Table<C> | undefined;
 
-  constructor(options: TableOptions, store: TableStore<C>, log: Log) {
+  constructor(
+    options: TableOptions,
+    store: TableStore<C>,
+    { log, types }: StageContext,
+  ) {
+    this.#binaries = new BinaryValues(types);
     this.#options = options;
     this.#store = store;
     this.#log = log;
@@ -67,9 +75,11 @@ export class TableKeeper<C extends StoredColumn> {
   }
 
   /** The rows for the table of the last batch. Undefined if there is none, or if it must change. */
-  rowsAsBefore(batch: BatchView): Rows<C> | undefined {
+  async rowsAsBefore(batch: BatchView): Promise<Rows<C> | undefined> {
     const rows = this.#table && new Rows(batch, this.#table);
-    return rows && !this.#changeFor(batch, rows) ? rows : undefined;
+    if (!rows || this.#changeFor(batch, rows)) return undefined;
+    await this.#binaries.convert(rows);
+    return rows;
   }
 
   /** Reads the table again. Undefined if it is missing, and all records were refused for having no field. */
@@ -86,7 +96,10 @@ export class TableKeeper<C extends StoredColumn> {
       if (catalog && !change) {
         const rows = new Rows(batch, this.#table = this.#tableOf(catalog));
         change = this.#changeFor(batch, rows);
-        if (!change) return rows;
+        if (!change) {
+          await this.#binaries.convert(rows);
+          return rows;
+        }
       }
       if (!change) {
         for (let i = 0; i < batch.count; i++) {

@@ -26,6 +26,7 @@ import {
   type Settings,
   type Sql,
 } from "../database.ts";
+import { changeType } from "../change_type.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
 import type { Position } from "../position.ts";
 import type { WalStream } from "../wal_stream.ts";
@@ -283,11 +284,13 @@ export class MirrorRead {
     if (tables.some(({ columns }) => catalog.types.hasEnum(columns))) {
       await this.#answer(catalog.refreshLabels());
     }
+    const changed: DescribedTable[] = [];
     for (const table of tables) {
       const types = catalog.types.definitions(table.columns);
       const text = table.text + JSON.stringify(types);
       if (this.#announced.get(table.id) === text) continue;
       this.#announced.set(table.id, text);
+      changed.push(table);
       this.#records.notice(table, {
         kind: "table",
         types,
@@ -295,6 +298,9 @@ export class MirrorRead {
         database: catalog.database,
         ...hasCopy(state, table.id) && { hasCopy: true },
       }, this.#place);
+    }
+    if (changed.length > 0) {
+      await this.#stage.types?.announce(changeType(changed));
     }
   }
 

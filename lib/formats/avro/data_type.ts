@@ -1,0 +1,66 @@
+/** Describes the JSON that an Avro schema decodes to. */
+import { type DataType, decimalType, joined } from "../data_type.ts";
+import { describedPartsMax, valueDepthMax } from "../limits.ts";
+import type { AvroType } from "./schema.ts";
+
+/** The type of whole messages or rows. If they are a union, it has the fields of all its records. */
+export function avroDataType(root: AvroType): DataType {
+  let parts = 0;
+  const typeOf = (avro: AvroType, outer: readonly AvroType[]): DataType => {
+    if (
+      ++parts > describedPartsMax || outer.length >= valueDepthMax ||
+      outer.includes(avro)
+    ) return { kind: "json" };
+    switch (avro.kind) {
+      case "union": {
+        const [own, other] = avro.branches.filter(({ kind }) =>
+          kind !== "null"
+        );
+        if (!own) return { kind: "null" };
+        return other ? { kind: "json" } : typeOf(own, outer);
+      }
+      case "record":
+        return {
+          kind: "object",
+          name: avro.name,
+          fields: avro.fields.map(({ name, type }) =>
+            [name, typeOf(type, [...outer, avro])] as const
+          ),
+        };
+      case "array":
+      case "map":
+        return {
+          kind: avro.kind === "map" ? "map" : "list",
+          item: typeOf(avro.item, [...outer, avro]),
+        };
+      default:
+        return avroLeafType(avro);
+    }
+  };
+  return (root.kind === "union" ? root.branches : [root])
+    .reduce<DataType>((all, each) => joined(all, typeOf(each, [])), {
+      kind: "null",
+    });
+}
+
+/** A type that has parts is JSON. */
+export function avroLeafType(avro: AvroType): DataType {
+  switch (avro.kind) {
+    case "int":
+    case "long":
+      return avro.time ? { kind: "time", ...avro.time } : { kind: avro.kind };
+    case "bytes":
+      return avro.decimal
+        ? decimalType(avro.decimal.precision, avro.decimal.scale)
+        : { kind: "bytes" };
+    case "enum":
+      return { kind: "string" };
+    case "record":
+    case "array":
+    case "map":
+    case "union":
+      return { kind: "json" };
+    default:
+      return { kind: avro.kind };
+  }
+}

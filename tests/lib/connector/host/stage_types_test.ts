@@ -1,0 +1,50 @@
+/** The types that the routers of a cluster share. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { type DataType, typeAt } from "../../../../lib/formats/data_type.ts";
+import { ClusterTypes } from "../../../fixtures/cluster_types.ts";
+
+const object = (kinds: Record<string, string>): DataType => ({
+  kind: "object",
+  fields: Object.entries(kinds).map(([name, kind]) =>
+    [name, { kind } as DataType] as const
+  ),
+});
+const assertType = (found: DataType, wanted: DataType) =>
+  assertEquals(JSON.stringify(found), JSON.stringify(wanted));
+
+Deno.test("a sink sees what partitions and routers have announced at the same time", async () => {
+  const cluster = new ClusterTypes();
+  const [one, two] = [1, 2].map((id) => cluster.stage("in", id).types);
+  await Promise.all([
+    one!.announce(object({ a: "int" })),
+    one!.announce(object({ b: "bytes" })),
+    two!.announce(object({ a: "long", c: "string" })),
+  ]);
+  const { atSource } = await cluster.stage("out").types.load();
+  assertEquals(
+    ["a", "b", "c"].map((name) => typeAt(atSource, [name]).kind),
+    ["long", "bytes", "string"],
+  );
+  const { saves } = cluster;
+  await cluster.stage("in").types.announce(object({ c: "string" }));
+  assertEquals(cluster.saves, saves);
+});
+
+Deno.test("only one of two routers can give a new field its type", async () => {
+  const cluster = new ClusterTypes();
+  const [one, two] = [1, 2].map((id) => cluster.stage("out", id).types);
+  const results = await Promise.all([
+    one!.keep("here", object({ a: "string" })),
+    two!.keep("here", object({ a: "boolean" })),
+  ]);
+  assertEquals(results, [true, false]);
+  assertType((await two!.load("here")).earlier, object({ a: "string" }));
+  assertEquals((await two!.load("there")).earlier.kind, "null");
+});
+
+Deno.test("a source warns of a type that is too large, and goes on", async () => {
+  const cluster = new ClusterTypes(), { types, logged } = cluster.stage("in");
+  await types.announce(object({ ["x".repeat(300_000)]: "int" }));
+  assertMatch(`${logged}`, /too large/);
+  assertEquals(cluster.saves, 0);
+});
