@@ -2,6 +2,7 @@
 import { compressionOfName } from "../../../formats/format.ts";
 import { systemClock } from "../../../base/clock.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
+import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
 import type {
   ReadEvent,
@@ -100,15 +101,17 @@ async function* read(
     using files = new FileSet(settings, cursor, stage, until);
     running.add(files);
     using _entry = { [Symbol.dispose]: () => void running.delete(files) };
-    await using _holder = follow ? holdNewFiles(files, stage) : undefined;
+    await using holder = follow ? new FileHolder(files, stage.log) : undefined;
     let busyMs = systemClock.monotonicMs();
     do {
       let isIdle = true;
+      holder?.begin();
       for await (const event of files.read(systemClock.monotonicMs())) {
         if (signal.aborted) return;
         isIdle = false;
         yield event;
       }
+      holder?.end();
       if (until && files.isAtEnd) {
         yield files.end();
         return await files.removeLast(signal);
@@ -150,25 +153,47 @@ function untilBeat(beatMs: number, restMs: number): number {
   return leastMs + beatMs - (systemClock.monotonicMs() + leastMs) % beatMs;
 }
 
-/** Looks for new files until it is disposed. Under backpressure, the reader itself does not run. */
-function holdNewFiles(files: FileSet, { log }: StageContext): AsyncDisposable {
-  const stop = new AbortController();
-  const running = (async () => {
-    let lastError = "";
-    for (;;) {
-      await pause(untilBeat(fileHoldPollMs, files.restMs), stop.signal);
-      if (stop.signal.aborted) return;
+/** Looks for new files while backpressure holds up a read. An idle source has no timer for that. */
+class FileHolder implements AsyncDisposable {
+  readonly #files: FileSet;
+  readonly #log: Log;
+  readonly #stop = new AbortController();
+  #isNeeded = false;
+  #running: Promise<void> | undefined;
+  #lastError = "";
+
+  constructor(files: FileSet, log: Log) {
+    this.#files = files;
+    this.#log = log;
+  }
+
+  begin(): void {
+    this.#isNeeded = true;
+    this.#running ??= this.#run();
+  }
+
+  end(): void {
+    this.#isNeeded = false;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stop.abort();
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    const files = this.#files, { signal } = this.#stop;
+    while (this.#isNeeded) {
+      await pause(untilBeat(fileHoldPollMs, files.restMs), signal);
+      if (signal.aborted) return;
       const error = await files.holdNewFiles().then(() => "", messageOf);
-      if (error !== "" && error !== lastError) {
-        log.warn("New files not opened: a rotation can lose them", { error });
+      if (error !== "" && error !== this.#lastError) {
+        this.#log.warn("New files not opened: a rotation can lose them", {
+          error,
+        });
       }
-      lastError = error;
+      this.#lastError = error;
     }
-  })();
-  return {
-    [Symbol.asyncDispose]() {
-      stop.abort();
-      return running;
-    },
-  };
+    this.#running = undefined;
+  }
 }
