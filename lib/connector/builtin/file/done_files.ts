@@ -19,7 +19,7 @@ import { type FoundFile, inTurns, matchingFiles } from "./listing.ts";
 import type { SourceFile } from "./open_binary_file.ts";
 import { baseFolder, PathPattern } from "./path_pattern.ts";
 
-/** Has a folder for each file, so that the file keeps its name. */
+/** Has subfolders with random names, so that two files of one name can be in it. */
 const claimsName = ".conveyor-done";
 
 export class DoneFiles {
@@ -33,6 +33,8 @@ export class DoneFiles {
   readonly #stage: StageContext;
   /** The hidden folders that may have files. */
   readonly #claims = new Set<string>();
+  /** For some of them, an empty subfolder that the next file can use. */
+  readonly #spare = new Map<string, string>();
   #retryMs = -Infinity;
 
   constructor(options: FileSourceOptions, stored: string, stage: StageContext) {
@@ -108,7 +110,10 @@ export class DoneFiles {
     // A link of this name would lead out of the granted folders.
     if (!infoOf(claims)?.isDirectory) Deno.mkdirSync(claims);
     this.#claims.add(claims);
-    const own = Deno.makeTempDirSync({ dir: claims }), path = join(own, name);
+    const own = this.#spare.get(claims) ??
+      Deno.makeTempDirSync({ dir: claims });
+    const path = join(own, name);
+    this.#spare.delete(claims);
     Deno.renameSync(join(folder, name), path);
     const info = Deno.lstatSync(path);
     if (identityOf(info) !== found.id || !hasSameContent(info, file)) {
@@ -116,7 +121,7 @@ export class DoneFiles {
     }
     if (target === undefined) Deno.removeSync(path);
     else Deno.renameSync(path, target);
-    Deno.removeSync(own);
+    this.#spare.set(claims, own);
     return true;
   }
 
@@ -140,6 +145,7 @@ export class DoneFiles {
 
   /** A file whose name belongs to a newer file stays hidden until that one is done. */
   async #putBack(): Promise<void> {
+    this.#spare.clear();
     for await (const claims of inTurns(this.#claims)) {
       try {
         for (const own of foldersIn(claims)) {

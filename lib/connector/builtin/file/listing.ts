@@ -166,9 +166,7 @@ async function filesOf(
           : realStart + name;
         // `real` has no link. If it has become one, it is no file.
         const info = ifFound(() => Deno.lstatSync(real));
-        if (isSymlink && !(mayBeFolder && info?.isDirectory)) {
-          targets.push(real);
-        }
+        if (isSymlink && (mayBeFile || !info)) targets.push(real);
         if (info?.isSymlink) throw new Error("its links form a loop");
         if (mayBeFolder && info?.isDirectory) enter(path, real, steps);
         if (!mayBeFile || !info?.isFile) continue;
