@@ -46,6 +46,8 @@ for (const follow of [true, false]) {
     inFolder(async (folder) => {
       const given = { ...deleting, follow }, path = `${folder}/*`;
       append(`${folder}/a.csv`, "n\n1\n2\n");
+      // A new file must not get this inode within the same tick of the clock.
+      using _inode = Deno.openSync(`${folder}/a.csv`);
       using source = new Follower(path, "", given);
       const rows = await source.read();
       const { cursor } = source;

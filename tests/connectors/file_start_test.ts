@@ -78,6 +78,8 @@ Deno.test("start: end follows a rotation before the first line, and skips older 
     append(path, "1\n");
     Deno.renameSync(`${path}.1`, `${path}.2`);
     Deno.writeFileSync(`${path}.1.gz`, gzipSync(Deno.readFileSync(path)));
+    // The new log must not get this inode within the same tick of the clock.
+    using _inode = Deno.openSync(path);
     Deno.removeSync(path);
     append(path, "2\n");
     using source = new Follower(path, cursor);
