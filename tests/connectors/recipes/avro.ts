@@ -61,7 +61,7 @@ export const checks: RecipeChecks = {
         await until(async () =>
           (await locker`select from pg_locks where not granted`).length > 0
         );
-        await recipe.shell("kill -9 $(pgrep -P $!) $!; wait $! || true");
+        await recipe.crash();
       });
       const later = orders(4_000, 6_000, ',"receipt":"AP8="').map(
         await version(4),

@@ -71,7 +71,7 @@ export const checks: RecipeChecks = {
       recipe.replace("https://minio.example.com", minio.url);
       await recipe.run();
       await until(async () => (await keys()).length > 0);
-      await recipe.shell("kill -9 $(pgrep -P $!) $!; wait $! || true");
+      await recipe.crash();
       await kafka.produce("orders", orders(90_000, 100_000, 31));
       await recipe.shell("conveyor once lake.yaml --data-dir data");
       assertEquals(
