@@ -214,6 +214,8 @@ export const proofMs = 100;
 export const slowFailureMs = 1_000;
 /** Calls in a row that a service refuses as unavailable before a record may be the cause. */
 export const turnedAwayMax = 10;
+/** A slow failure of a function's server counts as this many, so that `once` finds a bad record within its wait. */
+export const slowFailureWeight = 3;
 /** Pending records at a sink. Above this, the stage waits for a flush. */
 export const pendingRecordsMax = 10_000;
 /** Time after which pending records are flushed. */

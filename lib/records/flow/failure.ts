@@ -39,11 +39,11 @@ export function failureOf({ code, message }: ConveyorError): Failure {
 }
 
 /**
- * A server has answered a request of a function with 500. Another record can pass without a request, so that alone
- * does not prove that the server works.
+ * A server has failed on a request for the first record of a function's call. Another record can pass without a
+ * request, so that alone does not prove that the server works.
  */
 export class ServerFailure extends ConveyorError {
-  /** True if the server has served another record since its previous 500. */
+  /** True if the server has served another record since its previous failure. */
   readonly servesOthers: boolean;
 
   constructor(message: string, servesOthers: boolean) {

@@ -38,7 +38,7 @@ export class ConcurrentBatches {
   /** By the bytes of the record, oldest first. */
   readonly #kept: Map<string, Result> = new Map();
   #keptBytes = 0;
-  /** The server of the latest 500, and whether a record has passed with an answer of it since. */
+  /** The server of the latest failed request, and whether a record has passed with an answer of it since. */
   #suspect: { readonly origin?: string; servesOthers?: boolean } = {};
 
   /** `progress` is called whenever a record ends. */

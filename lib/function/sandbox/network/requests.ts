@@ -2,6 +2,8 @@
  * The `fetch` of a function. It keeps the rate and the pauses that a server asks for, and tells an outage
  * from a fault of the function. The permissions of the process decide which hosts it can reach.
  */
+import { subscribe } from "node:diagnostics_channel";
+import type { ClientRequest, IncomingMessage } from "node:http";
 import { systemClock } from "../../../base/clock.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
 import { retryAfterMs } from "../../../base/retry_after.ts";
@@ -11,9 +13,12 @@ import type { NetworkSetup, Note } from "../../network_protocol.ts";
 import { describeError } from "../load_function.ts";
 
 const realFetch = globalThis.fetch;
+const unansweredCodes: ReadonlySet<unknown> = new Set([
+  ...["ECONNABORTED", "ECONNRESET", "EPIPE", "ETIMEDOUT"],
+]);
 const networkCodes: ReadonlySet<unknown> = new Set([
-  ...["ECONNABORTED", "ECONNREFUSED", "ECONNRESET", "EPIPE", "ETIMEDOUT"],
-  ...["EAI_AGAIN", "EHOSTUNREACH", "ENETUNREACH", "ENOTFOUND"],
+  ...unansweredCodes,
+  ...["EAI_AGAIN", "ECONNREFUSED", "EHOSTUNREACH", "ENETUNREACH", "ENOTFOUND"],
 ]);
 
 /** A server cannot work now. A message names no path or query, as these can hold a secret. */
@@ -23,7 +28,7 @@ export class Outage extends Error {
     readonly status?: number,
     /** On the monotonic clock. */
     readonly untilMs = 0,
-    /** Set for a 500, which one record can cause. */
+    /** Set if one record can be the cause: the server took the request, and asked for no pause. */
     readonly failedOrigin?: string,
   ) {
     super(message);
@@ -47,10 +52,21 @@ export class Requests {
   readonly #pauses: Map<string, Outage> = new Map();
   /** Resolves when the rate allows one more request. */
   #turn: Promise<unknown> = Promise.resolve();
+  /** The server of the latest request through `node:http`, unless it has asked for a pause. */
+  #httpOrigin: string | undefined;
 
   constructor(setup: NetworkSetup, timeoutMs: number) {
     this.#setup = setup;
     this.#timeoutMs = timeoutMs;
+    subscribe("http.client.request.created", (event) => {
+      this.#httpOrigin = originOf((event as HttpEvent).request);
+    });
+    subscribe("http.client.response.finish", (event) => {
+      const { request, response: { statusCode, headers } } = event as HttpEvent;
+      if (headers["retry-after"]) this.#httpOrigin = undefined;
+      if (statusCode === 401 || isTemporary(statusCode)) return;
+      this.#countAnswer(originOf(request));
+    });
   }
 
   readonly fetch = async (
@@ -92,7 +108,18 @@ export class Requests {
     if (error instanceof Outage) return error;
     // Many packages use `node:http` in place of `fetch`.
     if (!isTemporary(status) && !networkCodes.has(code)) return undefined;
-    return this.lastOutage = new Outage(describeError(error));
+    const mayBeRecord = status >= 500 || unansweredCodes.has(code);
+    const origin = mayBeRecord ? this.#httpOrigin : undefined;
+    return this.lastOutage = new Outage(
+      describeError(error),
+      undefined,
+      0,
+      origin,
+    );
+  }
+
+  #countAnswer(origin: string): void {
+    this.answers.set(origin, (this.answers.get(origin) ?? 0) + 1);
   }
 
   /** Timers have a coarse step, so each turn is counted from the time that the previous one was due. */
@@ -134,6 +161,9 @@ export class Requests {
             ? `no answer within the timeout of ${this.#timeoutMs} ms`
             : reason.replace(/^error sending request.*?\): /, "")
         }`,
+        undefined,
+        0,
+        reason.includes("client error (Connect)") ? undefined : origin,
       );
     } finally {
       clearTimeout(timer);
@@ -147,7 +177,7 @@ export class Requests {
     if (isTemporary(status) || status === 403 && asked) {
       const untilMs = systemClock.monotonicMs() +
         retryAfterMs(asked, systemClock.nowMs());
-      const failedOrigin = status === 500 && !asked ? origin : undefined;
+      const failedOrigin = status >= 500 && !asked ? origin : undefined;
       const outage = new Outage(message, status, untilMs, failedOrigin);
       if (untilMs > (this.#pauses.get(origin)?.untilMs ?? 0)) {
         this.#pauses.set(origin, outage);
@@ -157,12 +187,21 @@ export class Requests {
     }
     // The function can renew its token. If it throws instead, the record is not at fault.
     if (status === 401) this.lastOutage = new Outage(message, status);
-    else this.answers.set(origin, (this.answers.get(origin) ?? 0) + 1);
+    else this.#countAnswer(origin);
     return Object.defineProperty(response, "json", { value: exactJson });
   }
 }
 
 const timerStepMs = 5;
+
+interface HttpEvent {
+  readonly request: ClientRequest;
+  readonly response: IncomingMessage;
+}
+
+function originOf(request: ClientRequest): string {
+  return `${request.protocol}//${request.getHeader("host")}`;
+}
 
 function isTemporary(status: unknown): boolean {
   return typeof status === "number" &&

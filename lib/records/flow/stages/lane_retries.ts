@@ -16,7 +16,11 @@ import type { ServedKind } from "../ports.ts";
 import { backoffMs } from "../../../base/retry.ts";
 import { asConveyorError, Code, ConveyorError } from "../../../base/errors.ts";
 import { InvariantViolation } from "../../../base/invariant.ts";
-import { turnedAwayMax } from "../../limits.ts";
+import {
+  slowFailureMs,
+  slowFailureWeight,
+  turnedAwayMax,
+} from "../../limits.ts";
 import {
   noteOvertaken,
   stoppedAt,
@@ -66,7 +70,7 @@ export class LaneRetries<Kind extends ServedKind> {
   readonly #inquiry: Inquiry;
   /** Calls that failed as if the service was unavailable. */
   #turnedAway = 0;
-  /** At a connector, only the calls in a row that begin with this position are counted. */
+  /** At a connector or the server of a function, only the calls in a row that begin with this position are counted. */
   #firstPosition: number | undefined;
 
   /** `takeMore` adds waiting records of the lane to the batch. It returns false if there are none. */
@@ -111,25 +115,30 @@ export class LaneRetries<Kind extends ServedKind> {
   ): NextStep {
     const { positions } = this.#calls.next;
     const hint = hintOf(error);
+    const isOfServer = error instanceof ServerFailure;
+    if (this.#isConnector || isOfServer) this.#countFrom(positions[0]!);
     const failure = this.#isConnector
       ? this.#connectorFailure(error, hint)
       : failureOf(error);
     const { retryDelayMs } = error;
+    const { clock } = this.#stage.run.context.ports;
+    const isSlow = clock.monotonicMs() - call.startMs >= slowFailureMs;
+    const weight = isOfServer && isSlow ? slowFailureWeight : 1;
     const isAway = hint === "service" ||
       !this.#stage.hasTimeout && hint !== "record" ||
       (hint === "unavailable" || mayBeOthers || retryDelayMs !== undefined) &&
-        ++this.#turnedAway <= turnedAwayMax;
+        (this.#turnedAway += weight) <= turnedAwayMax;
     this.#stage.counters.errors++;
     if (isAway) {
       this.#service.markUnavailable(call.instance, failure, retryDelayMs);
       return nextCall;
     }
-    if (positions.length > 1) return this.#halve(failure, call);
+    if (positions.length > 1) return this.#halve(failure, call, isOfServer);
     this.#batch.failures.set(positions[0]!, failureOf(error));
     if (this.#stage.settings.stopsAtFailure) {
       return this.#stopAt(positions[0]!, call);
     }
-    const hasNoProof = error instanceof ServerFailure && !error.servesOthers;
+    const hasNoProof = isOfServer && !error.servesOthers;
     const lastPass = hasNoProof ? undefined : call.lastPass;
     return this.#failedAlone(hint, { ...call, lastPass }, failure);
   }
@@ -256,13 +265,14 @@ export class LaneRetries<Kind extends ServedKind> {
     return nextCall;
   }
 
-  /** Splits a failed call, as it is unknown which record failed or whether the service did. */
-  #halve(failure: Failure, { instance }: EndedCall<Kind>): NextStep {
+  /** Splits a failed call, as it is unknown which record failed or whether the service did. With `isFirst`, the first failed. */
+  #halve(failure: Failure, call: EndedCall<Kind>, isFirst = false): NextStep {
     this.#inquiry.end();
-    const { positions } = this.#calls.next;
-    this.#service.markFailing(instance, failure, positions.length);
+    const records = isFirst ? 1 : this.#calls.next.positions.length;
+    this.#service.markFailing(call.instance, failure, records);
     if (this.#continuesWithout) return this.withoutService(noPause);
-    this.#calls.halve();
+    if (isFirst) this.#calls.splitAt(1);
+    else this.#calls.halve();
     this.#stage.run.callFailed();
     return nextCall;
   }
@@ -302,13 +312,15 @@ export class LaneRetries<Kind extends ServedKind> {
     return next;
   }
 
+  #countFrom(position: number): void {
+    if (this.#inquiry.instanceId !== undefined) return;
+    if (position !== this.#firstPosition) this.#turnedAway = 0;
+    this.#firstPosition = position;
+  }
+
   /** If one record gets no answer again and again, the status names it. */
   #connectorFailure(error: ConveyorError, hint: Hint): Failure {
     const { positions } = this.#calls.next;
-    if (this.#inquiry.instanceId === undefined) {
-      if (positions[0] !== this.#firstPosition) this.#turnedAway = 0;
-      this.#firstPosition = positions[0];
-    }
     const isNamed = hint === "unavailable" && positions.length === 1 &&
       this.#turnedAway > 0;
     return isNamed
