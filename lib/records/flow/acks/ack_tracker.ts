@@ -131,6 +131,10 @@ export class AckTracker implements EntryOwner {
     this.#branches[slot]! += branches;
   }
 
+  hasOneBranch(slot: number): boolean {
+    return this.#branches[slot] === 1;
+  }
+
   /** Tells `watcher` the outcome of a record. */
   watch(slot: number, watcher: Watcher): void {
     this.#marks[slot]! |= watchedMark;

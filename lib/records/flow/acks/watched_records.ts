@@ -9,6 +9,8 @@ import type { CompiledStage } from "../../pipeline/types.ts";
 export interface Watcher {
   /** Set by `WatchedRecords`: the previous watcher of the same record. */
   earlier?: Watcher | undefined;
+  /** The slots of the records that wait for this outcome. */
+  readonly duplicates?: { readonly slots: ReadonlySet<number> } | undefined;
   /** The stage has made a dead letter of the record. */
   deadLettered(stage: CompiledStage): void;
   /** The record is settled or rejected. The watcher must leave all work on other records to `later`. */
@@ -18,8 +20,6 @@ export interface Watcher {
 export class WatchedRecords {
   /** By slot. */
   readonly #watchers: (Watcher | undefined)[] = [];
-  /** The slots of the records that wait for a record, by its slot. */
-  readonly #waiting: Map<number, Set<number>> = new Map();
   readonly #later: (() => void)[] = [];
 
   add(slot: number, watcher: Watcher): void {
@@ -29,18 +29,16 @@ export class WatchedRecords {
     watchers[slot] = watcher;
   }
 
-  /** Lets the record in `slot` wait for a watched record. Returns false if that record waits for it. */
-  waitFor(watchedSlot: number, slot: number): boolean {
-    const waiting = this.#waiting.get(watchedSlot) ?? new Set();
-    if (waiting.has(slot)) return true;
+  /** True if the record in `slot` may wait for a watched record, because that record does not wait for it. */
+  mayWait(watchedSlot: number, slot: number): boolean {
     const behind = new Set([slot]);
     // The set grows during the loop.
-    for (const each of behind) {
-      for (const next of this.#waiting.get(each) ?? []) behind.add(next);
+    for (const found of behind) {
+      for (let each = this.#watchers[found]; each; each = each.earlier) {
+        for (const next of each.duplicates?.slots ?? []) behind.add(next);
+      }
     }
-    if (behind.has(watchedSlot)) return false;
-    this.#waiting.set(watchedSlot, waiting.add(slot));
-    return true;
+    return !behind.has(watchedSlot);
   }
 
   deadLettered(slot: number, stage: CompiledStage): void {
@@ -52,7 +50,6 @@ export class WatchedRecords {
   ended(slot: number, isSettled: boolean): void {
     let each = this.#watchers[slot];
     this.#watchers[slot] = undefined;
-    this.#waiting.delete(slot);
     for (; each; each = each.earlier) each.ended(isSettled);
   }
 

@@ -31,6 +31,34 @@ interface Keyed {
   readonly buffer: RecordBuffer;
   readonly index: number;
   readonly digest: Digest;
+  next: Keyed | undefined;
+}
+
+/** The duplicates that wait for one record, oldest first. */
+class Duplicates {
+  readonly slots: Set<number> = new Set();
+  #head: Keyed | undefined;
+  #tail: Keyed | undefined;
+
+  push(record: Keyed): void {
+    if (this.#head) this.#tail!.next = record;
+    else this.#head = record;
+    this.#tail = record;
+    this.slots.add(record.buffer.slots[record.index]!);
+  }
+
+  shift(): Keyed | undefined {
+    const record = this.#head;
+    if (!record) return undefined;
+    this.#head = record.next;
+    record.next = undefined;
+    this.slots.delete(record.buffer.slots[record.index]!);
+    return record;
+  }
+
+  *[Symbol.iterator](): Iterator<Keyed> {
+    for (let each = this.#head; each; each = each.next) yield each;
+  }
 }
 
 /** The part of the stage that its first records need. */
@@ -44,7 +72,7 @@ interface Owner {
 class First implements Watcher {
   earlier: Watcher | undefined;
   next: First | undefined;
-  duplicates: Keyed[] | undefined;
+  duplicates: Duplicates | undefined;
   readonly slot: number;
   readonly digest: Digest;
   readonly identity: number;
@@ -82,7 +110,7 @@ export class DedupeRun {
   /** The first records that have duplicates. A status need not look at the others. */
   readonly #awaited: Set<First> = new Set();
   /** Duplicates whose first record has ended. */
-  #released: Keyed[] = [];
+  #released: Duplicates[] = [];
   #memory: KeyMemory | undefined;
   /** Keys that are in the table and not saved yet. */
   #unsaved = 0;
@@ -121,7 +149,7 @@ export class DedupeRun {
     const passed = indexes.filter((index, n) => {
       const digest = this.#readKey(batch, n);
       if ("reason" in digest) return this.#hasNoKey(digest.reason);
-      return this.#passes({ buffer, index, digest }, dropped);
+      return this.#passes({ buffer, index, digest, next: undefined }, dropped);
     });
     returnBytes(bytes);
     this.#forward(buffer, passed);
@@ -155,7 +183,7 @@ export class DedupeRun {
   }
 
   *#waiting(): Iterable<Keyed> {
-    yield* this.#released;
+    for (const duplicates of this.#released) yield* duplicates;
     for (const { duplicates } of this.#awaited) yield* duplicates!;
   }
 
@@ -185,9 +213,12 @@ export class DedupeRun {
       const watcher = new First(this.#owner, slot, digest, identity);
       this.#inFlight.add(watcher);
       tracker.watch(slot, watcher);
-    } else if (tracker.watched.waitFor(first.slot, slot)) {
+    } else if (
+      first.duplicates?.slots.has(slot) ||
+      tracker.watched.mayWait(first.slot, slot)
+    ) {
       buffer.retain();
-      (first.duplicates ??= []).push(record);
+      (first.duplicates ??= new Duplicates()).push(record);
       this.#awaited.add(first);
       this.count++;
       return false;
@@ -201,7 +232,7 @@ export class DedupeRun {
     if (hasArrived) this.#remember(first);
     if (first.duplicates) {
       this.#awaited.delete(first);
-      for (const each of first.duplicates) this.#released.push(each);
+      this.#released.push(first.duplicates);
     }
     if (this.#isDue) return;
     this.#isDue = true;
@@ -228,15 +259,37 @@ export class DedupeRun {
     if (this.#unsaved > 0) this.#keys.save(this.#unsaved);
     this.#unsaved = 0;
     const dropped: number[] = [];
-    for (const record of this.#released.splice(0)) {
-      const { buffer, index } = record;
-      this.count--;
-      if (this.#passes(record, dropped)) {
-        this.#forward(buffer, Uint32Array.of(index));
-      }
-      buffer.release();
+    for (const duplicates of this.#released.splice(0)) {
+      this.#decideAgain(duplicates, dropped);
     }
     this.#drop(dropped);
+  }
+
+  #decideAgain(duplicates: Duplicates, dropped: number[]): void {
+    const oldest = duplicates.shift();
+    for (let record = oldest; record; record = duplicates.shift()) {
+      const { buffer, index } = record;
+      this.count--;
+      const passes = this.#passes(record, dropped);
+      const isDone = passes && record === oldest &&
+        this.#inherits(record, duplicates);
+      if (passes) this.#forward(buffer, Uint32Array.of(index));
+      buffer.release();
+      if (isDone) return;
+    }
+  }
+
+  /**
+   * Lets the other duplicates wait for a record that has just passed, all in one step. Deciding about each of them
+   * would take quadratic time if the sink refuses the key. A record with a further branch could wait for one of them.
+   */
+  #inherits({ buffer, index, digest }: Keyed, others: Duplicates): boolean {
+    const first = this.#inFlight.get(digest)!, slot = buffer.slots[index]!;
+    const { tracker } = this.#stage.run.context;
+    if (first.slot !== slot || !tracker.hasOneBranch(slot)) return false;
+    first.duplicates = others;
+    this.#awaited.add(first);
+    return true;
   }
 
   #forward(buffer: RecordBuffer, indexes: Uint32Array): void {

@@ -2,6 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
 import { Code } from "../../../../lib/base/errors.ts";
+import { KeyTable } from "../../../../lib/records/dedupe/key_table.ts";
 import {
   FlowWorld,
   order,
@@ -145,6 +146,25 @@ Deno.test("dedupe lets the next duplicate take the place of a dead letter", () =
   world.refused = () => false;
   world.replay(undefined);
   world.assertEnd("b2 a4");
+});
+
+Deno.test("dedupe looks at each duplicate of a refused key only twice", () => {
+  const world = new World();
+  const { prototype } = KeyTable, { ownerOf } = prototype;
+  let looks = 0;
+  prototype.ownerOf = function (...given) {
+    looks++;
+    return ownerOf.apply(this, given);
+  };
+  try {
+    world.refused = (name) => name !== "a20";
+    world.send(Array(25).fill("a").join(" "));
+    world.assertEnd("a20");
+  } finally {
+    prototype.ownerOf = ownerOf;
+  }
+  assertEquals(world.letters.length, 19);
+  assert(looks <= 2 * 25, `${looks}`);
 });
 
 Deno.test("dedupe lets a replayed dead letter pass", () => {

@@ -3,14 +3,18 @@ import { WatchedRecords } from "../../../../../lib/records/flow/acks/watched_rec
 
 Deno.test("WatchedRecords lets no records wait in a circle", () => {
   const watched = new WatchedRecords();
-  const watch = (slot: number) =>
-    watched.add(slot, { deadLettered: () => {}, ended: () => {} });
-  [1, 2, 3].forEach(watch);
-  assertEquals(
-    [watched.waitFor(1, 2), watched.waitFor(2, 3), watched.waitFor(3, 1)],
-    [true, true, false],
-  );
+  const watch = (slot: number, ...waiting: number[]) =>
+    watched.add(slot, {
+      duplicates: { slots: new Set(waiting) },
+      deadLettered: () => {},
+      ended: () => {},
+    });
+  watch(1, 2);
+  watch(1);
+  watch(2, 3);
+  watch(3);
+  assertEquals([watched.mayWait(1, 3), watched.mayWait(3, 1)], [true, false]);
   watched.ended(1, true);
   watch(1);
-  assertEquals(watched.waitFor(3, 1), true);
+  assertEquals(watched.mayWait(3, 1), true);
 });
