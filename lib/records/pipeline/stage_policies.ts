@@ -23,10 +23,11 @@ import {
   retryMultiplier,
   timeoutMsMax,
 } from "../../base/limits.ts";
-import type {
-  LookupConfig,
-  RetryPolicy,
-  Stage,
+import {
+  type LookupConfig,
+  LookupMissPolicy,
+  type RetryPolicy,
+  type Stage,
 } from "../../../proto/messages/router.ts";
 import type { Faults } from "./faults.ts";
 import type { SettingReader } from "./setting_reader.ts";
@@ -58,7 +59,11 @@ export function queueSettings(
     // Under load, larger calls cost less for each record: 1,000 records cost a fifth less than 500,
     // and 2,000 a fifth less again. But with 2,000 the process needs 300 MB instead of 255 MB, and
     // its memory varies by more than a tenth.
-    recordsMax: policy?.maxRecords ? recordsDue : batchRecordsWaiting,
+    recordsMax: policy?.maxRecords
+      ? recordsDue
+      : pausesForMisses(stage)
+      ? stageQueueRecords
+      : batchRecordsWaiting,
     bytesMax: read.count(
       `${path}.batch.max_bytes`,
       policy?.maxBytes ?? 0,
@@ -89,6 +94,11 @@ export function queueSettings(
     );
   }
   return { queueRecords, batch };
+}
+
+/** Each batch with a miss waits for the retries, so the size of a batch decides the rate. A service may have its own limit. */
+function pausesForMisses({ connector, lookup }: Stage): boolean {
+  return connector !== undefined && lookup?.onMiss === LookupMissPolicy.Error;
 }
 
 /** The number and timing of retries for failed records. */

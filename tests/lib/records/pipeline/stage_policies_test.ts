@@ -7,8 +7,8 @@ import {
   retrySettings,
 } from "../../../../lib/records/pipeline/stage_policies.ts";
 import type { Duration } from "../../../../proto/messages/google.ts";
-import type {
-  LookupConfig,
+import {
+  type LookupConfig,
   LookupMissPolicy,
 } from "../../../../proto/messages/router.ts";
 import { stage } from "../../../fixtures/pipelines.ts";
@@ -73,6 +73,33 @@ Deno.test("queueSettings() returns the batch limits, and a queue that can hold a
     "s.batch.max_records: must be an integer from 1 to 100000, or 0 for the default of 500, found 100001",
     "s.batch.max_bytes: must be an integer from 1 to 33554432, or 0 for the default of 1048576, found 67108864",
     "s.batch.linger: must be from 0 to 60000 ms, found 61000",
+  ]);
+});
+
+Deno.test("queueSettings() lets a lookup in a database take its whole queue if misses are retried", () => {
+  const of = (onMiss: LookupMissPolicy, hasConnector: boolean): number => {
+    const lookup = {
+      keyFields: ["json.id"],
+      outputPrefix: "",
+      cacheEntries: 0,
+      onMiss,
+    };
+    const more = hasConnector &&
+      { connector: { name: "sqlite", options: "{}" } };
+    return reading((read, faults) =>
+      queueSettings(
+        stage("s", "lookup", { lookup, ...more }),
+        "s",
+        read,
+        faults,
+      )
+    )[0].batch.recordsMax;
+  };
+  const { Drop, Error } = LookupMissPolicy;
+  assertEquals([of(Error, true), of(Drop, true), of(Error, false)], [
+    10_000,
+    2_000,
+    2_000,
   ]);
 });
 
