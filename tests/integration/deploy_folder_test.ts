@@ -4,9 +4,11 @@
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { AdminClient } from "../../clients/admin_client.ts";
+import { ClusterClient } from "../../clients/cluster_client.ts";
 import { DeadLetterClient } from "../../clients/dead_letter_client.ts";
 import { HistoryClient } from "../../clients/history_client.ts";
 import { ctl } from "../fixtures/ctl.ts";
+import { freePorts } from "../fixtures/free_ports.ts";
 import { HostedRouter, onLoopback } from "../fixtures/hosted_router.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
 import { tokenOf, tokensFor } from "../fixtures/role_tokens.ts";
@@ -34,7 +36,13 @@ Deno.test("serve applies its folder at the start and on SIGHUP, and a wrong file
     write("word.ts", saying("one"));
     write("tokens", tokensFor());
     await using router = await HostedRouter.start({
-      args: [folder, "--tokens-file", `${folder}/tokens`],
+      args: [
+        folder,
+        "--tokens-file",
+        `${folder}/tokens`,
+        "--raft-addr",
+        "127.0.0.1:0",
+      ],
     });
     const logged = (text: string, times: number) =>
       until(() =>
@@ -80,6 +88,8 @@ Deno.test("serve applies its folder at the start and on SIGHUP, and a wrong file
     await using letters = await DeadLetterClient.connect(router.url, as);
     await letters.discard({ pipelineId: "a" });
     await router.process.line("action=letters discard discarded=0 by=operator");
+    await Array.fromAsync(letters.replay({ pipelineId: "a" }));
+    await router.process.line("letters replay settled=0 failed=0 by=operator");
     await using history = await HistoryClient.connect(router.url, as);
     assertEquals(
       (await history.changes("a")).map(({ kind, author }) => [kind, author]),
@@ -89,6 +99,14 @@ Deno.test("serve applies its folder at the start and on SIGHUP, and a wrong file
         ["created", `serve ${folder}`],
       ],
     );
+    await using cluster = await ClusterClient.connect(router.url, as);
+    const address = `http://127.0.0.1:${freePorts(1)[0]}`;
+    await cluster.addNode({ nodeId: 2n, address, learner: true });
+    await router.process.line(
+      `nodes add node=2 address=${address} by=operator`,
+    );
+    await cluster.removeNode(2n);
+    await router.process.line("nodes remove node=2 by=operator");
   }));
 
 Deno.test("serve exits with 64 if a wrong file leaves it without a pipeline", () =>

@@ -76,8 +76,7 @@ export class CallGate {
     const permitted = permittedAt(path);
     if (permitted === "anyone") return undefined;
     const credentials = credentialsOf(call, metadata);
-    // Routers pass a discard on, so it is the only audited call that is not for operators alone.
-    if (permitted.length === 1 || path.endsWith("DeadLetters/Discard")) {
+    if (permitted.length === 1 || auditedOfNodes.test(path)) {
       const name = this.#access.nameOf(credentials);
       if (name !== undefined) callerNames.set(metadata, name);
     }
@@ -92,6 +91,9 @@ export class CallGate {
     return isRequired ? reason : undefined;
   }
 }
+
+/** The audited calls that routers may make too. All others are for operators alone. */
+const auditedOfNodes = /\/(Discard|Replay|AddNode|PromoteLearner)$/;
 
 function credentialsOf(call: Call, metadata: grpc.Metadata): Credentials {
   return {

@@ -4,18 +4,19 @@
  */
 import { type Codec, codecOf, type MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
-import type {
-  DeadLetter,
-  DeadLetterFilter,
-  DeadLettersMethods,
-  DiscardDeadLettersRequest,
-  DiscardResult,
-  FoundDeadLetters,
-  GetDeadLetterRequest,
-  ListDeadLettersRequest,
-  ReplayDeadLettersRequest,
-  ReplayResult,
-  SearchDeadLettersRequest,
+import {
+  type DeadLetter,
+  type DeadLetterFilter,
+  type DeadLettersMethods,
+  type DiscardDeadLettersRequest,
+  type DiscardResult,
+  type FoundDeadLetters,
+  type GetDeadLetterRequest,
+  type ListDeadLettersRequest,
+  type ReplayDeadLettersRequest,
+  type ReplayResult,
+  ReplayStatus,
+  type SearchDeadLettersRequest,
 } from "../../../proto/messages/dead_letters.ts";
 import type { Timestamp } from "../../../proto/messages/google.ts";
 import { schema } from "../../../proto/schema.ts";
@@ -136,10 +137,29 @@ export class DeadLetterHandler implements DeadLetterHandlers {
 
   replay(
     { filter, fromSource }: ReplayDeadLettersRequest,
-    { signal }: Pick<CallContext, "signal">,
+    context: CallContext | Pick<CallContext, "signal">,
   ): AsyncIterable<MessageInit<ReplayResult>> {
     const selected = selective("replay", filterOf(filter));
-    return new LetterReplay(this.#parts, fromSource, signal).run(selected);
+    const results = new LetterReplay(this.#parts, fromSource, context.signal)
+      .run(selected);
+    return "peer" in context ? this.#audited(results, context) : results;
+  }
+
+  /** A replay that is cancelled has changed something too. */
+  async *#audited(
+    results: AsyncIterable<MessageInit<ReplayResult>>,
+    context: CallContext,
+  ): AsyncGenerator<MessageInit<ReplayResult>, void, void> {
+    const counts = { settled: 0, failed: 0 };
+    try {
+      for await (const result of results) {
+        if (result.status === ReplayStatus.Settled) counts.settled++;
+        else if (result.status !== ReplayStatus.NotFound) counts.failed++;
+        yield result;
+      }
+    } finally {
+      this.#parts.audit?.(context, "letters replay", counts);
+    }
   }
 
   async *search(

@@ -4,6 +4,7 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import type { State } from "../../metadata/state/state.ts";
+import { audit } from "../handlers/audit.ts";
 import {
   discardLetters,
   letterLines,
@@ -140,18 +141,19 @@ export class Dashboard {
   ): Promise<Response> {
     requireOperator(session);
     const places = this.#places, { signal } = this.#closing;
-    const query = new Query(search), by = session.name ?? "loopback";
+    const query = new Query(search);
+    const by = { caller: session.name ?? "loopback", peer: "dashboard" };
     switch (pathname) {
       case "/api/replay": {
         const tally = await replayLetters(places, query, signal);
         const { settled, failed } = tally;
-        log.info("Dead letters replayed", { by, search, settled, failed });
+        audit(by, "letters replay", { search, settled, failed });
         return json(tally);
       }
       case "/api/discard": {
         const tally = await discardLetters(places, query, signal);
         const { discarded } = tally;
-        log.info("Dead letters discarded", { by, search, discarded });
+        audit(by, "letters discard", { search, discarded });
         return json(tally);
       }
       case "/api/download": {

@@ -21,7 +21,7 @@ import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import { leaseRenewalsMax } from "../../metadata/limits.ts";
 import { promoteLagEntries, transferTimeoutMs } from "../limits.ts";
 import type { ConfChangeSingle, Role } from "../../metadata/raft/types.ts";
-import type { Handlers } from "../../net/rpc/handler.ts";
+import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { RaftStore } from "../../metadata/store/store.ts";
 import { audit } from "./audit.ts";
 import { checkedProposal } from "./checked_proposal.ts";
@@ -138,8 +138,9 @@ export class ClusterHandler implements ClusterHandlers {
 
   addNode: ClusterHandlers["addNode"] = async (
     { nodeId, address, learner },
-    { signal, host = "" },
+    context,
   ) => {
+    const { signal, host = "" } = context;
     const id = idOf(nodeId);
     if (!/^https?:\/\/.+:\d+$/.test(address)) {
       throw invalidArgument(
@@ -160,8 +161,9 @@ export class ClusterHandler implements ClusterHandlers {
       // A voter whose address has changed keeps its vote.
       const type = voters.includes(id) ? "addNode" : "addLearner";
       await this.#change({ type, nodeId: id }, signal, address);
+      audit(context, "nodes add", { node: id, address });
     }
-    if (!learner) await this.#promote(id, signal);
+    if (!learner) await this.#promote(id, context);
     return { nodes: this.#nodes() };
   };
 
@@ -182,11 +184,11 @@ export class ClusterHandler implements ClusterHandlers {
 
   promoteLearner: ClusterHandlers["promoteLearner"] = async (
     { nodeId },
-    { signal },
+    context,
   ) => {
     const id = idOf(nodeId);
-    await this.#lead(signal);
-    await this.#promote(id, signal);
+    await this.#lead(context.signal);
+    await this.#promote(id, context);
     return { nodes: this.#nodes() };
   };
 
@@ -232,7 +234,7 @@ export class ClusterHandler implements ClusterHandlers {
   };
 
   /** Gives a learner its vote, if it answers and has almost the whole log. */
-  async #promote(id: number, signal: AbortSignal): Promise<void> {
+  async #promote(id: number, context: CallContext): Promise<void> {
     this.#requireLead();
     this.#present(id);
     const { commit, peers, voters } = this.#metadata.status();
@@ -250,7 +252,8 @@ export class ClusterHandler implements ClusterHandlers {
         `it is ${behind} entries behind, and must be within ${promoteLagEntries}`,
       );
     }
-    await this.#change({ type: "addNode", nodeId: id }, signal);
+    await this.#change({ type: "addNode", nodeId: id }, context.signal);
+    audit(context, "nodes promote", { node: id });
   }
 
   /** Changes one member, unless that would cost the cluster its majority. */
