@@ -26,6 +26,7 @@ import { movedBytesMin, writeTimeoutShare } from "../limits.ts";
 import { loadDriver } from "./load_driver.ts";
 import { resolvedOptions } from "./connector_options.ts";
 import { Link, type LinkPort } from "./link.ts";
+import { listenOption, portWarnings } from "./listen_port.ts";
 import type { LookupCalls } from "./lookup_calls.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { SourceReads } from "./source_reads.ts";
@@ -98,14 +99,17 @@ export class DriverHost implements DriverCalls {
     return true;
   }
 
-  async check({ source, sinks }: CheckRequest): Promise<readonly string[]> {
+  async check(
+    { source, sinks, holdsPort }: CheckRequest,
+  ): Promise<readonly string[]> {
     const { driver, options, stage, hide } = this.#loaded;
     const after = sinks.map((each) =>
       resolvedOptions({ ...each, role: "sink" })
     );
-    return (await driver.check?.(options, stage, source, after) ?? []).map(
-      hide,
-    );
+    return [
+      ...await driver.check?.(options, stage, source, after) ?? [],
+      ...holdsPort ? [] : portWarnings(listenOption(options)),
+    ].map(hide);
   }
 
   async tables(): Promise<SourceTables | undefined> {

@@ -83,6 +83,8 @@ export interface CheckRequest {
   readonly source: SourceTables | undefined;
   /** The stages of the same connector that get all records of this one. */
   readonly sinks: readonly ConnectorConfig[];
+  /** True if the running version of the pipeline listens on the port of this stage. */
+  readonly holdsPort: boolean;
 }
 
 /** The methods of all inspectors. A batch crosses as a serialized RecordBatch. */

@@ -25,6 +25,7 @@ import {
   specOf,
 } from "../../connector/host/connector_options.ts";
 import { keyWarnings } from "../../connector/host/key_collisions.ts";
+import { hasPortOf } from "../../connector/host/listen_port.ts";
 import { mirrorSource } from "../../connector/host/mirror_paths.ts";
 import { recopyWayOut } from "../../connector/parts/mirror_options.ts";
 import {
@@ -91,7 +92,7 @@ export class HostedLifecycle {
     before?: PipelineConfig,
   ): Promise<Findings> {
     const found = await Promise.all(
-      stagesOf(config).map((stage) => this.#check(config, stage)),
+      stagesOf(config).map((stage) => this.#check(config, stage, before)),
     );
     const stranding = before
       ? await bufferUpdateFaults(before, config, () => this.holds(before))
@@ -252,7 +253,11 @@ export class HostedLifecycle {
     return [...new Set(found.filter((each) => each !== undefined))];
   }
 
-  async #check(config: PipelineConfig, stage: HostedStage): Promise<Findings> {
+  async #check(
+    config: PipelineConfig,
+    stage: HostedStage,
+    before: PipelineConfig | undefined,
+  ): Promise<Findings> {
     const about = (text: string): string =>
       `Stage ${quote(stage.stageId)}: ${text}`;
     try {
@@ -264,6 +269,7 @@ export class HostedLifecycle {
           {
             source: await this.#tablesFor(config, stage),
             sinks: sinksAfter(config, stage),
+            holdsPort: !!before?.enabled && hasPortOf(stage, stagesOf(before)),
           },
         );
       return { faults: [], warnings: warnings.map(about) };
