@@ -9,7 +9,8 @@ import { OrderedTable } from "./ordered_table.ts";
 import {
   allPartitions,
   type PartitionRange,
-  PartitionTable,
+  type PartitionTable,
+  writableTable,
 } from "./partition_table.ts";
 import {
   compareUint64,
@@ -130,13 +131,8 @@ export class OffsetTables {
     this.#size += table.size - before;
   }
 
-  /** The table of a key, copied first if a snapshot still uses it. */
   #writable(key: string, table: PartitionTable | undefined): PartitionTable {
-    if (table?.epoch === this.#epoch) return table;
-    const own = table?.fork(this.#epoch) ??
-      new PartitionTable(rowWords, this.#epoch);
-    this.#tables.set(key, own);
-    return own;
+    return writableTable(this.#tables, key, table, rowWords, this.#epoch);
   }
 }
 

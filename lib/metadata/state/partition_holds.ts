@@ -14,7 +14,8 @@ import { OrderedTable } from "./ordered_table.ts";
 import {
   allPartitions,
   type PartitionRange,
-  PartitionTable,
+  type PartitionTable,
+  writableTable,
 } from "./partition_table.ts";
 import type { Aggregate, SnapshotEntries } from "./types.ts";
 import { putUint64, putWhole, uint64Of, wholeOf } from "./uint64_words.ts";
@@ -128,16 +129,11 @@ export class PartitionHolds implements Aggregate, PartitionHoldsView {
     return true;
   }
 
-  /** The table of a source, copied first if a snapshot still uses it. */
   #writable(
     sourceId: string,
     table: PartitionTable | undefined,
   ): PartitionTable {
-    if (table?.epoch === this.#epoch) return table;
-    const own = table?.fork(this.#epoch) ??
-      new PartitionTable(rowWords, this.#epoch);
-    this.#tables.set(sourceId, own);
-    return own;
+    return writableTable(this.#tables, sourceId, table, rowWords, this.#epoch);
   }
 }
 

@@ -5,6 +5,7 @@
  * page copies it. Each page has the epoch of the table that can write to it without a copy.
  */
 import { invariant } from "../../base/invariant.ts";
+import type { OrderedTable } from "./ordered_table.ts";
 
 /** Layout of a page: the number of its rows, the epoch of its owner, then the rows. */
 const countAt = 0;
@@ -182,4 +183,18 @@ export class PartitionTable {
   #addPage(index: number, page: Uint32Array): void {
     this.#pages.splice(index, 0, page);
   }
+}
+
+/** Returns the table of a key to write to. `table` is the current one, which is copied if a snapshot still uses it. */
+export function writableTable(
+  tables: OrderedTable<PartitionTable>,
+  key: string,
+  table: PartitionTable | undefined,
+  words: number,
+  epoch: number,
+): PartitionTable {
+  if (table?.epoch === epoch) return table;
+  const own = table?.fork(epoch) ?? new PartitionTable(words, epoch);
+  tables.set(key, own);
+  return own;
 }

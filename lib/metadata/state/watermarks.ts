@@ -13,7 +13,7 @@ import type {
   SnapshotEntry,
 } from "../../../proto/messages/state.ts";
 import { OrderedTable } from "./ordered_table.ts";
-import { PartitionTable } from "./partition_table.ts";
+import { type PartitionTable, writableTable } from "./partition_table.ts";
 import { badId, done, noRoomFor, refuse } from "./rules.ts";
 import type {
   Aggregate,
@@ -183,11 +183,7 @@ export class Watermarks implements Aggregate, WatermarksView {
     sourceId: string,
     table: PartitionTable | undefined,
   ): PartitionTable {
-    if (table?.epoch === this.#epoch) return table;
-    const own = table?.fork(this.#epoch) ??
-      new PartitionTable(rowWords, this.#epoch);
-    this.#tables.set(sourceId, own);
-    return own;
+    return writableTable(this.#tables, sourceId, table, rowWords, this.#epoch);
   }
 
   #wouldOverflow(watermarks: readonly Watermark[]): boolean {
