@@ -32,6 +32,7 @@ const long: readonly string[] = [
   "integration/function_sandbox",
   "integration/grow",
   "integration/killed_server",
+  "integration/manual",
   "integration/met_stray",
   "integration/mutated_calls",
   "integration/npm_package",

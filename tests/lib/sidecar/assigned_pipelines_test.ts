@@ -6,7 +6,9 @@ import type {
   PipelineAssignment,
   StageAssignment,
 } from "../../../proto/messages/sidecar.ts";
-import { FlowWorld, orders, writesAll } from "../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../fixtures/flow_world.ts";
+import { writesAll } from "../../fixtures/world_services.ts";
+import { orders } from "../../fixtures/world_source.ts";
 import { recordBatchMessage } from "../../fixtures/record_messages.ts";
 import { edge, pipelineConfig, stage } from "../../fixtures/pipelines.ts";
 import { podOf } from "../../fixtures/local_instances.ts";

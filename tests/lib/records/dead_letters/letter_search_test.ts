@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { lettersOf } from "../../../../lib/records/dead_letters/letter_search.ts";
 import { letterInlineBytesMax } from "../../../../lib/records/limits.ts";
-import { order } from "../../../fixtures/flow_world.ts";
+import { order } from "../../../fixtures/world_source.ts";
 import { inFolder } from "../../../fixtures/in_folder.ts";
 import { letter, openLetters, unbounded } from "../../../fixtures/letters.ts";
 import { recordMessage } from "../../../fixtures/record_messages.ts";

@@ -1,13 +1,12 @@
 import { assert, assertEquals } from "@std/assert";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
 import {
-  FlowWorld,
-  order,
-  orders,
   passesOn,
   type SeenRecord,
   type Service,
   writesAll,
-} from "../../../fixtures/flow_world.ts";
+} from "../../../fixtures/world_services.ts";
+import { order, orders } from "../../../fixtures/world_source.ts";
 import {
   retries,
   straight,

@@ -4,13 +4,9 @@ import {
   straight,
   through,
 } from "../../../fixtures/flow_pipelines.ts";
-import {
-  FlowWorld,
-  order,
-  orders,
-  passesOn,
-  writesAll,
-} from "../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { passesOn, writesAll } from "../../../fixtures/world_services.ts";
+import { order, orders } from "../../../fixtures/world_source.ts";
 import { inLatin1 } from "../../../fixtures/latin1.ts";
 import {
   type Fields,

@@ -1,12 +1,11 @@
 import { assert, assertEquals } from "@std/assert";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
 import {
-  FlowWorld,
-  order,
-  orders,
   passesOn,
   type Service,
   writesAll,
-} from "../../../fixtures/flow_world.ts";
+} from "../../../fixtures/world_services.ts";
+import { order, orders } from "../../../fixtures/world_source.ts";
 import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
 import {
   batches,

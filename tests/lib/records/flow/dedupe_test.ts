@@ -3,14 +3,14 @@ import { assert, assertEquals } from "@std/assert";
 import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
 import { Code } from "../../../../lib/base/errors.ts";
 import { KeyTable } from "../../../../lib/records/dedupe/key_table.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
 import {
-  FlowWorld,
-  order,
   passesOn,
   type SeenRecord,
   type Service,
   writesAll,
-} from "../../../fixtures/flow_world.ts";
+} from "../../../fixtures/world_services.ts";
+import { order } from "../../../fixtures/world_source.ts";
 import { validPipeline } from "../../../fixtures/pipelines.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);

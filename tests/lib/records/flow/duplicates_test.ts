@@ -1,15 +1,16 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
 import {
-  failsWith,
-  FlowWorld,
-  order,
-  orders,
   passesOn,
   type SeenRecord,
-  type WorldSource,
   writesAll,
-} from "../../../fixtures/flow_world.ts";
+} from "../../../fixtures/world_services.ts";
+import {
+  order,
+  orders,
+  type WorldSource,
+} from "../../../fixtures/world_source.ts";
 import {
   retries,
   straight,
@@ -80,55 +81,6 @@ Deno.test("Flow treats settled records as new after a reset of their partition",
   world.flow.close();
 });
 
-Deno.test("Flow keeps the offset below records that another router refused, until they arrive or an operator skips them", () => {
-  const world = new FlowWorld();
-  world.serve("archive", writesAll);
-  world.flow.setPipeline(straight());
-  const source = world.source();
-  source.push([order(5)]);
-  world.time.pass(1_000);
-  world.holds.set("orders/0", { first: 6n, last: 9n });
-  world.flow.positionChanged("orders", 0);
-  source.push([order(10)]);
-  world.time.pass(1_000);
-  assertEquals(source.outcomes(10), ["Accepted"]);
-  assertEquals(world.committed.get("orders/0"), 5n);
-  world.flow.skipRefused("orders", 0);
-  world.time.pass(1_000);
-  assertEquals(world.committed.get("orders/0"), 10n);
-  assertEquals(world.holds.size, 0);
-  world.flow.close();
-});
-
-Deno.test("Flow raises the offset when another router has accepted the refused records", () => {
-  const position = (
-    heldThere: { first: bigint; last: bigint } | undefined,
-  ): readonly unknown[] => {
-    const world = new FlowWorld();
-    world.serve("archive", writesAll);
-    const source = world.source();
-    source.push([order(2)]);
-    world.flow.setPipeline(straight());
-    world.time.pass(5_000);
-    source.push([order(3)]);
-    world.time.pass(1_000);
-    assertEquals(world.committed.size, 0);
-    // The source has moved to the other router and back.
-    world.committed.set("orders/0", 2n);
-    world.holds.delete("orders/0");
-    if (heldThere) world.holds.set("orders/0", heldThere);
-    world.flow.positionChanged("orders", 0);
-    world.time.pass(1_000);
-    source.push([order(20)]);
-    world.time.pass(1_000);
-    world.flow.close();
-    return [world.committed.get("orders/0"), world.holds.get("orders/0")];
-  };
-  assertEquals(position(undefined), [20n, undefined]);
-  const held = { first: 10n, last: 11n };
-  assertEquals(position(held), [3n, held]);
-});
-
 Deno.test("Flow accepts sequence numbers with gaps, and up to 2^64 - 1", () => {
   const top = 2n ** 64n - 1n;
   const sequences = [
@@ -158,179 +110,6 @@ Deno.test("Flow accepts sequence numbers with gaps, and up to 2^64 - 1", () => {
   world.flow.close();
 });
 
-Deno.test("Flow commits the offset up to the first record in flight", () => {
-  const world = new FlowWorld();
-  world.serve("archive", (records) => ({
-    results: records.map(({ id }) => ({
-      recordId: id,
-      success: id.sequenceNumber !== 5n,
-      retryable: true,
-    })),
-  }));
-  world.flow.setPipeline(straight(retries(4, 2_000)));
-  const source = world.source();
-  source.push(orders(1, 10));
-  world.time.pass(1_000);
-  assertEquals(world.committed.get("orders/0"), 4n);
-  source.push(orders(11, 20));
-  world.time.pass(500);
-  assertEquals(world.committed.get("orders/0"), 4n);
-  assert(world.time.runUntil(() => source.acks.length === 20));
-  world.time.pass(500);
-  assertEquals(world.committed.get("orders/0"), 20n, "the letter is kept");
-  assertEquals(world.letters.length, 1);
-  world.flow.close();
-});
-
-Deno.test("Flow commits offsets every 200 ms, and repeats failed commits", () => {
-  const world = new FlowWorld();
-  world.serve("archive", writesAll);
-  world.flow.setPipeline(straight());
-  const source = world.source();
-  for (let n = 0; n < 100; n++) {
-    source.push([order(n + 1, { partition: n % 10 })]);
-    world.time.pass(10);
-  }
-  world.time.pass(300);
-  assert(world.flow.counters.offsetCommits <= 7, "about one in 200 ms");
-  assertEquals(world.committed.get("orders/9"), 100n);
-  world.commitRefused = Code.Unavailable;
-  source.push([order(101)]);
-  world.time.pass(20_000);
-  assertEquals(source.outcomes(101), ["Accepted"], "acks do not wait");
-  assert(world.flow.counters.offsetCommitFailures >= 3);
-  world.commitRefused = undefined;
-  world.time.pass(6_000);
-  assertEquals(world.committed.get("orders/0"), 101n);
-  world.flow.close();
-});
-
-Deno.test("Flow commits at once if a source asks for its offsets or disconnects", async () => {
-  const world = new FlowWorld();
-  world.serve("archive", writesAll);
-  world.flow.setPipeline(straight());
-  const source = world.source();
-  const heard = (count: number): void =>
-    assert(world.time.runUntil(() => source.acks.length === count, 50));
-  source.push([order(1)]);
-  heard(1);
-  assertEquals(world.committed.size, 0);
-  await world.flow.commitOffsets("tills");
-  assertEquals(
-    world.committed.size,
-    0,
-    "nothing of that one is to be committed",
-  );
-  const asked = world.flow.commitOffsets("orders");
-  world.time.pass(1);
-  await asked;
-  assertEquals(world.committed.get("orders/0"), 1n);
-  source.push([order(2)]);
-  heard(2);
-  source.session.close();
-  world.time.pass(1);
-  assertEquals(world.committed.get("orders/0"), 2n);
-  world.flow.close();
-});
-
-Deno.test("Flow.commitOffsets() resolves while other sources continue, and after a failed commit", async () => {
-  const world = new FlowWorld();
-  world.serve("archive", writesAll);
-  world.flow.setPipeline(straight());
-  const source = world.source();
-  const more = (n: number): void => {
-    source.push([order(n)]);
-    assert(world.time.runUntil(() => source.acks.length === n, 50));
-  };
-  more(1);
-  // One commit is in flight when the second offset increases, and another one when the third does.
-  void world.flow.commitOffsets("orders");
-  more(2);
-  const asked = world.flow.commitOffsets("orders");
-  more(3);
-  await asked;
-  assert(world.committed.get("orders/0")! >= 2n);
-  world.commitRefused = Code.Unavailable;
-  more(4);
-  const refused = world.flow.commitOffsets("orders");
-  world.time.pass(1);
-  await refused;
-  assert(world.committed.get("orders/0")! <= 3n);
-  const left = world.flow.commitOffsets("orders");
-  world.flow.close();
-  await left;
-});
-
-Deno.test("Flow repeats a failed commit with pauses, however many records are settled meanwhile", () => {
-  const world = new FlowWorld({ offsetCommitRecords: 10 });
-  world.serve("archive", writesAll);
-  world.flow.setPipeline(straight());
-  world.commitRefused = Code.Unavailable;
-  const source = world.source();
-  for (let n = 0; n < 200; n++) {
-    source.push(orders(1, 20, { partition: n }));
-    world.time.pass(10);
-  }
-  assertEquals(source.acks.length, 4_000);
-  assert(world.flow.counters.offsetCommitFailures < 10);
-  world.flow.close();
-});
-
-Deno.test("Flow keeps the offset below a refused record without a time limit", () => {
-  const world = new FlowWorld();
-  world.serve("archive", writesAll);
-  const source = world.source();
-  source.push(orders(1, 10));
-  assertEquals(source.acks[0]!.reason, "NoPipeline");
-  world.time.pass(1_000);
-  assertEquals(world.committed.get("orders/0"), undefined);
-  world.flow.setPipeline(straight());
-  source.push(orders(1, 10));
-  world.time.pass(1_000);
-  assertEquals(source.outcomes(5), ["Rejected", "Accepted"]);
-  assertEquals(world.committed.get("orders/0"), 10n);
-  void world.flow.removePipeline("orders");
-  source.push(orders(11, 20));
-  world.flow.setPipeline(straight());
-  source.push(orders(21, 30));
-  world.time.pass(100_000_000);
-  assertEquals(world.committed.get("orders/0"), 10n);
-  assertEquals(world.holds.get("orders/0"), { first: 11n, last: 20n });
-  source.push(orders(11, 20));
-  world.time.pass(1_000);
-  assertEquals(source.outcomes(11), ["Rejected", "Accepted"]);
-  assertEquals(world.committed.get("orders/0"), 30n);
-  assertEquals(world.holds.size, 0);
-  world.flow.close();
-});
-
-Deno.test("Flow keeps the offset below records that were rejected with their pipeline", () => {
-  const world = new FlowWorld();
-  world.serve("archive", failsWith(Code.Unavailable));
-  world.flow.setPipeline(straight());
-  const source = world.source();
-  source.push(orders(1, 3));
-  world.time.pass(100);
-  void world.flow.removePipeline("orders");
-  world.flow.giveUpPipeline("orders");
-  assertEquals(source.acks.map(({ reason }) => reason), [
-    "PipelineRemoved",
-    "PipelineRemoved",
-    "PipelineRemoved",
-  ]);
-  world.stop("archive");
-  world.serve("archive", writesAll);
-  world.flow.setPipeline(straight());
-  source.push([order(2), order(4)]);
-  world.time.pass(100_000_000);
-  assertEquals(source.outcomes(2, 4).slice(1), ["Accepted", "Accepted"]);
-  assertEquals(world.committed.get("orders/0"), undefined);
-  source.push([order(1), order(3)]);
-  world.time.pass(1_000);
-  assertEquals(world.committed.get("orders/0"), 4n);
-  world.flow.close();
-});
-
 Deno.test("Flow refuses a different record with a number in flight, and accepts it afterwards", () => {
   const world = new FlowWorld();
   world.serve("archive", (records) => ({ ...writesAll(records), afterMs: 99 }));
@@ -352,144 +131,6 @@ Deno.test("Flow refuses a different record with a number in flight, and accepts 
   assertEquals(bob.outcomes(1), ["Rejected", "Accepted"]);
   assertEquals(world.sequencesOf("archive"), [[1, 2], [1, 2]]);
   assertEquals(world.committed.get("orders/0"), 2n);
-  world.flow.close();
-});
-
-Deno.test("Flow tracks 10,000 partitions separately", () => {
-  const world = new FlowWorld();
-  world.serve("archive", writesAll);
-  world.flow.setPipeline(straight());
-  const source = world.source();
-  for (let from = 0; from < 10_000; from += 1_000) {
-    source.push(
-      Array.from(
-        { length: 1_000 },
-        (_, i) => order(7, { partition: from + i }),
-      ),
-    );
-    world.time.pass(10);
-  }
-  assertEquals(source.outcomes().length, 10_000);
-  assertEquals(source.outcomes().filter((o) => o !== "Accepted"), []);
-  world.time.pass(1_000);
-  assertEquals(world.committed.size, 10_000);
-  source.push(
-    Array.from({ length: 100 }, (_, i) => order(7, { partition: i * 100 })),
-  );
-  assertEquals(source.outcomes().slice(10_000), Array(100).fill("Duplicate"));
-  assertEquals(world.flow.inFlight.records, 0);
-  world.flow.close();
-});
-
-Deno.test("Flow removes idle partitions to make room, and still recognizes their duplicates", () => {
-  const world = new FlowWorld({ partitionsTrackedMax: 100 });
-  world.serve("archive", writesAll);
-  world.flow.setPipeline(straight());
-  const source = world.source();
-  for (let partition = 0; partition < 1_000; partition += 50) {
-    source.push(
-      Array.from(
-        { length: 50 },
-        (_, i) => order(7, { partition: partition + i }),
-      ),
-    );
-    world.time.pass(1_100);
-    assert(world.flow.inFlight.partitions <= 100);
-  }
-  assertEquals(source.outcomes().filter((o) => o !== "Accepted"), []);
-  source.push([order(7, { partition: 3 }), order(8, { partition: 3 })]);
-  world.time.pass(20);
-  assertEquals(source.outcomes().slice(-2), ["Duplicate", "Accepted"]);
-  world.flow.close();
-});
-
-Deno.test("Flow removes no partition before its offset is committed", () => {
-  for (let ms = 0; ms <= 200; ms += 10) {
-    const world = new FlowWorld({ partitionsTrackedMax: 1 });
-    world.serve("archive", writesAll);
-    world.flow.setPipeline(straight());
-    const source = world.source();
-    source.push([order(1)]);
-    assert(world.time.runUntil(() => source.acks.length === 1));
-    world.time.pass(ms);
-    assertEquals(world.committed.size, 0);
-    world.source().push([order(1, { partition: 1 })]);
-    source.push([order(1)]);
-    assertEquals(source.acks.at(-1)!.outcome, "Duplicate", `after ${ms} ms`);
-    world.flow.close();
-  }
-});
-
-Deno.test("Flow treats records as new from the number at which their source resumes, even after making room", () => {
-  const world = new FlowWorld({ partitionsTrackedMax: 1 });
-  world.serve("archive", writesAll);
-  const source = world.source();
-  source.push([order(1)]);
-  world.flow.setPipeline(straight());
-  world.time.pass(5_000);
-  source.push([order(2)]);
-  world.time.pass(2_000);
-  source.push([order(1, { partition: 1 })]);
-  world.time.pass(2_000);
-  assertEquals(source.outcomes(), ["Rejected", "Accepted", "Accepted"]);
-  world.flow.resumesAt("orders", 0, 1n);
-  source.push(orders(1, 2));
-  world.time.pass(2_000);
-  assertEquals(source.outcomes().slice(3), ["Accepted", "Accepted"]);
-  assertEquals(world.committed.get("orders/0"), 2n);
-  world.flow.close();
-});
-
-Deno.test("Flow remembers refused records of a partition that was removed to make room", () => {
-  const world = new FlowWorld({ partitionsTrackedMax: 2 });
-  world.serve("archive", writesAll);
-  const source = world.source();
-  source.push([order(1), order(3), order(5)]);
-  world.flow.setPipeline(straight());
-  world.time.pass(5_000);
-  source.push([order(5)]);
-  for (const partition of [1, 2]) {
-    world.time.pass(2_000);
-    source.push([order(1, { partition })]);
-  }
-  world.time.pass(2_000);
-  source.push([order(1), order(3)]);
-  world.time.pass(2_000);
-  assertEquals(source.outcomes().slice(3), Array(5).fill("Accepted"));
-  assertEquals(world.committed.get("orders/0"), 5n);
-  world.flow.close();
-});
-
-Deno.test("Flow lets a batch wait for room for its partitions, and refuses one with too many", () => {
-  const world = new FlowWorld({ partitionsTrackedMax: 2 });
-  world.serve("archive", writesAll);
-  world.flow.setPipeline(straight());
-  const source = world.source();
-  source.push([0, 1].map((partition) => order(1, { partition })));
-  source.push([order(4, { partition: 2 })]);
-  assertEquals([source.acks, source.session.mayRead], [[], false]);
-  world.time.pass(4_000);
-  assertEquals(source.outcomes(), ["Accepted", "Accepted", "Accepted"]);
-  assertEquals(world.committed.get("orders/2"), 4n);
-  source.push([4, 5, 6].map((partition) => order(1, { partition })));
-  assertEquals(source.acks.at(-1)!.reason, "TooManyPartitions");
-  world.flow.close();
-});
-
-Deno.test("Flow does not remove a partition that the same batch needs", () => {
-  const world = new FlowWorld({ partitionsTrackedMax: 3 });
-  let afterMs = 5_000;
-  world.serve("archive", (records) => ({ ...writesAll(records), afterMs }));
-  world.flow.setPipeline(straight());
-  const source = world.source();
-  source.push([order(1, { partition: 8 }), order(1, { partition: 9 })]);
-  world.time.pass(2_000);
-  afterMs = 1;
-  source.push([order(1), order(1, { partition: 1 })]);
-  world.time.pass(1);
-  assertEquals([source.acks, source.session.mayRead], [[], false]);
-  world.time.pass(9_000);
-  assertEquals(source.outcomes(), Array(4).fill("Accepted"));
   world.flow.close();
 });
 
@@ -577,22 +218,6 @@ Deno.test("Flow accepts one producer for each partition, and another one after i
   ann.push([order(10)]);
   await asked();
   assertEquals(ann.acks.at(-1)!.outcome, "Accepted");
-  world.flow.close();
-});
-
-Deno.test("Flow raises the offset past refused records that their source gives up", () => {
-  const world = new FlowWorld();
-  world.serve("archive", writesAll);
-  const source = world.source();
-  source.push(orders(1, 3));
-  world.flow.setPipeline(straight());
-  source.push([order(4)]);
-  world.time.pass(1_000);
-  assertEquals(world.committed.get("orders/0"), undefined);
-  const records = { sourceId: "orders", partition: 0, first: 1n, last: 3n };
-  source.session.giveUp(records);
-  world.time.pass(1_000);
-  assertEquals(world.committed.get("orders/0"), 4n);
   world.flow.close();
 });
 

@@ -1,11 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
-import {
-  FlowWorld,
-  orders,
-  passesOn,
-  writesAll,
-} from "../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { passesOn, writesAll } from "../../../fixtures/world_services.ts";
+import { orders } from "../../../fixtures/world_source.ts";
 
 const straight = validPipeline({
   stages: [stage("orders", "source"), stage("archive", "sink")],

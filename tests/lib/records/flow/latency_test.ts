@@ -2,7 +2,9 @@ import { assertEquals } from "@std/assert";
 import { numbers } from "../../../../lib/monitor/exposition.ts";
 import { flowMetrics } from "../../../../lib/records/flow/flow_metrics.ts";
 import { batches, straight } from "../../../fixtures/flow_pipelines.ts";
-import { FlowWorld, orders, writesAll } from "../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { writesAll } from "../../../fixtures/world_services.ts";
+import { orders } from "../../../fixtures/world_source.ts";
 import { edge, stage } from "../../../fixtures/pipelines.ts";
 
 function metric({ flow }: FlowWorld, name: string): number | undefined {

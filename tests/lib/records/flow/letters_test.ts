@@ -7,15 +7,14 @@ import type {
   ReplayOutcome,
 } from "../../../../lib/records/flow/admission/replayer.ts";
 import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
 import {
   failsWith,
-  FlowWorld,
-  order,
-  orders,
   passesOn,
   type Service,
   writesAll,
-} from "../../../fixtures/flow_world.ts";
+} from "../../../fixtures/world_services.ts";
+import { order, orders } from "../../../fixtures/world_source.ts";
 import {
   batches,
   retries,

@@ -1,11 +1,8 @@
 import { assertEquals } from "@std/assert";
 import type { Flow } from "../../../../lib/records/flow/flow.ts";
-import {
-  FlowWorld,
-  orders,
-  passesOn,
-  writesAll,
-} from "../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { passesOn, writesAll } from "../../../fixtures/world_services.ts";
+import { orders } from "../../../fixtures/world_source.ts";
 import {
   batches,
   straight,

@@ -3,13 +3,9 @@ import { Code } from "../../../../lib/base/errors.ts";
 import { stageQueueBytesMax } from "../../../../lib/records/limits.ts";
 import type { Stage } from "../../../../proto/messages/router.ts";
 import { LookupMissPolicy } from "../../../../proto/messages/router.ts";
-import {
-  FlowWorld,
-  order,
-  orders,
-  type Service,
-  writesAll,
-} from "../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { type Service, writesAll } from "../../../fixtures/world_services.ts";
+import { order, orders } from "../../../fixtures/world_source.ts";
 import {
   batches,
   duration,

@@ -1,14 +1,14 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { seededRandom } from "../../../../lib/base/random.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
 import {
-  FlowWorld,
-  order,
   passesOn,
   type SeenRecord,
   type Service,
   writesAll,
-} from "../../../fixtures/flow_world.ts";
+} from "../../../fixtures/world_services.ts";
+import { order } from "../../../fixtures/world_source.ts";
 import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
 import {
   batches,

@@ -3,15 +3,14 @@ import { Code } from "../../../../lib/base/errors.ts";
 import { replacedVersionMs } from "../../../../lib/records/limits.ts";
 import { type Random, seededRandom } from "../../../../lib/base/random.ts";
 import type { CompiledPipeline } from "../../../../lib/records/pipeline/types.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
 import {
   failsWith,
-  FlowWorld,
-  order,
-  orders,
   passesOn,
   type Service,
   writesAll,
-} from "../../../fixtures/flow_world.ts";
+} from "../../../fixtures/world_services.ts";
+import { order, orders } from "../../../fixtures/world_source.ts";
 import {
   batches,
   duration,

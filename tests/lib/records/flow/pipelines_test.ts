@@ -1,14 +1,13 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
 import {
   failsWith,
-  FlowWorld,
-  order,
-  orders,
   passesOn,
   type Service,
   writesAll,
-} from "../../../fixtures/flow_world.ts";
+} from "../../../fixtures/world_services.ts";
+import { order, orders } from "../../../fixtures/world_source.ts";
 import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
 import {
   batches,

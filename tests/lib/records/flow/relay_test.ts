@@ -13,15 +13,15 @@ import {
 import { RecordView } from "../../../../proto/record_view.ts";
 import { WireWriter } from "../../../../proto/wire_writer.ts";
 import { placedPipeline } from "../../../../lib/records/pipeline/placed_pipeline.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
 import {
   failsWith,
-  FlowWorld,
-  orders,
   passesOn,
   type SeenRecord,
   type Service,
   writesAll,
-} from "../../../fixtures/flow_world.ts";
+} from "../../../fixtures/world_services.ts";
+import { orders } from "../../../fixtures/world_source.ts";
 import { batches } from "../../../fixtures/flow_pipelines.ts";
 import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
 import { Later } from "../../../fixtures/virtual_time.ts";

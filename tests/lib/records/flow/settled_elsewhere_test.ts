@@ -1,11 +1,7 @@
 import { assertEquals } from "@std/assert";
-import {
-  FlowWorld,
-  order,
-  orders,
-  passesOn,
-  writesAll,
-} from "../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { passesOn, writesAll } from "../../../fixtures/world_services.ts";
+import { order, orders } from "../../../fixtures/world_source.ts";
 import {
   batches,
   straight,

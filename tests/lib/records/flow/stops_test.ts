@@ -1,13 +1,13 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
 import {
-  FlowWorld,
-  orders,
   passesOn,
   type SeenRecord,
   type Service,
   writesAll,
-} from "../../../fixtures/flow_world.ts";
+} from "../../../fixtures/world_services.ts";
+import { orders } from "../../../fixtures/world_source.ts";
 import { retries, through } from "../../../fixtures/flow_pipelines.ts";
 
 const isBad = ({ id }: SeenRecord): boolean => id.sequenceNumber === 3n;

@@ -1,15 +1,14 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
 import {
   failsWith,
-  FlowWorld,
-  order,
-  orders,
   passesOn,
   type Service,
   writesAll,
-} from "../../../fixtures/flow_world.ts";
+} from "../../../fixtures/world_services.ts";
+import { order, orders } from "../../../fixtures/world_source.ts";
 import {
   batches,
   retries,

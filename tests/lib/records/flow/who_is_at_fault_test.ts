@@ -1,15 +1,14 @@
 import { assert, assertEquals } from "@std/assert";
 import { codeName } from "../../../../lib/records/flow/failure.ts";
 import { Code } from "../../../../lib/base/errors.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
 import {
-  FlowWorld,
-  order,
-  orders,
   passesOn,
   type SeenRecord,
   type Service,
   writesAll,
-} from "../../../fixtures/flow_world.ts";
+} from "../../../fixtures/world_services.ts";
+import { order, orders } from "../../../fixtures/world_source.ts";
 import {
   batches,
   retries,

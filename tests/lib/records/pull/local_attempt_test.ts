@@ -4,7 +4,9 @@ import { readAheadBytesMax } from "../../../../lib/records/limits.ts";
 import { LocalAttempt } from "../../../../lib/records/pull/local_attempt.ts";
 import type { LocalSource } from "../../../../lib/records/pull/local_source.ts";
 import { straight } from "../../../fixtures/flow_pipelines.ts";
-import { FlowWorld, order, writesAll } from "../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { writesAll } from "../../../fixtures/world_services.ts";
+import { order } from "../../../fixtures/world_source.ts";
 import { recordBatchMessage } from "../../../fixtures/record_messages.ts";
 import { until } from "../../../fixtures/until.ts";
 

@@ -9,7 +9,9 @@ import {
 } from "../../../../proto/messages/source.ts";
 import { schema } from "../../../../proto/schema.ts";
 import { straight } from "../../../fixtures/flow_pipelines.ts";
-import { FlowWorld, order, writesAll } from "../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { writesAll } from "../../../fixtures/world_services.ts";
+import { order } from "../../../fixtures/world_source.ts";
 import { inLatin1 } from "../../../fixtures/latin1.ts";
 import {
   type Fields,

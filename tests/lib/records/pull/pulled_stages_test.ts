@@ -5,7 +5,7 @@ import { StageOutlet } from "../../../../lib/records/pull/stage_outlet.ts";
 import type { CompiledPipeline } from "../../../../lib/records/pipeline/types.ts";
 import { systemScheduler } from "../../../../lib/base/scheduler.ts";
 import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
-import { orders } from "../../../fixtures/flow_world.ts";
+import { orders } from "../../../fixtures/world_source.ts";
 import { writeRequestMessage } from "../../../fixtures/record_messages.ts";
 
 /** A pipeline with a sink stage "out" that consumers pull from. */

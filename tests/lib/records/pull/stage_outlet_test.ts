@@ -11,7 +11,7 @@ import {
   type PullRequest,
 } from "../../../../proto/messages/source.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { orders } from "../../../fixtures/flow_world.ts";
+import { orders } from "../../../fixtures/world_source.ts";
 import { writeRequestMessage } from "../../../fixtures/record_messages.ts";
 
 Deno.test("StageOutlet keeps no records of a cancelled call", async () => {

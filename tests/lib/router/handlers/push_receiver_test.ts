@@ -9,12 +9,9 @@ import {
 } from "../../../../lib/router/handlers/push_receiver.ts";
 import { Feed } from "../../../fixtures/feed.ts";
 import { batches, straight } from "../../../fixtures/flow_pipelines.ts";
-import {
-  FlowWorld,
-  order,
-  orders,
-  writesAll,
-} from "../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { writesAll } from "../../../fixtures/world_services.ts";
+import { order, orders } from "../../../fixtures/world_source.ts";
 import { recordBatchMessage } from "../../../fixtures/record_messages.ts";
 
 /** Messages are plain batches. Only the number of answers matters. */

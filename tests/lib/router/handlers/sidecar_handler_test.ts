@@ -1,28 +1,16 @@
 import { assert, assertEquals } from "@std/assert";
-import { ReplicatedState } from "../../../../lib/metadata/consensus/replicated_state.ts";
 import { Code } from "../../../../lib/base/errors.ts";
 import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
-import {
-  SidecarCoordinatorImpl,
-  sidecarService,
-} from "../../../../lib/router/handlers/sidecar_handler.ts";
-import { msOf, timestampOf } from "../../../../lib/base/wire_time.ts";
+import { sidecarService } from "../../../../lib/router/handlers/sidecar_handler.ts";
 import { leaseSweepMs } from "../../../../lib/metadata/limits.ts";
 import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
-import type { PipelineConfig } from "../../../../proto/messages/router.ts";
 import {
   EventType,
-  type HeartbeatResponse,
   type PipelineAssignmentEvent,
-  type RegisterSidecarRequest,
-  type RegisterSidecarResponse,
-  type SidecarHeartbeatRequest,
   type WatchAssignmentsRequest,
 } from "../../../../proto/messages/sidecar.ts";
-import type { Answer } from "../../../../proto/messages/state.ts";
 import { Feed } from "../../../fixtures/feed.ts";
-import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import { until } from "../../../fixtures/metadata_cluster.ts";
 import { edge, pipelineConfig, stage } from "../../../fixtures/pipelines.ts";
 import { rejection } from "../../../fixtures/rejection.ts";
@@ -30,71 +18,15 @@ import {
   StateCluster,
   type StateNode,
 } from "../../../fixtures/state_cluster.ts";
+import {
+  beat,
+  beaten,
+  create,
+  enter,
+  inShort,
+} from "../../../fixtures/sidecar_calls.ts";
 
 const { methods } = sidecarService;
-
-/** A pod with services of these names. */
-async function enter(
-  node: StateNode,
-  sidecarId: string,
-  services: readonly string[],
-  rest: MessageInit<RegisterSidecarRequest> = {},
-): Promise<RegisterSidecarResponse> {
-  const { message } = await node.calls.unary(methods.registerSidecar, {
-    sidecarId,
-    podName: `pod-${sidecarId}`,
-    sidecarEndpoint: `http://${sidecarId}:15001`,
-    heartbeatInterval: { seconds: 1n, nanos: 0 },
-    localServices: services.map((serviceName) => ({
-      serviceName,
-      localEndpoint: `http://localhost/${serviceName}`,
-    })),
-    ...rest,
-  });
-  return message;
-}
-
-async function beat(
-  node: StateNode,
-  request: MessageInit<SidecarHeartbeatRequest>,
-): Promise<HeartbeatResponse> {
-  return (await node.calls.unary(methods.heartbeat, request)).message;
-}
-
-/** Sends a heartbeat and advances time, because a follower collects heartbeats for a moment. */
-async function beaten(
-  cluster: StateCluster,
-  node: StateNode,
-  request: MessageInit<SidecarHeartbeatRequest>,
-): Promise<HeartbeatResponse> {
-  let answer: HeartbeatResponse | undefined;
-  let failed: unknown;
-  beat(node, request).then((done) => answer = done, (error) => failed = error);
-  while (answer === undefined && failed === undefined) {
-    await cluster.time.advance(1);
-  }
-  if (failed !== undefined) throw failed;
-  return answer!;
-}
-
-async function create(
-  node: StateNode,
-  config: PipelineConfig = pipelineConfig(),
-): Promise<void> {
-  await node.calls.unary(adminService.methods.createPipeline, { config });
-}
-
-/** Commands in short: `assign orders in,out`. */
-function inShort({ commands }: HeartbeatResponse): string[] {
-  return commands.map(({ assign, revoke, drain }) => {
-    if (assign) {
-      const local = assign.stages.filter(({ localEndpoint }) => localEndpoint);
-      const ids = local.map(({ stageId }) => stageId);
-      return `assign ${assign.pipelineId} ${ids}`;
-    }
-    return revoke ? `revoke ${revoke.pipelineId}` : `drain ${!!drain}`;
-  });
-}
 
 Deno.test("registerSidecar() refuses a sidecar with 100,000 services before it reaches the log", async () => {
   await using cluster = await StateCluster.start(1);
@@ -199,230 +131,6 @@ Deno.test("registerSidecar() names a malformed field", async () => {
     assertEquals(error.details[0]?.field, field);
   }
   assertEquals(node.replicated.state.sidecars.size, 0);
-});
-
-Deno.test("heartbeat() returns each change of the assignments once, whichever node answers", async () => {
-  await using cluster = await StateCluster.start(3);
-  const [a, b, c] = cluster.ids.map((id) => cluster.node(id));
-  const next = (node: StateNode) => beaten(cluster, node, { sidecarId: "s" });
-  await enter(a!, "s", ["in", "out"]);
-  assertEquals(inShort(await next(a!)), []);
-  await create(a!);
-  assertEquals(inShort(await next(b!)), ["assign orders in,out"]);
-  assertEquals(inShort(await next(c!)), []);
-  await a!.calls.unary(adminService.methods.disablePipeline, {
-    pipelineId: "orders",
-  });
-  await create(b!, pipelineConfig({ id: "more" }));
-  const { commands } = await next(a!);
-  assertEquals(commands[0]?.revoke, {
-    pipelineId: "orders",
-    drainFirst: true,
-    disabled: true,
-  });
-  assertEquals(commands[1]?.assign?.pipelineId, "more");
-  assertEquals(commands.length, 2);
-  await cluster.crash(await cluster.raft.leader());
-  const survivor = cluster.node(await cluster.follower());
-  assertEquals(inShort(await next(survivor)), []);
-});
-
-/** A replicated state whose caller cancels just before sent assignments are recorded. */
-class GoneWhenTold extends ReplicatedState {
-  readonly gone = new AbortController();
-
-  override change(
-    ...[action, command, ...rest]: Parameters<ReplicatedState["change"]>
-  ): Promise<Answer> {
-    if (command.tellSidecar) this.gone.abort();
-    return super.change(action, command, ...rest);
-  }
-}
-
-/** A replicated state in which a pipeline is updated just before sent assignments are recorded. */
-class UpdatedWhenTold extends ReplicatedState {
-  readonly #update: () => Promise<unknown>;
-
-  constructor({ replicated }: StateNode, update: () => Promise<unknown>) {
-    super(replicated.metadata, replicated.state);
-    this.#update = update;
-  }
-
-  override async change(
-    ...[action, command, ...rest]: Parameters<ReplicatedState["change"]>
-  ): Promise<Answer> {
-    if (command.tellSidecar) await this.#update();
-    return await super.change(action, command, ...rest);
-  }
-}
-
-Deno.test("heartbeat() returns stages and configuration of one pipeline version, also during an update", async () => {
-  await using cluster = await StateCluster.start(1);
-  const node = cluster.node(1);
-  await enter(node, "s", ["in", "out"]);
-  await create(node);
-  const replicated = new UpdatedWhenTold(
-    node,
-    () =>
-      node.calls.unary(adminService.methods.updatePipeline, {
-        pipelineId: "orders",
-        config: pipelineConfig({
-          stages: [stage("in", "source"), stage("other", "sink")],
-          edges: [edge("in", "other")],
-        }),
-      }),
-  );
-  const { message } = await new Loopback()
-    .add(sidecarService, new SidecarCoordinatorImpl(replicated, node.leases))
-    .unary(methods.heartbeat, { sidecarId: "s" });
-  const { stages, config } = message.commands[0]!.assign!;
-  assertEquals(stages.map(({ stageId }) => stageId), ["in", "out"]);
-  assertEquals(config?.stages.map(({ id }) => id), ["in", "out"]);
-});
-
-Deno.test("heartbeat() repeats changes if the caller cancelled before the answer", async () => {
-  await using cluster = await StateCluster.start(1);
-  const node = cluster.node(1);
-  await enter(node, "s", ["in", "out"]);
-  await create(node);
-  const { metadata, state } = node.replicated;
-  const replicated = new GoneWhenTold(metadata, state);
-  const { signal } = replicated.gone;
-  await new Loopback()
-    .add(sidecarService, new SidecarCoordinatorImpl(replicated, node.leases))
-    .unary(methods.heartbeat, { sidecarId: "s" }, { signal });
-  assertEquals(inShort(await beat(node, { sidecarId: "s" })), [
-    "assign orders in,out",
-  ]);
-});
-
-Deno.test("heartbeat() uses the versions that the sidecar reports, without a log entry", async () => {
-  await using cluster = await StateCluster.start(1);
-  const node = cluster.node(1);
-  const { registrationId } = await enter(node, "s", ["in", "out"]);
-  await create(node);
-  const { metadata } = node.replicated;
-  const { commit } = metadata.status();
-  const next = (versions: { [id: string]: bigint }) =>
-    beat(node, { sidecarId: "s", registrationId, known: { versions } });
-  const first = await next({});
-  assertEquals(inShort(first), ["assign orders in,out"]);
-  // The answer was lost, so the sidecar still reports nothing.
-  assertEquals(inShort(await next({})), ["assign orders in,out"]);
-  assertEquals(inShort(await next(first.versions)), []);
-  assertEquals(inShort(await next({ ...first.versions, gone: 1n })), [
-    "revoke gone",
-  ]);
-  assertEquals(metadata.status().commit, commit);
-});
-
-Deno.test("heartbeat() returns the new configuration if only a setting of a stage changed", async () => {
-  await using cluster = await StateCluster.start(1);
-  const node = cluster.node(1);
-  await create(node);
-  const { initialAssignments } = await enter(node, "s", ["in", "out"]);
-  const [first] = initialAssignments;
-  assertEquals(first?.config?.stages.map(({ id }) => id), ["in", "out"]);
-  await node.calls.unary(adminService.methods.updatePipeline, {
-    pipelineId: "orders",
-    config: pipelineConfig({
-      stages: [
-        stage("in", "source"),
-        stage("out", "sink", { parallelism: 7 }),
-      ],
-    }),
-  });
-  const { commands } = await beat(node, { sidecarId: "s" });
-  const assigned = commands[0]?.assign;
-  assertEquals(assigned?.config?.stages[1]?.parallelism, 7);
-  assert(assigned!.pipelineVersion > first!.pipelineVersion);
-  assertEquals(assigned!.stages, first!.stages);
-});
-
-Deno.test("heartbeat() acknowledges only the current registration", async () => {
-  await using cluster = await StateCluster.start(1);
-  const node = cluster.node(1);
-  const acknowledged = async (registrationId?: string, sidecarId = "s") =>
-    (await beat(node, { sidecarId, registrationId: registrationId ?? "" }))
-      .acknowledged;
-  const old = await enter(node, "s", ["in"]);
-  assertEquals(await acknowledged(old.registrationId), true);
-  const present = await enter(node, "s", ["in"]);
-  assertEquals(await acknowledged(old.registrationId), false);
-  assertEquals(await acknowledged(present.registrationId), true);
-  assertEquals(await acknowledged(), true);
-  assertEquals(await acknowledged("x", "nobody"), false);
-  assertEquals(await acknowledged("", "nobody"), false);
-});
-
-Deno.test("heartbeat() of a replaced registration names the new holder of the id while it is alive", async () => {
-  await using cluster = await StateCluster.start(3);
-  const node = cluster.node(await cluster.follower());
-  const { sidecars } = node.replicated.state;
-  const enterAt = (port: number) =>
-    enter(node, "s", [], { sidecarEndpoint: `http://s:${port}` });
-  const first = await enterAt(1);
-  const refused = async () => {
-    const { registrationId } = first;
-    const answer = await beaten(cluster, node, {
-      sidecarId: "s",
-      registrationId,
-    });
-    assertEquals(answer.acknowledged, false);
-    return answer.replacedBy;
-  };
-  await enterAt(2);
-  assertEquals(await refused(), "http://s:2");
-  await cluster.time.advance(3_000 + leaseSweepMs);
-  await until(() => sidecars.get("s")?.expired);
-  assertEquals(await refused(), "");
-  await cluster.time.advance(3_000 + leaseSweepMs);
-  await until(() => sidecars.get("s") === undefined);
-  assertEquals(await refused(), "");
-});
-
-Deno.test("heartbeat() names no holder if the refused registration is newer, as after a restore", async () => {
-  await using cluster = await StateCluster.start(1);
-  const node = cluster.node(1);
-  const older = await enter(node, "s", []);
-  const { registeredAt } = older;
-  const registeredAtMs = node.replicated.state.sidecars.get("s")!
-    .registeredAtMs;
-  assertEquals(msOf(registeredAt), registeredAtMs);
-  const holderOf = async (ms: number, registrationId = "another") => {
-    const request = { registrationId, registeredAt: timestampOf(ms) };
-    const answer = await beat(node, { sidecarId: "s", ...request });
-    return [answer.acknowledged, answer.replacedBy];
-  };
-  assertEquals(await holderOf(registeredAtMs), [false, "http://s:15001"]);
-  assertEquals(await holderOf(registeredAtMs + 1), [false, ""]);
-  const { registrationId } = older;
-  assertEquals(await holderOf(registeredAtMs + 1, registrationId), [true, ""]);
-});
-
-Deno.test("heartbeat() removes the assignments of a broken service, and returns them once it works", async () => {
-  await using cluster = await StateCluster.start(1);
-  const node = cluster.node(1);
-  await enter(node, "s", ["in", "out"]);
-  await create(node);
-  const next = (healthy: boolean) =>
-    beat(node, {
-      sidecarId: "s",
-      serviceHealth: [
-        { serviceName: "in", healthy: true },
-        { serviceName: "out", healthy },
-        { serviceName: "unknown", healthy: false },
-      ],
-    });
-  const { metadata } = node.replicated;
-  assertEquals(inShort(await next(true)), ["assign orders in,out"]);
-  const changed = await next(false);
-  assert(changed.commands.length > 0);
-  assertEquals(inShort(changed).includes("assign orders in,out"), false);
-  const { commit } = metadata.status();
-  assertEquals(inShort(await next(false)), []);
-  assertEquals(metadata.status().commit, commit);
-  assertEquals(inShort(await next(true)), ["assign orders in,out"]);
 });
 
 Deno.test("the stages of a sidecar with an expired lease move within a lease and a sweep", async () => {

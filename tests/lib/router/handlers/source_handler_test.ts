@@ -12,7 +12,8 @@ import {
 } from "../../../../proto/messages/source.ts";
 import { serviceOf } from "../../../../proto/service.ts";
 import { Feed } from "../../../fixtures/feed.ts";
-import { FlowWorld, writesAll } from "../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { writesAll } from "../../../fixtures/world_services.ts";
 import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
 import { served } from "../../../fixtures/served.ts";
 

@@ -4,11 +4,9 @@ import { msOf } from "../../../../../lib/base/wire_time.ts";
 import { WriteStatus } from "../../../../../proto/messages/sink.ts";
 import { RecordState } from "../../../../../proto/messages/trace.ts";
 import { batches, through } from "../../../../fixtures/flow_pipelines.ts";
-import {
-  FlowWorld,
-  orders,
-  passesOn,
-} from "../../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../../fixtures/flow_world.ts";
+import { passesOn } from "../../../../fixtures/world_services.ts";
+import { orders } from "../../../../fixtures/world_source.ts";
 import { edge, stage, validPipeline } from "../../../../fixtures/pipelines.ts";
 
 const pipeline = validPipeline({

@@ -1,10 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
-import {
-  FlowWorld,
-  orders,
-  WorldSource,
-  writesAll,
-} from "../../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../../fixtures/flow_world.ts";
+import { writesAll } from "../../../../fixtures/world_services.ts";
+import { orders, WorldSource } from "../../../../fixtures/world_source.ts";
 import { edge, stage, validPipeline } from "../../../../fixtures/pipelines.ts";
 
 const pipeline = validPipeline({

@@ -13,7 +13,7 @@ import type { RecordIds } from "../../../../../proto/record_ids.ts";
 import { TransformResultView } from "../../../../../proto/transform_result_view.ts";
 import { WireError } from "../../../../../proto/wire.ts";
 import { WriteResultView } from "../../../../../proto/write_result_view.ts";
-import { order } from "../../../../fixtures/flow_world.ts";
+import { order } from "../../../../fixtures/world_source.ts";
 import {
   bufferOf,
   recordsOf,

@@ -2,14 +2,14 @@ import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../../lib/base/errors.ts";
 import type { Span } from "../../../../../lib/records/flow/tracing/tracer.ts";
 import { recordSpansMax } from "../../../../../lib/records/limits.ts";
+import { FlowWorld } from "../../../../fixtures/flow_world.ts";
 import {
   failsWith,
-  FlowWorld,
-  order,
   passesOn,
   type Service,
   writesAll,
-} from "../../../../fixtures/flow_world.ts";
+} from "../../../../fixtures/world_services.ts";
+import { order } from "../../../../fixtures/world_source.ts";
 import { edge, stage, validPipeline } from "../../../../fixtures/pipelines.ts";
 
 const traceId = "ab".repeat(16);

@@ -1,0 +1,297 @@
+/**
+ * Goal: the settings, pipelines and operator commands in docs/ work as written. Method: they run in their own
+ * processes. Only the ports are changed, so that another router on this machine does not interfere.
+ */
+import { assert, assertEquals } from "@std/assert";
+import { AdminClient, RouterServer, SourceClient } from "@conveyor/grpc";
+import { serveSink } from "@conveyor/grpc/connector";
+import { Configuration } from "../../lib/cli/configuration.ts";
+import { readConfigFile } from "../../lib/cli/resolve_config.ts";
+import {
+  serverSettings,
+  toRouterOptions,
+} from "../../lib/cli/server_settings.ts";
+import { resolveRouterOptions } from "../../lib/router/router_options.ts";
+import { freePorts } from "../fixtures/free_ports.ts";
+import { runBesideStubs, stubsMissing } from "../fixtures/python.ts";
+import { line, numbers, RouterSetup } from "../fixtures/router_setup.ts";
+import { signalled } from "../fixtures/signalled.ts";
+import { blockUnder, clone, root } from "../fixtures/manual_blocks.ts";
+
+Deno.test("the settings in the manual exist", async () => {
+  const yaml = await blockUnder("docs/operations.md", "Settings", "yaml");
+  const values = readConfigFile(serverSettings, "conveyor.yaml", yaml);
+  const config = new Configuration(serverSettings, [values]);
+  resolveRouterOptions(
+    await toRouterOptions(config, () => Promise.reject(new Error("no file"))),
+  );
+  assertEquals(values.size, 8);
+});
+
+Deno.test("the table of settings in the manual is complete", async () => {
+  const text = await Deno.readTextFile(`${root}docs/operations.md`);
+  const section = text.split("\n## ").find((each) =>
+    each.startsWith("Settings")
+  )!;
+  const rows = section.matchAll(/^\| `--([\w-]+)` +\| `([\w.]+)`/gm);
+  assertEquals(
+    [...rows].map(([, flag, key]) => `${flag} ${key}`).sort(),
+    serverSettings.map(({ flag, key }) => `${flag} ${key}`).sort(),
+  );
+});
+
+Deno.test("a router runs with the permissions in the manual", async () => {
+  const [grpc, http] = freePorts(2);
+  const folder = await Deno.makeTempDir();
+  // Loopback replaces all interfaces, and the host of the services.
+  const command = (await blockUnder("docs/operations.md", "Permissions"))
+    .replace(
+      "0.0.0.0:50051,0.0.0.0:9464",
+      `127.0.0.1:${grpc},127.0.0.1:${http}`,
+    )
+    .replace("10.0.0.7", "127.0.0.1")
+    .replaceAll("/srv/conveyor", folder)
+    .trimEnd();
+  assert(!command.includes("allow-net "), command);
+  const shell = new Deno.Command("bash", {
+    args: [
+      "-ec",
+      `exec ${command} -l 127.0.0.1:${grpc} --http-addr 127.0.0.1:${http}`,
+    ],
+    cwd: root,
+    stdin: "null",
+    stdout: "null",
+    stderr: "null",
+  }).spawn();
+  const router = `http://127.0.0.1:${grpc}`;
+  const stored: string[] = [];
+  {
+    await using _sink = await serveSink(
+      ({ payload }) => void stored.push(new TextDecoder().decode(payload)),
+      {
+        address: "127.0.0.1:0",
+        signals: false,
+        register: {
+          router,
+          service: { serviceId: "store-1", name: "store" },
+          connect: { connectTimeoutMs: 20_000 },
+        },
+      },
+    );
+    await using admin = await AdminClient.connect(router);
+    await admin.createPipeline(line("store"));
+    await using source = await SourceClient.connect(router, "numbers");
+    await source.push(numbers(3));
+    const ready = await fetch(`http://127.0.0.1:${http}/readyz`);
+    assertEquals(await ready.text(), "ready\n");
+  }
+  assertEquals(stored.sort(), ["1", "2", "3"]);
+  shell.kill("SIGTERM");
+  assertEquals((await shell.status).code, 0);
+  await Deno.remove(folder, { recursive: true });
+});
+
+Deno.test("the pipeline in the manual is valid", async () => {
+  const file = await Deno.makeTempFile({ suffix: ".yaml" });
+  await Deno.writeTextFile(
+    file,
+    await blockUnder("docs/pipelines.md", "Pipelines", "yaml"),
+  );
+  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: [
+      "run",
+      "-A",
+      "clients/ctl/main.ts",
+      "apply",
+      "--dry-run",
+      "-f",
+      file,
+    ],
+    cwd: root,
+  }).output();
+  assertEquals(code, 0, new TextDecoder().decode(stderr));
+  assertEquals(
+    new TextDecoder().decode(stdout),
+    'pipeline "orders" is valid\n',
+  );
+  await Deno.remove(file);
+});
+
+Deno.test("the stage and the edges in the manual are valid parts of a pipeline", async () => {
+  await using setup = await RouterSetup.start();
+  const folder = await clone();
+  await Deno.writeTextFile(
+    `${folder}/pipeline.ts`,
+    `${await blockUnder("docs/pipelines.md", "In a program", "ts")}
+     import { AdminClient } from "@conveyor/grpc";
+     await using admin = await AdminClient.connect(${
+      JSON.stringify(setup.url)
+    });
+     const sinks = edges.map(({ toStage }) => toStage!);
+     await admin.createPipeline({
+       id: "shown",
+       stages: [
+         { id: "in", stageType: StageType.Source, serviceSelector: { serviceName: "in" } },
+         enrich,
+         ...sinks.map((id) => ({ id, stageType: StageType.Sink, serviceSelector: { serviceName: id } })),
+       ],
+       edges: [{ fromStage: "in", toStage: enrich.id! }, ...edges],
+     });`,
+  );
+  const { code, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: ["run", "-A", "--quiet", "--check", "pipeline.ts"],
+    cwd: folder,
+  }).output();
+  assertEquals(code, 0, new TextDecoder().decode(stderr));
+  const shown = await (await setup.admin()).getPipeline("shown");
+  assertEquals(shown?.config.edges.length, 5);
+  await Deno.remove(folder, { recursive: true });
+});
+
+const missing = stubsMissing();
+Deno.test({
+  name: "the sink in Python gets records" +
+    (missing ? ` (skipped: ${missing})` : ""),
+  ignore: missing !== undefined,
+  fn: async () => {
+    await using setup = await RouterSetup.start();
+    const script =
+      (await blockUnder("docs/services.md", "In another language", "python"))
+        .replace("127.0.0.1:50051", setup.url.replace("http://", ""));
+    await using sink = await runBesideStubs(script);
+    await (await setup.admin()).createPipeline(line("wall"));
+    await (await setup.source()).push(numbers(2));
+    const [written] = await Array.fromAsync(
+      sink.stdout.pipeThrough(new TextDecoderStream()).values(),
+      (text) => {
+        signalled(sink, "SIGKILL");
+        return text;
+      },
+    );
+    assert(written?.startsWith("on the wall: 1\n"), written);
+  },
+});
+
+/** Runs the commands of an operator in their own folder. Returns their output. */
+async function operated(
+  router: string,
+  folder: string,
+  commands: string,
+): Promise<string[]> {
+  const { code, stdout, stderr } = await new Deno.Command("bash", {
+    args: ["-ec", commands],
+    cwd: folder,
+    env: { CONVEYOR_ROUTER: router, NO_COLOR: "1" },
+  }).output();
+  assertEquals(code, 0, new TextDecoder().decode(stderr));
+  return new TextDecoder().decode(stdout).split("\n");
+}
+
+Deno.test("the operator commands in the manual do what it says", async () => {
+  await using setup = await RouterSetup.start();
+  const folder = await clone();
+  const file = `${folder}/greetings.yaml`;
+  await Deno.writeTextFile(
+    file,
+    await blockUnder("docs/operations.md", "From a shell", "yaml"),
+  );
+  const commands = await blockUnder("docs/operations.md", "From a shell");
+  const said = await operated(setup.url, folder, commands);
+  assertEquals(said.filter((line) => line.startsWith("pipeline")), [
+    'pipeline "greetings" is valid',
+    'pipeline "greetings" created',
+    'pipeline "greetings" disabled',
+    'pipeline "greetings" deleted',
+  ]);
+  const kept = await Deno.readTextFile(file);
+  assert(kept.includes("load_balance: least_connections"), kept);
+  await Deno.remove(folder, { recursive: true });
+});
+
+Deno.test("the commands in the manual for dead letters and backups restore the earlier state", async () => {
+  await using setup = await RouterSetup.start();
+  const admin = await setup.admin();
+  await admin.createPipeline(line("store"));
+  const folder = await clone();
+  const [definition] = (await blockUnder("docs/operations.md", "From a shell"))
+    .split("\n");
+  const letters = await blockUnder("docs/operations.md", "Dead letters");
+  const [create, download, restore] =
+    (await blockUnder("docs/operations.md", "Backup")).split("\n");
+  const run = (...commands: string[]): Promise<string[]> =>
+    operated(setup.url, folder, [definition, ...commands].join("\n"));
+  await run(letters, create!, download!);
+  await admin.deletePipeline("line", true);
+  await run(restore!);
+  assertEquals((await admin.listPipelines()).map(({ id }) => id), ["line"]);
+  await Deno.remove(folder, { recursive: true });
+});
+
+/** Runs a command until its log contains a line, and then ends it. */
+async function runUntil(
+  line: string,
+  command: string,
+  env: { readonly [variable: string]: string },
+): Promise<void> {
+  const process = new Deno.Command("bash", {
+    args: ["-c", command],
+    cwd: root,
+    env,
+    stdin: "null",
+    stdout: "null",
+    stderr: "piped",
+  }).spawn();
+  let said = "";
+  for await (
+    const text of process.stderr.pipeThrough(new TextDecoderStream())
+  ) {
+    const wasThere = said.includes(line);
+    said += text;
+    if (!wasThere && said.includes(line)) signalled(process, "SIGTERM");
+  }
+  assertEquals((await process.status).code, 0, said);
+  assert(said.includes(line), said);
+}
+
+Deno.test("a second router joins with the command in the manual", async () => {
+  const [first, second, grpc] = freePorts(3);
+  const dataDir = await Deno.makeTempDir();
+  const join = await blockUnder("docs/cluster.md", "From one router to three");
+  {
+    await using router = new RouterServer({
+      grpcAddr: "127.0.0.1:0",
+      raftAddr: `127.0.0.1:${first}`,
+      httpAddr: "",
+      dataDir: `${dataDir}/1`,
+    });
+    const started = await router.start();
+    await runUntil(
+      "Node has its vote",
+      join.replace("10.0.0.1:50051", started.grpc)
+        .replace("10.0.0.2:50052", `127.0.0.1:${second}`),
+      {
+        CONVEYOR_LISTEN_ADDR: `127.0.0.1:${grpc}`,
+        CONVEYOR_RAFT_ADDR: `127.0.0.1:${second}`,
+        CONVEYOR_HTTP_ADDR: "off",
+        CONVEYOR_DATA_DIR: `${dataDir}/2`,
+      },
+    );
+  }
+  await Deno.remove(dataDir, { recursive: true });
+});
+
+Deno.test("a sidecar registers with the command in the manual", async () => {
+  await using setup = await RouterSetup.start();
+  const [grpc, service] = freePorts(2);
+  const start = await blockUnder("docs/sidecar.md", "Start one");
+  await runUntil(
+    "The sidecar is ready",
+    start.replace(/CLUSTER_ENDPOINT=\S+/, `CLUSTER_ENDPOINT=${setup.url}`)
+      .replaceAll(/\b500\d\d\b/g, `${service}`),
+    {
+      CONVEYOR_LISTEN_HOST: "127.0.0.1",
+      POD_IP: "127.0.0.1",
+      GRPC_PORT: `${grpc}`,
+    },
+  );
+});

@@ -1,0 +1,144 @@
+/** The flow with more partitions than it has room for. */
+import { assert, assertEquals } from "@std/assert";
+import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { writesAll } from "../../../fixtures/world_services.ts";
+import { order, orders } from "../../../fixtures/world_source.ts";
+import { straight } from "../../../fixtures/flow_pipelines.ts";
+
+Deno.test("Flow tracks 10,000 partitions separately", () => {
+  const world = new FlowWorld();
+  world.serve("archive", writesAll);
+  world.flow.setPipeline(straight());
+  const source = world.source();
+  for (let from = 0; from < 10_000; from += 1_000) {
+    source.push(
+      Array.from(
+        { length: 1_000 },
+        (_, i) => order(7, { partition: from + i }),
+      ),
+    );
+    world.time.pass(10);
+  }
+  assertEquals(source.outcomes().length, 10_000);
+  assertEquals(source.outcomes().filter((o) => o !== "Accepted"), []);
+  world.time.pass(1_000);
+  assertEquals(world.committed.size, 10_000);
+  source.push(
+    Array.from({ length: 100 }, (_, i) => order(7, { partition: i * 100 })),
+  );
+  assertEquals(source.outcomes().slice(10_000), Array(100).fill("Duplicate"));
+  assertEquals(world.flow.inFlight.records, 0);
+  world.flow.close();
+});
+
+Deno.test("Flow removes idle partitions to make room, and still recognizes their duplicates", () => {
+  const world = new FlowWorld({ partitionsTrackedMax: 100 });
+  world.serve("archive", writesAll);
+  world.flow.setPipeline(straight());
+  const source = world.source();
+  for (let partition = 0; partition < 1_000; partition += 50) {
+    source.push(
+      Array.from(
+        { length: 50 },
+        (_, i) => order(7, { partition: partition + i }),
+      ),
+    );
+    world.time.pass(1_100);
+    assert(world.flow.inFlight.partitions <= 100);
+  }
+  assertEquals(source.outcomes().filter((o) => o !== "Accepted"), []);
+  source.push([order(7, { partition: 3 }), order(8, { partition: 3 })]);
+  world.time.pass(20);
+  assertEquals(source.outcomes().slice(-2), ["Duplicate", "Accepted"]);
+  world.flow.close();
+});
+
+Deno.test("Flow removes no partition before its offset is committed", () => {
+  for (let ms = 0; ms <= 200; ms += 10) {
+    const world = new FlowWorld({ partitionsTrackedMax: 1 });
+    world.serve("archive", writesAll);
+    world.flow.setPipeline(straight());
+    const source = world.source();
+    source.push([order(1)]);
+    assert(world.time.runUntil(() => source.acks.length === 1));
+    world.time.pass(ms);
+    assertEquals(world.committed.size, 0);
+    world.source().push([order(1, { partition: 1 })]);
+    source.push([order(1)]);
+    assertEquals(source.acks.at(-1)!.outcome, "Duplicate", `after ${ms} ms`);
+    world.flow.close();
+  }
+});
+
+Deno.test("Flow treats records as new from the number at which their source resumes, even after making room", () => {
+  const world = new FlowWorld({ partitionsTrackedMax: 1 });
+  world.serve("archive", writesAll);
+  const source = world.source();
+  source.push([order(1)]);
+  world.flow.setPipeline(straight());
+  world.time.pass(5_000);
+  source.push([order(2)]);
+  world.time.pass(2_000);
+  source.push([order(1, { partition: 1 })]);
+  world.time.pass(2_000);
+  assertEquals(source.outcomes(), ["Rejected", "Accepted", "Accepted"]);
+  world.flow.resumesAt("orders", 0, 1n);
+  source.push(orders(1, 2));
+  world.time.pass(2_000);
+  assertEquals(source.outcomes().slice(3), ["Accepted", "Accepted"]);
+  assertEquals(world.committed.get("orders/0"), 2n);
+  world.flow.close();
+});
+
+Deno.test("Flow remembers refused records of a partition that was removed to make room", () => {
+  const world = new FlowWorld({ partitionsTrackedMax: 2 });
+  world.serve("archive", writesAll);
+  const source = world.source();
+  source.push([order(1), order(3), order(5)]);
+  world.flow.setPipeline(straight());
+  world.time.pass(5_000);
+  source.push([order(5)]);
+  for (const partition of [1, 2]) {
+    world.time.pass(2_000);
+    source.push([order(1, { partition })]);
+  }
+  world.time.pass(2_000);
+  source.push([order(1), order(3)]);
+  world.time.pass(2_000);
+  assertEquals(source.outcomes().slice(3), Array(5).fill("Accepted"));
+  assertEquals(world.committed.get("orders/0"), 5n);
+  world.flow.close();
+});
+
+Deno.test("Flow lets a batch wait for room for its partitions, and refuses one with too many", () => {
+  const world = new FlowWorld({ partitionsTrackedMax: 2 });
+  world.serve("archive", writesAll);
+  world.flow.setPipeline(straight());
+  const source = world.source();
+  source.push([0, 1].map((partition) => order(1, { partition })));
+  source.push([order(4, { partition: 2 })]);
+  assertEquals([source.acks, source.session.mayRead], [[], false]);
+  world.time.pass(4_000);
+  assertEquals(source.outcomes(), ["Accepted", "Accepted", "Accepted"]);
+  assertEquals(world.committed.get("orders/2"), 4n);
+  source.push([4, 5, 6].map((partition) => order(1, { partition })));
+  assertEquals(source.acks.at(-1)!.reason, "TooManyPartitions");
+  world.flow.close();
+});
+
+Deno.test("Flow does not remove a partition that the same batch needs", () => {
+  const world = new FlowWorld({ partitionsTrackedMax: 3 });
+  let afterMs = 5_000;
+  world.serve("archive", (records) => ({ ...writesAll(records), afterMs }));
+  world.flow.setPipeline(straight());
+  const source = world.source();
+  source.push([order(1, { partition: 8 }), order(1, { partition: 9 })]);
+  world.time.pass(2_000);
+  afterMs = 1;
+  source.push([order(1), order(1, { partition: 1 })]);
+  world.time.pass(1);
+  assertEquals([source.acks, source.session.mayRead], [[], false]);
+  world.time.pass(9_000);
+  assertEquals(source.outcomes(), Array(4).fill("Accepted"));
+  world.flow.close();
+});
