@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch } from "@std/assert";
 import { httpSink } from "../../lib/connector/builtin/http/definition.ts";
-import { decompressed } from "../../lib/connector/builtin/http/request_records.ts";
+import { decompressed } from "../../lib/connector/parts/refused_request.ts";
 import { driver as http } from "../../lib/connector/builtin/http/sink.ts";
 import { fileSink } from "../../lib/connector/builtin/file/definition.ts";
 import { driver as file } from "../../lib/connector/builtin/file/sink.ts";

@@ -2,10 +2,10 @@
 import { bareHost } from "../../base/address_forms.ts";
 import { bindError } from "../../base/bind_error.ts";
 import { inTime, pause } from "../../base/pause.ts";
-import { RequestBodies } from "../builtin/http/request_bodies.ts";
 import { answerSendMs, lastAnswersMs } from "../limits.ts";
 import type { ValuesOf } from "../option.ts";
 import type { listenFields } from "./http_options.ts";
+import { RequestBodies } from "./request_bodies.ts";
 
 type PortOptions = ValuesOf<typeof listenFields>;
 

@@ -17,25 +17,9 @@ import { RowList } from "../../../formats/row_list.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import { recordsAtOnceMax, requestBytesMax } from "../../limits.ts";
 import { digest } from "../../parts/digest.ts";
+import { RefusedRequest } from "../../parts/refused_request.ts";
 import type { HttpSourceOptions } from "./definition.ts";
 import { formJson, queryMetadata } from "./form_fields.ts";
-
-/** A request that is answered with this status and message. */
-export class RefusedRequest extends Error {
-  readonly status: number;
-
-  constructor(status: number, message: string) {
-    super(message);
-    this.status = status;
-  }
-}
-
-export function tooLarge(bytesMax: number): RefusedRequest {
-  return new RefusedRequest(
-    413,
-    `The body must have at most ${bytesMax} bytes ("max_bytes")`,
-  );
-}
 
 /** `body` is not compressed. */
 export function recordsOfRequest(
@@ -89,40 +73,6 @@ function jsonFault(
   } catch (error) {
     if (!(error instanceof RefusedRequest)) throw error;
     return error.status === 400 ? error.message : undefined;
-  }
-}
-
-/** `coding` is the value of `Content-Encoding`, in lower case. */
-export async function decompressed(
-  body: Uint8Array,
-  coding: string,
-  bytesMax: number,
-): Promise<Uint8Array> {
-  if (coding === "identity") return body;
-  const isGzip = coding === "gzip" || coding === "x-gzip";
-  if (!isGzip && coding !== "deflate" && coding !== "zstd") {
-    throw new RefusedRequest(
-      415,
-      `Content-Encoding must be gzip, deflate or zstd, found ${quote(coding)}`,
-    );
-  }
-  const zlib = await import("node:zlib");
-  // Some senders leave out the zlib header of deflate.
-  const hasHeader = (body[0]! & 0x0f) === 8 &&
-    (body[0]! << 8 | body[1]!) % 31 === 0;
-  const inflate = hasHeader ? zlib.inflateSync : zlib.inflateRawSync;
-  const expand = isGzip ? zlib.gunzipSync : inflate;
-  try {
-    if (coding === "zstd") {
-      return (await import("../../../formats/zstd.ts")).unzstd(body, bytesMax);
-    }
-    return expand(body, { maxOutputLength: bytesMax });
-  } catch (error) {
-    if (error instanceof RangeError) throw tooLarge(bytesMax);
-    throw new RefusedRequest(
-      400,
-      `The body is not ${coding}: ${messageOf(error)}`,
-    );
   }
 }
 

@@ -1,19 +1,12 @@
 /** Receives webhooks. A request is answered when its records are settled. */
-import { bareHost } from "../../../base/address_forms.ts";
-import { bindError } from "../../../base/bind_error.ts";
 import { systemClock } from "../../../base/clock.ts";
 import { asConveyorError, Code, quote } from "../../../base/errors.ts";
-import { inTime, pause } from "../../../base/pause.ts";
 import type { Deliver, Listener, SourceDriver } from "../../contract.ts";
-import { answerSendMs, lastAnswersMs } from "../../limits.ts";
 import { hasToken } from "../../parts/http_credentials.ts";
+import { HttpPort } from "../../parts/http_port.ts";
+import { decompressed, RefusedRequest } from "../../parts/refused_request.ts";
 import type { HttpSourceOptions } from "./definition.ts";
-import { RequestBodies } from "./request_bodies.ts";
-import {
-  decompressed,
-  recordsOfRequest,
-  RefusedRequest,
-} from "./request_records.ts";
+import { recordsOfRequest } from "./request_records.ts";
 import { Signatures } from "./signatures.ts";
 
 export const driver: SourceDriver<HttpSourceOptions> = {
@@ -29,58 +22,31 @@ const headersByStatus: Readonly<Record<number, HeadersInit>> = {
 
 class Webhook implements Listener {
   readonly #options: HttpSourceOptions;
-  #server: Deno.HttpServer | undefined;
-  readonly #bodies: RequestBodies;
+  readonly #port: HttpPort;
   readonly #signatures: Signatures | undefined;
-  readonly #cut = new AbortController();
-  #openRequests = 0;
-  /** During `close`, resolves when no request is open. */
-  #answered: PromiseWithResolvers<void> | undefined;
 
   constructor(options: HttpSourceOptions) {
     this.#options = options;
-    this.#bodies = new RequestBodies(options.max_bytes);
+    this.#port = new HttpPort(options);
     this.#signatures = options.signature && new Signatures(options.signature);
   }
 
   listen(deliver: Deliver): void {
-    const { listen, tls } = this.#options;
-    const { hostname, port } = new URL(`tcp://${listen}`);
-    try {
-      this.#server = Deno.serve({
-        hostname: bareHost(hostname),
-        port: Number(port),
-        ...tls,
-        signal: this.#cut.signal,
-        onListen: () => {},
-      }, (request) => this.#answer(request, deliver));
-    } catch (error) {
-      throw bindError("listen", listen, error);
-    }
+    this.#port.listen((request) => this.#answer(request, deliver));
   }
 
-  /** The runtime's `shutdown` waits for silent peers, and an abort after it throws. */
-  async close(): Promise<void> {
-    this.#bodies.close();
-    if (this.#server === undefined) return;
-    if (this.#openRequests > 0) {
-      this.#answered ??= Promise.withResolvers();
-      await inTime(lastAnswersMs, this.#answered.promise);
-    }
-    await pause(answerSendMs);
-    this.#cut.abort();
-    await inTime(lastAnswersMs, this.#server.finished);
+  close(): Promise<void> {
+    return this.#port.close();
   }
 
   async #answer(request: Request, deliver: Deliver): Promise<Response> {
     const options = this.#options;
     let body: Uint8Array | undefined;
-    this.#openRequests++;
     try {
       const { headers, url } = request;
       const path = pathOf(url);
       requireAllowed(request, path, options);
-      body = await this.#bodies.read(request);
+      body = await this.#port.bodies.read(request);
       const signed = this.#signatures
         ?.check(headers, body, systemClock.nowMs());
       if (signed?.kind === "challenge") return new Response(signed.challenge);
@@ -111,8 +77,7 @@ class Webhook implements Listener {
     } catch (error) {
       return refusalOf(error);
     } finally {
-      if (body) this.#bodies.release(body);
-      if (--this.#openRequests === 0) this.#answered?.resolve();
+      this.#port.finish(body);
     }
   }
 }

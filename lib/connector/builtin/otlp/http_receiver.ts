@@ -2,7 +2,7 @@
 import { asConveyorError, Code, quote } from "../../../base/errors.ts";
 import { hasToken } from "../../parts/http_credentials.ts";
 import { HttpPort } from "../../parts/http_port.ts";
-import { decompressed, RefusedRequest } from "../http/request_records.ts";
+import { decompressed, RefusedRequest } from "../../parts/refused_request.ts";
 import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
 import { type Encoding, encodingOf, json, protobuf } from "./http_bodies.ts";
 import { TooManyItems } from "./items.ts";

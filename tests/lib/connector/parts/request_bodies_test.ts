@@ -1,10 +1,10 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { RequestBodies } from "../../../../../lib/connector/builtin/http/request_bodies.ts";
+import { RequestBodies } from "../../../../lib/connector/parts/request_bodies.ts";
 import {
   openRequestBytesMax,
   requestBodyMs,
-} from "../../../../../lib/connector/limits.ts";
-import { ManualTime } from "../../../../fixtures/manual_time.ts";
+} from "../../../../lib/connector/limits.ts";
+import { ManualTime } from "../../../fixtures/manual_time.ts";
 
 /** Without bytes, the body never arrives. */
 function requestOf(bytes?: Uint8Array, headers = {}): Request {

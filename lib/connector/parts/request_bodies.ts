@@ -1,13 +1,13 @@
 /** Reads the bodies of requests within their limits. All requests share one timer. */
-import { type Clock, systemClock } from "../../../base/clock.ts";
-import { type Scheduler, systemScheduler } from "../../../base/scheduler.ts";
+import { type Clock, systemClock } from "../../base/clock.ts";
+import { type Scheduler, systemScheduler } from "../../base/scheduler.ts";
 import {
   openRequestBytesMax,
   requestBodyMs,
   smallBodyBytesMax,
-} from "../../limits.ts";
-import { joined } from "../../parts/node_buffer.ts";
-import { RefusedRequest, tooLarge } from "./request_records.ts";
+} from "../limits.ts";
+import { joined } from "./node_buffer.ts";
+import { RefusedRequest, tooLarge } from "./refused_request.ts";
 
 /** A body that has not arrived yet. */
 interface Upload {
