@@ -13,6 +13,7 @@ import {
   stageOf,
 } from "./direct_stage.ts";
 import { postgresMissing, PostgresServer } from "./servers/postgres.ts";
+import { assertTombstonesDelete } from "./table_tombstones.ts";
 
 /** Writes the payloads as one batch. The result of each must contain its text. */
 async function assertResults(
@@ -354,6 +355,16 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
     await history.write([removal]);
     assertEquals(await rows("copy"), ["(1,delete)", "(5,test)"]);
   });
+
+  await t.step(
+    "deletes the row of a tombstone, if it is asked to",
+    () =>
+      assertTombstonesDelete({
+        open,
+        execute: (text) => sql.unsafe(text),
+        texts: async (text) => (await sql.unsafe(text).values()).map(String),
+      }),
+  );
 
   await t.step("keeps a row with a higher version", async () => {
     await sql`create table states (id int primary key, v int, state text)`;

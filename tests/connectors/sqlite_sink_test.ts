@@ -9,6 +9,7 @@ import { until } from "../fixtures/until.ts";
 import { openSink, optionsOf, stageOf } from "./direct_stage.ts";
 import { pageExample } from "./page_example.ts";
 import { SqliteFile } from "./sqlite_file.ts";
+import { assertTombstonesDelete } from "./table_tombstones.ts";
 
 function optionsFor({ path }: SqliteFile, given: object = {}) {
   return optionsOf(sqliteSink, { path, table: "t", ...given });
@@ -161,4 +162,13 @@ Deno.test("sqlite sink finds the columns of long runs of records with other name
     file.values("select a, b from t"),
     numbers.map((n) => [`a${n}`, `b${n}`]),
   );
+});
+
+Deno.test("sqlite sink deletes the row of a tombstone, if it is asked to", async () => {
+  using file = new SqliteFile();
+  await assertTombstonesDelete({
+    open: (given) => open(file, given),
+    execute: (sql) => file.exec(sql),
+    texts: (sql) => file.values(sql).map(String),
+  });
 });

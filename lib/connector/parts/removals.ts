@@ -31,12 +31,19 @@ export function deleteRefusal(
   table: string,
 ): Error | undefined {
   const { starts, ends } = batch.payloads;
-  const change = readJson(batch, starts[i]!, ends[i]!, Number) as
-    | { readonly op?: unknown; readonly after?: unknown }
-    | null
-    | undefined;
-  const removal = change?.after ? undefined : removals.get(change?.op);
+  const removal = removalOf(readJson(batch, starts[i]!, ends[i]!, Number));
   return removal === undefined ? undefined : removalRefusal(removal, table);
+}
+
+/** "delete" or "truncate" if the payload is such a change. */
+export function removalOf(payload: unknown): string | undefined {
+  const { op, after } = Object(payload);
+  return after ? undefined : removals.get(op);
+}
+
+export function isTombstone(batch: BatchView, i: number): boolean {
+  return batch.payloads.starts[i] === batch.payloads.ends[i] &&
+    batch.metadata(i)["kafka.tombstone"] === "true";
 }
 
 /** Throws for a tombstone of Kafka, unless a column takes the metadata that marks it. */
@@ -46,7 +53,7 @@ export function refuseTombstone(
   fields: Fields,
   table: string,
 ): void {
-  if (batch.metadata(i)["kafka.tombstone"] !== "true") return;
+  if (!isTombstone(batch, i)) return;
   const isShown = fields.some((field) =>
     field === fieldNamed("metadata") ||
     !field?.jsonPath && field !== fieldNamed("json") &&

@@ -110,6 +110,17 @@ const laterOptions = [
   "otlp.split",
   "create",
   "query",
+  "postgres.tombstones",
+  ...[
+    "topics",
+    "group",
+    "keyless",
+    "timestamp",
+    "deletes",
+    "msk_iam",
+    "topic~{{",
+  ]
+    .map((name) => `kafka.${name}`),
 ];
 const laterConnectors = ["sqlite"];
 

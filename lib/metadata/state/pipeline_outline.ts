@@ -95,7 +95,10 @@ export function hostedConfigs(
     .map(({ config }) => codec.decode(config));
 }
 
-/** True if a connector or the buffer of a stored configuration sets one of these options: `NAME`, `NAME=VALUE`, `GROUP/NAME` or `CONNECTOR.NAME`. */
+/**
+ * True if a connector or the buffer of a stored configuration sets one of these options: `NAME`,
+ * `NAME=VALUE`, `NAME~PART_OF_THE_VALUE`, `GROUP/NAME` or `CONNECTOR.NAME`.
+ */
 export function hasOption(
   config: Uint8Array,
   names: readonly string[],
@@ -106,7 +109,9 @@ export function hasOption(
     try {
       const options = JSON.parse(each?.options ?? "{}");
       return names.some((name) => {
-        const [own = "", value] = name.replace(`${each?.name}.`, "").split("=");
+        const [own = "", sign, value] = name.replace(`${each?.name}.`, "")
+          .split(/([=~])/);
+        if (sign === "~") return `${options[own]}`.includes(value!);
         const [outer = "", inner] = own.split("/");
         if (inner) return inner in Object(options[outer]);
         return value === undefined ? own in options : options[own] === value;

@@ -15,6 +15,8 @@ export interface Parameter {
   readonly column: Column;
   readonly input: Column["input"];
   readonly count: number;
+  /** True if the values are the keys of rows to delete. */
+  readonly isDelete: boolean;
   readonly bytes: Uint8Array;
 }
 
@@ -29,6 +31,14 @@ export function insertOf(
 ): string {
   const { name, key } = table;
   const given = parameters.map(({ column }) => column);
+  if (parameters[0]!.isDelete) {
+    const names = namesOf(given);
+    return `delete from ${name} as target using (${
+      selectOf(parameters)
+    }) as given (${names}) where ${
+      names.map((each) => `target.${each} = given.${each}`).join(" and ")
+    }`;
+  }
   const kept = keptColumns(given, table);
   const select = kept.length === 0
     ? selectOf(parameters)

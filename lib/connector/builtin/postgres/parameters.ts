@@ -69,6 +69,7 @@ function parameterOf(
     column,
     input,
     count: run.length,
+    isDelete: source.deletes?.has(run[0]!) ?? false,
     // The last value needs no separator.
     bytes: out.bytes.subarray(from, out.length - 1),
   };

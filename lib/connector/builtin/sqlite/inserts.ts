@@ -46,7 +46,8 @@ export class Inserts {
     const table = this.#table;
     for (const run of this.#cells.runs(indexes, false)) {
       const given = this.#cells.given(table.columns, run);
-      const many = keptColumns(given, table).length > 0
+      const isDelete = this.#cells.deletes?.has(run[0]!);
+      const many = isDelete || keptColumns(given, table).length > 0
         ? 1
         : Math.ceil(sqliteStatementValues / given.length);
       const rest = this.#insert(given, run, 0, many);
@@ -63,7 +64,9 @@ export class Inserts {
   ): number {
     if (from + count > run.length) return from;
     const statement = this.#database.prepared(
-      insertOf(given, this.#table, count),
+      this.#cells.deletes?.has(run[0]!)
+        ? deleteOf(given, this.#table)
+        : insertOf(given, this.#table, count),
     );
     const values = new Array<SQLInputValue>(count * given.length).fill(null);
     for (; from + count <= run.length; from += count) {
@@ -136,6 +139,11 @@ export class Inserts {
       ? BigInt(number)
       : number;
   }
+}
+
+function deleteOf(key: readonly Column[], { name }: Table): string {
+  const finds = namesOf(key).map((each) => `${each} = ?`);
+  return `delete from ${name} where ${finds.join(" and ")}`;
 }
 
 function insertOf(

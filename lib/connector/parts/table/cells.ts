@@ -20,6 +20,8 @@ export class Cells {
   readonly flags: Uint8Array;
   /** The number of values that were set. */
   count = 0;
+  /** The records that delete their row. Undefined if there is none. */
+  deletes: Set<number> | undefined;
   readonly #table: Table;
   readonly batch: BatchView;
   /** The JSON of values that are not copied from a payload. All can use the null at its start. */
@@ -102,6 +104,7 @@ export class Cells {
   }
 
   #areAlike(columns: readonly Column[], a: number, b: number): boolean {
+    if (this.deletes?.has(a) !== this.deletes?.has(b)) return false;
     for (const column of columns) {
       if (this.has(column, a) !== this.has(column, b)) return false;
     }

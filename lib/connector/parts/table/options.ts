@@ -17,6 +17,7 @@ export interface RowOptions {
   readonly on_conflict: "error" | "nothing" | "update";
   readonly key: readonly string[] | undefined;
   readonly version: string | undefined;
+  readonly tombstones: "dead_letter" | "delete";
   readonly unknown_fields: "warn" | "ignore" | "dead_letter";
 }
 
@@ -49,6 +50,11 @@ export const rowFields: {
     text(),
     "A column whose value grows with each change. `update` then keeps a row that is newer than the record.",
   ),
+  tombstones: optional(
+    choice("dead_letter", "delete"),
+    "With `delete`, a tombstone of Kafka deletes the row with its key. It needs `on_conflict: update`.",
+    { default: "dead_letter" },
+  ),
   unknown_fields: optional(
     choice("warn", "ignore", "dead_letter"),
     "What happens to a field without a column.",
@@ -67,6 +73,7 @@ export function tableConflict(
     key,
     version,
     on_conflict: on_conflict !== "error",
+    tombstones: options.tombstones === "delete",
     unknown_fields: options.unknown_fields !== "warn",
   });
   if (conflict || options.mirror) return conflict;
@@ -76,6 +83,8 @@ export function tableConflict(
     ? 'has "key", which needs on_conflict: nothing or update'
     : version && on_conflict !== "update"
     ? 'has "version", which needs on_conflict: update'
+    : options.tombstones === "delete" && on_conflict !== "update"
+    ? "has tombstones: delete, which needs on_conflict: update"
     : undefined;
 }
 

@@ -9,7 +9,7 @@ import {
   scanJson,
 } from "../../../data/json_scan.ts";
 import { warnedNamesMax } from "../../limits.ts";
-import { deleteRefusal, refuseTombstone } from "../removals.ts";
+import { deleteRefusal, isTombstone, refuseTombstone } from "../removals.ts";
 import { encodingFault } from "../write_encoded.ts";
 import { Cells, char, hasEscape } from "./cells.ts";
 import { type Member, payloadOf } from "./members.ts";
@@ -23,6 +23,7 @@ import {
 } from "./row_refusals.ts";
 import type { Column, StoredColumn, Table } from "./table.ts";
 import { doubtOf, isPlainTime } from "./times.ts";
+import { deletedKey } from "./tombstones.ts";
 
 const encoder = new TextEncoder();
 /** Debezium sends this for a large value that an update has not changed. */
@@ -78,6 +79,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     const { cells, table } = this;
     const { count } = cells;
     if (batch.payloads.starts[i] === batch.payloads.ends[i]) {
+      if (table.deletesRows && isTombstone(batch, i)) return this.#readKey(i);
       refuseTombstone(
         batch,
         i,
@@ -114,6 +116,14 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       const reason = deleteRefusal(batch, i, table.name) ?? refusal;
       if (reason) throw reason;
     }
+  }
+
+  /** A delete has values only for the key. */
+  #readKey(i: number): void {
+    const { keyColumns } = this.table;
+    deletedKey(this.#batch, i, keyColumns)
+      .forEach((value, k) => this.#make(keyColumns[k]!, i, value));
+    (this.cells.deletes ??= new Set()).add(i);
   }
 
   #updateRefusal(i: number, values: number): Error | undefined {

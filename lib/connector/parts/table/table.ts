@@ -83,6 +83,8 @@ export interface Table<C extends StoredColumn = StoredColumn>
   readonly cannotAdd?: (field: string) => boolean;
   /** True if the columns take the new row of a change, and nothing that would show a delete. */
   readonly hidesDeletes: boolean;
+  /** True with `tombstones: delete`. */
+  readonly deletesRows: boolean;
   /** False if a repeated record cannot conflict with its first row, or only if it has an id. */
   readonly detectsRepeats: boolean;
 }
@@ -149,6 +151,7 @@ export function tableOf<C extends StoredColumn>(
     matchesByName: !options.columns,
     unknownFields: options.unknown_fields,
     hidesDeletes: hidesDeletes(columns.map(({ field }) => field)),
+    deletesRows: options.tombstones === "delete",
     detectsRepeats: dataKeys.length > 0,
   };
 }

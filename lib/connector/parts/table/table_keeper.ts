@@ -8,6 +8,7 @@ import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldNamed } from "../../../data/field.ts";
 import type { StageContext } from "../../contract.ts";
 import { createdColumnsMax, tableChangesMax } from "../../limits.ts";
+import { isTombstone } from "../removals.ts";
 import type { SessionCall } from "../session_writer.ts";
 import { BinaryValues } from "./binary_values.ts";
 import { fieldsOf, kindOf, type NewColumn } from "./new_columns.ts";
@@ -103,6 +104,9 @@ export class TableKeeper<C extends StoredColumn> {
       }
       if (!change) {
         for (let i = 0; i < batch.count; i++) {
+          if (options.tombstones === "delete" && isTombstone(batch, i)) {
+            continue;
+          }
           call.refuse(i, noFieldRefusal(batch, i, options.table));
         }
         return undefined;
@@ -186,6 +190,7 @@ export class TableKeeper<C extends StoredColumn> {
     const widened = table.columns.filter((column) =>
       column.madeFor && column !== table.versionColumn &&
       accepted.some((i) =>
+        !cells.deletes?.has(i) &&
         (kindOf(cells.firstByte(column, i)) ?? column.madeFor) !==
           column.madeFor
       )

@@ -155,6 +155,19 @@ Deno.test("levelsOf() needs level 3 for OAuth and the new fields of a signature"
   assertEquals(levels, [3, 3, 3, 2]);
 });
 
+Deno.test("levelsOf() needs level 3 for the later options of Kafka", () => {
+  const levels = [{ topic: "a.{{key}}" }, { topics: [] }, { group: "g" }, {
+    topic: "a",
+    tombstones: "skip",
+  }]
+    .map((options) => {
+      const connector = { name: "kafka", options: JSON.stringify(options) };
+      const config = configCodec.encode({ stages: [{ connector }] });
+      return levelsOf({ createPipeline: { config } }).least;
+    });
+  assertEquals(levels, [3, 3, 3, 2]);
+});
+
 Deno.test("levelsOf() needs level 3 for Parquet and for compression, but not for Kafka's compression", () => {
   const levels = [
     { name: "s3", options: '{"format":"parquet"}' },
