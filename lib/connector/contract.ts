@@ -311,6 +311,8 @@ export interface ReadStart {
    * options, or to another connector. The reader must notice that, and start at the beginning.
    */
   readonly cursor: string | undefined;
+  /** True if an operator has ever reset the partition. A position that the server keeps may be older than that. */
+  readonly wasReset?: boolean;
   /**
    * With "now", the read yields what the source has at its start, and then `end`. It may yield some later
    * records too. If it has skipped something, it throws in place of `end`.

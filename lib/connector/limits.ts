@@ -186,6 +186,19 @@ export const kafkaEventRecords = 2_000;
 export const kafkaEventBytes = 896 * 1024;
 /** Headers of a message among which a source looks for a repeated name. It then logs a warning. */
 export const kafkaComparedHeadersMax = 16;
+/** Topics that the patterns of a source may match. The cursor of a partition has an entry for each. */
+export const kafkaPatternTopicsMax = 1_000;
+/** Least time between two listings of all topics, for each partition of the cluster. */
+export const kafkaListingMsPerPartition = 1;
+/** Pause before a source with patterns reads a topic again after an error. */
+export const kafkaTopicRetryMs = 1_000;
+/** Time between two commits of a source to its group, and the time for the last commit when it stops. */
+export const kafkaCommitMs = 1_000;
+export const kafkaLastCommitMs = 1_000;
+/** Age at which a source commits an offset again. Kafka forgets it after 7 days by default. */
+export const kafkaCommitAgeMs = 600_000;
+/** The part of a token's session after which a new connection takes the requests. */
+export const kafkaSessionShare = 0.8;
 /** Age of the list of partitions that a sink uses. Then the next write asks for a new list. */
 export const kafkaTopicAgeMs = 3_000;
 /** Memory that a producer keeps for its next batch. More is freed. */

@@ -394,7 +394,7 @@ Deno.test("kafka refuses options that do not fit a mirror, or need one", () => {
       [{ topic: "a.{{table}}" }, "needs mirror: true"],
       [{ topic: "a", envelope: "debezium" }, "needs mirror: true"],
       [{ mirror: true, key: "json.id" }, "which a mirror does not use"],
-      [{ mirror: true, topic: "{{date}}" }, "must have 1 to 249"],
+      [{ mirror: true, topic: "{{date}}" }, "the only placeholders are"],
     ] as const
   ) {
     const faults = new Faults();

@@ -39,6 +39,11 @@ import {
   stageOf,
   textOf,
 } from "./direct_stage.ts";
+import { groupSituations } from "./kafka/groups.ts";
+import { loginSituations } from "./kafka/logins.ts";
+import { messageSituations } from "./kafka/messages.ts";
+import { patternSituations } from "./kafka/patterns.ts";
+import { versionSituations } from "./kafka/versions.ts";
 import { assertRead } from "./open_reader.ts";
 import { kafkaMissing, KafkaServer } from "./servers/kafka.ts";
 
@@ -519,6 +524,17 @@ testOrSkip(kafkaMissing, "kafka", async (t) => {
       );
     }
   });
+
+  const situations = {
+    ...versionSituations,
+    ...groupSituations,
+    ...patternSituations,
+    ...messageSituations,
+    ...loginSituations,
+  };
+  for (const [name, situation] of Object.entries(situations)) {
+    await t.step(name, () => situation(server));
+  }
 
   await t.step("blames no record for a killed broker", async () => {
     await using sink = await sinkOf("parts");

@@ -67,6 +67,11 @@ export class CursorRead {
     return new CursorRead(parts, { cursor, reserved, epoch });
   }
 
+  /** True if an operator has ever reset the partition. */
+  get wasReset(): boolean {
+    return this.#saved.epoch > 0;
+  }
+
   /** True if the read takes no more records. */
   get isEnding(): boolean {
     return this.#ending.signal.aborted;

@@ -11,7 +11,13 @@ import {
   sinkFormat,
 } from "../builtin/file/definition.ts";
 import { httpSink, httpSource } from "../builtin/http/definition.ts";
-import { kafkaSink, kafkaSource } from "../builtin/kafka/definition.ts";
+import {
+  kafkaSink,
+  kafkaSource,
+  type SinkOptions as KafkaSink,
+  type SourceOptions as KafkaSource,
+} from "../builtin/kafka/definition.ts";
+import { readsTopic } from "../builtin/kafka/topic_names.ts";
 import { otlpSink, otlpSource } from "../builtin/otlp/definition.ts";
 import {
   postgresSink,
@@ -84,9 +90,7 @@ export function loopOf(source: OptionsAs, sink: OptionsAs): Loop | undefined {
     pair(
       kafkaSource,
       kafkaSink,
-      (from, to) =>
-        shareHost(from.brokers, to.brokers) && from.topic === to.topic &&
-        certain(another("topic", to.topic)),
+      (from, to) => shareHost(from.brokers, to.brokers) && kafkaLoop(from, to),
     ) ??
     pair(postgresSource, postgresSink, (from, to) => {
       // A mirror asks the servers. A name without a schema is usually in "public".
@@ -102,6 +106,18 @@ export function loopOf(source: OptionsAs, sink: OptionsAs): Loop | undefined {
     pair(otlpSource, otlpSink, (from, to) =>
       listensAt(from.listen, to.url) &&
       certain(another("listen", from.listen)));
+}
+
+/** A template is tried with its placeholders as text, which only a `*` matches. */
+function kafkaLoop(from: KafkaSource, to: KafkaSink): Loop | false {
+  const ownTopic = to.topic === "{{metadata.kafka.topic}}";
+  if (!ownTopic && !readsTopic(from, to.topic)) return false;
+  return {
+    wayOut: from.topics && !ownTopic
+      ? `add the topics of the sink to "exclude"`
+      : another("topic", to.topic),
+    isCertain: ownTopic || !to.topic.includes("{{"),
+  };
 }
 
 function certain(wayOut: string): Loop {

@@ -88,7 +88,12 @@ export class SourceReads {
     const read = await CursorRead.start({ ...request, source, store, report });
     if (signal.aborted) return;
     this.#reads.set(request.read, read);
-    const more = { note, report: this.#parts.report, until: request.until };
+    const more = {
+      note,
+      report: this.#parts.report,
+      until: request.until,
+      wasReset: read.wasReset,
+    };
     const gated = {
       read: (at: ReadStart) => gatedEvents(source, { ...at, ...more }, gaps),
     };

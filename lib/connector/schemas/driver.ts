@@ -20,7 +20,10 @@ import { PartDecoder } from "./part_decoder.ts";
 import { PartEncoder } from "./part_encoder.ts";
 import { Registry } from "./registry.ts";
 
-type Options = SchemaOptions & { readonly key?: RecordField | undefined };
+type Options = SchemaOptions & {
+  readonly key?: RecordField | undefined;
+  readonly deletes?: RecordField | false;
+};
 
 export function withDecoding<Source extends Reader | Listener>(
   driver: Driver<Options, Source>,
@@ -71,7 +74,7 @@ export function withEncoding(
       withRegistry(options, async (registry) => {
         const parts = encodersOf(options, registry, stage);
         const writer = await driver.open(innerOptions(options), stage);
-        writer.write = encoding(writer.write.bind(writer), parts, options.key);
+        writer.write = encoding(writer.write.bind(writer), parts, options);
         return writer;
       }),
   };
@@ -111,13 +114,13 @@ async function decodersOf(
 function encoding(
   write: Writer["write"],
   parts: readonly (PartEncoder | undefined)[],
-  keyField: RecordField | undefined,
+  { key: keyField, deletes }: Options,
 ): Writer["write"] {
   return async (batch, call) => {
     for (let isRenewed = false;; isRenewed = true) {
       const used = await Promise.all(parts.map((each) => each?.current()));
       const [key, value] = used;
-      const copy = new EncodedBatch(batch, { key, value, keyField });
+      const copy = new EncodedBatch(batch, { key, value, keyField, deletes });
       if (copy.hasMisfit && !isRenewed) {
         const changes = parts.map((each, n) => each?.renew(used[n]!));
         if ((await Promise.all(changes)).includes(true)) continue;

@@ -16,6 +16,8 @@ export interface Encoders {
   readonly value: Encode | undefined;
   /** The part of the record that becomes the key. @default its key */
   readonly keyField: RecordField | undefined;
+  /** True for a record whose payload the sink drops. */
+  readonly deletes?: RecordField | false | undefined;
 }
 
 const tags = { record: 0x12, key: 0x1a, payload: 0x22 };
@@ -71,14 +73,14 @@ export class EncodedBatch {
 
   #add(
     i: number,
-    { key, value, keyField }: Encoders,
+    { key, value, keyField, deletes }: Encoders,
     reader: FieldReader,
     out: ByteWriter,
   ): void {
     const batch = this.#original, payload = batch.payload(i);
     const keys = key ? keyForms(batch, i, keyField) : [];
     if (keys.length > 0) this.#encode("key", keys, key!, out);
-    const keepsPayload = !value ||
+    const keepsPayload = !value || deletes && deletes(batch, i) ||
       payload.length === 0 && batch.metadata(i)[tombstoneName] === "true";
     if (!keepsPayload) this.#encode("payload", [payload], value, out);
     reader.pos = batch.records.starts[i]!;

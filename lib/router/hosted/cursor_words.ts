@@ -9,6 +9,7 @@ type Words = (...parts: string[]) => string;
 
 const forms: readonly (readonly [RegExp, Words])[] = [
   [/^kafka:.*@-?\d+:(\d+)$/, (offset) => `at offset ${offset}`],
+  [/^([\w.-]+=kafka:.*)$/, topicsWords],
   [/^nats (\S+) \d+ \S+ start$/, (name) => `at the start of stream ${name}`],
   [
     /^nats (\S+) \d+ \S+ (\d+) (\d+)$/,
@@ -69,6 +70,16 @@ export function wordsOf(cursor: string): string | undefined {
     if (parts) return words(...parts.slice(1));
   }
   return undefined;
+}
+
+function topicsWords(entries: string): string {
+  const places = entries.split(" ").map((entry) =>
+    entry.replace(/^(.*)=.*:(\d+)$/, "$2 of $1")
+  );
+  const more = places.splice(3).length;
+  return `at offset ${places.join(", ")}${
+    more > 0 ? `, and in ${plural(more, "more topic")}` : ""
+  }`;
 }
 
 /** A cursor knows a file by its inode, and not by its name. */

@@ -1,5 +1,5 @@
 /** Reads the topics of a mirror with the library's own decoder, and is the target `kafka` of the random test. */
-import { Connection, fetchV13, metadataV12 } from "@platformatic/kafka";
+import { Connection, fetchV12, metadataV10 } from "@platformatic/kafka";
 import { identifier } from "../../../lib/connector/parts/table/clauses.ts";
 import { KafkaServer } from "../servers/kafka.ts";
 import type { Target } from "./targets.ts";
@@ -22,13 +22,13 @@ export async function messagesOf(
   const messages: Message[] = [];
   try {
     await connection.connect(host!, Number(port));
-    const { topics } = await metadataV12.api.async(
+    const { topics } = await metadataV10.api.async(
       connection,
       [topic],
       false,
       false,
     );
-    const { topicId, partitions: { length } } = topics[0]!;
+    const { partitions: { length } } = topics[0]!;
     for (let partition = 0; partition < length; partition++) {
       for (let fetchOffset = 0n, end = 1n; fetchOffset < end;) {
         const from = {
@@ -38,7 +38,7 @@ export async function messagesOf(
           lastFetchedEpoch: -1,
           partitionMaxBytes: 1e6,
         };
-        const { responses } = await fetchV13.api.async(
+        const { responses } = await fetchV12.api.async(
           connection,
           0,
           1,
@@ -46,7 +46,7 @@ export async function messagesOf(
           0,
           0,
           -1,
-          [{ topicId, partitions: [from] }],
+          [{ topicId: topic, partitions: [from] }],
           [],
           "",
         );

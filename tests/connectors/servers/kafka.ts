@@ -1,4 +1,4 @@
-/** An Apache Kafka broker for one test. `.ci/servers/kafka` installs it. */
+/** An Apache Kafka broker for one test. `.ci/servers/kafka` installs it, and `.ci/long_servers/old_kafka` 2.8.2. */
 import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { Admin, Producer } from "@platformatic/kafka";
@@ -8,7 +8,8 @@ import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
 import { until } from "../../fixtures/until.ts";
 import { serversFolder, tlsFolder } from "./server_program.ts";
 
-const jars = `${serversFolder}/kafka`;
+const isOld = Deno.env.get("CONVEYOR_TEST_KAFKA") === "old";
+const jars = `${serversFolder}/${isOld ? "old_kafka" : "kafka"}`;
 
 /** The reason why the broker cannot run, or undefined. */
 export const kafkaMissing: string | undefined = existsSync(jars)
@@ -20,7 +21,7 @@ export class KafkaServer implements AsyncDisposable {
   readonly #behindSecureProxy = freePort();
   /** Carries all connections of clients that start at `secureAddress`. */
   readonly secureProxy: TcpProxy = new TcpProxy(this.#behindSecureProxy);
-  /** Needs TLS with `tests/fixtures/tls/ca.pem`, and SASL as "ada" with the password "lovelace". */
+  /** Needs TLS with `tests/fixtures/tls/ca.pem`, and SASL as "ada" with the password "lovelace", or an unsigned JWT. */
   readonly secureAddress: string = `localhost:${this.secureProxy.port}`;
   readonly #behindProxy = freePort();
   /** Carries all connections of clients that start at `proxiedAddress`. */
@@ -37,6 +38,7 @@ export class KafkaServer implements AsyncDisposable {
   readonly admin: Admin = new Admin(this.client);
   readonly #folder = Deno.makeTempDirSync({ prefix: "conveyor-kafka-" });
   #process: Deno.ChildProcess | undefined;
+  #zooKeeper: Deno.ChildProcess | undefined;
 
   static async start(): Promise<KafkaServer> {
     await using unlessStarted = new AsyncDisposableStack();
@@ -55,13 +57,42 @@ export class KafkaServer implements AsyncDisposable {
   ): Promise<void> {
     const configs = Object.entries(settings)
       .map(([name, value]) => ({ name, value }));
-    await this.admin.createTopics({
-      topics: [topic],
-      partitions,
-      replicas: 1,
-      configs,
-    });
+    const request = { topics: [topic], partitions, replicas: 1, configs };
+    await until(() =>
+      this.admin.createTopics(request).then(() => true, (error) => {
+        // With ZooKeeper, a deleted topic keeps its name for a moment.
+        if (isOld && Deno.inspect(error).includes("already exists")) {
+          return false;
+        }
+        throw error;
+      })
+    );
     await this.leads(topic, partitions);
+  }
+
+  /** Resolves when the broker no longer lists the topic. */
+  async deleteTopic(topic: string): Promise<void> {
+    await this.admin.deleteTopics({ topics: [topic] });
+    await until(async () => !(await this.admin.listTopics()).includes(topic));
+  }
+
+  /** The offset of a group in partition 0, or -1. */
+  async committed(groupId: string, name: string): Promise<number> {
+    const [group] = await this.admin.listConsumerGroupOffsets({
+      groups: [{ groupId, topics: [{ name, partitionIndexes: [0] }] }],
+    });
+    return Number(group?.topics[0]?.partitions[0]?.committedOffset ?? -1);
+  }
+
+  /** The output of `kafka-consumer-groups.sh --describe`. */
+  describeGroup(group: string): Promise<string> {
+    return this.tool(
+      isOld
+        ? "kafka.admin.ConsumerGroupCommand"
+        : "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
+      ...["--bootstrap-server", this.address, "--timeout", "60000"],
+      ...["--describe", "--group", group],
+    );
   }
 
   /** Resolves when the broker leads this many partitions of the topic. */
@@ -144,35 +175,47 @@ export class KafkaServer implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.admin.close();
     await this.kill();
+    if (this.#zooKeeper) signalled(this.#zooKeeper, "SIGKILL");
+    await this.#zooKeeper?.output();
     await this.proxy[Symbol.asyncDispose]();
     await this.secureProxy[Symbol.asyncDispose]();
     await Deno.remove(this.#folder, { recursive: true });
   }
 
   async #create(): Promise<void> {
-    await Deno.writeTextFile(
-      `${this.#folder}/keystore.pem`,
-      await Deno.readTextFile(`${tlsFolder}/server.key`) +
-        await Deno.readTextFile(`${tlsFolder}/server.pem`),
-    );
+    const pem = (name: string) =>
+      Deno.readTextFileSync(`${tlsFolder}/${name}`).replaceAll("\n", "\\n");
     const controller = `127.0.0.1:${freePort()}`;
     const direct = `PLAINTEXT://${this.address}`;
     const security = "org.apache.kafka.common.security";
-    await Deno.writeTextFile(
-      `${this.#folder}/server.properties`,
-      `node.id=1
+    const listeners =
+      `${direct},SASL_SSL://127.0.0.1:${this.#behindSecureProxy},PROXIED://127.0.0.1:${this.#behindProxy}`;
+    const control = isOld
+      ? `broker.id=1
+      zookeeper.connect=${controller}
+      zookeeper.session.timeout.ms=6000
+      zookeeper.connection.timeout.ms=60000
+      listeners=${listeners}
+      authorizer.class.name=kafka.security.authorizer.AclAuthorizer`
+      : `node.id=1
       process.roles=broker,controller
       controller.quorum.voters=1@${controller}
       controller.listener.names=CONTROLLER
-      listeners=${direct},SASL_SSL://127.0.0.1:${this.#behindSecureProxy},PROXIED://127.0.0.1:${this.#behindProxy},CONTROLLER://${controller}
+      listeners=${listeners},CONTROLLER://${controller}
+      authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer`;
+    await Deno.writeTextFile(
+      `${this.#folder}/server.properties`,
+      `${control}
       advertised.listeners=${direct},SASL_SSL://${this.secureAddress},PROXIED://${this.proxiedAddress}
       listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,PROXIED:PLAINTEXT,CONTROLLER:PLAINTEXT
       ssl.keystore.type=PEM
-      ssl.keystore.location=keystore.pem
-      sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512
+      ssl.keystore.key=${pem("server.key")}
+      ssl.keystore.certificate.chain=${pem("server.pem")}
+      sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512,OAUTHBEARER
+      listener.name.sasl_ssl.oauthbearer.sasl.jaas.config=${security}.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="broker";
+      listener.name.sasl_ssl.oauthbearer.connections.max.reauth.ms=3600000
       listener.name.sasl_ssl.plain.sasl.jaas.config=${security}.plain.PlainLoginModule required user_ada="lovelace";
       listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=${security}.scram.ScramLoginModule required;
-      authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
       allow.everyone.if.no.acl.found=true
       socket.request.max.bytes=8000000
       log.dirs=data
@@ -185,11 +228,31 @@ export class KafkaServer implements AsyncDisposable {
       transaction.state.log.replication.factor=1
       transaction.state.log.min.isr=1`,
     );
+    if (isOld) return await this.#startZooKeeper(controller);
     await this.tool(
       ...["kafka.tools.StorageTool", "format"],
       "--config=server.properties",
       "--cluster-id=Y29udmV5b3ItdGVzdGluZw",
       "--add-scram=SCRAM-SHA-512=[name=ada,password=lovelace]",
+    );
+  }
+
+  async #startZooKeeper(address: string): Promise<void> {
+    await Deno.writeTextFile(
+      `${this.#folder}/zookeeper.properties`,
+      `dataDir=${this.#folder}/zookeeper
+      clientPortAddress=127.0.0.1
+      clientPort=${address.split(":")[1]}
+      admin.enableServer=false`,
+    );
+    this.#zooKeeper = this.#java([
+      "org.apache.zookeeper.server.ZooKeeperServerMain",
+      "./zookeeper.properties",
+    ]).spawn();
+    await this.tool(
+      ...["kafka.admin.ConfigCommand", "--zookeeper", address, "--alter"],
+      ...["--entity-type", "users", "--entity-name", "ada"],
+      ...["--add-config", "SCRAM-SHA-512=[password=lovelace]"],
     );
   }
 

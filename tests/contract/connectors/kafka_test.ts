@@ -6,6 +6,9 @@ import { tlsFolder } from "../../connectors/servers/server_program.ts";
 import { accept } from "../acceptance/accept.ts";
 import type { Place } from "../acceptance/subject.ts";
 
+/** With CONVEYOR_TEST_KAFKA=patterns, the source has `topics` and `group`. */
+const hasPatterns = Deno.env.get("CONVEYOR_TEST_KAFKA") === "patterns";
+
 function placeOf(server: KafkaServer, topic: string, options = {}): Place {
   const proxies = [server.proxy, server.secureProxy];
   const password = "lovelace";
@@ -37,7 +40,11 @@ accept({
     async open({ name }, server, { partitions = 1 }) {
       await server.createTopic(name, partitions);
       return {
-        ...placeOf(server, name),
+        ...placeOf(
+          server,
+          name,
+          hasPatterns ? { topic: undefined, topics: [name], group: name } : {},
+        ),
         lag: {
           unit: "messages",
           async figure() {
@@ -49,7 +56,10 @@ accept({
             });
             return Number(topic!.partitions[0]!.offset);
           },
-          resumes: (rows) => new RegExp(`^at offset ${rows}$`),
+          resumes: (rows) =>
+            new RegExp(
+              `^at offset ${rows}${hasPatterns ? ` of ${name}` : ""}$`,
+            ),
         },
         async lose(rows) {
           await server.produce(name, rows, 0);

@@ -9,18 +9,16 @@ const permanent =
 
 /** Converts an error for which no record is to blame. */
 export function brokerFault(
-  { topic, sasl }: TopicOptions,
+  { topic, sasl, tokens }: TopicOptions,
   error: unknown,
 ): ConveyorError {
   if (error instanceof ConveyorError) return error;
-  const isPermanent = causesOf(error).some(({ apiId, code = "" }) =>
-    permanent.test(apiId ?? code)
-  );
+  const isPermanent = causesOf(error).some(isLasting);
   const words = wordsOf(error);
   // A broker that needs a login closes the connection without a reason.
-  const hint = !sasl && words === "Connection closed"
+  const hint = !sasl && !tokens && words === "Connection closed"
     ? '. If this lasts, the broker may need "sasl"'
-    : words.includes("TOPIC_AUTHORIZATION_FAILED")
+    : /(TOPIC|GROUP)_AUTHORIZATION_FAILED/.test(words)
     ? ". Give the login the right with kafka-acls.sh"
     : "";
   return new ConveyorError(
@@ -28,6 +26,14 @@ export function brokerFault(
     `Cannot use Kafka topic ${quote(topic)}: ${words}${hint}`,
     { cause: error },
   );
+}
+
+function isLasting(cause: Error): boolean {
+  if (cause instanceof ConveyorError) {
+    return cause.code === Code.FailedPrecondition;
+  }
+  const { apiId, code = "" }: Cause = cause;
+  return permanent.test(apiId ?? code);
 }
 
 /** How a request without an answer ended. Undefined for other errors. */

@@ -26,7 +26,6 @@ import { TopicClient } from "./topic_client.ts";
 export interface FetcherParts {
   readonly options: TopicOptions;
   readonly address: string;
-  readonly topicId: string;
   /** For the answers that are not finished. */
   readonly budget: ByteBudget;
   readonly fetchBytes: () => number;
@@ -87,6 +86,7 @@ export class BrokerFetcher {
   /** Fetches a partition from a position on, and calls `wake` after each answer. */
   subscribe(from: FetchFrom, wake: () => void): Subscription {
     const feed: Feed = {
+      topic: from.topic,
       partition: from.partition,
       leaderEpoch: from.leaderEpoch,
       position: from.position,
@@ -159,8 +159,8 @@ export class BrokerFetcher {
 
   async #run(poll: Poll, feeds: readonly Feed[]): Promise<void> {
     poll.isRunning = true;
-    const asked = feeds.map(({ partition, leaderEpoch, position }) => (
-      { partition, leaderEpoch, position }
+    const asked = feeds.map(({ topic, partition, leaderEpoch, position }) => (
+      { topic, partition, leaderEpoch, position }
     ));
     const answerFor = await this.#fetch(poll, asked);
     feeds.forEach((feed, i) => {
@@ -179,28 +179,17 @@ export class BrokerFetcher {
     poll: Poll,
     asked: readonly FetchFrom[],
   ): Promise<(from: FetchFrom) => Fetched | undefined> {
-    const { address, topicId, fetchBytes } = this.#parts;
+    const { address, fetchBytes } = this.#parts;
     const earlyMs = poll.startMs + asked.length * kafkaPollMsPerPartition -
       systemClock.monotonicMs();
     if (earlyMs >= 1) await pause(earlyMs, this.#closing.signal);
     poll.startMs = systemClock.monotonicMs();
-    // A request names a partition once. A second read of the partition waits for its turn.
-    const sent = new Map<number, FetchFrom>();
-    for (const from of asked) {
-      if (!sent.has(from.partition)) sent.set(from.partition, from);
-    }
     try {
-      const connection = await poll.client.connectionTo(address);
-      const answers = await fetchPartitions(connection, {
-        topicId,
+      return await fetchPartitions(await poll.client.connectionTo(address), {
         waitMs: poll.waitMs,
         bytesMax: fetchBytes(),
-        partitions: [...sent.values()],
+        partitions: asked,
       });
-      return (from) =>
-        sent.get(from.partition) === from
-          ? answers.get(from.partition)
-          : undefined;
     } catch (error) {
       return () => ({ kind: "failed", error });
     }

@@ -1,6 +1,7 @@
 /** Defines `kafka`. */
 import { readTimestamp } from "../../../../proto/time_text.ts";
 import { msOf } from "../../../base/wire_time.ts";
+import { fieldNamed, type RecordField } from "../../../data/field.ts";
 import {
   type Connector,
   driverAt,
@@ -10,21 +11,27 @@ import {
 import {
   address,
   choice,
+  type Group,
   group,
   list,
+  mapping,
   optional,
   parsed,
   required,
   secret,
   text,
   type ValueOf,
+  type ValuesOf,
 } from "../../option.ts";
-import { recordField } from "../../parts/field_option.ts";
 import {
-  mirrorConflict,
-  mirrorFields,
-  targetName,
-} from "../../parts/mirror_options.ts";
+  awsLoginConflict,
+  awsLoginFields,
+  awsRegion,
+  awsUses,
+} from "../../parts/aws_options.ts";
+import { recordField } from "../../parts/field_option.ts";
+import { mirrorConflict, mirrorFields } from "../../parts/mirror_options.ts";
+import { oauthField, oauthHosts } from "../../parts/oauth_option.ts";
 import { tls } from "../../parts/tls_option.ts";
 import {
   keyedSchemaFields,
@@ -32,18 +39,25 @@ import {
   type SchemaOptions,
   withSchemaUses,
 } from "../../schemas/options.ts";
+import { deleteRule, messageTime } from "./message_options.ts";
+import type { Tokens } from "./token_login.ts";
+import {
+  isTemplate,
+  isTopic,
+  placeholdersIn,
+  topicField,
+  topicRule,
+} from "./topic_names.ts";
 
-const topicRule = 'must have 1 to 249 letters, digits, ".", "_" and "-"';
-const isTopic = (text: string): boolean => /^[\w.-]{1,249}$/.test(text);
+const pattern = text(
+  'must be a topic, or a pattern such as "orders.*"',
+  (text) => isTopic(text.replaceAll("*", "_")),
+);
 
-const topic = {
+const cluster = {
   brokers: required(
     list(address),
     "The `host:port` of brokers. One of them must answer.",
-  ),
-  topic: required(
-    text(topicRule, isTopic),
-    "The name of the topic.",
   ),
   tls: optional(tls, "Turns TLS on. `{}` is enough.", { unset: "no TLS" }),
   sasl: optional(
@@ -55,13 +69,60 @@ const topic = {
       username: required(text(), "The user to log in as."),
       password: secret(required(text(), "The password of the user.")),
     }),
-    "A login.",
+    "A login with a password.",
     { unset: "no login" },
+  ),
+  oauth: oauthField,
+  oauth_extensions: optional(
+    mapping(text("must be a text of ASCII", (text) => /^[ -~]+$/.test(text))),
+    "What the broker gets with each token, such as `logicalCluster`.",
+  ),
+  msk_iam: optional(
+    group({
+      region: required(awsRegion, "The region of the cluster."),
+      ...awsLoginFields,
+    }, awsLoginConflict),
+    "Logs in to Amazon MSK with keys or a role.",
   ),
 };
 
+function loginConflict(options: ValuesOf<typeof cluster>): string | undefined {
+  const logins = (["sasl", "oauth", "msk_iam"] as const)
+    .filter((name) => options[name]);
+  if (logins.length > 1) {
+    return `must have at most one login, found "${logins.join('" and "')}"`;
+  }
+  if (options.msk_iam && !options.tls) {
+    return 'has "msk_iam", which needs "tls": add tls: {}';
+  }
+  if (options.oauth_extensions && !options.oauth) {
+    return 'has "oauth_extensions", which needs "oauth"';
+  }
+  const name = options.oauth_extensions?.keys()
+    .find((name) => name === "auth" || !/^[A-Za-z]+$/.test(name));
+  return name === undefined
+    ? undefined
+    : `must have names of letters other than "auth" in "oauth_extensions", found "${name}"`;
+}
+
 const sourceOptions = group({
-  ...topic,
+  ...cluster,
+  topic: optional(text(topicRule, isTopic), "The name of the topic.", {
+    unset: "required without `topics`",
+    readAs: "",
+  }),
+  topics: optional(
+    list(pattern),
+    "In place of `topic`: names and patterns. `*` stands for any text.",
+  ),
+  exclude: optional(
+    list(pattern),
+    "Names and patterns that `topics` leaves out.",
+  ),
+  group: optional(
+    text("must have 1 to 255 characters", (text) => /^.{1,255}$/.test(text)),
+    "A consumer group. A partition without a cursor starts at its offset, and the source commits to it.",
+  ),
   since: optional(
     parsed(
       'must be a time such as "2026-01-31T08:00:00Z"',
@@ -81,22 +142,41 @@ const sourceOptions = group({
     readAs: "",
   }),
   ...keyedSchemaFields,
-}, schemaConflict);
+}, (options) => {
+  if ((options.topic === "") === (options.topics === undefined)) {
+    return 'must have either "topic" or "topics"';
+  }
+  return options.exclude && !options.topics
+    ? 'has "exclude", which needs "topics"'
+    : loginConflict(options) ?? schemaConflict(options);
+});
 
-const sinkOptions = group({
-  ...topic,
+const givenSinkOptions = group({
+  ...cluster,
   topic: optional(
-    text(
-      topicRule,
-      (text) => isTopic(targetName(text, { schema: "s", name: "t" })),
-    ),
-    "The name of the topic. For a mirror, a template for the topic of each table.",
+    text(topicRule, isTemplate),
+    "The name of the topic, or a template such as `shop.{{json.kind}}`.",
     { unset: "required; for a mirror `{{schema}}.{{table}}`", readAs: "" },
   ),
   key: optional(
     recordField,
     "The key of the message, such as `json.customer`.",
     { unset: "the record's key" },
+  ),
+  keyless: optional(
+    choice("together", "spread"),
+    "Records without a key stay `together` and in order, or go to all partitions in turn.",
+    { default: "together" },
+  ),
+  timestamp: optional(
+    messageTime,
+    "The time of the message: `event_time`, `now`, or a part of the record such as `json.created_at`.",
+    { default: "event_time" },
+  ),
+  deletes: optional(
+    deleteRule,
+    "With `tombstone`, a record that is a delete loses its value.",
+    { default: "message" },
   ),
   compression: optional(
     choice("none", "gzip", "snappy", "lz4", "zstd"),
@@ -120,16 +200,41 @@ const sinkOptions = group({
     key,
     idempotency_header,
     value_schema: options.value_schema,
-  }) ?? schemaConflict(options);
+    keyless: options.keyless !== "together",
+    timestamp: options.timestamp !== "event_time",
+    deletes: options.deletes,
+  }) ?? loginConflict(options) ?? schemaConflict(options);
   if (conflict || mirror) return conflict ?? avroMirrorConflict(options);
   if (topic === "") return 'must have "topic", or mirror: true';
-  if (topic.includes("{{")) {
-    return 'has a template as "topic", which needs mirror: true';
-  }
-  return envelope === "none"
-    ? undefined
-    : 'has "envelope", which needs mirror: true';
+  if (envelope !== "none") return 'has "envelope", which needs mirror: true';
+  return topic.includes("{{") ? templateConflict(topic, options) : undefined;
 });
+
+/** A schema changes the payload. The host lets each option that is a function read the record before that. */
+const sinkOptions: Group<SinkOptions> = {
+  type: givenSinkOptions.type,
+  read: (value, path, faults) => {
+    const options = givenSinkOptions.read(value, path, faults);
+    return options && { ...options, topicOf: topicField(options.topic ?? "") };
+  },
+};
+
+function templateConflict(
+  topic: string,
+  { registry, value_schema, key_schema }: SchemaOptions,
+): string | undefined {
+  const wrong = placeholdersIn(topic).find((name) => !fieldNamed(name));
+  if (wrong === "schema" || wrong === "table") {
+    return `has {{${wrong}}} in "topic", which needs mirror: true`;
+  }
+  if (wrong !== undefined) {
+    return `must have parts of the record in "topic", such as {{json.kind}} or {{metadata.kafka.topic}}, found {{${wrong}}}`;
+  }
+  return registry &&
+      (!value_schema?.subject || key_schema && !key_schema.subject)
+    ? 'has a template as "topic", so each schema needs a "subject"'
+    : undefined;
+}
 
 function avroMirrorConflict(
   { registry, key_schema = {}, envelope }: SchemaOptions & { envelope: string },
@@ -143,8 +248,16 @@ function avroMirrorConflict(
 }
 
 export type SourceOptions = ValueOf<typeof sourceOptions>;
-export type SinkOptions = ValueOf<typeof sinkOptions>;
-export type TopicOptions = Pick<SinkOptions, keyof typeof topic>;
+export type SinkOptions = ValueOf<typeof givenSinkOptions> & {
+  /** Set if `topic` has parts of the record. */
+  readonly topicOf?: RecordField | undefined;
+};
+export type TopicOptions = ValuesOf<typeof cluster> & {
+  /** The topic that errors name. */
+  readonly topic: string;
+  /** Set by `withTokens`. */
+  readonly tokens?: Tokens | undefined;
+};
 
 export const kafkaSource: Spec<SourceOptions> = {
   options: sourceOptions,
@@ -164,12 +277,17 @@ export const kafkaSink: Spec<SinkOptions> = {
 
 export const kafka: Connector = {
   name: "kafka",
-  summary: "Reads and writes a Kafka topic.",
+  summary: "Reads and writes Kafka topics.",
   libraries: ["@platformatic/kafka"],
   source: kafkaSource,
   sink: kafkaSink,
 };
 
 function uses(options: TopicOptions & SchemaOptions): Uses {
-  return withSchemaUses(options, { hosts: options.brokers });
+  const { brokers, oauth, msk_iam } = options;
+  const { hosts = [], paths = [] } = msk_iam ? awsUses(msk_iam) : {};
+  return withSchemaUses(options, {
+    hosts: [...brokers, ...oauthHosts(oauth), ...hosts],
+    paths,
+  });
 }

@@ -1,9 +1,11 @@
 /**
- * The request Fetch, version 13, which sees only finished transactions. The library's own request
- * makes objects of all messages. This request leaves them as the broker stores them.
+ * The request Fetch, which sees only finished transactions. The library's own request makes objects of
+ * all messages. This request leaves them as the broker stores them.
+ *
+ * Version 13 names a topic by its id. Version 12 has names, and version 11 also has lengths of a fixed
+ * size, no tagged fields, and no check of the position's epoch.
  */
 import {
-  type Connection,
   createAPI,
   FetchIsolationLevels,
   fetchV13,
@@ -16,19 +18,27 @@ import { viewOf } from "../../../data/byte_writer.ts";
 import { releaseBytes } from "../../../net/runtime/release_bytes.ts";
 import { kafkaPartitionFetchBytes } from "../../limits.ts";
 import { bufferOf } from "../../parts/node_buffer.ts";
+import type { BrokerConnection } from "./broker_connection.ts";
 import { batchAt, batchEnd, batchVersion, setInt64 } from "./message_format.ts";
-import { type Position, positionAfter } from "./position.ts";
+import {
+  isBrokerId,
+  type Position,
+  positionAfter,
+  type TopicName,
+} from "./position.ts";
+import { metadata } from "./requests.ts";
+import { hasId, topicsIn } from "./topic_client.ts";
 
 export interface FetchRequest {
-  readonly topicId: string;
   /** The broker holds the request for this time, if no partition has messages. */
   readonly waitMs: number;
   readonly bytesMax: number;
-  /** The broker fills its answer in this order. */
+  /** The broker fills its answer in this order, but with the partitions of a topic together. */
   readonly partitions: readonly FetchFrom[];
 }
 
 export interface FetchFrom {
+  readonly topic: TopicName;
   readonly partition: number;
   readonly leaderEpoch: number;
   readonly position: Position;
@@ -60,77 +70,155 @@ export interface AbortedTransaction {
   readonly firstOffset: number;
 }
 
-type Answers = ReadonlyMap<number, Fetched>;
+/** By the id or the name of the topic, and by partition. */
+type ByTopic<T> = Map<string, Map<number, T>>;
 
-/** If a quota is used up, the answer has no partitions and the broker delays the next one. */
-export function fetchPartitions(
-  connection: Connection,
+/**
+ * Resolves with the function that finds each answer. If a quota is used up, there is no answer, and the
+ * broker delays the next request. Of two reads of a partition, only the first one gets an answer.
+ */
+export async function fetchPartitions(
+  connection: BrokerConnection,
   request: FetchRequest,
-): Promise<Answers> {
-  return api.async(connection, request);
+): Promise<(from: FetchFrom) => Fetched | undefined> {
+  const { partitions } = request;
+  const hasIds = partitions.every(({ topic }) => isBrokerId(topic.id));
+  const api = connection.choose(hasIds ? versions : versionsWithNames);
+  const by = api.version >= 13 ? "id" : "name";
+  const sent: ByTopic<FetchFrom> = new Map();
+  for (const from of partitions) {
+    const topic = sent.get(from.topic[by]) ?? new Map<number, FetchFrom>();
+    if (topic.size === 0) sent.set(from.topic[by], topic);
+    if (!topic.has(from.partition)) topic.set(from.partition, from);
+  }
+  const answers = await connection.send(api, request, sent);
+  const answerFor = (from: FetchFrom): Fetched | undefined =>
+    sent.get(from.topic[by])?.get(from.partition) === from
+      ? answers.get(from.topic[by])?.get(from.partition)
+      : undefined;
+  return by === "id"
+    ? answerFor
+    : await ofSameTopics(connection, partitions, answerFor);
 }
 
-const api = createAPI<[FetchRequest], Answers>(
-  fetchV13.api.key,
-  fetchV13.api.version,
-  writeRequest,
-  (_id, _key, _version, reader) => readAnswers(reader),
-);
+/** A new topic with the old name would answer at the old position. So the broker must confirm the ids. */
+async function ofSameTopics(
+  connection: BrokerConnection,
+  partitions: readonly FetchFrom[],
+  answerFor: (from: FetchFrom) => Fetched | undefined,
+): Promise<typeof answerFor> {
+  const doubted = new Set(partitions.filter((from) => {
+    const kind = answerFor(from)?.kind;
+    return isBrokerId(from.topic.id) &&
+      (kind === "messages" || kind === "missing");
+  }));
+  if (doubted.size === 0) return answerFor;
+  const names = new Set(doubted.values().map(({ topic }) => topic.name));
+  const topics = topicsIn(await metadata(connection, [...names], false, false));
+  return (from) =>
+    !doubted.has(from) || hasId(topics.get(from.topic.name), from.topic.id)
+      ? answerFor(from)
+      : { kind: "failed", error: new ProtocolError("UNKNOWN_TOPIC_ID") };
+}
+
+const versions = { name: "Fetch", apis: [13, 12, 11].map(apiOf) };
+const versionsWithNames = { ...versions, apis: versions.apis.slice(1) };
 
 const notAReplica = -1;
-const entryBytes = 33;
 const offsetOutOfRange = 1;
 const divergingEpochTag = 0;
 
+function apiOf(version: number) {
+  return createAPI<[FetchRequest, ByTopic<FetchFrom>], ByTopic<Fetched>>(
+    fetchV13.api.key,
+    version,
+    (request, topics) => writeRequest(version, request, topics),
+    (_id, _key, _version, reader) => readAnswers(version, reader),
+    version >= 12,
+    version >= 12,
+  );
+}
+
 function writeRequest(
-  { topicId, waitMs, bytesMax, partitions }: FetchRequest,
+  version: number,
+  { waitMs, bytesMax }: FetchRequest,
+  topics: ByTopic<FetchFrom>,
 ): Writer {
-  const entries = new Uint8Array(partitions.length * entryBytes);
-  const view = viewOf(entries);
-  partitions.forEach(({ partition, leaderEpoch, position }, i) => {
-    const at = i * entryBytes;
-    view.setInt32(at, partition);
-    view.setInt32(at + 4, leaderEpoch);
-    setInt64(view, at + 8, position.offset);
-    view.setInt32(at + 16, position.epoch);
-    setInt64(view, at + 20, notAReplica);
-    view.setInt32(at + 28, kafkaPartitionFetchBytes);
-  });
-  // The length of a list is written as one more than it is.
-  return Writer.create().appendInt32(notAReplica)
+  const isCompact = version >= 12;
+  const writeTopic = (
+    writer: Writer,
+    [topic, partitions]: [string, Map<number, FetchFrom>],
+  ): void => {
+    if (version >= 13) writer.appendUUID(topic);
+    else writer.appendString(topic, isCompact);
+    // A compact length is written as one more than it is.
+    if (isCompact) writer.appendUnsignedVarInt(partitions.size + 1);
+    else writer.appendInt32(partitions.size);
+    writer.append(bufferOf(entriesOf(partitions, isCompact)));
+  };
+  const writer = Writer.create().appendInt32(notAReplica)
     .appendInt32(waitMs).appendInt32(1).appendInt32(bytesMax)
     .appendInt8(FetchIsolationLevels.READ_COMMITTED)
     .appendInt32(0).appendInt32(-1) // No session.
-    .appendUnsignedVarInt(2).appendUUID(topicId)
-    .appendUnsignedVarInt(partitions.length + 1).append(bufferOf(entries))
-    .appendTaggedFields()
-    .appendUnsignedVarInt(1).appendString("") // No forgotten topics, and no rack.
-    .appendTaggedFields();
+    .appendArray([...topics], writeTopic, isCompact, isCompact)
+    .appendArray([], () => {}, isCompact) // No forgotten topics.
+    .appendString("", isCompact); // No rack.
+  return isCompact ? writer.appendTaggedFields() : writer;
 }
 
-function readAnswers(reader: Reader): Answers {
+function entriesOf(
+  partitions: ReadonlyMap<number, FetchFrom>,
+  isCompact: boolean,
+): Uint8Array {
+  const entries = new Uint8Array(partitions.size * (isCompact ? 33 : 28));
+  const view = viewOf(entries);
+  let at = 0;
+  for (const { partition, leaderEpoch, position } of partitions.values()) {
+    view.setInt32(at, partition);
+    view.setInt32(at + 4, leaderEpoch);
+    setInt64(view, at + 8, position.offset);
+    if (isCompact) view.setInt32(at + 16, position.epoch);
+    at += isCompact ? 20 : 16;
+    setInt64(view, at, notAReplica);
+    view.setInt32(at + 8, kafkaPartitionFetchBytes);
+    at += isCompact ? 13 : 12;
+  }
+  return entries;
+}
+
+function readAnswers(version: number, reader: Reader): ByTopic<Fetched> {
+  const isCompact = version >= 12;
   const errorCode = reader.skip(4).readInt16(); // After the time of throttling.
   if (errorCode !== 0) throw new ProtocolError(errorCode);
-  const answers = new Map<number, Fetched>();
-  reader.skip(4); // The session.
-  reader.readArray(() => {
-    reader.skip(16); // The topic.
-    for (let left = reader.readUnsignedVarInt() - 1; left > 0; left--) {
-      answers.set(reader.readInt32(), readPartition(reader));
+  const topics: ByTopic<Fetched> = new Map();
+  const readTopic = (): void => {
+    const name = version >= 13
+      ? reader.readUUID()
+      : reader.readString(isCompact);
+    const answers = topics.get(name) ?? new Map<number, Fetched>();
+    topics.set(name, answers);
+    for (let left = readLength(reader, isCompact); left > 0; left--) {
+      answers.set(reader.readInt32(), readPartition(reader, isCompact));
     }
-  });
-  return answers;
+  };
+  reader.skip(4).readArray(readTopic, isCompact, isCompact); // After the session.
+  return topics;
 }
 
-function readPartition(reader: Reader): Fetched {
+function readLength(reader: Reader, isCompact: boolean): number {
+  return isCompact ? reader.readUnsignedVarInt() - 1 : reader.readInt32();
+}
+
+function readPartition(reader: Reader, isCompact: boolean): Fetched {
   const errorCode = reader.readInt16();
   reader.skip(8); // The high watermark.
   const endOffset = Number(reader.readInt64());
   reader.skip(8); // The start of the log.
-  const aborted = reader.readNullableArray(readAborted) ?? [];
+  const aborted = reader.readNullableArray(readAborted, isCompact, isCompact) ??
+    [];
   reader.skip(4); // The preferred replica.
-  const bytes = readBytes(reader);
-  const shared = readDivergingEpoch(reader);
+  const bytes = readBytes(reader, readLength(reader, isCompact));
+  const shared = isCompact ? readDivergingEpoch(reader) : undefined;
   if (errorCode === offsetOutOfRange) return { kind: "missing" };
   if (errorCode !== 0) {
     return { kind: "failed", error: new ProtocolError(errorCode) };
@@ -147,8 +235,7 @@ function readAborted(reader: Reader): AbortedTransaction {
 }
 
 /** Copies the bytes, so that a partition that waits does not keep the whole answer in memory. */
-function readBytes(reader: Reader): Uint8Array | undefined {
-  const size = reader.readUnsignedVarInt() - 1;
+function readBytes(reader: Reader, size: number): Uint8Array | undefined {
   if (size <= 0) return undefined;
   const { buffer, position } = reader;
   const { buffers } = buffer.subarray(position, position + size);

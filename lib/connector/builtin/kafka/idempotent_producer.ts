@@ -6,11 +6,7 @@
  * A producer that has failed must not be used again. The broker may have its last chunk, and would
  * drop other messages with the same numbers.
  */
-import {
-  initProducerIdV4,
-  type produceV9,
-  ProtocolError,
-} from "@platformatic/kafka";
+import { ProtocolError } from "@platformatic/kafka";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
@@ -20,31 +16,24 @@ import {
   kafkaCutsMax,
   kafkaRetryMs,
   kafkaSpareBytesMax,
-  kafkaTopicAgeMs,
 } from "../../limits.ts";
 import type { Session, SessionCall } from "../../parts/session_writer.ts";
 import { unknownFault } from "../../parts/unknown_fault.ts";
 import { encodingFault } from "../../parts/write_encoded.ts";
-import {
-  brokerFault,
-  silenceOf,
-  withErrorCodes,
-  wordsOf,
-} from "./broker_errors.ts";
+import { brokerFault, silenceOf, wordsOf } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
 import { OutgoingMessages } from "./outgoing_messages.ts";
-import { type Identity, produce } from "./produce_request.ts";
+import { type ChunkAnswer, type Identity, produce } from "./produce_request.ts";
+import { initProducerId } from "./requests.ts";
+import type { SinkTopics, Target } from "./sink_topics.ts";
 import { type Topic, TopicClient } from "./topic_client.ts";
-
-/** The producers of a sink share this, so that they all begin to use a new partition together. */
-export interface TopicCache {
-  topic?: Topic;
-  expiresMs: number;
-}
 
 /** The messages of a batch that one partition has not confirmed. */
 interface Backlog {
+  topic: Topic;
   readonly partition: number;
+  /** Names the topic and the partition. */
+  readonly key: string;
   /** Each chunk has the indexes of its records. */
   readonly chunks: number[][];
   /** Why the last attempt at the first chunk failed. */
@@ -70,17 +59,17 @@ const producerFaults = /PRODUCER|SEQUENCE/;
 export class IdempotentProducer implements Session {
   readonly #options: SinkOptions;
   readonly #client: TopicClient;
-  readonly #cache: TopicCache;
+  readonly #topics: SinkTopics;
   readonly #closing = new AbortController();
   /** The next sequence number of each partition. */
-  readonly #sequences = new Map<number, number>();
+  readonly #sequences = new Map<string, number>();
   /** The memory for the messages of a batch, and for each request that runs at the same time. */
   #buffers: ByteWriter[] = [];
   #identity: Identity | undefined;
 
-  constructor(options: SinkOptions, cache: TopicCache) {
+  constructor(options: SinkOptions, topics: SinkTopics) {
     this.#options = options;
-    this.#cache = cache;
+    this.#topics = topics;
     this.#client = new TopicClient(options);
   }
 
@@ -88,8 +77,8 @@ export class IdempotentProducer implements Session {
     const startMs = systemClock.monotonicMs();
     // Giving up before the timeout lets the stage report the broker's reason.
     const lastTryMs = startMs + call.timeoutMs - 2 * kafkaRetryMs;
-    const isCached = this.#identity && startMs < this.#cache.expiresMs;
-    let topic = isCached ? this.#cache.topic! : await this.#describe();
+    if (!this.#identity) this.#topics.forget();
+    const targets = await this.#topics.targetsOf(batch, this.#client, call);
     this.#identity ??= await this.#newIdentity();
     const messages = new OutgoingMessages(
       batch,
@@ -97,11 +86,13 @@ export class IdempotentProducer implements Session {
       systemClock.nowMs(),
       this.#buffer(0),
     );
-    let backlogs = backlogsOf(batch, messages, topic, call);
+    let backlogs = targets.flatMap((target) =>
+      backlogsOf(target, batch, messages, call)
+    );
     while (backlogs.length > 0) {
       const byLeader = Map.groupBy(
         backlogs,
-        ({ partition }) => topic.leaders[partition]?.address,
+        ({ topic, partition }) => topic.leaders[partition]?.address,
       );
       await Promise.all(
         Array.from(
@@ -116,14 +107,14 @@ export class IdempotentProducer implements Session {
       const failed = backlogs.find(({ failure }) => failure);
       if (!failed) continue;
       if (this.#client.isClosed || systemClock.monotonicMs() > lastTryMs) {
-        const fault = brokerFault(this.#options, failed.failure);
+        const fault = this.#fault(failed, failed.failure);
         const isSlow = failed.isInDoubt &&
           silenceOf(failed.failure) === "late";
         throw isSlow
           ? new ConveyorError(Code.DeadlineExceeded, fault.message)
           : fault;
       }
-      topic = await this.#beforeRetry(topic, backlogs);
+      await this.#beforeRetry(backlogs);
     }
     const size = this.#buffers.reduce(
       (sum, { bytes }) => sum + bytes.length,
@@ -137,22 +128,27 @@ export class IdempotentProducer implements Session {
     this.#client.close();
   }
 
-  async #describe(): Promise<Topic> {
-    const topic = this.#cache.topic = await this.#client.describe();
-    this.#cache.expiresMs = systemClock.monotonicMs() + kafkaTopicAgeMs;
-    return topic;
+  /** Pauses, and looks for new leaders. */
+  async #beforeRetry(backlogs: readonly Backlog[]): Promise<void> {
+    await pause(kafkaRetryMs, this.#closing.signal);
+    const names = [...new Set(backlogs.map(({ topic }) => topic.name))];
+    const found = await this.#topics.renew(names, this.#client).catch(
+      (error) => {
+        // Only this producer can send such a chunk again without a duplicate.
+        if (!backlogs.some(({ isInDoubt }) => isInDoubt)) throw error;
+      },
+    );
+    for (const backlog of backlogs) {
+      const topic = found?.get(backlog.topic.name) ?? backlog.topic;
+      if (topic.id !== backlog.topic.id) {
+        throw this.#fault(backlog, new Error("it was created again"));
+      }
+      backlog.topic = topic;
+    }
   }
 
-  /** Pauses, and looks for new leaders. */
-  async #beforeRetry(old: Topic, backlogs: readonly Backlog[]): Promise<Topic> {
-    await pause(kafkaRetryMs, this.#closing.signal);
-    const topic = await this.#describe().catch((error) => {
-      // Only this producer can send such a chunk again without a duplicate.
-      if (backlogs.some(({ isInDoubt }) => isInDoubt)) return old;
-      throw error;
-    });
-    if (topic.id === old.id) return topic;
-    throw brokerFault(this.#options, new Error("it was created again"));
+  #fault({ topic }: Backlog, error: unknown): ConveyorError {
+    return brokerFault({ ...this.#options, topic: topic.name }, error);
   }
 
   #buffer(n: number): ByteWriter {
@@ -165,7 +161,7 @@ export class IdempotentProducer implements Session {
   async #newIdentity(): Promise<Identity> {
     for (;;) {
       const response = await this.#client.askAny((connection) =>
-        withErrorCodes(initProducerIdV4.api.async(connection, null, 0, -1n, -1))
+        initProducerId(connection, null, 0, -1n, -1)
       );
       if (response.errorCode === 0) return response;
       const error = new ProtocolError(response.errorCode);
@@ -182,14 +178,15 @@ export class IdempotentProducer implements Session {
     out: ByteWriter,
     call: SessionCall,
   ): Promise<void> {
-    const chunks = backlogs.map(({ partition, chunks }) => ({
+    const chunks = backlogs.map(({ topic, partition, key, chunks }) => ({
+      topic: topic.name,
       partition,
-      firstSequence: this.#sequences.get(partition) ?? 0,
+      firstSequence: this.#sequences.get(key) ?? 0,
       records: chunks[0]!,
     }));
     const options = this.#options, identity = this.#identity!;
     const request = { options, identity, messages, chunks };
-    let answers: readonly produceV9.ProduceResponsePartition[];
+    let answers: readonly ChunkAnswer[];
     let isSent = false;
     try {
       if (!address) throw new ProtocolError("LEADER_NOT_AVAILABLE");
@@ -210,15 +207,14 @@ export class IdempotentProducer implements Session {
       }
       return;
     }
-    const byPartition = new Map(backlogs.map((each) => [each.partition, each]));
+    const byKey = new Map(backlogs.map((each) => [each.key, each]));
     for (const answer of answers) {
-      this.#apply(answer, byPartition.get(answer.index)!, call);
+      this.#apply(answer, byKey.get(keyOf(answer.topic, answer.index))!, call);
     }
   }
 
   #apply(
-    { errorCode, errorMessage, recordErrors }:
-      produceV9.ProduceResponsePartition,
+    { errorCode, errorMessage, recordErrors }: ChunkAnswer,
     backlog: Backlog,
     { refuse, written }: SessionCall,
   ): void {
@@ -226,8 +222,8 @@ export class IdempotentProducer implements Session {
     backlog.failure = undefined;
     backlog.cuts = 0;
     if (errorCode === 0) {
-      const next = (this.#sequences.get(backlog.partition) ?? 0) + chunk.length;
-      this.#sequences.set(backlog.partition, next % 2 ** 31);
+      const next = (this.#sequences.get(backlog.key) ?? 0) + chunk.length;
+      this.#sequences.set(backlog.key, next % 2 ** 31);
       backlog.isInDoubt = false;
       return written(chunk);
     }
@@ -241,7 +237,7 @@ export class IdempotentProducer implements Session {
       backlog.isInDoubt ||= error.apiId !== "UNKNOWN_TOPIC_OR_PARTITION";
       backlog.chunks.unshift(chunk);
     } else if (!refusals.includes(error.apiId) || backlog.isInDoubt) {
-      const fault = brokerFault(this.#options, error);
+      const fault = this.#fault(backlog, error);
       const isKnown = fault.code !== Code.Unavailable ||
         producerFaults.test(error.apiId);
       backlog.fatal = isKnown
@@ -259,21 +255,29 @@ export class IdempotentProducer implements Session {
 }
 
 function backlogsOf(
-  { count }: BatchView,
+  [topic, records]: Target,
+  batch: BatchView,
   messages: OutgoingMessages,
-  { leaders }: Topic,
   { refuse }: SessionCall,
 ): Backlog[] {
   const backlogs = new Map<number, Backlog>();
-  for (let i = 0; i < count; i++) {
+  for (let n = 0, count = records?.length ?? batch.count; n < count; n++) {
+    const i = records ? records[n]! : n;
     try {
-      const partition = messages.add(i, leaders.length);
+      const partition = messages.add(i, topic);
       const backlog = backlogs.get(partition);
       if (backlog) backlog.chunks[0]!.push(i);
-      else backlogs.set(partition, { partition, chunks: [[i]] });
+      else {
+        const key = keyOf(topic.name, partition);
+        backlogs.set(partition, { topic, partition, key, chunks: [[i]] });
+      }
     } catch (error) {
       refuse(i, encodingFault(error));
     }
   }
   return [...backlogs.values()];
+}
+
+function keyOf(topic: string, partition: number): string {
+  return `${topic} ${partition}`;
 }

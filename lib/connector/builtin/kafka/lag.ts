@@ -1,37 +1,40 @@
 /** The lag of a `kafka` source: the offsets up to the last stable one, as for a consumer of committed messages. */
 import type { Distance, LagMeter } from "../../lag.ts";
 import { brokerFault } from "./broker_errors.ts";
-import type { SourceOptions } from "./definition.ts";
-import { positionOf } from "./position.ts";
-import { existing, type Topic } from "./topic_client.ts";
-import type { TopicLookups } from "./topic_lookups.ts";
+import { type ReadParts, startPosition } from "./partition_read.ts";
+import { originOf, positionOf } from "./position.ts";
+import type { Topic } from "./topic_client.ts";
+import { cursorFor, cursorsIn } from "./topic_cursors.ts";
 
-export function topicLag(
-  options: SourceOptions,
-  lookups: TopicLookups,
-): LagMeter {
+export function topicLag(parts: ReadParts): LagMeter {
+  const { options, lookups } = parts;
   const distanceOf = async (
-    { id, leaders }: Topic,
+    topic: Topic,
     partition: number,
     cursor: string | undefined,
   ): Promise<Distance> => {
-    const leader = leaders[partition];
-    if (!leader) throw new Error(`partition ${partition} has no leader`);
-    const settled = positionOf(`kafka:${id}:${partition}`, cursor);
-    const [first, { offset: end }] = await Promise.all([
-      lookups.firstPosition(partition, leader, settled ? 0 : options.since),
-      lookups.endPosition(partition, leader),
+    const settled = positionOf(originOf(topic, partition, cursor), cursor);
+    const [first, next, { offset: end }] = await Promise.all([
+      lookups.firstPosition(topic, partition),
+      settled ?? startPosition(parts, topic, partition, true),
+      lookups.endPosition(topic, partition),
     ]);
-    const next = Math.max(first.offset, settled?.offset ?? 0);
-    return { amount: Math.max(0, end - next), end };
+    const amount = Math.max(0, end - Math.max(first.offset, next.offset));
+    return { amount, end };
   };
   return {
     unit: "messages",
     async measure(cursors) {
       try {
-        const topic = existing(options, await lookups.find());
+        const topics = await lookups.all();
         const all = await Promise.all(
-          cursors.entries().map((each) => distanceOf(topic, ...each)),
+          cursors.entries().flatMap(([partition, text]) => {
+            const stored = cursorsIn(text);
+            return topics.filter(({ leaders }) => partition < leaders.length)
+              .map((topic) =>
+                distanceOf(topic, partition, cursorFor(stored, topic.name))
+              );
+          }),
         );
         return all.reduce((sum, { amount, end }) => (
           { amount: sum.amount + amount, end: sum.end + end }

@@ -16,6 +16,7 @@ import {
   ownNames,
   tombstoneName,
 } from "./message_format.ts";
+import type { SinkTopic } from "./sink_topics.ts";
 
 /** A metadata name of the batch, and the positions of its latest entry. */
 interface Entry {
@@ -49,7 +50,7 @@ export class OutgoingMessages {
   readonly #headers: Entry[] = [];
   #headerCount = 0;
 
-  /** `nowMs` is the time of records without an event time. */
+  /** `nowMs` is the time of records without a time. */
   constructor(
     batch: BatchView,
     options: SinkOptions,
@@ -64,30 +65,41 @@ export class OutgoingMessages {
 
   /**
    * Makes the message for record `i`, and returns its partition. Throws InvalidArgument if the
-   * option `key` cannot be read from the record.
+   * record lacks what the options need.
    */
-  add(i: number, partitions: number): number {
+  add(i: number, topic: SinkTopic): number {
     const { out } = this, batch = this.#batch;
+    const { keyless, deletes } = this.#options;
     this.timesMs[i] = this.#timeOf(i);
     this.starts[i] = out.length;
     const keySize = this.#writeKey(i);
-    // Keys go where Kafka's Java client puts them. Other records keep the order of their partition.
+    // Keys go where Kafka's Java client puts them. Together, other records keep their order.
     const hash = keySize > 0
       ? murmur2(out.view, out.length - keySize, out.length) & 0x7fff_ffff
+      : keyless === "spread"
+      ? topic.nextPartition()
       : batch.id(i).partition;
     this.#record = i;
     this.#headerCount = 0;
     batch.eachEntry(i, this.#noteEntry);
     const start = batch.payloads.starts[i]!, end = batch.payloads.ends[i]!;
-    if (start === end && this.#isTombstone()) out.byte(nullSize);
+    if (deletes && deletes(batch, i)) {
+      if (keySize === 0) throw keylessDelete();
+      out.byte(nullSize);
+    } else if (start === end && this.#isTombstone()) out.byte(nullSize);
     else this.#writePart(start, end);
     this.#writeHeaders();
     this.ends[i] = out.length;
-    return hash % partitions;
+    return hash % topic.leaders.length;
   }
 
   #timeOf(i: number): number {
-    const ms = msOf(this.#batch.eventTime(i)) ?? -1;
+    const { timestamp } = this.#options;
+    if (timestamp === "now") return this.#nowMs;
+    const ms =
+      (timestamp === "event_time"
+        ? msOf(this.#batch.eventTime(i))
+        : timestamp(this.#batch, i) as number | undefined) ?? -1;
     if (ms < timeMsMax) return ms >= 0 ? Math.floor(ms) : this.#nowMs;
     throw new ConveyorError(
       Code.InvalidArgument,
@@ -181,6 +193,13 @@ export class OutgoingMessages {
   #writePart(start: number, end: number): void {
     this.out.varint(2 * (end - start)).range(this.#batch.view, start, end);
   }
+}
+
+function keylessDelete(): Error {
+  return new ConveyorError(
+    Code.InvalidArgument,
+    'The record is a delete, and its tombstone needs a key: set "key" to a part that deletes have too',
+  );
 }
 
 /** MurmurHash2 with Kafka's seed. The library computes it with bigints, which takes microseconds. */

@@ -3,14 +3,27 @@
  * log no longer has the position. Any error ends only this read.
  */
 import { abortable } from "../../../base/abortable.ts";
-import type { ReadEvent, ReadStart, StageContext } from "../../contract.ts";
+import type {
+  ReadEvent,
+  ReadGap,
+  ReadStart,
+  StageContext,
+} from "../../contract.ts";
 import { brokerFault } from "./broker_errors.ts";
 import type { BrokerFetcher, Subscription } from "./broker_fetcher.ts";
 import type { ByteBudget } from "./byte_budget.ts";
+import type { ConsumerGroup } from "./consumer_group.ts";
 import type { SourceOptions } from "./definition.ts";
 import { FetchedRecords } from "./fetched_records.ts";
-import { cursorOf, type Position, positionOf, topicIdOf } from "./position.ts";
-import { existing, type Leader, type Topic } from "./topic_client.ts";
+import {
+  cursorOf,
+  originOf,
+  type Position,
+  positionOf,
+  topicIdOf,
+} from "./position.ts";
+import { existing, hasId, leaderOf, type Topic } from "./topic_client.ts";
+import { cursorFor, cursorsIn } from "./topic_cursors.ts";
 import type { TopicLookups } from "./topic_lookups.ts";
 
 /** The reads of a source share these parts. */
@@ -18,10 +31,11 @@ export interface ReadParts {
   readonly options: SourceOptions;
   readonly stage: StageContext;
   readonly lookups: TopicLookups;
-  readonly fetcherOf: (address: string, topicId: string) => BrokerFetcher;
+  readonly group: ConsumerGroup | undefined;
+  readonly fetcherOf: (address: string) => BrokerFetcher;
   /** For the events that the host has not sent yet, and the unpacked batches behind them. */
   readonly decoded: ByteBudget;
-  readonly running: Set<PartitionRead>;
+  readonly running: Set<{ close(): void }>;
 }
 
 /** A position that the log does not have. */
@@ -49,30 +63,40 @@ export class PartitionRead {
     this.#start = start;
   }
 
+  /** With the option `topics`, it returns without `end` if the partition is gone. */
   async *events(): AsyncGenerator<ReadEvent> {
     const { options, stage, fetcherOf, lookups, running } = this.#parts;
-    const { partition, cursor, signal, until } = this.#start;
+    const { partition, signal, until, wasReset } = this.#start;
+    const cursor = cursorFor(cursorsIn(this.#start.cursor), options.topic);
     if (signal.aborted) return;
     signal.addEventListener("abort", this.close);
     running.add(this);
     try {
-      const { id, leaders } = yield* this.#topic();
-      const leader = leaders[partition];
-      if (!leader) throw new Error(`partition ${partition} has no leader`);
-      const origin = `kafka:${id}:${partition}`;
+      const found = await abortable(lookups.find(options.topic), signal);
+      const wasDeleted = yield* this.#deletion(topicIdOf(cursor), found);
+      const isThere = found && partition < found.leaders.length;
+      if (options.topics && !isThere && (wasDeleted || !cursor)) return;
+      const topic = existing(options, found);
+      const leader = leaderOf(topic, partition);
+      const origin = originOf(topic, partition, cursor);
       const records = new FetchedRecords(options, stage, partition, origin);
       let position = positionOf(origin, cursor);
       if (!position) {
-        position = await this.#firstPosition(leader, options.since);
+        // The group can still have the offsets from before the reset, or of the deleted topic.
+        const asksGroup = !wasReset && !wasDeleted;
+        position = await abortable(
+          startPosition(this.#parts, topic, partition, asksGroup),
+          signal,
+        );
         yield { kind: "progress", cursor: cursorOf(origin, position) };
       }
       if (until) {
-        const end = lookups.endPosition(partition, leader);
+        const end = lookups.endPosition(topic, partition);
         this.#endOffset = (await abortable(end, signal)).offset;
       }
       while (!this.#isClosed) {
-        this.#subscription = fetcherOf(leader.address, id).subscribe(
-          { partition, leaderEpoch: leader.epoch, position },
+        this.#subscription = fetcherOf(leader.address).subscribe(
+          { topic, partition, leaderEpoch: leader.epoch, position },
           () => this.#wake(),
         );
         const missing: Missing | undefined = yield* this.#follow(
@@ -81,7 +105,7 @@ export class PartitionRead {
         );
         this.#subscription.close();
         if (!missing) break;
-        position = yield* this.#recover(leader, origin, missing);
+        position = yield* this.#recover(topic, origin, missing);
         yield { kind: "progress", cursor: cursorOf(origin, position) };
       }
       if (!this.#isClosed) yield { kind: "end" };
@@ -104,23 +128,18 @@ export class PartitionRead {
     this.#decode();
   };
 
-  /** Describes the topic. If the topic of the cursor still exists, only the option has changed. */
-  async *#topic(): AsyncGenerator<ReadEvent, Topic> {
-    const { options, lookups } = this.#parts;
-    const { cursor, signal } = this.#start;
-    const found = await abortable(lookups.find(), signal);
-    const id = topicIdOf(cursor);
-    if (
-      id && id !== found?.id && !await abortable(lookups.hasTopicId(id), signal)
-    ) {
-      yield {
-        kind: "gap",
-        id: `kafka:${id} deleted`,
-        what:
-          `The Kafka topic that the source read before was deleted or created again. Its unread messages are lost, if it had any`,
-      };
+  /** Reports if the topic of the cursor is gone. If that topic still exists, only the option has changed. */
+  async *#deletion(
+    id: string | undefined,
+    found: Topic | undefined,
+  ): AsyncGenerator<ReadEvent, boolean> {
+    const { options: { topic, topics }, lookups } = this.#parts;
+    if (!id || hasId(found, id)) return false;
+    if (await abortable(lookups.hasTopicId(id), this.#start.signal)) {
+      return false;
     }
-    return existing(options, found);
+    yield deletedTopic(id, topics && topic);
+    return true;
   }
 
   /** Yields the events of the subscription, until the read is closed or at its end, or its position is missing. */
@@ -202,22 +221,19 @@ export class PartitionRead {
     else this.#parts.decoded.add(more);
   }
 
-  #firstPosition(leader: Leader, sinceMs?: number): Promise<Position> {
-    const { partition, signal } = this.#start;
-    const { lookups } = this.#parts;
-    return abortable(lookups.firstPosition(partition, leader, sinceMs), signal);
-  }
-
   /** Reports the gap, and returns where to continue. */
   async *#recover(
-    leader: Leader,
+    topic: Topic,
     origin: string,
     { offset: cursor, divergesAt }: Missing,
   ): AsyncGenerator<ReadEvent, Position> {
-    const { topic } = this.#parts.options;
-    const first = await this.#firstPosition(leader);
+    const { partition, signal } = this.#start, { lookups } = this.#parts;
+    const first = await abortable(
+      lookups.firstPosition(topic, partition),
+      signal,
+    );
     const offset = Math.max(divergesAt, first.offset);
-    const place = `partition ${this.#start.partition} of topic "${topic}"`;
+    const place = `partition ${partition} of topic "${topic.name}"`;
     if (offset !== cursor) {
       yield {
         kind: "gap",
@@ -231,6 +247,30 @@ export class PartitionRead {
     }
     return { epoch: -1, offset };
   }
+}
+
+/** Where a partition without a cursor starts. */
+export async function startPosition(
+  { options, lookups, group }: ReadParts,
+  topic: Topic,
+  partitionIndex: number,
+  asksGroup: boolean,
+): Promise<Position> {
+  const committed = asksGroup && group
+    ? await group.positionOf({ name: topic.name, partitionIndex })
+    : undefined;
+  return committed ??
+    await lookups.firstPosition(topic, partitionIndex, options.since);
+}
+
+export function deletedTopic(id: string, name?: string): ReadGap {
+  const topic = name ? `"${name}"` : "that the source read before";
+  return {
+    kind: "gap",
+    id: `kafka:${id} deleted`,
+    what:
+      `The Kafka topic ${topic} was deleted or created again. Its unread messages are lost, if it had any`,
+  };
 }
 
 function nothing(): void {}

@@ -11,6 +11,29 @@ export interface Position {
   readonly epoch: number;
 }
 
+export interface TopicName {
+  readonly name: string;
+  /** If `isBrokerId`, it changes when the topic is created again. */
+  readonly id: string;
+}
+
+/** False for an id that the connector has made of a name, because the brokers give no ids. */
+export function isBrokerId(id: string): boolean {
+  return id.includes("-");
+}
+
+/**
+ * The part of cursors and idempotency keys that names the partition. A cursor keeps an id that was made
+ * of the name, so that a read continues after the brokers were updated.
+ */
+export function originOf(
+  { id, nameId }: { readonly id: string; readonly nameId: string },
+  partition: number,
+  cursor: string | undefined,
+): string {
+  return `kafka:${topicIdOf(cursor) === nameId ? nameId : id}:${partition}`;
+}
+
 /** `origin` names the topic by its id, and the partition. */
 export function cursorOf(origin: string, { epoch, offset }: Position): string {
   return cursorStart(origin, epoch) + offset;

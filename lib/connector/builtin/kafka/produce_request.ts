@@ -1,12 +1,14 @@
 /**
- * The request Produce, version 9, which waits for all in-sync replicas. The library's own request
+ * The request Produce, which waits for all in-sync replicas. The library's own request
  * makes a buffer for each field of each message. This request writes all batches into one buffer.
+ * Before version 9, lengths have a fixed size, and there are no tagged fields.
  */
 import {
   compressionsAlgorithms,
-  type Connection,
   createAPI,
   ProduceAcks,
+  produceV7,
+  produceV8,
   produceV9,
   Writer,
 } from "@platformatic/kafka";
@@ -15,13 +17,14 @@ import { crc32c } from "../../../base/crc32c.ts";
 import type { ByteWriter } from "../../../data/byte_writer.ts";
 import { kafkaRequestTimeoutMs } from "../../limits.ts";
 import { bufferOf } from "../../parts/node_buffer.ts";
+import type { BrokerConnection } from "./broker_connection.ts";
 import { withErrorCodes } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
 import { batchAt, batchVersion, setInt64 } from "./message_format.ts";
 import type { OutgoingMessages } from "./outgoing_messages.ts";
 
 export interface ProduceRequest {
-  readonly options: Pick<SinkOptions, "topic" | "compression">;
+  readonly options: Pick<SinkOptions, "compression">;
   readonly identity: Identity;
   readonly messages: Messages;
   readonly chunks: readonly Chunk[];
@@ -39,49 +42,85 @@ export interface Identity {
 
 /** The messages that become one batch of a partition. */
 export interface Chunk {
+  readonly topic: string;
   readonly partition: number;
   readonly firstSequence: number;
   readonly records: readonly number[];
 }
 
+export type ChunkAnswer = produceV9.ProduceResponsePartition & {
+  readonly topic: string;
+};
+
 /** Writes the request to the empty `out`, and resolves with the answer for each chunk. */
 export async function produce(
-  connection: Connection,
+  connection: BrokerConnection,
   request: ProduceRequest,
   out: ByteWriter,
-): Promise<readonly produceV9.ProduceResponsePartition[]> {
-  const { options: { topic, compression }, messages, chunks } = request;
-  // A length is written as one more than it is. A zero means no transaction, or no tagged fields.
-  writeInteger(out.byte(0), 2, ProduceAcks.ALL);
+): Promise<readonly ChunkAnswer[]> {
+  const api = connection.choose(versions), isCompact = api.version >= 9;
+  const writeLength = (size: number, length: number): void =>
+    isCompact ? void out.varint(length + 1) : writeInteger(out, size, length);
+  const topics = Map.groupBy(request.chunks, ({ topic }) => topic);
+  writeLength(2, -1); // No transaction.
+  writeInteger(out, 2, ProduceAcks.ALL);
   writeInteger(out, 4, kafkaRequestTimeoutMs);
-  out.byte(2).varint(topic.length + 1).text(topic).varint(chunks.length + 1);
-  for (const chunk of chunks) {
-    writeInteger(out, 4, chunk.partition);
-    const start = out.byte(0).length;
-    out.reserve(batchAt.messages);
-    const body = out.length += batchAt.messages;
-    const latestMs = writeMessages(out, messages, chunk.records);
-    if (compression !== "none") {
-      const codec = compressionsAlgorithms[compression];
-      const pack = "compress" in codec ? codec.compress : codec.compressSync;
-      const packed = await pack(bufferOf(out.written.subarray(body)));
-      out.length = body;
-      out.raw(packed);
+  writeLength(4, topics.size);
+  for (const [topic, chunks] of topics) {
+    writeLength(2, topic.length);
+    out.text(topic);
+    writeLength(4, chunks.length);
+    for (const chunk of chunks) {
+      writeInteger(out, 4, chunk.partition);
+      writeLength(4, -1);
+      const start = out.length;
+      out.reserve(batchAt.messages);
+      const body = out.length += batchAt.messages;
+      const latestMs = writeMessages(out, request.messages, chunk.records);
+      const { compression } = request.options;
+      if (compression !== "none") await compress(out, body, compression);
+      writeHead(out, start, request, chunk, latestMs);
+      // A zero means no tagged fields. It also adds the one to a compact length.
+      if (isCompact) out.byte(0).close(start);
+      else out.view.setInt32(start - 4, out.length - start);
     }
-    writeHead(out, start, request, chunk, latestMs);
-    // The zero after the batch also adds the one to its length.
-    out.byte(0).close(start);
+    if (isCompact) out.byte(0);
   }
-  const answer = api.async(connection, out.byte(0).byte(0).written);
-  return (await withErrorCodes(answer)).responses[0]!.partitionResponses;
+  if (isCompact) out.byte(0);
+  const { responses } = await withErrorCodes(connection.send(api, out.written));
+  return responses.flatMap(({ name: topic, partitionResponses }) =>
+    partitionResponses.map((answer) => ({ ...answer, topic }))
+  );
 }
 
-const api = createAPI<[Uint8Array], produceV9.ProduceResponse>(
-  produceV9.api.key,
-  produceV9.api.version,
-  (bytes) => Writer.create().append(bufferOf(bytes)),
-  produceV9.parseResponse,
-);
+const versions = {
+  name: "Produce",
+  apis: [produceV9, produceV8, produceV7].map((
+    { api: { key, version }, parseResponse },
+  ) =>
+    createAPI<[Uint8Array], produceV9.ProduceResponse>(
+      key,
+      version,
+      (bytes) => Writer.create().append(bufferOf(bytes)),
+      parseResponse,
+      version >= 9,
+      version >= 9,
+    )
+  ),
+};
+
+/** Replaces the bytes from `start` on. */
+async function compress(
+  out: ByteWriter,
+  start: number,
+  compression: SinkOptions["compression"],
+): Promise<void> {
+  const codec = compressionsAlgorithms[compression];
+  const pack = "compress" in codec ? codec.compress : codec.compressSync;
+  const packed = await pack(bufferOf(out.written.subarray(start)));
+  out.length = start;
+  out.raw(packed);
+}
 
 /** Returns the latest time of the messages. */
 function writeMessages(

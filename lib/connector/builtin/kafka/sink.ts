@@ -6,17 +6,22 @@ import type { SinkDriver } from "../../contract.ts";
 import { sessionWriter } from "../../parts/session_writer.ts";
 import { IdempotentProducer } from "./idempotent_producer.ts";
 import type { SinkOptions } from "./definition.ts";
+import { SinkTopics } from "./sink_topics.ts";
 import { checkTopic, retentionOf } from "./topic_checks.ts";
+import { TopicClient } from "./topic_client.ts";
+import { withTokens } from "./with_tokens.ts";
 
-export const driver: SinkDriver<SinkOptions> = {
-  check: (options) => checkTopic(options, "Write"),
+export const driver: SinkDriver<SinkOptions> = withTokens({
+  check,
   open: async (options, { log }) => {
-    await checkTopic(options, "Write");
-    let retentionMs = await retentionOf(options);
-    const cache = { expiresMs: 0 };
+    await check(options);
+    let retentionMs = options.topicOf || options.timestamp !== "event_time"
+      ? Infinity
+      : await retentionOf(options);
+    const topics = new SinkTopics(options);
     const writer = sessionWriter(
       `Kafka at ${options.brokers.join(", ")}`,
-      () => new IdempotentProducer(options, cache),
+      () => new IdempotentProducer(options, topics),
       Code.DeadlineExceeded,
     );
     return {
@@ -25,7 +30,7 @@ export const driver: SinkDriver<SinkOptions> = {
         const eventMs = msOf(batch.eventTime(0)) ?? Infinity;
         if (eventMs < systemClock.nowMs() - retentionMs) {
           log.warn(
-            'Kafka may delete new messages at once, as their event time is older than "retention.ms": set "message.timestamp.type" of the topic to "LogAppendTime"',
+            'Kafka may delete new messages at once, as their event time is older than "retention.ms": set timestamp: now',
             { topic: options.topic },
           );
           retentionMs = Infinity;
@@ -41,4 +46,12 @@ export const driver: SinkDriver<SinkOptions> = {
       },
     };
   },
-};
+});
+
+/** If the records name the topics, only the brokers and the login can be checked. */
+async function check(options: SinkOptions): Promise<readonly string[]> {
+  if (!options.topicOf) return await checkTopic(options, "Write");
+  using client = new TopicClient(options);
+  await client.topics([]);
+  return [];
+}

@@ -1,8 +1,13 @@
 /**
- * Reads a topic by partition and offset. The reads of all partitions share their connections, their
+ * Reads topics by partition and offset. The reads of all partitions share their connections, their
  * requests and their memory.
  */
-import type { Reader, SourceDriver, StageContext } from "../../contract.ts";
+import type {
+  Reader,
+  ReadEvent,
+  SourceDriver,
+  StageContext,
+} from "../../contract.ts";
 import {
   kafkaDecodedBytesMax,
   kafkaFetchBytes,
@@ -11,55 +16,119 @@ import {
 } from "../../limits.ts";
 import { BrokerFetcher } from "./broker_fetcher.ts";
 import { ByteBudget } from "./byte_budget.ts";
+import { ConsumerGroup } from "./consumer_group.ts";
 import type { SourceOptions } from "./definition.ts";
 import { topicLag } from "./lag.ts";
 import { PartitionRead, type ReadParts } from "./partition_read.ts";
-import { checkTopic } from "./topic_checks.ts";
-import { existing } from "./topic_client.ts";
-import { TopicLookups } from "./topic_lookups.ts";
+import { PatternRead } from "./pattern_read.ts";
+import { checkTopic, checkTopics } from "./topic_checks.ts";
+import { TopicClient, topicIn } from "./topic_client.ts";
+import { matchesIn, TopicLookups } from "./topic_lookups.ts";
+import { readsTopic } from "./topic_names.ts";
+import { withTokens } from "./with_tokens.ts";
 
-export const driver: SourceDriver<SourceOptions> = {
-  check: (options) => checkTopic(options, "Read"),
-  open,
-};
+export const driver: SourceDriver<SourceOptions> = withTokens({
+  check: (options, stage) => check(labelled(options), stage),
+  open: (options, stage) => open(labelled(options), stage),
+});
+
+/** Errors that concern no single topic name the patterns. */
+function labelled(options: SourceOptions): SourceOptions {
+  return { ...options, topic: options.topics?.join(", ") ?? options.topic };
+}
+
+async function check(
+  options: SourceOptions,
+  { log }: StageContext,
+): Promise<readonly string[]> {
+  const warnings =
+    await (options.topics
+      ? checkPatterns(options)
+      : checkTopic(options, "Read"));
+  if (options.group) {
+    const group = new ConsumerGroup(options, new TopicLookups(options), log);
+    await group.check().finally(() => group.close());
+  }
+  return warnings;
+}
+
+async function checkPatterns(options: SourceOptions): Promise<string[]> {
+  using client = new TopicClient(options);
+  const all = await client.topics(null, true), names = matchesIn(all, options);
+  const topics = names.map((name) => topicIn(all, name, options)!);
+  const unused = options.topics!.filter((pattern) =>
+    !names.some((name) => readsTopic({ topic: "", topics: [pattern] }, name))
+  );
+  return [
+    ...await checkTopics(client, topics, "Read"),
+    ...unused.map((pattern) =>
+      `No topic that the login may see matches "${pattern}" yet`
+    ),
+  ];
+}
 
 function open(options: SourceOptions, stage: StageContext): Reader {
+  const lookups = new TopicLookups(options);
+  const group = options.group === undefined
+    ? undefined
+    : new ConsumerGroup(options, lookups, stage.log);
   const parts: ReadParts = {
     options,
     stage,
-    lookups: new TopicLookups(options),
+    lookups,
+    group,
     fetcherOf: fetchers(options),
     decoded: new ByteBudget(kafkaDecodedBytesMax),
     running: new Set(),
   };
+  const patternReads = () =>
+    parts.running.values().filter((read) => read instanceof PatternRead);
   return {
-    partitions: async () =>
-      existing(options, await parts.lookups.find()).leaders.length,
-    read: (start) => new PartitionRead(parts, start).events(),
-    lag: topicLag(options, parts.lookups),
-    close: () => {
+    partitions: async () => {
+      const topics = await lookups.all();
+      for (const read of patternReads()) read.add(topics);
+      return Math.max(1, ...topics.map(({ leaders }) => leaders.length));
+    },
+    read: (start) => {
+      const Read = options.topics ? PatternRead : PartitionRead;
+      const events = new Read(parts, start).events();
+      group?.watch(start);
+      return group && start.until ? thenCommitted(events, group) : events;
+    },
+    stored: (partition, cursor) => group?.stored(partition, cursor),
+    skipped: () => patternReads().find(({ trouble }) => trouble)?.trouble,
+    lag: topicLag(parts),
+    close: async () => {
       for (const read of parts.running) read.close();
-      parts.lookups.close();
+      if (group) await group.close();
+      lookups.close();
     },
   };
+}
+
+/** A read with an end returns when its last cursor is stored. The process may end soon after that. */
+async function* thenCommitted(
+  events: AsyncIterable<ReadEvent>,
+  group: ConsumerGroup,
+): AsyncGenerator<ReadEvent> {
+  yield* events;
+  await group.flush();
 }
 
 /** A broker has a fetcher while one of its partitions is read. */
 function fetchers(options: SourceOptions): ReadParts["fetcherOf"] {
   const all = new Map<string, BrokerFetcher>();
   const budget = new ByteBudget(kafkaFetchedBytesMax);
-  return (address, topicId) => {
-    const name = `${address} ${topicId}`;
-    const fetcher = all.get(name) ?? new BrokerFetcher({
+  return (address) => {
+    const fetcher = all.get(address) ?? new BrokerFetcher({
       options,
       address,
-      topicId,
       budget,
       fetchBytes: () =>
         Math.max(kafkaFetchBytes / all.size | 0, kafkaPartitionFetchBytes),
-      closed: () => all.delete(name),
+      closed: () => all.delete(address),
     });
-    all.set(name, fetcher);
+    all.set(address, fetcher);
     return fetcher;
   };
 }

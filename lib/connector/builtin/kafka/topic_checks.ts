@@ -1,9 +1,10 @@
 /** Asks the brokers whether a stage can work with its topic. */
-import { ConfigResourceTypes, describeConfigsV4 } from "@platformatic/kafka";
+import { ConfigResourceTypes } from "@platformatic/kafka";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import { withErrorCodes, wordsOf } from "./broker_errors.ts";
+import { wordsOf } from "./broker_errors.ts";
 import type { TopicOptions } from "./definition.ts";
-import { existing, TopicClient } from "./topic_client.ts";
+import { describeConfigs } from "./requests.ts";
+import { existing, type Topic, TopicClient } from "./topic_client.ts";
 
 /** The bits of `Topic.rights`. A broker that reports rights always sets `Describe`. */
 const rightBits = { Read: 1 << 3, Write: 1 << 4, Describe: 1 << 8 };
@@ -13,29 +14,36 @@ export async function checkTopic(
   options: TopicOptions,
   right: "Read" | "Write",
 ): Promise<readonly string[]> {
-  const client = new TopicClient(options);
-  try {
-    const { leaders, rights } = existing(options, await client.find(true));
-    requireRight(options.topic, rights, right);
-    const addresses = new Set(
-      leaders.flatMap((leader) => leader?.address ?? []),
-    );
-    const warnings = Array.from(
-      addresses,
-      (address) =>
-        client.connectionTo(address).then(() => [], (error) => {
-          if (error instanceof ConveyorError) throw error;
-          return [
-            `Cannot reach ${address}, which Kafka advertises for the topic: ${
-              wordsOf(error)
-            }`,
-          ];
-        }),
-    );
-    return (await Promise.all(warnings)).flat();
-  } finally {
-    client.close();
-  }
+  using client = new TopicClient(options);
+  const topic = existing(options, await client.find(true));
+  return await checkTopics(client, [topic], right);
+}
+
+/** As `checkTopic`, for topics that were described with their rights. */
+export async function checkTopics(
+  client: TopicClient,
+  topics: readonly Topic[],
+  right: "Read" | "Write",
+): Promise<readonly string[]> {
+  for (const { name, rights } of topics) requireRight(name, rights, right);
+  const addresses = new Set(
+    topics.flatMap(({ leaders }) =>
+      leaders.flatMap((leader) => leader?.address ?? [])
+    ),
+  );
+  const warnings = Array.from(
+    addresses,
+    (address) =>
+      client.connectionTo(address).then(() => [], (error) => {
+        if (error instanceof ConveyorError) throw error;
+        return [
+          `Cannot reach ${address}, which Kafka advertises for the topic: ${
+            wordsOf(error)
+          }`,
+        ];
+      }),
+  );
+  return (await Promise.all(warnings)).flat();
 }
 
 export function requireRight(
@@ -54,10 +62,8 @@ export function requireRight(
 
 /** The age by its own time at which a message expires. Infinity if there is none, or it is unknown. */
 export async function retentionOf(options: TopicOptions): Promise<number> {
-  const client = new TopicClient(options);
-  const setting = await settingsOf(client, options.topic).finally(() =>
-    client.close()
-  );
+  using client = new TopicClient(options);
+  const setting = await settingsOf(client, options.topic);
   const ms = Number(setting("retention.ms"));
   const expires = ms > 0 && setting("cleanup.policy").includes("delete") &&
     setting("message.timestamp.type") === "CreateTime";
@@ -79,7 +85,7 @@ export async function settingsOf(
     ],
   };
   const answer = await client.askAny((connection) =>
-    withErrorCodes(describeConfigsV4.api.async(connection, [resource]))
+    describeConfigs(connection, [resource])
   ).catch(() => undefined);
   return (key) =>
     answer?.results[0]?.configs.find(({ name }) => name === key)?.value ?? "";

@@ -1,32 +1,31 @@
 /**
- * The connections to the brokers of one topic. It uses the library's connections and requests, but
- * not its consumer: the router keeps the offsets and shares the partitions, so there is no group.
+ * The connections to the brokers of a cluster. It uses the library's connections and requests, but not
+ * its consumer: the router keeps the offsets and shares the partitions, so it joins no group.
  */
 import {
-  apiVersionsV3,
-  Connection,
-  ConnectionStatuses,
-  fetchV13,
   metadataV12,
   ProtocolError,
   protocolErrors,
 } from "@platformatic/kafka";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import {
-  kafkaConnectTimeoutMs,
-  kafkaKeepAliveMs,
-  kafkaRequestTimeoutMs,
-} from "../../limits.ts";
-import { brokerFault, withErrorCodes, wordsOf } from "./broker_errors.ts";
+import { pause } from "../../../base/pause.ts";
+import { kafkaRequestTimeoutMs } from "../../limits.ts";
+import { digest } from "../../parts/digest.ts";
+import { BrokerConnection } from "./broker_connection.ts";
+import { brokerFault, wordsOf } from "./broker_errors.ts";
 import type { TopicOptions } from "./definition.ts";
+import { isBrokerId, type TopicName } from "./position.ts";
+import { metadata } from "./requests.ts";
 
-export interface Topic {
-  /** Changes when the topic is created again. */
-  readonly id: string;
+export interface Topic extends TopicName {
+  /** Made of the name and the cluster. It is also the `id` if the broker gives topics no ids. */
+  readonly nameId: string;
   /** One for each partition. Undefined while the partition has no leader. */
   readonly leaders: readonly (Leader | undefined)[];
   /** A bit for each operation that the login may do, if the request has asked for them. */
   readonly rights: number;
+  /** True for a topic of Kafka itself, such as `__consumer_offsets`. */
+  readonly isInternal: boolean;
 }
 
 export interface Leader {
@@ -34,14 +33,19 @@ export interface Leader {
   readonly epoch: number;
 }
 
+/** Topics by name, or why a topic cannot be described. A topic that does not exist has no entry. */
+export type Topics = ReadonlyMap<string, Topic | ProtocolError>;
+
+const noId = "00000000-0000-0000-0000-000000000000";
+
 /** Has one connection to each broker. A broker answers the requests of a connection in order. */
 export class TopicClient {
   readonly #options: TopicOptions;
-  readonly #connections = new Map<string, Connection>();
-  readonly #connecting = new Map<string, Promise<Connection>>();
+  readonly #connections = new Map<string, BrokerConnection>();
+  readonly #connecting = new Map<string, Promise<BrokerConnection>>();
+  readonly #closing = new AbortController();
   /** The brokers to ask, beginning with the broker that answered last. */
   #brokers: readonly string[];
-  #isClosed = false;
 
   constructor(options: TopicOptions) {
     this.#options = options;
@@ -49,77 +53,50 @@ export class TopicClient {
   }
 
   get isClosed(): boolean {
-    return this.#isClosed;
+    return this.#closing.signal.aborted;
   }
 
-  /** Asks for the present state of the topic. Never creates it. */
-  async describe(): Promise<Topic> {
-    return existing(this.#options, await this.find());
-  }
-
-  /** As `describe`, but undefined if the topic does not exist. */
-  async find(
+  /** Asks for the present state of these topics, or with null, of all topics. Never creates a topic. */
+  async topics(
+    names: readonly string[] | null,
     withRights = false,
-    name = this.#options.topic,
-  ): Promise<Topic | undefined> {
-    const { brokers, topics: [topic] } = await this.askAny((connection) =>
-      withErrorCodes(
-        metadataV12.api.async(connection, [name], false, withRights),
-      )
-    );
-    const { errorCode, topicId, partitions } = topic!;
-    if (errorCode === protocolErrors.UNKNOWN_TOPIC_OR_PARTITION!.code) return;
-    if (errorCode !== 0) {
-      const options = { ...this.#options, topic: name };
-      throw brokerFault(options, new ProtocolError(errorCode));
-    }
-    const addresses = new Map(
-      brokers.map(({ nodeId, host, port }) => [nodeId, `${host}:${port}`]),
+  ): Promise<Topics> {
+    const answer = await this.askAny((connection) =>
+      metadata(connection, names && [...names], false, withRights)
     );
     this.#brokers = [
       ...new Set([
         this.#brokers[0]!,
         ...this.#options.brokers,
-        ...addresses.values(),
+        ...answer.brokers.map(addressOf),
       ]),
     ];
-    const leaders = partitions.sort((a, b) =>
-      a.partitionIndex - b.partitionIndex
-    )
-      .map(({ leaderId, leaderEpoch: epoch }) => {
-        const address = addresses.get(leaderId);
-        return address === undefined ? undefined : { address, epoch };
-      });
-    return { id: topicId, leaders, rights: topic!.topicAuthorizedOperations };
+    return topicsIn(answer);
   }
 
-  /** The id that each of these topics has now. A topic that does not exist has no entry. */
-  async idsOf(names: readonly string[]): Promise<ReadonlyMap<string, string>> {
-    const { topics } = await this.askAny((connection) =>
-      withErrorCodes(
-        metadataV12.api.async(connection, [...names], false, false),
-      )
-    );
-    const ids = new Map<string, string>();
-    for (const { errorCode, name, topicId } of topics) {
-      if (errorCode === 0) ids.set(name!, topicId);
-    }
-    return ids;
+  /** Undefined if the topic does not exist. */
+  async find(
+    withRights = false,
+    name = this.#options.topic,
+  ): Promise<Topic | undefined> {
+    return topicIn(await this.topics([name], withRights), name, this.#options);
   }
 
   /** True if a topic of any name has this id. */
   async hasTopicId(topicId: string): Promise<boolean> {
-    const { topics: [topic] } = await this.askAny((connection) =>
-      withErrorCodes(
-        metadataV12.api.async(connection, [{ topicId }], false, false),
-      )
-    );
-    return topic?.errorCode === 0 ||
-      topic?.errorCode === protocolErrors.TOPIC_AUTHORIZATION_FAILED!.code;
+    const answer = await this.askAny((connection) => {
+      const canAsk = isBrokerId(topicId) && connection.takes(metadataV12.api);
+      return metadata(connection, canAsk ? [{ topicId }] : null, false, false);
+    });
+    return answer.topics.some(({ errorCode }) =>
+      errorCode === protocolErrors.TOPIC_AUTHORIZATION_FAILED!.code
+    ) || topicsIn(answer).values().some((topic) => hasId(topic, topicId));
   }
 
   /** Sends a request to one broker after the other, until one answers. */
-  async askAny<T>(request: (connection: Connection) => Promise<T>): Promise<T> {
+  async askAny<T>(
+    request: (connection: BrokerConnection) => Promise<T>,
+  ): Promise<T> {
     let failure: unknown;
     for (const address of this.#brokers) {
       try {
@@ -133,42 +110,35 @@ export class TopicClient {
     throw brokerFault(this.#options, failure);
   }
 
-  async connectionTo(address: string): Promise<Connection> {
-    if (this.#isClosed) throw new Error("the client is closed");
+  async connectionTo(address: string): Promise<BrokerConnection> {
+    if (this.isClosed) throw new Error("the client is closed");
     const connecting = this.#connecting.get(address);
     if (connecting) return await connecting;
     const known = this.#connections.get(address);
-    if (
-      known?.isConnected() ||
-      known?.status === ConnectionStatuses.REAUTHENTICATING
-    ) return known;
-    if (known) cut(known);
+    if (known?.isOpen && !known.isDue) return known;
+    if (known?.isOpen) {
+      // Its open requests still get their answers.
+      void pause(kafkaRequestTimeoutMs, this.#closing.signal)
+        .then(() => known.close());
+    } else known?.close();
     const opening = this.#connect(address)
       .finally(() => this.#connecting.delete(address));
     this.#connecting.set(address, opening);
     return await opening;
   }
 
-  async #connect(address: string): Promise<Connection> {
-    const { tls, sasl } = this.#options;
-    const connection = new Connection("conveyor", {
-      connectTimeout: kafkaConnectTimeoutMs,
-      requestTimeout: kafkaRequestTimeoutMs,
-      keepAlive: { initialDelay: kafkaKeepAliveMs },
-      ...tls && { tls },
-      ...sasl && { sasl: { ...sasl, lazyReauthentication: true } },
-    });
-    // Requests report the errors. An event without a listener would end the Worker.
-    connection.on("error", () => {});
+  async #connect(address: string): Promise<BrokerConnection> {
+    const connection = new BrokerConnection(address);
     this.#connections.set(address, connection);
     try {
-      const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address)!;
-      await connection.connect(host!, Number(port));
-      await requireTopicIds(connection, address);
+      await connection.open(this.#options);
       return connection;
     } catch (error) {
-      cut(connection);
-      if (!wordsOf(error).includes("--allow-net")) throw error;
+      connection.close();
+      if (
+        error instanceof ConveyorError ||
+        !wordsOf(error).includes("--allow-net")
+      ) throw error;
       throw new ConveyorError(
         Code.FailedPrecondition,
         `Connectors may not use the broker ${
@@ -180,9 +150,65 @@ export class TopicClient {
 
   /** Open requests fail. */
   close(): void {
-    this.#isClosed = true;
-    this.#connections.forEach(cut);
+    this.#closing.abort();
+    for (const connection of this.#connections.values()) connection.close();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+}
+
+export function topicsIn(answer: metadataV12.MetadataResponse): Topics {
+  const addresses = new Map(
+    answer.brokers.map((broker) => [broker.nodeId, addressOf(broker)]),
+  );
+  const topics = new Map<string, Topic | ProtocolError>();
+  for (const { errorCode, topicId, partitions, ...topic } of answer.topics) {
+    if (errorCode === protocolErrors.UNKNOWN_TOPIC_OR_PARTITION!.code) continue;
+    const name = topic.name ?? "";
+    const nameId = digest([answer.clusterId ?? "", name]);
+    const leaders = partitions
+      .sort((a, b) => a.partitionIndex - b.partitionIndex)
+      .map(({ leaderId, leaderEpoch: epoch }) => {
+        const address = addresses.get(leaderId);
+        return address === undefined ? undefined : { address, epoch };
+      });
+    topics.set(
+      name,
+      errorCode !== 0 ? new ProtocolError(errorCode) : {
+        name,
+        id: topicId === noId ? nameId : topicId,
+        nameId,
+        leaders,
+        rights: topic.topicAuthorizedOperations,
+        isInternal: topic.isInternal,
+      },
+    );
+  }
+  return topics;
+}
+
+/** Undefined if the topic does not exist. Throws the broker's error for the topic. */
+export function topicIn(
+  topics: Topics,
+  name: string,
+  options: TopicOptions,
+): Topic | undefined {
+  const topic = topics.get(name);
+  if (topic instanceof Error) {
+    throw brokerFault({ ...options, topic: name }, topic);
+  }
+  return topic;
+}
+
+/** An id that was made of the name stays valid when the brokers begin to give ids. */
+export function hasId(
+  topic: Pick<Topic, "id" | "nameId"> | Error | undefined,
+  id: string,
+): boolean {
+  return topic !== undefined && !(topic instanceof Error) &&
+    (topic.id === id || topic.nameId === id);
 }
 
 /** Throws FailedPrecondition if the topic does not exist. */
@@ -194,29 +220,12 @@ export function existing({ topic }: TopicOptions, found?: Topic): Topic {
   );
 }
 
-/** The library's `close` alone waits for a silent broker, and for a socket that is already closed. */
-function cut(connection: Connection): void {
-  if (!connection.socket) return;
-  connection.close(() => {});
-  connection.socket.destroy();
+export function leaderOf({ leaders }: Topic, partition: number): Leader {
+  const leader = leaders[partition];
+  if (leader) return leader;
+  throw new Error(`partition ${partition} has no leader`);
 }
 
-/** Without topic ids, a topic that was created again would look like the old one. */
-async function requireTopicIds(
-  connection: Connection,
-  address: string,
-): Promise<void> {
-  const { apiKeys } = await apiVersionsV3.api.async(
-    connection,
-    "conveyor",
-    "1",
-  );
-  for (const { key, version } of [metadataV12.api, fetchV13.api]) {
-    const api = apiKeys.find(({ apiKey }) => apiKey === key);
-    if (api && api.maxVersion >= version) continue;
-    throw new ConveyorError(
-      Code.FailedPrecondition,
-      `Cannot use the broker at ${address}: it must speak the protocol of Kafka 3.1 or later`,
-    );
-  }
+export function addressOf(broker: { host: string; port: number }): string {
+  return `${broker.host}:${broker.port}`;
 }

@@ -1,64 +1,101 @@
-/**
- * Looks up leaders and offsets for the reads of a source. Thousands of reads start or retry at about
- * the same time, so their questions share requests. No answer is older than its question.
- */
+/** Looks up topics, leaders and offsets for the reads of a source, in shared requests. */
 import {
   FetchIsolationLevels,
-  listOffsetsV7,
+  type listOffsetsV7,
   ListOffsetTimestamps,
   ProtocolError,
 } from "@platformatic/kafka";
 import { systemClock } from "../../../base/clock.ts";
-import { pause } from "../../../base/pause.ts";
-import { kafkaLookupMs } from "../../limits.ts";
-import { withErrorCodes } from "./broker_errors.ts";
-import type { TopicOptions } from "./definition.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
+import {
+  kafkaListingMsPerPartition,
+  kafkaPatternTopicsMax,
+} from "../../limits.ts";
+import type { SourceOptions } from "./definition.ts";
 import type { Position } from "./position.ts";
-import { type Leader, type Topic, TopicClient } from "./topic_client.ts";
+import { listOffsets } from "./requests.ts";
+import {
+  byPartition,
+  byTopic,
+  sharedRequest,
+  type TopicPartition,
+} from "./shared_request.ts";
+import {
+  existing,
+  leaderOf,
+  type Topic,
+  TopicClient,
+  topicIn,
+  type Topics,
+} from "./topic_client.ts";
+import { readsTopic } from "./topic_names.ts";
 
-/** The leader epoch of each partition of a request. */
-type Epochs = Map<number, number>;
-type Offsets = ReadonlyMap<number, listOffsetsV7.ListOffsetResponsePartition>;
+type Question = TopicPartition & listOffsetsV7.ListOffsetsRequestPartition;
+type Offsets = (
+  partition: TopicPartition,
+) => listOffsetsV7.ListOffsetResponsePartition | undefined;
 
 const notAReplica = -1;
 
 export class TopicLookups {
-  readonly #topic: string;
+  readonly #options: SourceOptions;
   readonly #client: TopicClient;
   readonly #closing = new AbortController();
   /** By broker and time. */
-  readonly #offsets = new Map<
-    string,
-    (question: [partition: number, epoch: number]) => Promise<Offsets>
-  >();
+  readonly #offsets = new Map<string, (asked: Question) => Promise<Offsets>>();
   /** By the id of an earlier topic. */
   readonly #earlier = new Map<string, () => Promise<boolean>>();
-  /** Undefined if the topic does not exist. */
-  readonly find: () => Promise<Topic | undefined> = this.#shared<
-    void,
-    Topic | undefined
-  >(() => this.#client.find());
+  readonly #describe = sharedRequest<readonly string[], Topics>(
+    this.#closing.signal,
+    (names) => this.#client.topics([...new Set(names.flat())]),
+  );
+  readonly #list = sharedRequest<void, Topics>(
+    this.#closing.signal,
+    async () => this.#noteMatches(await this.#client.topics(null)),
+  );
+  #matches = { names: [] as readonly string[], expiresMs: -Infinity };
 
-  constructor(options: TopicOptions) {
-    this.#topic = options.topic;
+  constructor(options: SourceOptions) {
+    this.#options = options;
     this.#client = new TopicClient(options);
+  }
+
+  /** Undefined if the topic does not exist. */
+  async find(name: string): Promise<Topic | undefined> {
+    return topicIn(await this.#describe([name]), name, this.#options);
+  }
+
+  /** The topics that the source reads. Throws if the topic of the option `topic` does not exist. */
+  async all(): Promise<readonly Topic[]> {
+    const options = this.#options;
+    if (!options.topics) {
+      return [existing(options, await this.find(options.topic))];
+    }
+    const isKnown = systemClock.monotonicMs() < this.#matches.expiresMs;
+    const topics =
+      await (isKnown ? this.#describe(this.#matches.names) : this.#list());
+    return this.#matches.names.flatMap((name) =>
+      topicIn(topics, name, options) ?? []
+    );
   }
 
   /** True if a topic of any name has this id. */
   hasTopicId(id: string): Promise<boolean> {
-    const ask = this.#earlier.get(id) ??
-      this.#shared<void, boolean>(() => this.#client.hasTopicId(id));
+    const ask = this.#earlier.get(id) ?? sharedRequest<void, boolean>(
+      this.#closing.signal,
+      () => this.#client.hasTopicId(id),
+    );
     this.#earlier.set(id, ask);
     return ask();
   }
 
   /** The position of the oldest message, or of the first one at or after a time. */
   async firstPosition(
+    topic: Topic,
     partition: number,
-    leader: Leader,
     sinceMs = 0,
   ): Promise<Position> {
-    const at = (time: bigint) => this.#positionAt(partition, leader, time);
+    const at = (time: bigint) => this.#positionAt(topic, partition, time);
     if (sinceMs <= 0) return await at(ListOffsetTimestamps.EARLIEST);
     // In this order, a message that arrives between the two requests is not missed.
     const end = await at(ListOffsetTimestamps.LATEST);
@@ -67,8 +104,8 @@ export class TopicLookups {
   }
 
   /** The position after the last message that no open transaction precedes. */
-  endPosition(partition: number, leader: Leader): Promise<Position> {
-    return this.#positionAt(partition, leader, ListOffsetTimestamps.LATEST);
+  endPosition(topic: Topic, partition: number): Promise<Position> {
+    return this.#positionAt(topic, partition, ListOffsetTimestamps.LATEST);
   }
 
   close(): void {
@@ -76,57 +113,64 @@ export class TopicLookups {
     this.#client.close();
   }
 
+  #noteMatches(all: Topics): Topics {
+    const names = matchesIn(all, this.#options);
+    let partitions = 0;
+    for (const topic of all.values()) {
+      if (!(topic instanceof Error)) partitions += topic.leaders.length;
+    }
+    const expiresMs = systemClock.monotonicMs() +
+      partitions * kafkaListingMsPerPartition;
+    this.#matches = { names, expiresMs };
+    return all;
+  }
+
   async #positionAt(
-    partition: number,
-    { address, epoch }: Leader,
-    time: bigint,
+    topic: Topic,
+    partitionIndex: number,
+    timestamp: bigint,
   ): Promise<Position> {
-    const name = `${address} ${time}`;
-    const ask = this.#offsets.get(name) ??
-      this.#shared((asked) => this.#list(address, time, new Map(asked)));
-    this.#offsets.set(name, ask);
-    const offsets = await ask([partition, epoch]);
-    const { errorCode, offset } = offsets.get(partition)!;
+    const { address, epoch } = leaderOf(topic, partitionIndex);
+    const key = `${address} ${timestamp}`;
+    const ask = this.#offsets.get(key) ?? sharedRequest(
+      this.#closing.signal,
+      (asked) => this.#listOffsets(address, asked),
+    );
+    this.#offsets.set(key, ask);
+    const { name } = topic;
+    const asked = {
+      name,
+      partitionIndex,
+      currentLeaderEpoch: epoch,
+      timestamp,
+    };
+    const { errorCode, offset } = (await ask(asked))(asked)!;
     if (errorCode !== 0) throw new ProtocolError(errorCode);
     return { epoch: -1, offset: Number(offset) };
   }
 
-  async #list(
+  async #listOffsets(
     address: string,
-    timestamp: bigint,
-    epochs: Epochs,
+    asked: readonly Question[],
   ): Promise<Offsets> {
-    const partitions = Array.from(
-      epochs,
-      ([partitionIndex, currentLeaderEpoch]) => (
-        { partitionIndex, currentLeaderEpoch, timestamp }
-      ),
-    );
-    const { topics } = await withErrorCodes(listOffsetsV7.api.async(
+    const { topics } = await listOffsets(
       await this.#client.connectionTo(address),
       notAReplica,
       FetchIsolationLevels.READ_COMMITTED,
-      [{ name: this.#topic, partitions }],
-    ));
-    return new Map(
-      topics[0]!.partitions.map((answer) => [answer.partitionIndex, answer]),
+      byTopic(asked),
     );
+    return byPartition(topics);
   }
+}
 
-  /** Sends one request at a time, with all questions that have come since the previous one. */
-  #shared<Question, Answer>(
-    request: (questions: readonly Question[]) => Promise<Answer>,
-  ): (question: Question) => Promise<Answer> {
-    const questions: Question[] = [];
-    let next: Promise<Answer> | undefined;
-    let nextMs = 0;
-    const send = async (): Promise<Answer> => {
-      await next?.catch(() => {});
-      const waitMs = Math.max(0, nextMs - systemClock.monotonicMs());
-      await pause(waitMs, this.#closing.signal);
-      nextMs = systemClock.monotonicMs() + kafkaLookupMs;
-      return await request(questions.splice(0));
-    };
-    return (question) => questions.push(question) > 1 ? next! : next = send();
-  }
+/** The names that the option `topics` matches. Throws FailedPrecondition if they are too many. */
+export function matchesIn(all: Topics, options: SourceOptions): string[] {
+  const names = [...all].filter(([name, topic]) =>
+    readsTopic(options, name) && (topic instanceof Error || !topic.isInternal)
+  ).map(([name]) => name).sort();
+  if (names.length <= kafkaPatternTopicsMax) return names;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `"topics" must match at most ${kafkaPatternTopicsMax} topics, found ${names.length}: divide them between several sources`,
+  );
 }

@@ -23,6 +23,10 @@ Deno.test("a pipeline is refused if a sink writes into its own source", () => {
     `kafka: { brokers: ["127.0.0.1:9092"], topic: ${topic} }`;
   assertThrows(() => read(kafka("a"), kafka("a")), Error, "its own source");
   read(kafka("a"), kafka("b"));
+  const many =
+    'kafka: { brokers: ["127.0.0.1:9092"], topics: ["a*"], exclude: [ac] }';
+  assertThrows(() => read(many, kafka("ab")), Error, "its own source");
+  read(many, kafka("ac"));
   read(s3("prefix: in/"), archive);
   read(s3("suffix: .csv"), archive);
   read(redis("a"), redis("b"));

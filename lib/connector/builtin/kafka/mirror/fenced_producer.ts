@@ -5,11 +5,7 @@
  * All producers of a stage share a transactional id, but use no transactions. The id gives each a higher
  * epoch than the one before, so a partition refuses a late request of an earlier producer.
  */
-import {
-  findCoordinatorV4,
-  initProducerIdV4,
-  ProtocolError,
-} from "@platformatic/kafka";
+import { ProtocolError } from "@platformatic/kafka";
 import { systemClock } from "../../../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
 import { pause } from "../../../../base/pause.ts";
@@ -20,15 +16,12 @@ import {
   kafkaRetryMs,
 } from "../../../limits.ts";
 import { mirrorStop } from "../../../parts/mirror_writer.ts";
-import {
-  brokerFault,
-  silenceOf,
-  withErrorCodes,
-  wordsOf,
-} from "../broker_errors.ts";
+import { brokerFault, silenceOf, wordsOf } from "../broker_errors.ts";
 import { refusals } from "../idempotent_producer.ts";
 import { nullSize } from "../outgoing_messages.ts";
 import { type Identity, produce } from "../produce_request.ts";
+import { findCoordinator, initProducerId } from "../requests.ts";
+import { addressOf, hasId } from "../topic_client.ts";
 import type { PartitionPlace } from "./partition_log.ts";
 import { exactHeader, stampHeader } from "./stamp.ts";
 import type { Mirror } from "./topics.ts";
@@ -75,14 +68,12 @@ export class FencedProducer {
     const lastTryMs = systemClock.monotonicMs() + kafkaRequestTimeoutMs / 2;
     for (;; await pause(kafkaRetryMs, signal)) {
       const address = await coordinatorOf(mirror);
-      const answer = address === undefined ? undefined : await withErrorCodes(
-        initProducerIdV4.api.async(
-          await mirror.client.connectionTo(address),
-          idOf(mirror),
-          kafkaRequestTimeoutMs,
-          -1n,
-          -1,
-        ),
+      const answer = address === undefined ? undefined : await initProducerId(
+        await mirror.client.connectionTo(address),
+        idOf(mirror),
+        kafkaRequestTimeoutMs,
+        -1n,
+        -1,
       );
       if (answer?.errorCode === 0) return new FencedProducer(mirror, answer);
       if (answer) requireTemporary(mirror, answer.errorCode);
@@ -166,9 +157,9 @@ export class FencedProducer {
       if (waiting.length > 0) wanted.set(place.topic, place.topicId);
     }
     if (wanted.size === 0) return;
-    const found = await this.#mirror.client.idsOf([...wanted.keys()]);
+    const found = await this.#mirror.client.topics([...wanted.keys()]);
     for (const [name, id] of wanted) {
-      if (found.get(name) === id) continue;
+      if (hasId(found.get(name), id)) continue;
       throw new ConveyorError(
         Code.Unavailable,
         `Kafka no longer lists the topic ${quote(name)} that the mirror opened`,
@@ -186,6 +177,7 @@ export class FencedProducer {
     const options = { ...this.#mirror.options, topic };
     const chunks = queues.map((queue) => ({
       queue,
+      topic,
       partition: queue.place.partition,
       firstSequence: queue.sequence,
       ...this.#chunkOf(queue),
@@ -260,12 +252,10 @@ export async function coordinatorOf(
   mirror: Mirror,
 ): Promise<string | undefined> {
   const { coordinators } = await mirror.client.askAny((connection) =>
-    withErrorCodes(
-      findCoordinatorV4.api.async(connection, transactionKey, [idOf(mirror)]),
-    )
+    findCoordinator(connection, transactionKey, [idOf(mirror)])
   );
-  const { errorCode, host, port } = coordinators[0]!;
-  if (errorCode === 0) return `${host}:${port}`;
+  const { errorCode, ...broker } = coordinators[0]!;
+  if (errorCode === 0) return addressOf(broker);
   return void requireTemporary(mirror, errorCode);
 }
 

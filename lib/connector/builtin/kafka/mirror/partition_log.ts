@@ -1,7 +1,6 @@
 /** Reads back what a partition has: its last message, the last messages of keys, and its old keys. */
 import {
   FetchIsolationLevels,
-  listOffsetsV7,
   ListOffsetTimestamps,
   ProtocolError,
 } from "@platformatic/kafka";
@@ -13,12 +12,12 @@ import {
   kafkaPartitionFetchBytes,
 } from "../../../limits.ts";
 import { bufferOf } from "../../../parts/node_buffer.ts";
-import { withErrorCodes } from "../broker_errors.ts";
 import type { SourceOptions } from "../definition.ts";
 import { fetchPartitions } from "../fetch_request.ts";
 import { FetchedRecords } from "../fetched_records.ts";
 import { tombstoneName } from "../message_format.ts";
 import { murmur2 } from "../outgoing_messages.ts";
+import { listOffsets } from "../requests.ts";
 import type { Leader, TopicClient } from "../topic_client.ts";
 import { exactHeader, type Stamp, stampHeader, stampOf } from "./stamp.ts";
 
@@ -158,17 +157,22 @@ export class PartitionLog {
     const records = new FetchedRecords(options, noStage, partition, "");
     for (let offset = from; offset < to;) {
       const position = { epoch: -1, offset };
-      const answers = await fetchPartitions(
+      const asked = {
+        topic: { name: topic, id: topicId },
+        partition,
+        leaderEpoch: leader.epoch,
+        position,
+      };
+      const answerFor = await fetchPartitions(
         await this.#client.connectionTo(leader.address),
         {
-          topicId,
           waitMs: 0,
           bytesMax: kafkaPartitionFetchBytes,
-          partitions: [{ partition, leaderEpoch: leader.epoch, position }],
+          partitions: [asked],
         },
       );
       // A broker that throttles answers without partitions, and delays the next request.
-      const answer = answers.get(partition);
+      const answer = answerFor(asked);
       if (!answer) continue;
       if (answer.kind === "failed") throw answer.error;
       if (answer.kind === "missing") {
@@ -202,12 +206,12 @@ export class PartitionLog {
       currentLeaderEpoch: leader.epoch,
       timestamp,
     }];
-    const { topics } = await withErrorCodes(listOffsetsV7.api.async(
+    const { topics } = await listOffsets(
       await this.#client.connectionTo(leader.address),
       notAReplica,
       FetchIsolationLevels.READ_COMMITTED,
       [{ name, partitions }],
-    ));
+    );
     const { errorCode, offset } = topics[0]!.partitions[0]!;
     if (errorCode !== 0) throw new ProtocolError(errorCode);
     return Number(offset);

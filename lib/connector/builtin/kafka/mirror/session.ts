@@ -23,7 +23,7 @@ import {
 import type { ValueWarnings } from "../../../parts/value_warnings.ts";
 import { brokerFault } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
-import { TopicClient } from "../topic_client.ts";
+import { hasId, TopicClient } from "../topic_client.ts";
 import type { AvroMessages } from "./avro_messages.ts";
 import { FencedProducer, RefusedMessage } from "./fenced_producer.ts";
 import { TableWrite } from "./table_write.ts";
@@ -194,7 +194,7 @@ export class KafkaMirror implements MirrorSession {
         : undefined);
     this.longStep = undefined;
     if (!found) throw lostTopic(name, table, "is missing");
-    if (!startsCopy && found.id !== (history.markOf(table) ?? found.id)) {
+    if (!startsCopy && !hasId(found, history.markOf(table) ?? found.id)) {
       throw lostTopic(name, table, "was deleted and created again");
     }
     // The producer counts its messages for the partitions that it knows.

@@ -11,6 +11,7 @@ import { brokerFault } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
 import { settingsOf } from "../topic_checks.ts";
 import { TopicClient } from "../topic_client.ts";
+import { withTokens } from "../with_tokens.ts";
 import { coordinatorOf } from "./fenced_producer.ts";
 import { KafkaMirror } from "./session.ts";
 import {
@@ -30,7 +31,7 @@ const modules = {
   schemas: new URL("../../../schemas/driver.ts", import.meta.url),
 };
 
-export const driver: SinkDriver<SinkOptions> = {
+export const driver: SinkDriver<SinkOptions> = withTokens({
   check: async (given, stage, source) => {
     const options = withTemplate(given), client = new TopicClient(options);
     try {
@@ -64,7 +65,7 @@ export const driver: SinkDriver<SinkOptions> = {
         ),
     );
   },
-};
+});
 
 async function check(
   mirror: Mirror,

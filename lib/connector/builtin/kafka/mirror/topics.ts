@@ -1,5 +1,5 @@
 /** Names, creates and opens the topic of a table, and decides whether a mirror may write it. */
-import { createTopicsV7, ProtocolError } from "@platformatic/kafka";
+import { ProtocolError } from "@platformatic/kafka";
 import { systemClock } from "../../../../base/clock.ts";
 import { quote } from "../../../../base/errors.ts";
 import { pause } from "../../../../base/pause.ts";
@@ -7,8 +7,9 @@ import type { StageName, TableName } from "../../../contract.ts";
 import { kafkaRequestTimeoutMs, kafkaRetryMs } from "../../../limits.ts";
 import { targetName } from "../../../parts/mirror_options.ts";
 import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
-import { withErrorCodes, wordsOf } from "../broker_errors.ts";
+import { wordsOf } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
+import { createTopics } from "../requests.ts";
 import { requireRight } from "../topic_checks.ts";
 import type { TopicClient } from "../topic_client.ts";
 import { PartitionLog } from "./partition_log.ts";
@@ -24,6 +25,7 @@ export interface MirrorTopic {
   readonly name: string;
   /** Changes when the topic is created again. */
   readonly id: string;
+  readonly nameId: string;
   readonly table: TableName;
   readonly owner: string;
   readonly partitions: readonly Partition[];
@@ -100,7 +102,8 @@ export async function openTopic(
     });
   }
   const spread = Math.min(known?.partitions ?? Infinity, partitions.length);
-  return { name, id: found.id, table, owner, partitions, spread };
+  const { id, nameId } = found;
+  return { name, id, nameId, table, owner, partitions, spread };
 }
 
 /** Creates a compacted topic with the broker's numbers of partitions and replicas, and opens it. */
@@ -140,14 +143,7 @@ export async function requestTopic(
     configs: [{ name: "cleanup.policy", value: "compact" }],
   };
   const { topics } = await client.askAny((connection) =>
-    withErrorCodes(
-      createTopicsV7.api.async(
-        connection,
-        [topic],
-        kafkaRequestTimeoutMs,
-        isTrial,
-      ),
-    )
+    createTopics(connection, [topic], kafkaRequestTimeoutMs, isTrial)
   );
   const { errorCode, errorMessage } = topics[0]!;
   if (errorCode === 0) return;

@@ -1,0 +1,220 @@
+/**
+ * The offsets of a consumer group. The source does not join the group, and its own cursors decide where it
+ * resumes. So no record waits for a commit, and a commit that fails only causes a warning.
+ */
+import { ProtocolError } from "@platformatic/kafka";
+import { systemClock } from "../../../base/clock.ts";
+import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
+import type { Log } from "../../../base/log.ts";
+import { inTime, pause } from "../../../base/pause.ts";
+import type { ReadStart } from "../../contract.ts";
+import {
+  kafkaCommitAgeMs,
+  kafkaCommitMs,
+  kafkaLastCommitMs,
+  kafkaRequestTimeoutMs,
+  kafkaRetryMs,
+} from "../../limits.ts";
+import type { BrokerConnection } from "./broker_connection.ts";
+import { brokerFault } from "./broker_errors.ts";
+import type { SourceOptions } from "./definition.ts";
+import { originOf, type Position, positionOf } from "./position.ts";
+import { findCoordinator, offsetCommit, offsetFetch } from "./requests.ts";
+import {
+  byPartition,
+  byTopic,
+  sharedRequest,
+  type TopicPartition,
+} from "./shared_request.ts";
+import { addressOf, TopicClient } from "./topic_client.ts";
+import { cursorFor, cursorsIn } from "./topic_cursors.ts";
+import type { TopicLookups } from "./topic_lookups.ts";
+
+/** A partition of the source on this router. */
+interface Kept {
+  readonly cursor: string | undefined;
+  /** When Kafka last took this cursor. */
+  committedMs: number;
+  /** Aborts when the read ends. */
+  readonly signal: AbortSignal;
+}
+
+type Coded = { readonly errorCode: number };
+
+const groupKey = 0;
+const noGeneration = -1;
+
+export class ConsumerGroup {
+  readonly #options: SourceOptions;
+  readonly #name: string;
+  readonly #lookups: TopicLookups;
+  readonly #log: Log;
+  readonly #client: TopicClient;
+  readonly #closing = new AbortController();
+  readonly #kept = new Map<number, Kept>();
+  readonly #offsets = sharedRequest(
+    this.#closing.signal,
+    (asked: readonly TopicPartition[]) => this.#fetch(asked),
+  );
+  /** Tries once to commit the stored cursors. Never rejects. */
+  readonly flush: () => Promise<void> = sharedRequest<void, void>(
+    this.#closing.signal,
+    () => this.#commitDue(),
+  );
+  #committing: Promise<void> | undefined;
+  #warning: string | undefined;
+
+  constructor(options: SourceOptions, lookups: TopicLookups, log: Log) {
+    this.#options = options;
+    this.#name = options.group!;
+    this.#lookups = lookups;
+    this.#log = log;
+    this.#client = new TopicClient(options);
+  }
+
+  /** Undefined if the group has no offset for the partition. */
+  async positionOf(asked: TopicPartition): Promise<Position | undefined> {
+    const offset = (await this.#offsets(asked))(asked)?.committedOffset ?? -1n;
+    return offset < 0n ? undefined : { epoch: -1, offset: Number(offset) };
+  }
+
+  /** Throws if the login may not use the group. */
+  async check(): Promise<void> {
+    await this.#fetch([]).catch((error) => {
+      throw brokerFault(this.#options, error);
+    });
+  }
+
+  /** Commits the cursors of this read from now on. An idle partition has only the cursor of its start. */
+  watch({ partition, cursor, signal }: ReadStart): void {
+    this.#kept.set(partition, { cursor, committedMs: -Infinity, signal });
+    this.#committing ??= this.#keepCommitting();
+  }
+
+  stored(partition: number, cursor: string): void {
+    const kept = this.#kept.get(partition);
+    if (!kept) return;
+    this.#kept.set(partition, { ...kept, cursor, committedMs: -Infinity });
+  }
+
+  /** Commits the last cursors, if the brokers answer in time. */
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await inTime(kafkaLastCommitMs, this.flush());
+    this.#client.close();
+  }
+
+  async #keepCommitting(): Promise<void> {
+    const { signal } = this.#closing;
+    while (!signal.aborted) {
+      await pause(kafkaCommitMs, signal);
+      if (!signal.aborted) await this.flush();
+    }
+  }
+
+  async #commitDue(): Promise<void> {
+    const nowMs = systemClock.monotonicMs();
+    const due = [...this.#kept].filter(([, kept]) => isDue(kept, nowMs));
+    if (due.length === 0) return;
+    const reason = await this.#commit(due).then(
+      () => undefined,
+      (error) => messageOf(brokerFault(this.#options, error)),
+    );
+    this.#report(reason);
+    for (const [, kept] of due) {
+      if (!reason || kept.signal.aborted) kept.committedMs = nowMs;
+    }
+  }
+
+  /** Logs each reason once. */
+  #report(reason: string | undefined): void {
+    if (reason && reason !== this.#warning && !this.#client.isClosed) {
+      this.#log.warn("Offsets not committed", { group: this.#name, reason });
+    }
+    this.#warning = reason;
+  }
+
+  /** A commit names a topic, so it leaves out the cursor of an earlier topic with that name. */
+  async #commit(due: readonly (readonly [number, Kept])[]): Promise<void> {
+    const topics = await this.#lookups.all();
+    const entries = due.flatMap(([partitionIndex, kept]) => {
+      const cursors = cursorsIn(kept.cursor);
+      return topics.flatMap((topic) => {
+        const cursor = cursorFor(cursors, topic.name);
+        const at = positionOf(originOf(topic, partitionIndex, cursor), cursor);
+        return at === undefined ? [] : {
+          name: topic.name,
+          partitionIndex,
+          committedOffset: BigInt(at.offset),
+          committedLeaderEpoch: at.epoch,
+          committedMetadata: "",
+        };
+      });
+    });
+    if (entries.length === 0) return;
+    await this.#ask(async (connection) => {
+      const answer = await offsetCommit(
+        connection,
+        this.#name,
+        noGeneration,
+        "",
+        null,
+        byTopic(entries),
+      );
+      return { errorCode: 0, topics: answer.topics };
+    });
+  }
+
+  async #fetch(asked: readonly TopicPartition[]) {
+    const topics = byTopic(asked).map(({ name, partitions }) => ({
+      name,
+      partitionIndexes: partitions.map((each) => each.partitionIndex),
+    }));
+    const answer = await this.#ask((connection) =>
+      offsetFetch(connection, [{ groupId: this.#name, topics }], false)
+    );
+    return byPartition(answer.topics);
+  }
+
+  /** Waits a while for a coordinator, which Kafka sets up at its first use. Throws the first error code. */
+  async #ask<Answer extends Coded & { topics: { partitions: Coded[] }[] }>(
+    request: (connection: BrokerConnection) => Promise<Answer>,
+  ): Promise<Answer> {
+    const lastTryMs = systemClock.monotonicMs() + kafkaRequestTimeoutMs / 2;
+    for (;; await pause(kafkaRetryMs)) {
+      const { coordinators: [found] } = await this.#client.askAny((
+        connection,
+      ) => findCoordinator(connection, groupKey, [this.#name]));
+      const answer = found!.errorCode !== 0
+        ? undefined
+        : await request(await this.#client.connectionTo(addressOf(found!)));
+      const failed = answer
+        ? [answer, ...answer.topics.flatMap(({ partitions }) => partitions)]
+          .find(({ errorCode }) => errorCode !== 0)
+        : found;
+      if (!failed) return answer!;
+      const error = new ProtocolError(failed.errorCode);
+      const isEarly = error.apiId.includes("COORDINATOR") &&
+        systemClock.monotonicMs() < lastTryMs;
+      if (!isEarly) throw this.#fault(error);
+    }
+  }
+
+  #fault(error: ProtocolError): Error {
+    if (!/MEMBER|GENERATION|REBALANCE/.test(error.apiId)) return error;
+    return new ConveyorError(
+      Code.FailedPrecondition,
+      `The group ${
+        quote(this.#name)
+      } has members, and Kafka takes only their offsets. Stop these consumers, or choose another "group"`,
+    );
+  }
+}
+
+/** Another router may have the partition of a read that has ended. So its last cursor gets only one try. */
+function isDue({ cursor, committedMs, signal }: Kept, nowMs: number): boolean {
+  if (cursor === undefined) return false;
+  return signal.aborted
+    ? committedMs === -Infinity
+    : nowMs - committedMs >= kafkaCommitAgeMs;
+}

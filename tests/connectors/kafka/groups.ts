@@ -1,0 +1,98 @@
+/** The option `group`: the start at the offsets of another consumer, and the commits. */
+import { Consumer } from "@platformatic/kafka";
+import { assertEquals, assertMatch } from "@std/assert";
+import { HostedRouter } from "../../fixtures/hosted_router.ts";
+import { OnceFolder } from "../../fixtures/once_folder.ts";
+import { until } from "../../fixtures/until.ts";
+import { Reading, stageOf } from "../direct_stage.ts";
+import { numbers } from "../open_reader.ts";
+import { checkSource, readerOf, readToEnd, type Situations } from "./trial.ts";
+
+export const groupSituations: Situations = {
+  "starts where another consumer is, and commits when that consumer has left":
+    async (server) => {
+      const topic = "moved", group = "billing", stage = stageOf();
+      await server.createTopic(topic, 2);
+      await server.produce(topic, numbers(4), 0);
+      await server.produce(topic, ["unread"], 1);
+      assertEquals(await checkSource(server, { topic, group }), []);
+      const other = new Consumer({ ...server.client, groupId: group });
+      await using _ = { [Symbol.asyncDispose]: () => other.close() };
+      await other.joinGroup({});
+      await other.commit({
+        offsets: [{ topic, partition: 0, offset: 2n, leaderEpoch: -1 }],
+      });
+
+      await using reader = await readerOf(server, { topic, group }, stage);
+      const cursors = new Map([[0, undefined], [1, undefined]]);
+      const [lag, second] = await Promise.all([
+        reader.lag!.measure(cursors, new AbortController().signal),
+        readToEnd(reader, { partition: 1 }),
+      ]);
+      assertEquals([lag.amount, second.payloads], [3, ["unread"]]);
+      await using reading = new Reading(reader);
+      const [record] = await reading.take(1);
+      assertEquals(record!.metadata!["kafka.offset"], "2");
+      await reader.stored!(0, record!.cursor);
+      await until(() => stage.logged.some((line) => /has members/.test(line)));
+      await other.close();
+      await until(async () => await server.committed(group, topic) === 3);
+    },
+
+  "commits only settled offsets, and reads again after a reset": async (
+    server,
+  ) => {
+    const topic = "settled", group = "settled";
+    await server.createTopic(topic);
+    await server.produce(topic, numbers(3));
+    const kafka = { brokers: [server.address], topic, group };
+    await using router = await HostedRouter.start();
+    const path = `${router.folder}/out.txt`;
+    await router.apply(JSON.stringify({
+      id: "p",
+      enabled: true,
+      stages: [
+        { id: "in", connector: { kafka } },
+        { id: "out", connector: { file: { path, format: "text" } } },
+      ],
+      edges: ["in -> out"],
+    }));
+    await until(async () => await server.committed(group, topic) === 3);
+    const lines = () => Deno.readTextFileSync(path).split("\n").slice(0, -1);
+    assertEquals(lines(), numbers(3));
+    const reset = await router.ctl(
+      "offsets",
+      "reset",
+      "p/in",
+      "--to",
+      "earliest",
+      "--yes",
+    );
+    assertEquals(reset.code, 0, reset.stderr);
+    await until(() => lines().length === 6);
+  },
+
+  "once reads all matching topics, and Kafka's own tool shows the lag": async (
+    server,
+  ) => {
+    await Promise.all([
+      server.createTopic("run.a", 2),
+      server.createTopic("run.b"),
+    ]);
+    await server.produce("run.a", ["a"], 1);
+    await server.produce("run.b", ["b"]);
+    const kafka = {
+      brokers: [server.address],
+      topics: ["run.*"],
+      group: "run",
+    };
+    using folder = new OnceFolder().pipeline({
+      in: { connector: { kafka } },
+      out: { connector: { file: { path: "out.txt", format: "text" } } },
+    });
+    await folder.once();
+    assertEquals(folder.lines("out.txt").sort(), ["a", "b"]);
+    await server.produce("run.b", ["c", "d"]);
+    assertMatch(await server.describeGroup("run"), /run\.b +0 +1 +3 +2 /);
+  },
+};

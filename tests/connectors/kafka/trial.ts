@@ -1,0 +1,72 @@
+/** The drivers of `kafka` for the situations of this folder, which share one broker. */
+import {
+  kafkaSink,
+  kafkaSource,
+} from "../../../lib/connector/builtin/kafka/definition.ts";
+import type {
+  SinkDriver,
+  StageContext,
+} from "../../../lib/connector/contract.ts";
+import { driver as source } from "../../../lib/connector/builtin/kafka/source.ts";
+import { loadDriver } from "../../../lib/connector/host/load_driver.ts";
+import type { Reader, ReadStart } from "../../../lib/connector/contract.ts";
+import { recordsOf } from "../../fixtures/batches.ts";
+import { openSink, optionsOf, stageOf, textOf } from "../direct_stage.ts";
+import { openReader } from "../open_reader.ts";
+import type { KafkaServer } from "../servers/kafka.ts";
+
+export type Situations = Record<string, (server: KafkaServer) => Promise<void>>;
+
+export function readerOf(
+  { address }: KafkaServer,
+  given: object,
+  stage?: StageContext,
+) {
+  const options = optionsOf(kafkaSource, { brokers: [address], ...given });
+  return openReader(source, options, stage);
+}
+
+export function checkSource({ address }: KafkaServer, given: object) {
+  const options = optionsOf(kafkaSource, { brokers: [address], ...given });
+  return source.check!(options, stageOf());
+}
+
+/** With the encoder of a schema, if the options have one. */
+export async function sinkOf({ address }: KafkaServer, given: object) {
+  const options = optionsOf(kafkaSink, { brokers: [address], ...given });
+  const stage = {
+    name: "kafka",
+    role: "sink",
+    options: "",
+    ...stageOf(),
+  } as const;
+  const driver = await loadDriver(stage, options);
+  return await openSink(driver as SinkDriver<unknown>, options);
+}
+
+/** Reads a partition until now. The payloads are sorted, because topics take turns. */
+export async function readToEnd(
+  reader: Reader,
+  start: Partial<ReadStart> = {},
+) {
+  const ending = new AbortController(), { signal } = ending;
+  const events = await Array.fromAsync(
+    reader.read({
+      partition: 0,
+      cursor: undefined,
+      until: "now",
+      signal,
+      ...start,
+    }),
+  );
+  ending.abort();
+  if (events.at(-1)?.kind !== "end") throw new Error("the read has no end");
+  const all = events.flatMap((event) => recordsOf(event));
+  const records = all.filter(({ skip }) => !skip);
+  return {
+    records,
+    payloads: records.map(({ payload }) => textOf(payload)).sort(),
+    gaps: events.flatMap((event) => event.kind === "gap" ? [event.what] : []),
+    cursor: all.at(-1)?.cursor ?? start.cursor,
+  };
+}
