@@ -104,10 +104,43 @@ testOrSkip(redisMissing, "redis on a cluster", async (t) => {
     },
   );
 
+  const replica = await cluster.addReplica(home);
+
+  await t.step(
+    "the sink waits for the replica, also with a login that may not run CLUSTER",
+    async () => {
+      const allow = (...rules: string[]) =>
+        Promise.all(
+          cluster.nodes.map((node) =>
+            node.use((redis) => redis.call("ACL", "SETUSER", "ada", ...rules))
+          ),
+        );
+      await allow("on", ">pw", "~{orders}*", "+@all", "-cluster");
+      const options = sinkOptions(away, {
+        stream: "{orders}2",
+        username: "ada",
+        password: "pw",
+      });
+      await using sink = await openSink(sinkDriver, options);
+      await allow("-wait");
+      assertMatch(
+        (await rejection(sink.write(["x"]), Code.FailedPrecondition)).message,
+        /'wait'/,
+      );
+      await allow("-info");
+      assertMatch(
+        `${await sinkDriver.check!(options, stageOf())}`,
+        /waits for no replica/,
+      );
+      await home.use((redis) =>
+        redis.del("{orders}2", "{orders}2:conveyor:test/stage")
+      );
+    },
+  );
+
   await t.step(
     "each record arrives once, through moves of the slot and the death of its node",
     async () => {
-      const replica = await cluster.addReplica(home);
       await using router = await HostedRouter.start();
       await using admin = await AdminClient.connect(router.url);
       await using writer = new Trial("redis", "sink", router, admin);

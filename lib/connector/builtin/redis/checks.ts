@@ -48,6 +48,12 @@ export async function checkSink(
       'The login may not run XRANGE, so a repeated record with an "id" can become a dead letter: allow it with ACL SETUSER',
     );
   }
+  // In a cluster, the name of the keys has a hash tag.
+  if (options.replicas === undefined && !info("role") && /\{.+\}/.test(keys)) {
+    warnings.push(
+      'The login may not run INFO, so the sink waits for no replica, and a failover can drop acked records: set "replicas"',
+    );
+  }
   if (info("aof_enabled") === "0") {
     warnings.push(
       'Redis has "appendonly no", so its crash drops acked records: set "appendonly yes" and "appendfsync always"',

@@ -13,13 +13,14 @@ import { isReply, nodeConnection, NodeError } from "./connection.ts";
 import { type RedisOptions, redisPort } from "./definition.ts";
 import { addressOf, type Redirect, redirectOf } from "./redirect.ts";
 
+/** Errors that any command would get. After another error, the server is used as a single one. */
+const refusesAll = /^(LOADING|BUSY|NOAUTH|DENIED|MASTERDOWN|ERR max number)/;
+
 /** What a stage knows about its servers. It outlives the connections. */
 export class Route {
   readonly #options: RedisOptions;
   readonly #given: readonly string[];
   #addresses: readonly string[];
-  /** False until a server has said it, and if the login may not ask. */
-  isCluster = false;
   #mayAsk = true;
   /** The `host:port` that gets the next command. */
   current: string;
@@ -52,12 +53,9 @@ export class Route {
         nodes.map(([host, port]) => addressOf(host, port, address))
       );
       this.#addresses = [...new Set([...this.#given, ...found])];
-      this.isCluster = true;
     } catch (error) {
       const words = messageOf(error);
-      if (!isReply(error) || !/^(ERR (?!max number)|NOPERM)/.test(words)) {
-        throw error;
-      }
+      if (!isReply(error) || refusesAll.test(words)) throw error;
       // Servers that are no cluster would each get a part of the records.
       if (this.#addresses.length > 1 && words.includes("support disabled")) {
         throw new ConveyorError(

@@ -25,7 +25,7 @@ import { closeRedis, hasStream, isReply, serverInfo } from "./connection.ts";
 import { writeEntry } from "./entry.ts";
 import { listOfLists, PackedList } from "./packed_list.ts";
 import type { RedisSinkOptions } from "./definition.ts";
-import { type Connection, redisConnection, Route } from "./route.ts";
+import { type Connection, redisConnection } from "./route.ts";
 import { keysOf, replicasOnline, replicated } from "./sink_cluster.ts";
 
 /**
@@ -97,10 +97,10 @@ export const driver: SinkDriver<RedisSinkOptions> = {
   },
   open: (options, stage) => {
     const { stream, max_length: length = 0 } = options;
-    const route = new Route(options);
-    const connection = route.connect();
+    const connection = redisConnection(options);
     const encode = encoder(options);
     let keys: string | undefined;
+    let isCluster: boolean | undefined;
     let bytesMax: number | undefined;
     let isFirst = true;
     return {
@@ -124,8 +124,9 @@ export const driver: SinkDriver<RedisSinkOptions> = {
           const remembered = keysToRemember(options, bytesMax, indexes.length);
           const args = [append, 2, stream, keys, remembered, length, records];
           const refused = await connection.use(async (redis) => {
+            isCluster ??= (await serverInfo(redis))("cluster_enabled") === "1";
             const replicas = options.replicas ??
-              (route.isCluster ? await replicasOnline(redis) : 0);
+              (isCluster ? await replicasOnline(redis) : 0);
             const answer = await redis.call("EVAL", [...args, replicas])
               .catch(async (error) => {
                 throw await faultOf(connection, stream, error, records.length);
