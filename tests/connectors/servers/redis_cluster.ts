@@ -25,6 +25,12 @@ export class RedisCluster implements AsyncDisposable {
     }
     await cluster.#add();
     await cluster.#meet();
+    for (const node of cluster.nodes) {
+      const restart = node.restart.bind(node);
+      // A node that has restarted serves no key for two seconds.
+      node.restart = () =>
+        restart().then(() => cluster.#untilAll("INFO", /cluster_state:ok/));
+    }
     return cluster;
   }
 
@@ -41,7 +47,6 @@ export class RedisCluster implements AsyncDisposable {
 
   async ownerOf(key: string): Promise<ClusterNode> {
     let owner: ClusterNode | undefined;
-    // A node that has restarted serves nothing for two seconds.
     await until(async () => {
       for (const node of this.nodes) {
         await node.use((redis) => redis.exists(key))
