@@ -51,7 +51,7 @@ export class DoneFiles {
     await this.#putBack();
   }
 
-  /** True if the file will be removed. An empty file may be one that its writer has only opened. */
+  /** True if the file will be removed. The writer of an empty file may have only opened it. */
   takes(file: SourceFile, found: FoundFile): boolean {
     return this.#infoOf(file, found) !== undefined;
   }
