@@ -96,9 +96,10 @@ function* groupsOf(signal: Signal, request: Tree): Generator<Group> {
   const scopes = resources.message!.byNumber[2]!;
   const contents = scopes.message!.byNumber[2]!;
   for (const resourced of listAt<Tree>(request, resources)) {
-    const origin = resourceMembers(resourced);
+    let origin: Uint8Array | undefined;
     for (const scoped of listAt<Tree>(resourced, scopes)) {
       if (!(contents.jsonName in scoped)) continue;
+      origin ??= resourceMembers(resourced);
       const shared = [origin, holder("scope", scope, scoped).written];
       if (signal === "metrics") {
         for (const each of listAt<Tree>(scoped, contents)) {
@@ -117,6 +118,7 @@ function* pointsOf(tree: Tree, shared: Group["shared"]): Generator<Group> {
   if (kind === undefined) return;
   const data = tree[kind.jsonName] as Tree;
   const points = kind.message!.byNumber[1]!;
+  if (!(points.jsonName in data)) return;
   const out = new ByteWriter().text(`"type":"${kind.name}",`);
   writeMembers(out, metric, tree);
   writeMembers(out, kind.message!, data);
