@@ -17,10 +17,10 @@ export function usefulBytes({ stages }: CompiledPipeline): number {
   return bytes;
 }
 
-/** Two batches of a stage that waits for more records than the usual window has. Zero if no stage does. */
+/** Two batches of a stage that waits for its records, if the usual window is smaller. Otherwise zero. */
 export function usefulRecords({ stages }: CompiledPipeline): number {
   const sizes = stages.map(({ batch }) =>
-    batch.lingerMs > 0 && batch.recordsDue > creditWindowRecords
+    batch.lingerMs > 0 && 2 * batch.recordsDue > creditWindowRecords
       ? batch.recordsDue
       : 0
   );

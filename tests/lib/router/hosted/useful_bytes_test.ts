@@ -1,10 +1,13 @@
 import { assertEquals } from "@std/assert";
 import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
 import { runnableConfig } from "../../../../lib/connector/host/hosted_config.ts";
-import { usefulBytes } from "../../../../lib/router/hosted/useful_bytes.ts";
+import {
+  usefulBytes,
+  usefulRecords,
+} from "../../../../lib/router/hosted/useful_bytes.ts";
 import { validPipeline } from "../../../fixtures/pipelines.ts";
 
-function mibFor(sink: string): number {
+function pipelineWith(sink: string) {
   const [{ config } = {}] = readPipelines(
     "orders.yaml",
     `
@@ -15,12 +18,22 @@ stages:
   - { id: out, ${sink} }
 edges: [in -> keep -> out]`,
   );
-  return usefulBytes(validPipeline(runnableConfig(config!))) / 2 ** 20;
+  return validPipeline(runnableConfig(config!));
 }
+
+const mibFor = (sink: string) => usefulBytes(pipelineWith(sink)) / 2 ** 20;
 
 Deno.test("usefulBytes() counts two batches for each lane, unless a stage can keep records", () => {
   assertEquals(mibFor("connector: log"), 4);
   assertEquals(mibFor("connector: log, parallelism: 4"), 10);
   assertEquals(mibFor("connector: { file: { folder: out } }"), Infinity);
   assertEquals(mibFor("sink: archive"), Infinity);
+});
+
+Deno.test("usefulRecords() widens a window that could not fill a batch before its linger", () => {
+  const records = (count: number) =>
+    usefulRecords(pipelineWith(
+      `connector: log, batch: { max_records: ${count}, linger: 10s }`,
+    ));
+  assertEquals([records(10_000), records(20_000)], [0, 40_000]);
 });
