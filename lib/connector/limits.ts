@@ -18,6 +18,8 @@ export const bulkBatchBytes = 16 * 1024 * 1024;
 export const parquetBatchRecords = 80_000;
 export const parquetBatchBytes = 24 * 1024 * 1024;
 export const parquetLingerMs = 10_000;
+/** With `merge`, a batch has this share of these records and bytes. */
+export const mergedBatchShare = 0.5;
 /** Bytes of small Parquet files at which they are merged: the default, and the upper bound of the option. */
 export const mergedBytes = 64 * 1024 * 1024;
 export const mergedBytesMax = 1024 * 1024 * 1024;

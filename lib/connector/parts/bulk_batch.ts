@@ -5,6 +5,7 @@ import { durationOf } from "../../base/wire_time.ts";
 import {
   bulkBatchBytes,
   bulkBatchRecords,
+  mergedBatchShare,
   parquetBatchBytes,
   parquetBatchRecords,
   parquetLingerMs,
@@ -12,12 +13,14 @@ import {
 
 export function bulkBatch(
   lingerMs: number,
-  format?: string,
+  { format, merge }: { format?: string | undefined; merge?: unknown } = {},
 ): MessageInit<BatchPolicy> {
   if (format === "parquet") {
+    // The size of merged files does not depend on the batch, so a smaller batch saves memory.
+    const share = merge ? mergedBatchShare : 1;
     return {
-      maxRecords: parquetBatchRecords,
-      maxBytes: parquetBatchBytes,
+      maxRecords: parquetBatchRecords * share,
+      maxBytes: parquetBatchBytes * share,
       linger: durationOf(parquetLingerMs),
     };
   }

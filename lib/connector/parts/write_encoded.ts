@@ -21,7 +21,7 @@ let spare: ByteWriter | undefined;
 
 /**
  * If `write` throws InvalidArgument for several records, the router sends the batch again in halves.
- * If it resolves without a failure, its bytes are reused.
+ * If it resolves without a failure, its bytes are reused or freed.
  */
 export async function writeEncoded(
   batch: BatchView,
@@ -48,8 +48,10 @@ export async function writeEncoded(
   if (indexes.length === 0) return refusals;
   try {
     const failures = await write({ bytes: out.written, indexes, ends });
-    if (!failures?.length && out.bytes.length <= spareBatchBytesMax) {
-      spare = out;
+    if (!failures?.length) {
+      // A sink makes little garbage, so several large buffers would wait for one collection.
+      if (out.bytes.length > spareBatchBytesMax) out.free();
+      else spare = out;
     }
     return refusals.concat(failures ?? []);
   } catch (error) {

@@ -110,7 +110,7 @@ export class ColumnWriter {
     return this.#unpackedBytes;
   }
 
-  /** Appends the pages, and returns the column's entry in the footer. */
+  /** Appends and frees the pages, and returns the column's entry in the footer. */
   moveTo(file: ByteWriter): Fields {
     const { type: { physical }, path } = this.#plan,
       start = BigInt(file.length);
@@ -119,6 +119,9 @@ export class ColumnWriter {
       this.#range?.map((value) =>
         new Uint8Array(BigInt64Array.of(value).buffer, 0, 4 * physical)
       ) ?? [];
+    const packedBytes = BigInt(this.#pages.length);
+    this.#pages.free();
+    this.values.free();
     return {
       2: 0n,
       3: {
@@ -128,7 +131,7 @@ export class ColumnWriter {
         4: codecNames.indexOf(this.#compression),
         5: BigInt(this.#count),
         6: BigInt(this.#unpackedBytes),
-        7: BigInt(this.#pages.length),
+        7: packedBytes,
         9: start,
         12: { 3: BigInt(this.#nulls), 5: max, 6: min },
       },

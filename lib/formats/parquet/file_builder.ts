@@ -31,6 +31,7 @@ export async function parquetFile(
     n = splitter.addRows(rows, n);
     for (const column of columns) column.endPage(page);
   }
+  page.free();
   const count = BigInt(rows.length);
   const size = columns.reduce((sum, each) => sum + each.unpackedBytes, 0);
   const group = {

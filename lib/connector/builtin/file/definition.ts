@@ -197,8 +197,8 @@ export const fileSink: Spec<FileSinkOptions> = {
     withSchemaUses(options, {
       paths: [sinkFolder(options), ...options.path ? [options.path] : []],
     }),
-  batch: ({ folder, format }) =>
-    folder === undefined ? {} : bulkBatch(1_000, format),
+  batch: (options) =>
+    options.folder === undefined ? {} : bulkBatch(1_000, options),
 };
 
 export const file: Connector = {

@@ -157,7 +157,7 @@ export const s3Sink: Spec<S3SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses: (options) => withSchemaUses(options, uses(options)),
-  batch: ({ format }) => bulkBatch(5_000, format),
+  batch: (options) => bulkBatch(5_000, options),
   keyScope: (_, { pipelineId, stageId }) =>
     `the objects of "${pipelineId}/${stageId}"`,
 };
