@@ -128,6 +128,7 @@ const sinkOptions = group(
     part_bytes: optional(
       integer(uploadPartBytesMin, uploadPartBytesMax),
       "A larger object is a multipart upload, with parts of this size.",
+      { unset: "none; 8 MiB for a merged file" },
     ),
     encryption: optional(
       choice("s3", "kms"),

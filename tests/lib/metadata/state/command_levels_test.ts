@@ -183,3 +183,14 @@ Deno.test("levelsOf() needs level 3 for Parquet and for compression, but not for
   });
   assertEquals(levels, [3, 3, 3, 2, 3, 3, 3]);
 });
+
+Deno.test("levelsOf() needs level 3 for the roles, the encryption and the parts of s3", () => {
+  const names =
+    "web_identity container_credentials encryption customer_key part_bytes region";
+  const levels = names.split(" ").map((name) => {
+    const connector = { name: "s3", options: JSON.stringify({ [name]: 1 }) };
+    const config = configCodec.encode({ stages: [{ connector }] });
+    return levelsOf({ createPipeline: { config } }).least;
+  });
+  assertEquals(levels, [3, 3, 3, 3, 3, 2]);
+});
