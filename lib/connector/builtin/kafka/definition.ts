@@ -40,7 +40,6 @@ import {
   withSchemaUses,
 } from "../../schemas/options.ts";
 import { deleteRule, messageTime } from "./message_options.ts";
-import type { Tokens } from "./token_login.ts";
 import {
   isTemplate,
   isTopic,
@@ -98,7 +97,7 @@ function loginConflict(options: ValuesOf<typeof cluster>): string | undefined {
   if (options.oauth_extensions && !options.oauth) {
     return 'has "oauth_extensions", which needs "oauth"';
   }
-  const name = options.oauth_extensions?.keys()
+  const name = [...options.oauth_extensions?.keys() ?? []]
     .find((name) => name === "auth" || !/^[A-Za-z]+$/.test(name));
   return name === undefined
     ? undefined
@@ -258,6 +257,14 @@ export type TopicOptions = ValuesOf<typeof cluster> & {
   /** Set by `withTokens`. */
   readonly tokens?: Tokens | undefined;
 };
+
+/** The tokens of a login. All connections of a stage share them. */
+export interface Tokens {
+  /** Rejects with Unavailable or FailedPrecondition. */
+  get(): Promise<{ readonly value: string }>;
+  refused(token: { readonly value: string }): void;
+  close?(): Promise<void>;
+}
 
 export const kafkaSource: Spec<SourceOptions> = {
   options: sourceOptions,

@@ -5,7 +5,7 @@ import { systemClock } from "../../../base/clock.ts";
 import type { StageContext } from "../../contract.ts";
 import { AwsCredentials, type AwsKeys } from "../../parts/aws_credentials.ts";
 import type { AwsLogin } from "../../parts/aws_options.ts";
-import type { Tokens } from "./token_login.ts";
+import type { Tokens } from "./definition.ts";
 
 const algorithm = "AWS4-HMAC-SHA256";
 

@@ -5,14 +5,7 @@
 import { Buffer } from "node:buffer";
 import type { SASLOptions } from "@platformatic/kafka";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-
-/** All connections of a stage share these. */
-export interface Tokens {
-  /** Rejects with Unavailable or FailedPrecondition. */
-  get(): Promise<{ readonly value: string }>;
-  refused(token: { readonly value: string }): void;
-  close?(): Promise<void>;
-}
+import type { Tokens } from "./definition.ts";
 
 /** Calls `noteSession` if the broker limits the time of the session. */
 export async function tokenLogin(

@@ -1,7 +1,6 @@
 /** Gives a driver the tokens of its login. A stage without such a login loads none of their code. */
 import type { Driver, StageContext } from "../../contract.ts";
-import type { TopicOptions } from "./definition.ts";
-import type { Tokens } from "./token_login.ts";
+import type { Tokens, TopicOptions } from "./definition.ts";
 
 const modules = {
   oauth: new URL("../../parts/oauth_tokens.ts", import.meta.url),
