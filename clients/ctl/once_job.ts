@@ -6,6 +6,7 @@ import {
   Code,
   invalidArgument,
   notAccepted,
+  quote,
 } from "../../lib/base/errors.ts";
 import { invariant } from "../../lib/base/invariant.ts";
 import { configureLog } from "../../lib/base/log.ts";
@@ -41,6 +42,7 @@ export async function runOnce(call: Call): Promise<void> {
   const compiled = compilePipeline(runnableConfig(file.config), true);
   invariant(compiled.kind === "valid", "a checked pipeline does not compile");
   const { pipeline } = compiled, { id: pipelineId } = pipeline;
+  if (dataDir === undefined && replayed === undefined) requireNoRemoval(file);
 
   await using stack = new AsyncDisposableStack();
   const line = stack.use(new ProgressLine());
@@ -95,6 +97,22 @@ async function runnableFile(call: Call): Promise<FilePipeline> {
   if (faults.length > 0) throw refusal(faults);
   const buffer = call.flags.text("replay") ? undefined : config.buffer;
   return { ...file, config: { ...config, buffer, enabled: true } };
+}
+
+/** A kill would lose the dead letters in the temporary folder, and their files would be gone. */
+function requireNoRemoval({ config, refusal }: FilePipeline): void {
+  const faults = config.stages.flatMap(({ id, connector }, at) =>
+    connector?.name === "file" &&
+      JSON.parse(connector.options || "{}").when_done
+      ? [{
+        field: `stages[${at}]`,
+        description: `(${
+          quote(id)
+        }) has "when_done", so a kill would lose the dead letters of removed files. Add --data-dir FOLDER`,
+      }]
+      : []
+  );
+  if (faults.length > 0) throw refusal(faults);
 }
 
 async function store(

@@ -199,7 +199,7 @@ Deno.test("a drop folder with more files than may be open becomes empty", () =>
     assertEquals([source.records.length, namesIn(folder)], [count, []]);
   }));
 
-Deno.test("once moves its files before it ends, and fails if it cannot", async () => {
+Deno.test("once needs a data directory, moves its files before it ends, and fails if it cannot", async () => {
   using folder = new OnceFolder();
   const when_done = { move_to: "done", after: "200ms" };
   Deno.mkdirSync(`${folder.path}/in`);
@@ -207,6 +207,10 @@ Deno.test("once moves its files before it ends, and fails if it cannot", async (
     read: { connector: { file: { path: "in/*.csv", when_done } } },
     out: { connector: { file: { path: "out.jsonl" } } },
   });
+  assertMatch(
+    (await folder.run("once p.yaml")).stderr,
+    /\("read"\) has "when_done", .* Add --data-dir/,
+  );
   const { code, stderr } = await folder.run("once p.yaml --data-dir d");
   assertEquals(code, 78, stderr);
   assertMatch(stderr, /Cannot remove "in\/a.csv"/);
