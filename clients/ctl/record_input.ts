@@ -93,6 +93,9 @@ interface InputRow {
   readonly end: { readonly line: number };
   readonly payload: Uint8Array;
   readonly fault?: string | undefined;
+  readonly time?:
+    | { readonly seconds: number; readonly nanos: number }
+    | undefined;
 }
 
 /**
@@ -126,6 +129,8 @@ export function readRecords(
   const isSet = format === (flags.text("format") ?? source?.format);
   const known = format as ReadFormat;
   const chunks = path === "-" ? standardInput() : readBytes(path);
+  const hasFinishedRecords = flags.text("format") !== undefined ||
+    named !== undefined && named !== source?.namedFormat;
   return recordsOf(
     format === "whole" ? oneRow(chunks) : rowsOf(
       path,
@@ -133,6 +138,7 @@ export function readRecords(
       flags.text("format"),
       isSet ? known : inputFormat(known),
       options,
+      hasFinishedRecords ? undefined : source?.events,
     ),
     recordMaker(flags, path, source),
     path === "-" ? "standard input" : `"${path}"`,
@@ -206,6 +212,7 @@ async function* rowsOf(
   flag: string | undefined,
   format: InputFormat,
   options: ReadOptions,
+  events: SourceReading["events"],
 ): AsyncGenerator<readonly InputRow[]> {
   const iterator = chunks[Symbol.asyncIterator]();
   const next = async () => (await iterator.next()).value ?? none;
@@ -218,10 +225,14 @@ async function* rowsOf(
   if (compressionOf(first) === "zstd") {
     requireDeno("read zstd from a pipe", "conveyor push --file");
   }
-  const steps = readWholeFile(
-    new RowReader(format, options, rows),
-    () => unread.pop() ?? next(),
-  );
+  const readAt = () => unread.pop() ?? next();
+  if (events) {
+    const { eventRows } = await import(
+      "../../lib/connector/builtin/file/event_rows.ts"
+    );
+    return yield* eventRows(path, events, options, readAt);
+  }
+  const steps = readWholeFile(new RowReader(format, options, rows), readAt);
   for await (const _ of steps) yield rows.take();
 }
 
@@ -309,8 +320,14 @@ function recordMaker(
     throw invalidArgument("--key", "must be json.PATH or text", keyName);
   }
   const keyOf = keyName && fieldNamed(keyName);
-  return ({ payload, end }) => {
-    const record = { recordType, key: none, payload, metadata };
+  return ({ payload, end, time }) => {
+    const record = {
+      recordType,
+      key: none,
+      payload,
+      metadata,
+      ...time && { eventTime: { ...time, seconds: BigInt(time.seconds) } },
+    };
     if (source?.readsFiles) {
       record.metadata = { file, line: `${end.line}`, ...metadata };
     }

@@ -1,4 +1,5 @@
 /** Finds how a source stage reads its input, so that `run` and `push` can read a file alike. */
+import type { FileSourceOptions } from "../../lib/connector/builtin/file/definition.ts";
 import { readOptions } from "../../lib/connector/host/connector_options.ts";
 import {
   formatOfName,
@@ -17,10 +18,13 @@ export interface SourceReading {
   readonly recordType: string;
   /** True if each record has the metadata `file` and `line`. */
   readonly readsFiles: boolean;
+  /** The options of a `file` source with `format: container` or `multiline`. */
+  readonly events: FileSourceOptions | undefined;
 }
 
 interface SourceOptions extends ReadOptions {
   readonly format?: string;
+  readonly multiline?: object;
   readonly path?: string;
   readonly suffix?: string;
   readonly record_type: string;
@@ -43,6 +47,9 @@ export function sourceReading(
     namedFormat: shownFormat(options.suffix ?? options.path ?? ""),
     recordType: options.record_type,
     readsFiles,
+    events: options.multiline || options.format === "container"
+      ? options as FileSourceOptions
+      : undefined,
   };
 }
 

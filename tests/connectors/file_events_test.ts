@@ -2,7 +2,10 @@
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { inputFlags, readRecords } from "../../clients/ctl/record_input.ts";
+import { sourceReading } from "../../clients/ctl/source_reading.ts";
 import { seededRandom } from "../../lib/base/random.ts";
+import { readFlags } from "../../lib/cli/flags.ts";
 import { podOf } from "../../lib/connector/builtin/file/container_line.ts";
 import { fileSource } from "../../lib/connector/builtin/file/definition.ts";
 import { driver } from "../../lib/connector/builtin/file/source.ts";
@@ -220,4 +223,35 @@ Deno.test("container reads on after any damage", () =>
       using source = new Follower(path, "", { ...container, multiline });
       assertEquals(messages(await source.read()).at(-1), "end", `SEED ${seed}`);
     }
+  }));
+
+Deno.test("run and test read a log as its source does, and a sample as it is", () =>
+  inFolder(async (folder) => {
+    const read = async (path: string, given: object, ...args: string[]) => {
+      const options = JSON.stringify({ path: "*.log", ...given });
+      const source = sourceReading({ name: "file", options });
+      const { flags } = readFlags(inputFlags, args);
+      const chunks = await Array.fromAsync(readRecords(path, flags, source));
+      return chunks.flat().map(({ record }) => record);
+    };
+    const shown = (record: Follower["records"][number]) =>
+      [textOf(record.payload), record.metadata, record.eventTime] as const;
+    Deno.mkdirSync(`${folder}/shop_web_0f/app`, { recursive: true });
+    const path = `${folder}/shop_web_0f/app/0.log`;
+    append(path, `${cri("oPa", "eFb", "oFc")}broken\n${cri("eF d", "oFe")}`);
+    Deno.utimeSync(path, 1, 1);
+    for (
+      const given of [container, { ...container, multiline }, {
+        multiline: { first_line: "stdout" },
+      }]
+    ) {
+      using source = new Follower(path, "", { ...given, follow: false });
+      await source.read();
+      const records = await read(path, given) as Follower["records"];
+      assertEquals(records.map(shown), source.records.map(shown));
+    }
+    assertEquals((await read(path, container, "--format", "text")).length, 6);
+    append(`${folder}/sample.jsonl`, '{"message":"a"}\n');
+    const [sample] = await read(`${folder}/sample.jsonl`, container);
+    assertEquals(textOf(sample!.payload), '{"message":"a"}');
   }));

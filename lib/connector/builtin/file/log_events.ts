@@ -15,7 +15,6 @@ import {
   fileCheckBytes,
   lastRowQuietMs,
 } from "./limits.ts";
-import type { FileRecords } from "../../parts/file_records.ts";
 import {
   type ContainerLine,
   ContainerLines,
@@ -44,13 +43,23 @@ interface Stream {
   quietSinceMs?: number | null | undefined;
 }
 
+export interface EventOutput extends RowOutput {
+  /** Ends a record of several lines. `seen` is the last line that was read, which can be a later one. */
+  endEvent(
+    seen: RowEnd,
+    key: string,
+    line: number,
+    time: ContainerLine["eventTime"] | undefined,
+  ): void;
+}
+
 const notOfContainer =
   'is no line of CRI or of Docker\'s json-file; set another "format"';
 
 export class LogEvents implements LineParser, RowOutput {
   /** The open events after the last record. */
   lastOpen: OpenEvents | undefined;
-  readonly #records: FileRecords;
+  readonly #records: EventOutput;
   readonly #from: Bookmark;
   readonly #settings: FileSettings;
   readonly #container: ContainerLines | undefined;
@@ -69,7 +78,7 @@ export class LogEvents implements LineParser, RowOutput {
   #pieces: Line[] = [];
 
   constructor(
-    records: FileRecords,
+    records: EventOutput,
     from: Bookmark,
     path: string,
     settings: FileSettings,
