@@ -8,6 +8,7 @@ import { inferredDigitsMax, parquetDigitsMax } from "./limits.ts";
 
 export type DataType =
   | { readonly kind: PlainKind }
+  | BytesType
   | DecimalType
   | ({ readonly kind: "time" } & TimeType)
   | ({ readonly kind: "number" } & Numbers)
@@ -21,11 +22,16 @@ type PlainKind =
   | "json"
   | "boolean"
   | "string"
-  | "bytes"
   | "int"
   | "long"
   | "float"
   | "double";
+
+interface BytesType {
+  readonly kind: "bytes";
+  /** True if the source sends only hex text with `\x`. Any other text is then no Base64. */
+  readonly isHex?: boolean;
+}
 
 interface DecimalType {
   readonly kind: "decimal";
@@ -156,6 +162,7 @@ function joinedLeaf(a: DataType, b: DataType): DataType | undefined {
   if (a.kind === "time" && b.kind === "time") {
     return a.form !== b.form ? undefined : a.digits < b.digits ? b : a;
   }
+  if (a.kind === "bytes" && b.kind === "bytes") return a.isHex ? b : a;
   if (a.kind === "decimal" || b.kind === "decimal") {
     const [first, second] = [a, b].map(asDecimal);
     if (!first || !second) return undefined;

@@ -3,7 +3,9 @@ import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertMatch } from "@std/assert";
 import { fileSink } from "../../lib/connector/builtin/file/definition.ts";
 import { driver as files } from "../../lib/connector/builtin/file/sink.ts";
+import { changeType } from "../../lib/connector/builtin/postgres/change_type.ts";
 import { postgresSink } from "../../lib/connector/builtin/postgres/definition.ts";
+import type { Column } from "../../lib/connector/builtin/postgres/pgoutput.ts";
 import { driver as tables } from "../../lib/connector/builtin/postgres/sink.ts";
 import type { StageContext } from "../../lib/connector/contract.ts";
 import { messageFormat } from "../../lib/formats/message_codec.ts";
@@ -21,9 +23,13 @@ import { postgresMissing, PostgresServer } from "./servers/postgres.ts";
 const namesIn = (folder: string) =>
   Array.from(Deno.readDirSync(folder), ({ name }) => `${folder}/${name}`)
     .sort();
-const lastRows = async (folder: string) =>
-  (await binaryRowsOf("parquet", Deno.readFileSync(namesIn(folder).at(-1)!)))
-    .flat();
+
+/** Removes the only file of a folder. The names of two sinks can have the same millisecond, and no order. */
+async function takeRows(folder: string): Promise<unknown[]> {
+  const [path] = namesIn(folder), bytes = Deno.readFileSync(path!);
+  Deno.removeSync(path!);
+  return (await binaryRowsOf("parquet", bytes)).flat();
+}
 
 /** Writes one batch with a new sink, as after a restart. */
 async function write(
@@ -72,7 +78,7 @@ testOrSkip(
     const { stderr } = await folder.run("once p.yaml --data-dir state");
     assertMatch(stderr, /"ok.*must be true or false/);
     assertMatch(
-      `${await lastRows(`${path}/out`)}`,
+      `${await takeRows(`${path}/out`)}`,
       /^{"id":null,"money":null,"price":1\.00,.*"items":null,"more":true}$/,
     );
   },
@@ -110,7 +116,7 @@ Deno.test("parquet sink takes the type of the source only for a value that keeps
       /^ok,.*"price" .*2 after it/,
     );
     assertEquals(
-      (await lastRows(folder))[0],
+      (await takeRows(folder))[0],
       `{${row},"price":1.50,"seen":null}`,
     );
     await announce(cluster, { price: decimal(9, 3), seen: micros });
@@ -119,7 +125,7 @@ Deno.test("parquet sink takes the type of the source only for a value that keeps
       await write({ folder }, stage, [`{${row},${wider}}`, '{"seen":1}']),
       /^ok,.*"seen" must be a time as a text/,
     );
-    assertEquals(await lastRows(folder), [`{${row},${wider}}`]);
+    assertEquals(await takeRows(folder), [`{${row},${wider}}`]);
     await write({ folder }, stage, ['{"at":0.5,"ratio":1234.5}']);
     assertEquals(
       stage.logged.map((line) => /wider.*column: "(.*)"/s.exec(line)?.[1]),
@@ -194,6 +200,28 @@ testOrSkip(
       ]);
       assertEquals(stage.logged, []);
     });
+
+    await t.step(
+      "a text that replaces the bytes of a table is not taken for Base64",
+      () =>
+        inFolder(async (folder) => {
+          const cluster = new ClusterTypes(), stage = cluster.stage("out");
+          const columns = [{ name: "raw", type: 17, modifier: -1 }] as Column[];
+          await cluster.stage("in").types.announce(
+            changeType([{ id: 1, columns }]),
+          );
+          const [hex, word] = ['{"raw":"\\\\x01"}', '{"raw":"redacted"}'];
+          await sql`create table masked (raw bytea)`;
+          const options = optionsOf(postgresSink, { url, table: "masked" });
+          await using sink = await openSink(tables, options, stage);
+          await sink.write([word]);
+          const [row] = await sql`select encode(raw, 'escape') from masked`;
+          assertEquals(row!.encode, "redacted");
+
+          assertEquals(await write({ folder }, stage, [hex]), "ok");
+          assertMatch(await write({ folder }, stage, [word]), /must be hex/);
+        }),
+    );
 
     await t.step(
       "a table gives Parquet its types",

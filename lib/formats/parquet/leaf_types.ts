@@ -9,6 +9,7 @@ import {
   bytesOf,
   decimalOf,
   floatOf,
+  hexBytes,
   integerOf,
   signedBytes,
   stringOf,
@@ -61,6 +62,16 @@ const bytesType: LeafType = {
   encode: (value, out) => out.raw(bytesOf(value)),
 };
 
+const hexType: LeafType = {
+  type: { kind: "bytes", isHex: true },
+  physical: Physical.Bytes,
+  encode(value, out) {
+    const bytes = typeof value === "string" && hexBytes(value);
+    if (!bytes) throw Misfit.of("must be hex text with \\x", value);
+    out.raw(bytes);
+  },
+};
+
 export const longType: LeafType = integerType(64);
 export const doubleType: LeafType = floatType(64);
 
@@ -84,6 +95,7 @@ export function leafOf(type: DataType): LeafType | undefined {
  * source, so the result refuses a value that it would round or read as another kind.
  */
 export function exactLeafOf(type: DataType): LeafType | undefined {
+  if (type.kind === "bytes" && type.isHex) return hexType;
   const leaf = leafOf(type);
   const isNumeric = /^(int|long|decimal|float|double)$/.test(type.kind);
   if (!leaf || !isNumeric && type.kind !== "time") return leaf;

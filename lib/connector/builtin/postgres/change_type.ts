@@ -13,7 +13,7 @@ const numeric = 1700;
 /** By their ids. The other types are texts. */
 const types = new Map<number, DataType>([
   [16, { kind: "boolean" }],
-  [17, { kind: "bytes" }],
+  [17, { kind: "bytes", isHex: true }],
   [20, { kind: "long" }],
   [21, { kind: "int" }],
   [23, { kind: "int" }],

@@ -42,8 +42,9 @@ export class BinaryValues {
     let type = typeAt(atSource, column.jsonPath);
     if (twin && type.kind === "null") type = typeAt(atSource, [twin, ...rest]);
     while (type.kind === "list") type = type.item;
-    if (type.kind === "bytes") this.#known.add(column);
-    return type.kind === "bytes";
+    const isBase64 = type.kind === "bytes" && !type.isHex;
+    if (isBase64) this.#known.add(column);
+    return isBase64;
   }
 }
 
