@@ -172,13 +172,20 @@ export class FileMerger {
     await this.#finishStoredPlan();
     const json = new TextEncoder().encode(JSON.stringify([large, ...paths]));
     await store.write(this.#planPath, [json], signal);
+    let isSent = false;
+    async function* chunks(files: AsyncIterable<Uint8Array>) {
+      yield* joinedFile(files);
+      isSent = true;
+    }
     try {
       if (!await store.has(large)) {
-        await store.write(large, joinedFile(this.#files(checksums)), signal);
+        await store.write(large, chunks(this.#files(checksums)), signal);
       }
     } catch (error) {
-      // A write can fail after its file has appeared.
-      await this.#finishStoredPlan().catch(() => {});
+      // A server that has all bytes can make the file after the failure. Then a later turn needs the plan.
+      if (!isSent || await store.has(large).catch(() => false)) {
+        await this.#finishStoredPlan().catch(() => {});
+      }
       throw error;
     }
     await store.remove(paths);

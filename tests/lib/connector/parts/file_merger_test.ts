@@ -105,6 +105,23 @@ Deno.test("FileMerger leaves each row once after a failure or a crash at any ste
   }
 });
 
+Deno.test("FileMerger leaves each row once if its large file appears after the close", async () => {
+  const lake = new Lake(), merger = lake.merger(), { write } = lake;
+  await lake.add(merger, "1.parquet", '{"a":1}');
+  await lake.add(merger, "2.parquet", '{"a":2}');
+  let appear = async () => {};
+  lake.write = async (path, chunks, signal) => {
+    if (path.startsWith(".")) return write(path, chunks, signal);
+    const sent = await Array.fromAsync(chunks);
+    appear = () => write(path, sent, signal);
+    throw new Error("no answer in time");
+  };
+  await merger.close();
+  await appear();
+  await lake.merger().close();
+  assertEquals(await lake.rows(), ['{"a":1},{"a":2}']);
+});
+
 Deno.test("FileMerger makes no second copy if it may not delete", async () => {
   const lake = new Lake();
   lake.step = (what) => assert(what !== "remove", "denied");
