@@ -134,6 +134,34 @@ Deno.test("s3 source takes no part of a listing for the whole", async () => {
   assertMatch(error.message, /ListObjectsV2/);
 });
 
+Deno.test("s3 source fetches nothing ahead after a failed read", async () => {
+  const keys = ["a", "b", "c"], fetched: string[] = [];
+  const entries = keys.map((key, n) =>
+    `<Contents><Key>${key}</Key><ETag>1</ETag><Size>2</Size>` +
+    `<LastModified>2026-01-0${n + 1}T00:00:00Z</LastModified></Contents>`
+  ).join("");
+  let isDown = true;
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    ({ url }) => {
+      if (isDown) return new Response(null, { status: 500 });
+      if (url.includes("list-type")) {
+        return new Response(`<ListBucketResult>${entries}</ListBucketResult>`);
+      }
+      return new Response(`${fetched.push(url.at(-1)!)}\n`);
+    },
+  );
+  const reader = await driver.open(mockOptions(server), stageOf()) as Reader;
+  await using failed = new Reading(reader);
+  await rejection(failed.next(), Code.Unavailable);
+  isDown = false;
+  await using source = new Reading(reader);
+  for (let count = 1; count <= keys.length; count++) {
+    await source.take(1);
+    assertEquals(fetched, keys.slice(0, count));
+  }
+});
+
 Deno.test("s3 sink takes no web page for a stored object", async () => {
   await using server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen: () => {} },

@@ -71,6 +71,11 @@ class ObjectReader implements Reader {
   #cursor: ObjectCursor | undefined;
   /** The server errors of each object that is still unread. */
   readonly #failures = new Map<string, number>();
+  /**
+   * From a failed read until the objects of a listing are read. On a slow link, the requests for later
+   * objects would make the current request time out again and again.
+   */
+  #fetchesAlone = false;
 
   constructor(options: S3SourceOptions, stage: StageContext) {
     this.#options = options;
@@ -88,6 +93,9 @@ class ObjectReader implements Reader {
   async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
     try {
       yield* this.#read(start);
+    } catch (error) {
+      this.#fetchesAlone ||= !start.signal.aborted;
+      throw error;
     } finally {
       // The status must show why the read has ended.
       this.#refusals = new Set();
@@ -113,7 +121,9 @@ class ObjectReader implements Reader {
       }
       if (!wasExact) continue;
       const refusals = new Set<string>();
-      const ahead = fetchedAhead(
+      const alone = this.#fetchesAlone &&
+        objects.map((object) => ({ object, start: undefined }));
+      const ahead = alone || fetchedAhead(
         objects,
         (object, signal) => rangeOf({ ...reading, signal }, object, 0),
         signal,
@@ -135,6 +145,7 @@ class ObjectReader implements Reader {
         yield { kind: "progress", cursor: cursor.text };
       }
       this.#refusals = refusals;
+      this.#fetchesAlone = false;
       if (until && objects.length < objectsListedMax) {
         const skipped = this.skipped();
         if (skipped) throw new ConveyorError(Code.FailedPrecondition, skipped);
