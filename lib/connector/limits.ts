@@ -298,6 +298,9 @@ export const cursorLagRecordsMax = 100_000;
 /** Unsettled records and bytes of a source with a port. Above them, senders must try again. */
 export const deliveredRecordsMax = 100_000;
 export const deliveredBytesMax = 64 * 1024 * 1024;
+/** With this many unsettled records, a port collects requests for this time. Each batch costs the router CPU time. */
+export const busyDeliveryRecords = 16;
+export const busyDeliveryMs = 1;
 
 /** Bytes that a `file` sink copies into the system's cache itself. Another thread writes more. */
 export const directWriteBytesMax = 64 * 1024;

@@ -7,7 +7,12 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
 import type { Deliver } from "../contract.ts";
-import { deliveredBytesMax, deliveredRecordsMax } from "../limits.ts";
+import {
+  busyDeliveryMs,
+  busyDeliveryRecords,
+  deliveredBytesMax,
+  deliveredRecordsMax,
+} from "../limits.ts";
 
 interface Delivery {
   readonly answer: PromiseWithResolvers<readonly string[]>;
@@ -26,6 +31,7 @@ export class Deliveries {
   #batch: BatchBuilder | undefined;
   #isOpen: boolean;
   #wake: () => void = () => {};
+  #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** `position` is above all numbers that the router knows. After `signal`, deliveries are refused. */
   constructor(position: bigint, signal: AbortSignal) {
@@ -43,8 +49,7 @@ export class Deliveries {
       this.#unsettled.size >= deliveredRecordsMax ||
       this.#bytes >= deliveredBytesMax
     ) return Promise.reject(tooMany());
-    // The requests of one turn of the event loop go together.
-    if (this.#batch === undefined) setImmediate(this.#wake);
+    if (this.#batch === undefined) this.#wakeSoon();
     const batch = this.#batch ??= new BatchBuilder();
     const delivery: Delivery = {
       answer: Promise.withResolvers(),
@@ -98,7 +103,15 @@ export class Deliveries {
     for (const { answer } of this.#unsettled.values()) answer.reject(error);
   }
 
+  /** The requests of one turn of the event loop go together. A busy source collects for longer. */
+  #wakeSoon(): void {
+    clearTimeout(this.#timer);
+    if (this.#unsettled.size < busyDeliveryRecords) setImmediate(this.#wake);
+    else this.#timer = setTimeout(this.#wake, busyDeliveryMs);
+  }
+
   #stop(): void {
+    clearTimeout(this.#timer);
     this.#isOpen = false;
     this.#wake();
   }

@@ -1,7 +1,10 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
 import { Deliveries } from "../../../../lib/connector/host/deliveries.ts";
-import { deliveredBytesMax } from "../../../../lib/connector/limits.ts";
+import {
+  busyDeliveryRecords,
+  deliveredBytesMax,
+} from "../../../../lib/connector/limits.ts";
 
 const listening = () => new Deliveries(0n, new AbortController().signal);
 
@@ -47,4 +50,21 @@ Deno.test("Deliveries refuses records while too many bytes are unsettled", async
     deliveries.settle((await next)!.first, [0, 1]);
     assertEquals(await large, []);
   }
+});
+
+Deno.test("Deliveries sends the requests of a busy source too, and leaves no timer", async () => {
+  const deliveries = listening();
+  const answers: Promise<unknown>[] = [];
+  for (const count of [busyDeliveryRecords, 1]) {
+    const next = deliveries.next();
+    answers.push(deliveries.deliver(Array(count).fill({})));
+    assertEquals((await next)!.batch.count, count);
+  }
+  answers.push(deliveries.deliver([{}]));
+  deliveries.close();
+  const ends = await Promise.allSettled(answers);
+  assertEquals(
+    new Set(ends.map(({ status }) => status)),
+    new Set(["rejected"]),
+  );
 });
