@@ -93,7 +93,7 @@ function reused(size: number): ArrayBuffer | undefined {
   return buffer;
 }
 
-/** Adds a buffer to the pool, also one that another thread has given back. */
+/** Adds a buffer to the pool. The buffer can come from another thread. */
 export function keepBuffer(buffer: ArrayBuffer): void {
   freeBytes += buffer.byteLength;
   free.push(buffer.transfer());

@@ -84,7 +84,7 @@ function writeUntil(
   }
 }
 
-/** Copies the bytes before the first one that is `stop` or needs an escape. Returns its position, or `end`. */
+/** Copies bytes until a byte is `stop` or needs an escape. Returns the position of that byte, or `end`. */
 function writePlain(
   stop: number,
   view: DataView,
