@@ -32,8 +32,13 @@ export const driver: SourceDriver<FileSourceOptions> = {
     const { path } = options;
     try {
       await settingsOf(options);
-      if (options.when_done) requireRemovable(options, stage);
-      return await warningsOf(options, stage);
+      if (!options.when_done) return await warningsOf(options, stage);
+      requireRemovable(options, stage);
+      return [
+        ...await warningsOf(options, stage),
+        `"when_done" removes a file after ${options.when_done.after} ms without a change, even if its writer has it open. ` +
+        'Later lines are lost then: rename files into the folder when they are complete, or raise "after"',
+      ];
     } catch (error) {
       throw diskError(`read "${path}"`, error);
     }
