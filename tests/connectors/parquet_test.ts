@@ -90,7 +90,7 @@ Deno.test(
       await peers(folder, "write");
       const names = namesIn(folder).filter((name) => name.endsWith(".parquet"));
       await test.step("exactly, from any row", async () => {
-        assertEquals(names.length, 10);
+        assertEquals(names.length, 13);
         for (const name of names) {
           for (const skipped of [0, 1, 130, 200, 300]) {
             assertEquals(
@@ -113,9 +113,16 @@ Deno.test(
           `${await rowsIn(`${folder}/text.other`)}`,
           /^{"a":"a"},Error: .*"a" is a text that is not UTF-8,{"a":"c"}$/,
         );
+      });
+      await test.step("but refuses the LZ4 of Hadoop by name", async () => {
+        const bytes = Buffer.from(
+          Deno.readFileSync(`${folder}/duckdb_lz4_raw.parquet`),
+        );
+        // The codec follows the path of a column.
+        bytes[bytes.lastIndexOf("\x02id\x15\x0e") + 4] = 2 * 5;
         assertMatch(
-          `${await rowsIn(`${folder}/lz4.other`)}`,
-          /codecs .*"lz4_raw". It has 300 unread rows$/,
+          `${(await binaryRowsOf("parquet", bytes)).flat()}`,
+          /codecs .*found "lz4". It has 300 unread rows$/,
         );
       });
       await test.step("and goes on after a damaged row group", async () => {

@@ -10,6 +10,7 @@ import {
   parquetPageValuesMax,
   parquetRangeBytes,
 } from "../limits.ts";
+import { unlz4 } from "../lz4.ts";
 import { Misfit } from "../misfit.ts";
 import { unsnappy } from "../snappy.ts";
 import { unzstd } from "../zstd.ts";
@@ -42,6 +43,7 @@ const codecs: Record<string, (bytes: Uint8Array, size: number) => Uint8Array> =
     brotli: (bytes, size) =>
       brotliDecompressSync(bytes, { maxOutputLength: size }),
     zstd: (bytes, size) => unzstd(bytes, size, size),
+    lz4_raw: unlz4,
   };
 
 /** The range of a column in the file. Some writers give 0 for a page that does not exist. */

@@ -30,7 +30,7 @@ def table(times):
 def write():
     data = table(100)
     small = {"row_group_size": 130, "data_page_size": 100, "write_batch_size": 7}
-    for codec in ["none", "snappy", "gzip", "zstd", "brotli"]:
+    for codec in ["none", "snappy", "gzip", "zstd", "brotli", "lz4"]:
         pq.write_table(data, f"{codec}.parquet", compression=codec, write_page_checksum=True, **small)
     pq.write_table(data, "v2.parquet", data_page_version="2.0", store_decimal_as_integer=True, **small)
     pq.write_table(data, "plain.parquet", use_dictionary=False, compression="none", use_compliant_nested_type=False)
@@ -40,12 +40,13 @@ def write():
         "ratio": "BYTE_STREAM_SPLIT"})
     for version in ["v1", "v2"]:
         db.sql(f"copy data to 'duckdb_{version}.parquet' (parquet_version {version})")
+    for codec in ["lz4_raw", "brotli"]:
+        db.sql(f"copy data to 'duckdb_{codec}.parquet' (compression {codec})")
     db.sql("""copy (select 18446744073709551615::ubigint as a, 4294967295::uinteger as b, 0.1::float as c,
         '00112233-4455-6677-8899-aabbccddeeff'::uuid as d, '{"n":1}'::json as e, map {1: 'x'} as f,
         '2026-01-31 08:00:00.123456789'::timestamp_ns as g) to 'types.other' (format parquet)""")
     pq.write_table(data.select(["at"]).slice(0, 2), "int96.other", use_deprecated_int96_timestamps=True)
     pq.write_table(pa.table({"a": pa.array([b"a", b"\xff", b"c"]).view(pa.string())}), "text.other")
-    pq.write_table(data, "lz4.other", compression="lz4")
 
 
 def check(times):
@@ -57,6 +58,13 @@ def check(times):
         assert db.sql(f"from '{name}'").to_arrow_table().cast(schema).equals(wanted), name
         assert db.sql(f"select count(*) from '{name}' where id < 0").fetchall()[0][0] == int(times)
         print(name)
+
+
+def groups(name):
+    """Prints the rows of each row group, and the statistics of its first column."""
+    meta = pq.read_metadata(name)
+    found = [meta.row_group(n) for n in range(meta.num_row_groups)]
+    print(json.dumps([[g.num_rows, s.min, s.max, s.null_count] for g in found for s in [g.column(0).statistics]]))
 
 
 def arrow(folder):
