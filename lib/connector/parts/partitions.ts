@@ -54,13 +54,21 @@ function partitionOf(text: string): Partition | undefined {
   });
 }
 
-/** A time with a zone counts in UTC. */
+/** A time with a zone counts in UTC. `Date` gets only its strict form, because it reads other years below 100 as 20xx. */
 function timeIn(text: string, unit: string, part: string): string {
-  const hasZone = /[T ].*(Z|[+-]\d\d(:?\d\d)?)$/.test(text);
-  const time = hasZone ? new Date(text.replace("T", " ")).toJSON() : text;
-  const [, date, hour = "00"] =
-    /^(\d{4}-\d\d-\d\d)(?:$|[T ](\d\d):)/.exec(time) ?? [];
-  if (date && /^\d{4}-/.test(text)) return unit === "date" ? date : hour;
+  const [, date, hour = "00", minute = "00"] =
+    /^(\d{4}-\d\d-\d\d)(?:$|[T ](\d\d):(\d\d))/.exec(text) ?? [];
+  const start = `${date}T${hour}:${minute}`;
+  if (new Date(`${start}Z`).getUTCDate() === Number(date?.slice(8))) {
+    const [, hours, minutes = "00"] =
+      /([+-]\d\d):?(\d\d)?$/.exec(text.slice(16)) ?? [];
+    const time = hours
+      ? new Date(`${start}${hours}:${minutes}`).toJSON()
+      : start;
+    if (/^\d/.test(time)) {
+      return unit === "date" ? time.slice(0, 10) : time.slice(11, 13);
+    }
+  }
   throw new ConveyorError(
     Code.InvalidArgument,
     `The part "${part}" must be a time such as "2026-01-31T13:45:00Z", found ${
