@@ -60,6 +60,9 @@ export const parquetWindowsBytes = 16 * 1024 * 1024;
 /** Rows, and their bytes, after which a writer begins the next page of each column. */
 export const parquetPageRows = 20_000;
 export const parquetPagesBytes = 4 * 1024 * 1024;
+/** Bytes of small files, as stored and unpacked, after which a joined file begins the next row group. */
+export const parquetGroupBytes = 16 * 1024 * 1024;
+export const parquetGroupUnpackedBytes = 128 * 1024 * 1024;
 /** Fields of an inferred schema, at all levels. A record with a further field is refused. */
 export const inferredColumnsMax = 2_000;
 /** Digits of an inferred decimal. More are refused, because DuckDB and Spark have no such type. */

@@ -1,9 +1,11 @@
 /**
- * Joins Parquet files of this writer that have the same schema. Their row groups are copied as they
- * are, so only the positions in the footer change.
+ * Joins Parquet files of this writer that have the same schema. Its pages need no dictionary, so the pages
+ * of several files are copied as they are into one row group. Queries are slow with small row groups.
  */
+import { Buffer } from "node:buffer";
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import { ByteReader } from "../byte_reader.ts";
+import { parquetGroupBytes, parquetGroupUnpackedBytes } from "../limits.ts";
 import { magic } from "./codes.ts";
 import { appendFooter } from "./file_builder.ts";
 import { type Fields, readStruct, writeStruct } from "./thrift.ts";
@@ -11,31 +13,99 @@ import { type Fields, readStruct, writeStruct } from "./thrift.ts";
 /** The parts of a footer that depend on the rows. */
 type Footer = Fields & {
   readonly 3: bigint;
-  readonly 4: readonly (Fields & { readonly 1: readonly Chunk[] })[];
+  readonly 4: readonly {
+    readonly 1: readonly { readonly 3: Column }[];
+    readonly 2: bigint;
+    readonly 3: bigint;
+  }[];
 };
-type Chunk = Fields & { readonly 3: Fields & { readonly 9: bigint } };
 
-/** Yields the joined file piece by piece. It holds one of the files at a time. */
+/** Its values, its unpacked and packed bytes, its position, and its statistics. */
+type Column = Fields & {
+  readonly 5: bigint;
+  readonly 6: bigint;
+  readonly 7: bigint;
+  readonly 9: bigint;
+  readonly 12: {
+    readonly 3: bigint;
+    readonly 5?: Uint8Array | undefined;
+    readonly 6?: Uint8Array | undefined;
+  };
+};
+
+/** Yields the joined file piece by piece. It holds the files of one row group at a time. */
 export async function* joinedFile(
   files: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   const groups: Fields[] = [];
-  let last: Footer | undefined, count = 0n, shift = 0n;
+  let last: Footer | undefined, count = 0n, position = magic.length;
+  let group = new RowGroup();
+  function* endGroup(): Generator<Uint8Array> {
+    const chunks: Fields[] = [];
+    for (const { column, pages } of group.columns) {
+      chunks.push({ 2: 0n, 3: { ...column, 9: BigInt(position) } });
+      position += Number(column[7]);
+      yield Buffer.concat(pages);
+    }
+    groups.push({ 1: chunks, 2: group.unpackedBytes, 3: group.rows });
+    count += group.rows;
+    group = new RowGroup();
+  }
   yield magic;
   for await (const file of files) {
-    const start = footerStart(file);
-    last = footerOf(file);
-    count += last[3];
-    for (const group of last[4]) {
-      const chunks = group[1].map((chunk) => (
-        { ...chunk, 3: { ...chunk[3], 9: chunk[3][9] + shift } }
-      ));
-      groups.push({ ...group, 1: chunks });
-    }
-    shift += BigInt(start - magic.length);
-    yield file.subarray(magic.length, start);
+    group.add(file, last = footerOf(file));
+    if (group.isFull) yield* endGroup();
   }
+  if (group.rows > 0n) yield* endGroup();
   yield appendFooter(new ByteWriter(), { ...last, 3: count, 4: groups });
+}
+
+class RowGroup {
+  readonly columns: { column: Column; readonly pages: Uint8Array[] }[] = [];
+  rows = 0n;
+  unpackedBytes = 0n;
+  #heldBytes = 0;
+
+  get isFull(): boolean {
+    return this.#heldBytes >= parquetGroupBytes ||
+      this.unpackedBytes >= parquetGroupUnpackedBytes;
+  }
+
+  add(file: Uint8Array, footer: Footer): void {
+    this.#heldBytes += file.length;
+    for (const group of footer[4]) {
+      this.rows += group[3];
+      this.unpackedBytes += group[2];
+      for (const [n, { 3: column }] of group[1].entries()) {
+        const start = Number(column[9]), own = this.columns[n];
+        const pages = file.subarray(start, start + Number(column[7]));
+        if (own) {
+          own.column = sumOf(own.column, column);
+          own.pages.push(pages);
+        } else this.columns.push({ column, pages: [pages] });
+      }
+    }
+  }
+}
+
+function sumOf(a: Column, b: Column): Column {
+  const range = [a[12][5], a[12][6], b[12][5], b[12][6]]
+    .filter((limit) => limit !== undefined)
+    .sort((x, y) => Number(integerIn(x) - integerIn(y)));
+  return {
+    ...a,
+    5: a[5] + b[5],
+    6: a[6] + b[6],
+    7: a[7] + b[7],
+    12: { 3: a[12][3] + b[12][3], 5: range.at(-1), 6: range[0] },
+  };
+}
+
+/** Only columns of signed integers have a range. */
+function integerIn(bytes: Uint8Array): bigint {
+  return bytes.length === 4
+    ? BigInt(viewOf(bytes).getInt32(0, true))
+    : viewOf(bytes).getBigInt64(0, true);
 }
 
 /** Files can be joined if these bytes are equal. */
