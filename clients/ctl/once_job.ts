@@ -78,7 +78,9 @@ export async function runOnce(call: Call): Promise<void> {
   const working = replayed
     ? run.watch(replay(letters, pipelineId))
     : run.read();
-  const failure = await working.then(() => undefined, (error) => error);
+  const failure = await working
+    .then(() => run.watch(router.records.finishSinks()))
+    .then(() => undefined, (error) => error);
   line.clear();
   await reportRun(call, {
     pipelineId,

@@ -60,6 +60,11 @@ export interface Spec<Options = unknown> {
   subjectStart?(options: Options, stage: StageName): string;
   /** Says why a source cannot read `until` now. `conveyor once` is then refused. Secrets in `options` are not resolved. */
   endless?(options: Options): string | undefined;
+  /**
+   * True if a sink has work besides its writes, which a crash can leave unfinished. Each router then opens
+   * it without waiting for a record. Secrets in `options` are not resolved.
+   */
+  worksBetweenWrites?(options: Options): boolean;
   /** True if all stages must share one Worker, because their driver orders their writes. */
   readonly oneWorker?: boolean;
   /** True if the driver starts child processes. With `--connector-hosts`, no other driver can. */

@@ -55,6 +55,7 @@ export interface StartedRecords {
   readonly supervisor: PipelineSupervisor;
   /** For a router without ports, whose caller reads the sources. */
   readonly sources: () => Iterable<LocalSource>;
+  readonly finishSinks: () => Promise<void>;
   readonly host: ConnectorHost;
   readonly state: State;
 }
@@ -128,6 +129,7 @@ export async function startRecords(
     lags,
     hosted: targets.lifecycle,
     sources: () => targets.hosted.sources(),
+    finishSinks: () => targets.hosted.finish(),
     host: targets.host,
     state,
     activity: new FlowActivity(flow, directory.calls, pulls, {

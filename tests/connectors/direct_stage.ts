@@ -52,6 +52,7 @@ export interface DirectSink extends AsyncDisposable {
     records: readonly (string | Partial<Record>)[],
     timeoutMs?: number,
   ): Promise<string[]>;
+  finish(): Promise<void>;
 }
 
 export async function openSink<T>(
@@ -73,6 +74,7 @@ export async function openSink<T>(
       }
       return results;
     },
+    finish: async () => await sink.finish?.(),
     [Symbol.asyncDispose]: async () => await sink.close?.(),
   };
 }

@@ -198,6 +198,14 @@ export class DriverHost implements DriverCalls {
     return bytes.length < movedBytesMin ? {} : { bytes };
   }
 
+  async open(): Promise<void> {
+    await this.#opened();
+  }
+
+  async finish(): Promise<void> {
+    await (await this.#opened() as Writer).finish?.();
+  }
+
   async lookUp(
     request: WriteRequest,
     signal: AbortSignal,

@@ -116,6 +116,9 @@ export interface DriverCalls {
   holds(): Promise<string | undefined>;
   remove(): Promise<string | undefined>;
   write(request: WriteRequest, signal: AbortSignal): Promise<WriteAnswer>;
+  /** For a sink that works between its writes. `finish` resolves when that work is done. */
+  open(): Promise<void>;
+  finish(): Promise<void>;
   /** Resolves with a serialized BatchLookupResponse. */
   lookUp(request: WriteRequest, signal: AbortSignal): Promise<Uint8Array>;
   skipped(): string | undefined;

@@ -3,11 +3,11 @@
  * complete, and the flow has a bound for unsettled records. So no first file can be large.
  *
  * A merge stores its plan, writes the large file, and deletes the small files only if the large file
- * exists. So each record is in a complete file at all times. After a crash the stored plan lets the
- * next run delete the rest. Merges run one at a time, and no write waits for them.
+ * exists. So each record is in a complete file at all times. After a failure or a crash, the stored plan
+ * is tried until it is finished. Merges run one at a time, and no write waits for them.
  */
 import { crc32 } from "node:zlib";
-import { messageOf } from "../../base/errors.ts";
+import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import { type Scheduler, systemScheduler } from "../../base/scheduler.ts";
 import {
@@ -19,9 +19,13 @@ import type { StageContext } from "../contract.ts";
 import {
   mergeAttemptsMax,
   mergeCloseMs,
+  mergeCollectedFilesMax,
   mergedFilesMax,
   mergedFooterBytes,
+  mergeReadBytesMax,
+  mergeReadFilesMax,
   mergeRetryMs,
+  mergeRetryMsMax,
   mergeWaitingFilesMax,
 } from "../limits.ts";
 import { digest } from "./digest.ts";
@@ -29,7 +33,7 @@ import type { MergeOptions } from "./merge_option.ts";
 
 /** The folder or the prefix of a sink. A path that a sink has added must never get other records. */
 export interface MergeStore {
-  /** Undefined if the file is missing. */
+  /** Undefined if the file is missing. `read` and `has` throw if the store does not tell. */
   read(path: string): Promise<Uint8Array | undefined>;
   has(path: string): Promise<boolean>;
   /** The file appears whole and durable, or not at all. */
@@ -51,6 +55,7 @@ interface Group {
   readonly checksums: Map<string, number>;
   readonly cancelTimer: () => void;
   bytes: number;
+  largestBytes: number;
   footerBytes: number;
 }
 
@@ -70,8 +75,12 @@ export class FileMerger {
   readonly #open = new Map<string, Group>();
   readonly #closing = new AbortController();
   readonly #timeUp = new AbortController();
-  #waitingFiles = 0;
+  /** The files of the open groups, and of the groups that wait for their turn. */
+  #collectedFiles = 0;
+  #queuedFiles = 0;
   #work: Promise<void>;
+  /** Ends the wait of `finish`. */
+  #giveUp: ((error: ConveyorError) => void) | undefined;
 
   constructor(
     store: MergeStore,
@@ -85,30 +94,41 @@ export class FileMerger {
     this.#scheduler = scheduler;
     const { pipelineId, stageId, nodeId } = stage;
     this.#planPath = `.merge-${digest([pipelineId, stageId, `${nodeId}`])}`;
-    this.#work = this.#retrying(() => this.#finishStoredPlan());
+    this.#work = this.#run();
   }
 
   /** Notes a file that the sink has just created. */
   add(path: string, file: Uint8Array): void {
     if (this.#closing.signal.aborted) return;
-    if (this.#waitingFiles >= mergeWaitingFilesMax) {
-      // The file stays small. Merging the oldest group makes room for later files.
-      const [oldest] = this.#open.keys();
-      return oldest === undefined ? undefined : this.#end(oldest);
+    if (this.#collectedFiles >= mergeCollectedFilesMax) {
+      this.#end(this.#open.keys().next().value!);
+    }
+    if (this.#collectedFiles + this.#queuedFiles >= mergeWaitingFilesMax) {
+      return;
     }
     const folder = path.slice(0, path.lastIndexOf("/") + 1);
     const schema = digest([schemaBytes(file)]);
     if (this.#open.get(folder)?.schema !== schema) this.#end(folder);
     const group = this.#open.get(folder) ?? this.#begin(folder, schema);
     if (group.checksums.has(path)) return;
-    this.#waitingFiles++;
+    this.#collectedFiles++;
     group.checksums.set(path, crc32(file));
     group.bytes += file.length;
+    group.largestBytes = Math.max(group.largestBytes, file.length);
     group.footerBytes += file.length - footerStart(file);
     const isFull = group.bytes >= this.#options.bytes ||
       group.footerBytes >= mergedFooterBytes ||
       group.checksums.size >= mergedFilesMax;
     if (isFull) this.#end(folder);
+  }
+
+  /** Merges the rest, however long that takes. Rejects if the store fails again and again. */
+  finish(): Promise<void> {
+    for (const folder of this.#open.keys()) this.#end(folder);
+    return new Promise((resolve, reject) => {
+      this.#giveUp = reject;
+      this.#work.then(resolve);
+    });
   }
 
   /** Merges the rest, as far as the time allows. */
@@ -131,6 +151,7 @@ export class FileMerger {
         () => this.#end(folder),
       ),
       bytes: 0,
+      largestBytes: 0,
       footerBytes: 0,
     };
     this.#open.set(folder, group);
@@ -143,33 +164,40 @@ export class FileMerger {
     this.#open.delete(folder);
     group.cancelTimer();
     const { size } = group.checksums;
+    this.#collectedFiles -= size;
+    if (size === 1) return;
+    this.#queuedFiles += size;
     this.#work = this.#work.then(async () => {
-      if (size > 1) await this.#retrying(() => this.#merge(group));
-      this.#waitingFiles -= size;
+      await this.#run(group);
+      this.#queuedFiles -= size;
     });
   }
 
-  async #retrying(work: () => Promise<void>): Promise<void> {
+  /** A merge has a few attempts. A stored plan has no such limit, because rows can exist twice until its end. */
+  async #run(group?: Group): Promise<void> {
     const { signal } = this.#closing;
-    for (let n = 1; !this.#timeUp.signal.aborted; n++) {
+    for (let n = 1, merges = 0; !this.#timeUp.signal.aborted; n++) {
       try {
-        return await work();
+        await this.#finishStoredPlan();
+        if (group && merges++ < mergeAttemptsMax) await this.#merge(group);
+        return;
       } catch (error) {
         if (error === this.#timeUp.signal.reason) return;
         this.#stage.log.warn("Merge of files failed", {
           error: messageOf(error),
         });
+        if (n >= mergeAttemptsMax) this.#giveUp?.(unfinished(error));
       }
-      if (n === mergeAttemptsMax || signal.aborted) return;
-      await pause(mergeRetryMs, signal, this.#scheduler);
+      if (signal.aborted) return;
+      const pauseMs = Math.min(mergeRetryMs * 2 ** (n - 1), mergeRetryMsMax);
+      await pause(pauseMs, signal, this.#scheduler);
     }
   }
 
-  async #merge({ checksums }: Group): Promise<void> {
+  async #merge(group: Group): Promise<void> {
     const store = this.#store, { signal } = this.#timeUp;
-    const paths = [...checksums.keys()];
+    const paths = [...group.checksums.keys()];
     const large = largePath(paths);
-    await this.#finishStoredPlan();
     const json = new TextEncoder().encode(JSON.stringify([large, ...paths]));
     await store.write(this.#planPath, [json], signal);
     let isSent = false;
@@ -179,7 +207,7 @@ export class FileMerger {
     }
     try {
       if (!await store.has(large)) {
-        await store.write(large, chunks(this.#files(checksums)), signal);
+        await store.write(large, chunks(this.#files(group)), signal);
       }
     } catch (error) {
       // A server that has all bytes can make the file after the failure. Then a later turn needs the plan.
@@ -192,14 +220,19 @@ export class FileMerger {
     await store.remove([this.#planPath]);
   }
 
-  async *#files(checksums: Group["checksums"]): AsyncGenerator<Uint8Array> {
-    for (const [path, checksum] of checksums) {
+  async *#files(
+    { checksums, largestBytes }: Group,
+  ): AsyncGenerator<Uint8Array> {
+    const paths = [...checksums.keys()];
+    const fitting = Math.floor(mergeReadBytesMax / largestBytes) || 1;
+    while (paths.length > 0) {
       this.#timeUp.signal.throwIfAborted();
-      const file = await this.#store.read(path);
-      if (!file || crc32(file) !== checksum) {
+      const next = paths.splice(0, Math.min(fitting, mergeReadFilesMax));
+      yield* await Promise.all(next.map(async (path) => {
+        const file = await this.#store.read(path);
+        if (file && crc32(file) === checksums.get(path)) return file;
         throw new Error(`another program has changed or deleted "${path}"`);
-      }
-      yield file;
+      }));
     }
   }
 
@@ -209,11 +242,23 @@ export class FileMerger {
     const plan = planIn(await store.read(this.#planPath));
     if (plan) {
       const [large, ...small] = plan;
+      // The upload can still complete until it is discarded.
+      if (!await store.has(large)) await store.discard?.(large);
       if (await store.has(large)) await store.remove(small);
-      else await store.discard?.(large);
     }
     await store.remove([this.#planPath]);
   }
+}
+
+function unfinished(error: unknown): ConveyorError {
+  const isOutage = error instanceof ConveyorError &&
+    (error.code === Code.Unavailable || error.code === Code.DeadlineExceeded);
+  return new ConveyorError(
+    isOutage ? Code.Unavailable : Code.FailedPrecondition,
+    `The records are stored, but the merge of their files failed: ${
+      messageOf(error)
+    }. Run again, because rows can exist twice until then`,
+  );
 }
 
 /** Others can write to the store too. So a plan counts only if its paths give the name of its large file. */

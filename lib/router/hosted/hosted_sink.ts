@@ -23,6 +23,8 @@ const outages: ReadonlySet<Code> = new Set([
 /** A serialized WriteBatchResponse for a whole batch. */
 const written = Uint8Array.of(0x10, WriteStatus.Success);
 
+const unlimited = { timeoutMs: undefined };
+
 export class HostedSink {
   readonly #connector: HostedConnector;
   readonly #isLookup: boolean;
@@ -53,6 +55,15 @@ export class HostedSink {
       if (!outages.has(code)) throw thrown;
       throw new UnansweredError("refused", code, message, { retryDelayMs });
     }
+  }
+
+  /** If it fails, the first write opens the sink and reports the error. */
+  open(): void {
+    this.#connector.call("open", undefined, unlimited).catch(() => {});
+  }
+
+  finish(): Promise<void> {
+    return this.#connector.call("finish", undefined, unlimited);
   }
 
   close(): Promise<void> {

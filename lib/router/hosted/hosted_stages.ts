@@ -1,11 +1,13 @@
 /**
  * The connectors and functions that run on this router. Sources run while their pipeline is enabled.
- * Sinks and functions start with their first call. An update keeps the connectors that it does not change.
+ * Sinks and functions start with their first call, except for a sink that works between its writes.
+ * An update keeps the connectors that it does not change.
  * Each version has its own processes for functions, as records that start again must not meet old variables.
  */
 import { Code, UnansweredError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
+import { readOptions, specOf } from "../../connector/host/connector_options.ts";
 import { HostedFunction } from "../../function/hosted_function.ts";
 import { releaseBytes } from "../../net/runtime/release_bytes.ts";
 import type {
@@ -13,6 +15,7 @@ import type {
   InstanceRequest,
   ServiceInstance,
 } from "../../records/flow/ports.ts";
+import { Faults } from "../../records/pipeline/faults.ts";
 import type {
   CompiledPipeline,
   ServiceSelection,
@@ -26,6 +29,7 @@ import { usefulBytes, usefulRecords } from "./useful_bytes.ts";
 interface Called {
   readonly work: HostedSink | HostedFunction;
   readonly pipelineId: string;
+  readonly selector: ServiceSelection;
   openCalls: number;
   cancelStop?: () => void;
 }
@@ -65,6 +69,21 @@ export class HostedStages {
       source.usefulBytes = usefulBytes(pipeline);
       source.usefulRecords = usefulRecords(pipeline);
       this.#sources.set(keyOf(selector), source);
+    }
+    for (const { id: stageId, selector } of stages) {
+      if (this.#isClosed || !worksBetweenWrites(selector)) continue;
+      const key = keyOf(selector);
+      const called = this.#called.get(key) ??
+        this.#start(key, { pipelineId, stageId, selector });
+      called.cancelStop?.();
+      (called.work as HostedSink).open();
+    }
+  }
+
+  /** Waits for the work that sinks do between their writes. */
+  async finish(): Promise<void> {
+    for (const { work, selector } of this.#called.values()) {
+      if (worksBetweenWrites(selector)) await (work as HostedSink).finish();
     }
   }
 
@@ -130,14 +149,17 @@ export class HostedStages {
 
   #start(
     key: string,
-    { pipelineId, stageId, selector }: InstanceRequest,
+    { pipelineId, stageId, selector }: Pick<
+      InstanceRequest,
+      "pipelineId" | "stageId" | "selector"
+    >,
   ): Called {
     const hosted = selector.hosted!;
     invariant(hosted.kind !== "dedupe", "a dedupe stage is called");
     const work = hosted.kind === "function"
       ? new HostedFunction(selector.serviceName, hosted, this.#host)
       : new HostedSink({ ...hosted, pipelineId, stageId }, this.#host);
-    const called = { work, pipelineId, openCalls: 0 };
+    const called = { work, pipelineId, selector, openCalls: 0 };
     this.#called.set(key, called);
     return called;
   }
@@ -174,6 +196,16 @@ export class HostedStages {
     this.#called.delete(key);
     this.#sources.delete(key);
   }
+}
+
+function worksBetweenWrites({ hosted }: ServiceSelection): boolean {
+  if (hosted?.kind !== "connector") return false;
+  const spec = specOf(hosted);
+  if (!spec?.worksBetweenWrites) return false;
+  // A router of another version may have stored options that this version refuses.
+  const faults = new Faults();
+  const options = readOptions(hosted, "connector", faults);
+  return faults.none && spec.worksBetweenWrites(options);
 }
 
 /** Each version of a pipeline has its own selectors. */

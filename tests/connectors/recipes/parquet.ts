@@ -79,6 +79,11 @@ export const checks: RecipeChecks = {
         '[["2026-01-30",90000,4049955000],["2026-01-31",10000,949995000]]',
       );
 
+      assertEquals(
+        (await keys()).filter((key) => !key.includes("date=2026-01-30")).length,
+        1,
+      );
+
       const options = {
         endpoint: minio.url,
         bucket: "lake",

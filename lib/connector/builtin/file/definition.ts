@@ -199,6 +199,7 @@ export const fileSink: Spec<FileSinkOptions> = {
     }),
   batch: (options) =>
     options.folder === undefined ? {} : bulkBatch(1_000, options),
+  worksBetweenWrites: ({ merge }) => merge !== undefined,
 };
 
 export const file: Connector = {

@@ -159,6 +159,7 @@ export const s3Sink: Spec<S3SinkOptions> = {
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   uses: (options) => withSchemaUses(options, uses(options)),
   batch: (options) => bulkBatch(5_000, options),
+  worksBetweenWrites: ({ merge }) => merge !== undefined,
   keyScope: (_, { pipelineId, stageId }) =>
     `the objects of "${pipelineId}/${stageId}"`,
 };

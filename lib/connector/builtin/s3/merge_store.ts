@@ -1,10 +1,11 @@
 /** The objects of a sink, for the merge of its Parquet files. */
 import { createHash } from "node:crypto";
-import { Code } from "../../../base/errors.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import { mergedObjectBytesMax, mergePartBytes } from "./limits.ts";
 import { element, xmlText } from "../../parts/aws_xml.ts";
 import type { MergeStore } from "../../parts/file_merger.ts";
 import { type Answer, answerError, textOf } from "../../parts/http_answer.ts";
+import type { HttpRequest } from "../../parts/http_client.ts";
 import { mediaTypes } from "../../../formats/format.ts";
 import { type Bucket, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
@@ -24,10 +25,10 @@ export function objectStore(
   return {
     async read(path) {
       const request = { answerBytesMax: mergedObjectBytesMax };
-      return ifFound(await bucket.send(root + path, request))?.body;
+      return (await found(bucket, root + path, request))?.body;
     },
     has: async (path) =>
-      ifFound(await bucket.send(root + path, { method: "HEAD" })) !== undefined,
+      await found(bucket, root + path, { method: "HEAD" }) !== undefined,
     async write(path, chunks, signal) {
       await upload(bucket, {
         key: root + path,
@@ -45,11 +46,26 @@ export function objectStore(
   };
 }
 
-/** Without the right to list, a missing object has status 403. One with another customer key has 400. */
-function ifFound(answer: Answer): Answer | undefined {
-  if (answer.ok) return answer;
-  if ([400, 403, 404].includes(answer.status)) return undefined;
-  throw s3Error(answer);
+/**
+ * Undefined only if a listing proves that the object is missing. A status does not: S3 can answer 403 for
+ * a missing object and for old keys, and a proxy can answer 404 or 200 for any object.
+ */
+async function found(
+  bucket: Bucket,
+  key: string,
+  request: HttpRequest,
+): Promise<Answer | undefined> {
+  const answer = await bucket.send(key, request);
+  if (answer.ok && answer.headers.has("etag")) return answer;
+  if (answer.status === 403 || answer.status === 404) {
+    const listing = await bucket.probe(key), xml = textOf(listing);
+    if (!xml.includes("</ListBucketResult>")) {
+      throw withRight(listing, "s3:ListBucket");
+    }
+    if (!xml.includes("<Contents>")) return undefined;
+  }
+  const { code, message } = s3Error(answer);
+  throw new ConveyorError(code, `Cannot read "${key}": ${message}`);
 }
 
 /** One request deletes all, so readers see both copies of the records only for a moment. */

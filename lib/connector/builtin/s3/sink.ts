@@ -22,6 +22,7 @@ import { namesFor } from "../../parts/dated_name.ts";
 import { digest } from "../../parts/digest.ts";
 import type { FileMerger } from "../../parts/file_merger.ts";
 import { fileCompression } from "../../parts/format_options.ts";
+import { isTemporary } from "../../parts/http_answer.ts";
 import { foldersOf } from "../../parts/partitions.ts";
 import { repeatingBeforeHalving } from "../../parts/unknown_fault.ts";
 import {
@@ -34,6 +35,7 @@ import { fileWriters } from "../../schemas/file_writer.ts";
 import { Bucket, errorName, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
+import { uploadsAtOnce } from "./limits.ts";
 import { objectStore, rootOf } from "./merge_store.ts";
 import { upload } from "./upload.ts";
 
@@ -70,9 +72,12 @@ export const driver: SinkDriver<S3SinkOptions> = {
     const answer = await bucket.probe(options.prefix.split("{{")[0]!);
     if (answer.ok) return [];
     const error = s3Error(answer);
-    // The sink itself does not need the right to list.
+    // Only a merge needs the right to list.
     if (errorName(answer) !== "AccessDenied") throw error;
-    return [`Cannot check the bucket "${options.bucket}": ${error.message}`];
+    const need = options.merge ? '; "merge" needs s3:ListBucket' : "";
+    return [
+      `Cannot check the bucket "${options.bucket}": ${error.message}${need}`,
+    ];
   },
   async open(options, stage) {
     const nextFormat = await objectFormats(options, stage);
@@ -101,6 +106,7 @@ export const driver: SinkDriver<S3SinkOptions> = {
           (rows) => storeByPrefix(target, entriesOf(batch, rows, prefixes)),
         );
       }),
+      finish: () => merger?.finish(),
       async close() {
         await merger?.close();
         bucket.close();
@@ -158,15 +164,18 @@ async function storeByPrefix(
   target: Target,
   entries: readonly Entry[],
 ): Promise<readonly Failure[]> {
-  const stored = new Set<string>();
-  try {
-    for (const [prefix, group] of Map.groupBy(entries, (each) => each.prefix)) {
-      await store(target, group);
-      stored.add(prefix);
+  const stored = new Set<string>(), errors: unknown[] = [];
+  const groups = Map.groupBy(entries, (each) => each.prefix).entries();
+  await Promise.all(Array.from({ length: uploadsAtOnce }, async () => {
+    for (const [prefix, group] of groups) {
+      if (errors.length > 0) return;
+      await store(target, group).then(
+        () => stored.add(prefix),
+        (error) => errors.push(error),
+      );
     }
-  } catch (error) {
-    if (stored.size === 0) throw error;
-  }
+  }));
+  if (stored.size === 0) throw errors[0];
   return entries.filter(({ prefix }) => !stored.has(prefix))
     .map(({ i }) => failureAt(i));
 }
@@ -187,6 +196,7 @@ async function store(target: Target, entries: readonly Entry[]): Promise<void> {
       bucket.send(name + extension, { method: "HEAD", ...call });
     // Some servers ignore "If-None-Match", and would overwrite an object that has more records.
     let found = await look();
+    if (isTemporary(found.status)) throw s3Error(found);
     if (!found.ok) {
       if (await create(target, name + extension, rest)) return;
       found = await look();

@@ -1,9 +1,11 @@
 /** The merge of Parquet files, in a store in memory that can fail at each step. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../../../lib/base/errors.ts";
 import { ByteWriter } from "../../../../lib/data/byte_writer.ts";
 import {
   mergeCloseMs,
   mergeRetryMs,
+  mergeRetryMsMax,
 } from "../../../../lib/connector/limits.ts";
 import { digest } from "../../../../lib/connector/parts/digest.ts";
 import {
@@ -16,6 +18,7 @@ import { bytesOf, stageOf } from "../../../connectors/direct_stage.ts";
 import { batchOf } from "../../../fixtures/batches.ts";
 import { binaryRowsOf } from "../../../fixtures/binary_rows.ts";
 import { ManualTime } from "../../../fixtures/manual_time.ts";
+import { rejection } from "../../../fixtures/rejection.ts";
 
 class Lake implements MergeStore {
   readonly files = new Map<string, Uint8Array>();
@@ -119,6 +122,31 @@ Deno.test("FileMerger leaves each row once if its large file appears after the c
   await merger.close();
   await appear();
   await lake.merger().close();
+  assertEquals(await lake.rows(), ['{"a":1},{"a":2}']);
+});
+
+Deno.test("FileMerger deletes the small files after an outage of any length", async () => {
+  const lake = new Lake(), merger = lake.merger();
+  await lake.add(merger, "1.parquet", '{"a":1}');
+  await lake.add(merger, "2.parquet", '{"a":2}');
+  lake.step = (what) =>
+    assert(what !== "remove" || lake.files.size < 4, "down");
+  const refused = rejection(merger.finish(), Code.FailedPrecondition);
+  await lake.time.advance(0);
+  await lake.time.advance(100 * mergeRetryMsMax);
+  assertMatch((await refused).message, /are stored.*down.*Run again/);
+  lake.step = () => {};
+  await lake.time.advance(mergeRetryMsMax);
+  assertEquals(await lake.rows(), ['{"a":1},{"a":2}']);
+  assertEquals(lake.time.waiting, 0);
+});
+
+Deno.test("FileMerger gives its last merges any time if it is asked to finish", async () => {
+  const lake = new Lake(), merger = lake.merger();
+  await lake.add(merger, "1.parquet", '{"a":1}');
+  await lake.add(merger, "2.parquet", '{"a":2}');
+  lake.step = () => lake.time.advance(mergeCloseMs);
+  await merger.finish();
   assertEquals(await lake.rows(), ['{"a":1},{"a":2}']);
 });
 
