@@ -27,7 +27,7 @@ import {
   mergeRetryMs,
   mergeRetryMsMax,
   mergeWaitingFilesMax,
-} from "../limits.ts";
+} from "./limits.ts";
 import { digest } from "./digest.ts";
 import type { MergeOptions } from "./merge_option.ts";
 

@@ -1,5 +1,5 @@
 /** The option `merge` of the sinks that write Parquet. */
-import { mergedBytes, mergedBytesMax } from "../limits.ts";
+import { mergedBytes, mergedBytesMax } from "./limits.ts";
 import { duration, group, integer, optional, type ValueOf } from "../option.ts";
 
 const merge = group({

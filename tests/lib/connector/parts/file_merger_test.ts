@@ -6,7 +6,7 @@ import {
   mergeCloseMs,
   mergeRetryMs,
   mergeRetryMsMax,
-} from "../../../../lib/connector/limits.ts";
+} from "../../../../lib/connector/parts/limits.ts";
 import { digest } from "../../../../lib/connector/parts/digest.ts";
 import {
   FileMerger,
