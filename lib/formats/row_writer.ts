@@ -6,6 +6,7 @@ import type { BatchView } from "../data/batch_view.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { payloadJson, scanPayload } from "../data/field.ts";
 import { JsonFlag, JsonParts } from "../data/json_scan.ts";
+import { requireValue } from "../data/tombstone.ts";
 import { CsvWriter } from "./csv_writer.ts";
 import type { Format, WriteOptions } from "./format.ts";
 
@@ -25,7 +26,13 @@ export function rowWriter(
   if (options.encoding === "utf-8-bom") head.text("\ufeff");
   switch (format) {
     case "text":
-      return { head: head.written, row: textLine };
+      return {
+        head: head.written,
+        row: (batch, i, out) => {
+          requireValue(batch, i);
+          textLine(batch, i, out);
+        },
+      };
     case "jsonl":
       return { head: head.written, row: jsonLine };
     case "csv":
@@ -98,7 +105,7 @@ function oneLine(
 }
 
 function requireReadable(batch: BatchView, i: number): void {
-  if (batch.recordType(i) !== unreadableType) return;
+  if (batch.recordType(i) !== unreadableType) return requireValue(batch, i);
   throw new ConveyorError(
     Code.InvalidArgument,
     batch.metadata(i)["error"] ?? "The source could not read the record",

@@ -9,6 +9,7 @@ import { until } from "../fixtures/until.ts";
 import { bytesOf, openSink, optionsOf, stageOf } from "./direct_stage.ts";
 import { pageExample } from "./page_example.ts";
 import { OpenSearch, openSearchMissing } from "./servers/opensearch.ts";
+import { tombstone } from "./table_tombstones.ts";
 
 testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
   await using server = new OpenSearch();
@@ -28,6 +29,26 @@ testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
       ),
     );
     await until(async () => (await server.documents("orders")).length === 30);
+  });
+
+  await step("sink deletes the document of a tombstone", async () => {
+    const given = options("gone", { id: "json.id", tombstones: "delete" });
+    await using sink = await openSink(driver, given);
+    assertEquals(await sink.write([tombstone("1")]), ["ok"]);
+    const results = await sink.write([
+      ...["1", "2", '"1.1"', '"1.10"'].map((id) => `{"id":${id}}`),
+      tombstone("1"),
+      tombstone('{"id":2}'),
+      '{"id":2,"v":"new"}',
+      tombstone("1.10"),
+      tombstone("404"),
+      tombstone('{"other":3}'),
+    ]);
+    assertMatch(results.join(), /^(ok,){9}.*must have a value for/);
+    assertEquals((await server.documents("gone")).toSorted(), [
+      '{"id":"1.1"}',
+      '{"id":2,"v":"new"}',
+    ]);
   });
 
   await step("sink sends gzip", async () => {

@@ -12,6 +12,7 @@ import { numbers, openReader, payloadsOf, readAfter } from "./open_reader.ts";
 import { redisMissing, RedisServer } from "./servers/redis.ts";
 import { tlsFolder } from "./servers/server_program.ts";
 import { sinkOptions, sourceOptions, test } from "./redis_trial.ts";
+import { tombstone } from "./table_tombstones.ts";
 
 test("redis keeps all parts of a record", async (server) => {
   await using sink = await openSink(sinkDriver, sinkOptions(server));
@@ -53,6 +54,19 @@ test("redis sink with own ids drops a repeat, and refuses other records with old
   const results = await sink.write(cases.map(([text]) => text));
   cases.forEach(([, pattern], at) => assertMatch(results[at]!, pattern));
   assertEquals(await server.entries("orders"), [["v", "a"], ["v", "c"]]);
+});
+
+test("redis sink refuses a tombstone that its fields would not show", async (server) => {
+  const write = async (fields: object) => {
+    await using sink = await openSink(
+      sinkDriver,
+      sinkOptions(server, { fields }),
+    );
+    return (await sink.write([tombstone("7")])).join();
+  };
+  assertMatch(await write({ k: "key", v: "text" }), /is a delete/);
+  await write({ k: "key", gone: "metadata.kafka.tombstone" });
+  assertEquals(await server.entries("orders"), [["k", "7", "gone", "true"]]);
 });
 
 test("redis sink bounds its keys and the stream, and forgets the keys of a deleted stream", async (server) => {

@@ -9,7 +9,7 @@ export interface TableAccess {
   texts(sql: string): string[] | Promise<string[]>;
 }
 
-const tombstone = (key: string) => ({
+export const tombstone = (key: string) => ({
   key: bytesOf(key),
   metadata: { "kafka.tombstone": "true" },
 });

@@ -3,6 +3,7 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { fieldNamed, type RecordField } from "../../data/field.ts";
 import { readJson } from "../../data/json_reader.ts";
+import { isTombstone, requireValue } from "../../data/tombstone.ts";
 
 type Fields = readonly (RecordField | undefined)[];
 
@@ -41,17 +42,11 @@ export function removalOf(payload: unknown): string | undefined {
   return after ? undefined : removals.get(op);
 }
 
-export function isTombstone(batch: BatchView, i: number): boolean {
-  return batch.payloads.starts[i] === batch.payloads.ends[i] &&
-    batch.metadata(i)["kafka.tombstone"] === "true";
-}
-
-/** Throws for a tombstone of Kafka, unless a column takes the metadata that marks it. */
+/** Throws for a tombstone of Kafka, unless one of the fields takes the metadata that marks it. */
 export function refuseTombstone(
   batch: BatchView,
   i: number,
   fields: Fields,
-  table: string,
 ): void {
   if (!isTombstone(batch, i)) return;
   const isShown = fields.some((field) =>
@@ -59,7 +54,7 @@ export function refuseTombstone(
     !field?.jsonPath && field !== fieldNamed("json") &&
       field?.(batch, i) === "true"
   );
-  if (!isShown) throw removalRefusal("delete (a tombstone)", table);
+  if (!isShown) requireValue(batch, i);
 }
 
 export function removalRefusal(removal: string, table: string): Error {

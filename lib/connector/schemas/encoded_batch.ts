@@ -5,9 +5,9 @@ import { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import { fieldNamed, type RecordField } from "../../data/field.ts";
 import { scanJson } from "../../data/json_scan.ts";
+import { isTombstone } from "../../data/tombstone.ts";
 import type { Encode } from "../../formats/message_codec.ts";
 import { Misfit } from "../../formats/misfit.ts";
-import { tombstoneName } from "../builtin/kafka/message_format.ts";
 import type { Failure } from "../contract.ts";
 import { encodingFault, failureAt } from "../parts/write_encoded.ts";
 
@@ -81,7 +81,7 @@ export class EncodedBatch {
     const keys = key ? keyForms(batch, i, keyField) : [];
     if (keys.length > 0) this.#encode("key", keys, key!, out);
     const keepsPayload = !value || deletes && deletes(batch, i) ||
-      payload.length === 0 && batch.metadata(i)[tombstoneName] === "true";
+      isTombstone(batch, i);
     if (!keepsPayload) this.#encode("payload", [payload], value, out);
     reader.pos = batch.records.starts[i]!;
     for (reader.end = batch.records.ends[i]!; reader.pos < reader.end;) {

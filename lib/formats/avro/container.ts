@@ -10,6 +10,7 @@ import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { nextTurn } from "../../base/pause.ts";
 import { sameBytes } from "../../base/same_bytes.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
+import { requireValue } from "../../data/tombstone.ts";
 import {
   type BinaryFormat,
   type BinaryInput,
@@ -246,6 +247,7 @@ function writer(schema: Schema | undefined): FileWriter {
   head.byte(0);
   return {
     row(batch, i, out) {
+      requireValue(batch, i);
       const json = batch.payload(i);
       try {
         writeAvro(type, exactJson(json), out, json.length);

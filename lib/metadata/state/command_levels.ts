@@ -110,7 +110,8 @@ const laterOptions = [
   "otlp.split",
   "create",
   "query",
-  "postgres.tombstones",
+  ...["postgres", "elasticsearch", "opensearch"]
+    .map((name) => `${name}.tombstones`),
   ...[
     "topics",
     "group",

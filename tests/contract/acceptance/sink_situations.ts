@@ -159,6 +159,20 @@ export const sinkSituations = {
     ]);
   },
 
+  /** A tombstone of Kafka arrives as one, or is a dead letter. It never becomes an empty value. */
+  async tombstone(trial, target): Promise<void> {
+    const rows = rowsTo(2), metadata = { "kafka.tombstone": "true" };
+    await trial.apply(target.options, { batch });
+    await trial.push(
+      recordsOf(target, rows).toSpliced(1, 0, { key: bytesOf("7"), metadata }),
+    );
+    if (target.tombstones) return assertEquals(await target.tombstones(), 1);
+    await assertStored(trial, target, rows);
+    const letters = await trial.takeDeadLetters();
+    assertEquals(letters.map(({ record }) => textOf(record!.key)), ["7"]);
+    assertMatch(letters[0]!.errorMessage, /is a delete \(a tombstone/);
+  },
+
   async "hidden secrets"(trial, target): Promise<void> {
     const [first, second] = recordsOf(target, rowsTo(2));
     await assertSecretsHidden(trial, target, async (options) => {

@@ -113,6 +113,8 @@ export interface Target extends Place {
     /** Further options under which the server fails at that row. */
     readonly options?: object;
   };
+  /** Counts the stored tombstones, if the target can tell them from empty values. */
+  tombstones?(): Promise<number>;
   /** What the manual promises for a record that comes again. */
   readonly repeats: "dropped" | "kept";
   /** For each row, the key by which a consumer can drop a repeat that was kept. */

@@ -84,6 +84,7 @@ accept({
   sink: {
     exempt: {
       "shared target": "a stream is the buffer of one pipeline",
+      "tombstone": "a buffer keeps the whole record",
       "unknown failure": "a stream does not look at the payloads",
     },
 

@@ -1,6 +1,7 @@
 /** `kafka` against Apache Kafka. An outage cuts the network, because the broker restarts slowly. */
 import { Buffer } from "node:buffer";
 import { Consumer, stringDeserializers } from "@platformatic/kafka";
+import { messagesOf as storedMessages } from "../../connectors/mirror/kafka.ts";
 import { kafkaMissing, KafkaServer } from "../../connectors/servers/kafka.ts";
 import { tlsFolder } from "../../connectors/servers/server_program.ts";
 import { accept } from "../acceptance/accept.ts";
@@ -83,6 +84,10 @@ accept({
         ...placeOf(server, name, { idempotency_header: "once" }),
         read: async () =>
           (await messagesOf(server, name)).map(({ value }) => value),
+        tombstones: async () =>
+          (await storedMessages(server, name)).filter(({ value }) =>
+            value === undefined
+          ).length,
         repeats: "kept",
         keys: async () =>
           (await messagesOf(server, name)).map(({ headers }) =>

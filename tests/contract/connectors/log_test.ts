@@ -8,6 +8,7 @@ accept({
       "unknown failure": "the sink has no server",
       "outage": "the sink has no server",
       "bad record": "the log takes any bytes",
+      "tombstone": "the log takes any bytes",
       "hidden secrets": "the sink has no server",
     },
     open({ router: { process } }) {

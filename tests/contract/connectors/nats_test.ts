@@ -79,6 +79,11 @@ accept({
             textOf(message!.data)
           );
         }),
+      tombstones: () =>
+        server.use(async ({ manager: { streams } }) => {
+          const message = await streams.getMessage(name, { seq: 2 });
+          return message!.header.get("kafka.tombstone") === "true" ? 1 : 0;
+        }),
       repeats: "dropped",
       bad: {
         record: { payload: new Uint8Array(300_000) },

@@ -74,6 +74,10 @@ const rolesOf = <Servers>(
           (await server.entries(name)).map((fields) =>
             fields[fields.indexOf("payload") + 1]!
           ),
+        tombstones: async () =>
+          (await server.entries(name)).filter((fields) =>
+            fields.includes("metadata.kafka.tombstone")
+          ).length,
         repeats: "dropped",
         unexplained: {
           row: "x".repeat(1_100_000),

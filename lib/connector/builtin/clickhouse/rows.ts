@@ -49,7 +49,7 @@ export function rowEncoder(
   const mayHideDelete = hidesDeletes(parts);
   return (batch, i, out) => {
     if (batch.payloads.starts[i] === batch.payloads.ends[i]) {
-      refuseTombstone(batch, i, parts, options.table);
+      refuseTombstone(batch, i, parts);
     }
     if (mayHideDelete && !Object(payloadJson(batch, i)).after) {
       const refusal = deleteRefusal(batch, i, options.table);

@@ -11,7 +11,7 @@ import {
 import { unknownFault } from "../../parts/unknown_fault.ts";
 import { failureAt } from "../../parts/write_encoded.ts";
 
-export type Action = "create" | "index";
+export type Action = "create" | "index" | "delete";
 
 interface ItemError {
   readonly type: string;
@@ -29,8 +29,8 @@ interface Item {
 /** `indexes` are the records of the request. Throws if the server has stored and refused none. */
 export function bulkFailures(
   answer: Answer,
-  action: Action,
   indexes: readonly number[],
+  actionOf: (i: number) => Action,
   idOf: (i: number) => string,
   onOtherId: (reason: string) => void,
 ): readonly Failure[] {
@@ -39,10 +39,10 @@ export function bulkFailures(
   let cause: ConveyorError | undefined;
   let refused = 0;
   itemsOf(answer, indexes.length).forEach((item, at) => {
-    const i = indexes[at]!;
+    const i = indexes[at]!, action = actionOf(i);
     const error = errorOf(item, action, answer);
     if (error === undefined) {
-      const reason = item.error?.reason;
+      const reason = action === "create" && item.error?.reason;
       if (reason && !reason.includes(`[${idOf(i)}]`)) onOtherId(reason);
       // The retry of an older version would overwrite this document, so this one follows it again.
       if (retriedIds.size > 0 && retriedIds.has(idOf(i))) {
@@ -52,7 +52,7 @@ export function bulkFailures(
       refused++;
       failures.push(failureAt(i, error));
     } else {
-      if (action === "index") retriedIds.add(idOf(i));
+      if (action !== "create") retriedIds.add(idOf(i));
       if (cause?.code !== Code.Unavailable) cause = error;
       // A busy shard costs no attempt.
       const isSuspect = error.code === unknownFault;
@@ -86,6 +86,8 @@ function errorOf(
   answer: Answer,
 ): ConveyorError | undefined {
   if (status < 300) return undefined;
+  // The document or its index is already gone.
+  if (status === 404 && action === "delete") return undefined;
   const words = error ? wordsOf(error) : "";
   if (status === 409) {
     // Another conflict, as with a writer of the same document, can pass at a retry.

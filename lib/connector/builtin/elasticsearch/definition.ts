@@ -46,12 +46,28 @@ const options = group({
     { unset: "`replace` with `id`, else `nothing`" },
   ),
   pipeline: optional(text(), "An ingest pipeline."),
+  tombstones: optional(
+    choice("dead_letter", "delete"),
+    "With `delete`, a tombstone of Kafka deletes the document with its key. It needs `id`.",
+    { default: "dead_letter" },
+  ),
 }, (options) => {
   const { mirror, index, id, on_conflict, pipeline } = options;
+  const tombstones = options.tombstones === "delete";
   const conflict = clientConflict(options) ??
-    mirrorConflict(options, ["index", index], { id, on_conflict, pipeline });
+    mirrorConflict(options, ["index", index], {
+      id,
+      on_conflict,
+      pipeline,
+      tombstones,
+    });
   if (conflict || mirror) return conflict;
   if (index === "") return 'must have "index", or mirror: true';
+  if (
+    tombstones && (!id || on_conflict === "nothing" || index.includes("{{"))
+  ) {
+    return 'has tombstones: delete, which needs "id", on_conflict: replace, and an "index" without a placeholder';
+  }
   return /\{\{(schema|table)\}\}/.test(index)
     ? 'has {{schema}} or {{table}} in "index", which needs mirror: true'
     : undefined;

@@ -5,6 +5,7 @@ import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldText, type RecordField } from "../../../data/field.ts";
 import { JsonParts } from "../../../data/json_scan.ts";
+import { isTombstone } from "../../../data/tombstone.ts";
 import { mediaTypes } from "../../../formats/format.ts";
 import { objectLine, scanObject } from "../../../formats/row_writer.ts";
 import type { SinkDriver } from "../../contract.ts";
@@ -18,6 +19,7 @@ import {
   textOf,
 } from "../../parts/http_answer.ts";
 import { HttpClient, urlBelow } from "../../parts/http_client.ts";
+import { deletedKey } from "../../parts/table/tombstones.ts";
 import { type Encode, writeEncoded } from "../../parts/write_encoded.ts";
 import { type Action, bulkFailures, itemsOf } from "./bulk_answer.ts";
 import type { ElasticsearchOptions } from "./definition.ts";
@@ -72,9 +74,9 @@ export const driver: SinkDriver<ElasticsearchOptions> = {
           });
           const failures = bulkFailures(
             answer,
-            action,
             indexes,
-            (i) => idOf(batch, i, id),
+            (i) => deletes(options, batch, i) ? "delete" : action,
+            (i) => idOf(batch, i, options),
             onOtherId,
           );
           if (!isFirst || failures.length > 0) return failures;
@@ -105,22 +107,32 @@ function repeatWarning(
     : undefined;
 }
 
-/** Writes two lines for each record: the action and the document. */
+function deletes(
+  { tombstones }: ElasticsearchOptions,
+  batch: BatchView,
+  i: number,
+): boolean {
+  return tombstones === "delete" && isTombstone(batch, i);
+}
+
+/** Writes two lines for each record: the action and the document. A delete has no document. */
 function documentEncoder(
-  { index, id }: ElasticsearchOptions,
+  options: ElasticsearchOptions,
   action: Action,
 ): Encode {
-  const indexOf = namesFor(index);
+  const { index, id } = options, indexOf = namesFor(index);
   const start = `{"${action}":{"_index":`;
   const document = id?.jsonPath?.join(".") === "_id"
     ? lineWithoutId()
     : objectLine;
   return (batch, i, out) => {
+    const isDelete = deletes(options, batch, i);
     // A payload that is no document has no id either, and its own fault says more.
-    if (id) scanObject(batch, i);
-    out.text(start).text(JSON.stringify(indexOf(batch, i)));
-    out.text(',"_id":').text(JSON.stringify(idOf(batch, i, id))).text("}}\n");
-    document(batch, i, out);
+    if (id && !isDelete) scanObject(batch, i);
+    out.text(isDelete ? '{"delete":{"_index":' : start);
+    out.text(JSON.stringify(indexOf(batch, i))).text(',"_id":');
+    out.text(JSON.stringify(idOf(batch, i, options))).text("}}\n");
+    if (!isDelete) document(batch, i, out);
   };
 }
 
@@ -146,10 +158,13 @@ function lineWithoutId(): Encode {
 function idOf(
   batch: BatchView,
   i: number,
-  field: RecordField | undefined,
+  options: ElasticsearchOptions,
 ): string {
+  const { id: field } = options;
   if (field === undefined) return digest([batch.idempotencyKey(i)]);
-  const id = fieldText(field(batch, i));
+  const id = fieldText(
+    deletes(options, batch, i) ? deletedId(batch, i, field) : field(batch, i),
+  );
   if (id?.isWellFormed() && id && Buffer.byteLength(id) <= documentIdBytesMax) {
     return id;
   }
@@ -159,4 +174,9 @@ function idOf(
       quote(id)
     }`,
   );
+}
+
+function deletedId(batch: BatchView, i: number, field: RecordField): unknown {
+  const { jsonPath } = field, name = jsonPath?.at(-1) ?? "id";
+  return deletedKey(batch, i, [{ name, field, jsonPath, isText: true }])[0];
 }

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { systemClock } from "../../../base/clock.ts";
 import { Code } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
+import { requireValue } from "../../../data/tombstone.ts";
 import { mediaTypes } from "../../../formats/format.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
 import type { SinkDriver, WriteCall, Writer } from "../../contract.ts";
@@ -113,12 +114,10 @@ function writer(
   };
   if (format === "raw") {
     return (batch, call) =>
-      sendEach(
-        batch,
-        call,
-        concurrency,
-        (i) => send(batch.payload(i), [batch.idempotencyKey(i)], call),
-      );
+      sendEach(batch, call, concurrency, (i) => {
+        requireValue(batch, i);
+        return send(batch.payload(i), [batch.idempotencyKey(i)], call);
+      });
   }
   const { head, row } = rowWriter(
     format === "json" ? "jsonl" : format,

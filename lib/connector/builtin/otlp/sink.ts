@@ -1,5 +1,6 @@
 /** Sends each record as one OTLP request. */
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import { requireValue } from "../../../data/tombstone.ts";
 import { Misfit } from "../../../formats/misfit.ts";
 import { exactJson } from "../../../formats/typed_values.ts";
 import type { SinkDriver, WriteCall } from "../../contract.ts";
@@ -44,12 +45,10 @@ export const driver: SinkDriver<OtlpSinkOptions> = {
     };
     return {
       write: (batch, call) =>
-        sendEach(
-          batch,
-          call,
-          options.concurrency,
-          (i) => send(batch.recordType(i), batch.payload(i), call),
-        ),
+        sendEach(batch, call, options.concurrency, (i) => {
+          requireValue(batch, i);
+          return send(batch.recordType(i), batch.payload(i), call);
+        }),
       close: () => exporter.close(),
     };
   },

@@ -5,6 +5,7 @@ import type { Record } from "../../../../proto/messages/common.ts";
 import { decodeUtf8 } from "../../../../proto/utf8.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldText, type RecordField } from "../../../data/field.ts";
+import { refuseTombstone } from "../../parts/removals.ts";
 import type { PackedList } from "./packed_list.ts";
 
 const metadataPrefix = "metadata.";
@@ -18,6 +19,9 @@ export function writeEntry(
   entry: PackedList,
 ): void {
   if (fields) {
+    if (batch.payloads.starts[i] === batch.payloads.ends[i]) {
+      refuseTombstone(batch, i, [...fields.values()]);
+    }
     for (const [name, field] of fields) {
       const value = fieldText(field(batch, i));
       if (value !== undefined) entry.add(name).add(value);

@@ -8,8 +8,9 @@ import {
   JsonParts,
   scanJson,
 } from "../../../data/json_scan.ts";
+import { isTombstone } from "../../../data/tombstone.ts";
 import { warnedNamesMax } from "../../limits.ts";
-import { deleteRefusal, isTombstone, refuseTombstone } from "../removals.ts";
+import { deleteRefusal, refuseTombstone } from "../removals.ts";
 import { encodingFault } from "../write_encoded.ts";
 import { Cells, char, hasEscape } from "./cells.ts";
 import { type Member, payloadOf } from "./members.ts";
@@ -80,12 +81,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     const { count } = cells;
     if (batch.payloads.starts[i] === batch.payloads.ends[i]) {
       if (table.deletesRows && isTombstone(batch, i)) return this.#readKey(i);
-      refuseTombstone(
-        batch,
-        i,
-        table.columns.map(({ field }) => field),
-        table.name,
-      );
+      refuseTombstone(batch, i, table.columns.map(({ field }) => field));
     }
     if (this.#others.length < table.columns.length) {
       const start = payload.start = batch.payloads.starts[i]!;

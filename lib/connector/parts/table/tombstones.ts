@@ -5,13 +5,15 @@ import { fieldJson, fieldNamed } from "../../../data/field.ts";
 import { JsonFlag, scanJson } from "../../../data/json_scan.ts";
 import type { Column } from "./table.ts";
 
+type KeyColumn = Pick<Column, "name" | "field" | "jsonPath" | "isText">;
+
 const keyText = fieldNamed("key")!;
 
 /** The value of each key column, for `JSON.stringify`. Throws InvalidArgument if a value is missing. */
 export function deletedKey(
   batch: BatchView,
   i: number,
-  columns: readonly Column[],
+  columns: readonly KeyColumn[],
 ): unknown[] {
   const inPayload = columns.filter(({ jsonPath }) => jsonPath);
   return columns.map((column) => {
@@ -31,7 +33,7 @@ export function deletedKey(
 function valueInKey(
   batch: BatchView,
   i: number,
-  { name, jsonPath, isText }: Column,
+  { name, jsonPath, isText }: KeyColumn,
   isOnlyColumn: boolean,
 ): unknown {
   const start = batch.keys.starts[i]!, end = batch.keys.ends[i]!;

@@ -155,6 +155,14 @@ Deno.test("levelsOf() needs level 3 for OAuth and the new fields of a signature"
   assertEquals(levels, [3, 3, 3, 2]);
 });
 
+Deno.test("levelsOf() needs level 3 for a sink that deletes at a tombstone", () => {
+  for (const name of ["postgres", "elasticsearch", "opensearch"]) {
+    const connector = { name, options: '{"tombstones":"delete"}' };
+    const config = configCodec.encode({ stages: [{ connector }] });
+    assertEquals(levelsOf({ createPipeline: { config } }).least, 3);
+  }
+});
+
 Deno.test("levelsOf() needs level 3 for the later options of Kafka", () => {
   const levels = [{ topic: "a.{{key}}" }, { topics: [] }, { group: "g" }, {
     topic: "a",
