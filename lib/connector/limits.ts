@@ -161,6 +161,8 @@ export const kafkaShortPollMs = 20;
 export const kafkaPollMsPerPartition = 0.02;
 /** A partition that gets messages twice in this time, for each of its broker's partitions, is busy. */
 export const kafkaBusyMsPerPartition = 0.5;
+/** Pause between two fetches after which a read of a topic without an id checks that it is the same topic. */
+export const kafkaUnwatchedMs = 500;
 /** Least time between two requests of a source for leaders or offsets. Questions wait for the next. */
 export const kafkaLookupMs = 200;
 /** Stored bytes of one fetch from all brokers, and from one partition. A larger batch comes alone. */
@@ -190,6 +192,8 @@ export const kafkaCommitAgeMs = 600_000;
 export const kafkaSessionShare = 0.8;
 /** Age of the list of partitions that a sink uses. Then the next write asks for a new list. */
 export const kafkaTopicAgeMs = 3_000;
+/** Age of a message from which a sink asks for the retention of its topic. */
+export const kafkaFreshMs = 60_000;
 /** Memory that a producer keeps for its next batch. More is freed. */
 export const kafkaSpareBytesMax = 4 * 1024 * 1024;
 /** Times in a row that a broker closes the connection at a request. Then the batch is halved. */

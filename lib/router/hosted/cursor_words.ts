@@ -8,7 +8,7 @@ import type { State } from "../../metadata/state/state.ts";
 type Words = (...parts: string[]) => string;
 
 const forms: readonly (readonly [RegExp, Words])[] = [
-  [/^kafka:.*@-?\d+:(\d+)$/, (offset) => `at offset ${offset}`],
+  [/^kafka:.*@[-\d~.]+:(\d+)$/, (offset) => `at offset ${offset}`],
   [/^([\w.-]+=kafka:.*)$/, topicsWords],
   [/^nats (\S+) \d+ \S+ start$/, (name) => `at the start of stream ${name}`],
   [

@@ -6,7 +6,13 @@ import { OnceFolder } from "../../fixtures/once_folder.ts";
 import { until } from "../../fixtures/until.ts";
 import { Reading, stageOf } from "../direct_stage.ts";
 import { numbers } from "../open_reader.ts";
-import { checkSource, readerOf, readToEnd, type Situations } from "./trial.ts";
+import {
+  allowOnlyDescribe,
+  checkSource,
+  readerOf,
+  readToEnd,
+  type Situations,
+} from "./trial.ts";
 
 export const groupSituations: Situations = {
   "starts where another consumer is, and commits when that consumer has left":
@@ -22,6 +28,10 @@ export const groupSituations: Situations = {
       await other.commit({
         offsets: [{ topic, partition: 0, offset: 2n, leaderEpoch: -1 }],
       });
+      assertMatch(
+        (await checkSource(server, { topic, group })).join("|"),
+        /^The group "billing" has members[^|]*$/,
+      );
 
       await using reader = await readerOf(server, { topic, group }, stage);
       const cursors = new Map([[0, undefined], [1, undefined]]);
@@ -38,6 +48,58 @@ export const groupSituations: Situations = {
       await other.close();
       await until(async () => await server.committed(group, topic) === 3);
     },
+
+  "reports an offset of the group that the log does not have": async (
+    server,
+  ) => {
+    const topic = "strayed";
+    await server.createTopic(topic);
+    await server.produce(topic, numbers(4));
+    await server.admin.deleteRecords({
+      topics: [{ name: topic, partitions: [{ partition: 0, offset: 2n }] }],
+    });
+    const cases = [[1, /deleted the offsets 1 to 1/], [
+      9,
+      /from offset 9 to 2/,
+    ]] as const;
+    for (const [offset, gap] of cases) {
+      const group = `strayed ${offset}`;
+      await using reader = await readerOf(server, { topic, group });
+      const { cursor } = await readToEnd(reader);
+      await reader.stored!(0, cursor!.replace(/\d+$/, `${offset}`));
+      await until(async () => await server.committed(group, topic) === offset);
+      const { payloads, gaps } = await readToEnd(reader);
+      assertEquals(payloads, ["2", "3"]);
+      assertMatch(gaps.join(), gap);
+    }
+  },
+
+  "warns if it starts at the offset of another source": async (server) => {
+    const topic = "twice", group = "twice";
+    const [own, other] = [stageOf("own"), stageOf("other")];
+    await server.createTopic(topic);
+    await server.produce(topic, ["a"]);
+    await using reader = await readerOf(server, { topic, group }, own);
+    await reader.stored!(0, (await readToEnd(reader)).cursor!);
+    await until(async () => await server.committed(group, topic) === 1);
+    await using second = await readerOf(server, { topic, group }, other);
+    for (const each of [reader, second, second]) {
+      assertEquals((await readToEnd(each)).payloads, []);
+    }
+    assertEquals([own.logged, other.logged.length], [[], 1]);
+    assertMatch(other.logged[0]!, /Messages skipped.*"own\/stage"/s);
+  },
+
+  "warns of a login that may not commit to the group": async (server) => {
+    const topic = "watched", group = "watched";
+    await server.createTopic(topic);
+    await allowOnlyDescribe(server, group, "GROUP");
+    await until(async () =>
+      /lacks the right "Read"/.test(
+        `${await checkSource(server, { topic, group })}`,
+      )
+    );
+  },
 
   "commits only settled offsets, and reads again after a reset": async (
     server,

@@ -1,14 +1,26 @@
 /** The options of the sink that decide the topic, the partition, the time and the value of a message. */
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { bytesOf } from "../direct_stage.ts";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertStringIncludes,
+} from "@std/assert";
+import { Code } from "../../../lib/base/errors.ts";
+import { rejection } from "../../fixtures/rejection.ts";
+import { until } from "../../fixtures/until.ts";
+import { stageOf } from "../direct_stage.ts";
 import { messagesOf } from "../mirror/kafka.ts";
 import { numbers } from "../open_reader.ts";
-import { readerOf, readToEnd, sinkOf, type Situations } from "./trial.ts";
-
-const keyed = (key: string, value: string) => ({
-  key: bytesOf(key),
-  payload: bytesOf(value),
-});
+import { tombstone } from "../table_tombstones.ts";
+import {
+  allowOnlyDescribe,
+  checkSource,
+  keyed,
+  readerOf,
+  readToEnd,
+  sinkOf,
+  type Situations,
+} from "./trial.ts";
 
 function assertResults(
   results: readonly string[],
@@ -93,8 +105,9 @@ export const messageSituations: Situations = {
         '{"at":7}',
         '{"at":"soon"}',
         "{}",
+        tombstone("7"),
       ]),
-      ["ok", "ok", 'found "soon"', "ok"],
+      ["ok", "ok", 'found "soon"', "ok", "ok"],
     );
     await byClock.write([{ eventTime: { seconds: 1n, nanos: 0 } }]);
     await using reader = await readerOf(server, { topic });
@@ -102,7 +115,39 @@ export const messageSituations: Situations = {
       Number(eventTime!.seconds) * 1_000 + eventTime!.nanos! / 1e6
     );
     assertEquals(times.splice(0, 2), [Date.UTC(2020, 0, 1) + 500, 7]);
-    assert(times.length === 2 && times.every((ms) => ms >= startMs));
+    assert(times.length === 3 && times.every((ms) => ms >= startMs));
+  },
+
+  "warns of an expired time in a part of the record, for each topic": async (
+    server,
+  ) => {
+    await server.createTopic("aged.a", 1, { "retention.ms": "3600000" });
+    await server.createTopic("aged.b", 1, { "retention.ms": "-1" });
+    const stage = stageOf();
+    const given = { topic: "aged.{{json.to}}", timestamp: "json.at" };
+    await using sink = await sinkOf(server, given, stage);
+    // These are seconds, so the time is in 1970.
+    const records = ["b", "a"].map((to) => `{"to":"${to}","at":1700000000}`);
+    for (const _ of records) {
+      assertEquals(await sink.write(records), ["ok", "ok"]);
+    }
+    assertEquals(stage.logged.length, 1);
+    assertMatch(stage.logged[0]!, /retention.ms.*"aged.a".*"1970-/s);
+  },
+
+  "leaves a topic that it may not write to the stage's inquiry": async (
+    server,
+  ) => {
+    const topic = "named.shut";
+    await Promise.all([server.createTopic(topic), server.createTopic("named")]);
+    await allowOnlyDescribe(server, topic);
+    await until(() =>
+      checkSource(server, { topic }).then(() => false, () => true)
+    );
+    await using sink = await sinkOf(server, { topic: "{{text}}" });
+    const { message } = await rejection(sink.write([topic]), Code.Aborted);
+    assertMatch(message, /"named.shut".*kafka-acls/);
+    assertEquals(await sink.write(["named"]), ["ok"]);
   },
 
   "turns deletes into tombstones, also with a schema and a template": async (

@@ -1,16 +1,16 @@
 /** The option `topics`. */
-import {
-  AclOperations,
-  AclPermissionTypes,
-  ResourcePatternTypes,
-  ResourceTypes,
-} from "@platformatic/kafka";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { wordsOf } from "../../../lib/router/hosted/cursor_words.ts";
 import { until } from "../../fixtures/until.ts";
 import { Reading, textOf } from "../direct_stage.ts";
 import { payloadsOf } from "../open_reader.ts";
-import { checkSource, readerOf, readToEnd, type Situations } from "./trial.ts";
+import {
+  allowOnlyDescribe,
+  checkSource,
+  readerOf,
+  readToEnd,
+  type Situations,
+} from "./trial.ts";
 
 export const patternSituations: Situations = {
   "reads matching topics, with the cursors and keys of a single topic": async (
@@ -99,17 +99,7 @@ export const patternSituations: Situations = {
     await Promise.all(
       ["mixed.open", "mixed.shut"].map((name) => server.createTopic(name)),
     );
-    await server.admin.createAcls({
-      creations: [{
-        resourceType: ResourceTypes.TOPIC,
-        resourceName: "mixed.shut",
-        resourcePatternType: ResourcePatternTypes.LITERAL,
-        principal: "User:*",
-        host: "*",
-        operation: AclOperations.DESCRIBE,
-        permissionType: AclPermissionTypes.ALLOW,
-      }],
-    });
+    await allowOnlyDescribe(server, "mixed.shut");
     const given = { topics: ["mixed.*"] };
     await until(async () =>
       (await checkSource(server, given).then(String, String))

@@ -1,5 +1,12 @@
 /** The drivers of `kafka` for the situations of this folder, which share one broker. */
 import {
+  AclOperations,
+  AclPermissionTypes,
+  ResourcePatternTypes,
+  ResourceTypes,
+} from "@platformatic/kafka";
+import { assertEquals } from "@std/assert";
+import {
   kafkaSink,
   kafkaSource,
 } from "../../../lib/connector/builtin/kafka/definition.ts";
@@ -11,11 +18,83 @@ import { driver as source } from "../../../lib/connector/builtin/kafka/source.ts
 import { loadDriver } from "../../../lib/connector/host/load_driver.ts";
 import type { Reader, ReadStart } from "../../../lib/connector/contract.ts";
 import { recordsOf } from "../../fixtures/batches.ts";
-import { openSink, optionsOf, stageOf, textOf } from "../direct_stage.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  Reading,
+  stageOf,
+  textOf,
+} from "../direct_stage.ts";
 import { openReader } from "../open_reader.ts";
 import type { KafkaServer } from "../servers/kafka.ts";
 
 export type Situations = Record<string, (server: KafkaServer) => Promise<void>>;
+
+export const keyed = (key: string, value: string) => ({
+  key: bytesOf(key),
+  payload: bytesOf(value),
+});
+
+/** Opens drivers for one stage, and closes its readers. */
+export class Drivers implements AsyncDisposable {
+  readonly stage = stageOf();
+  readonly #server: KafkaServer;
+  readonly #readers = new AsyncDisposableStack();
+
+  constructor(server: KafkaServer) {
+    this.#server = server;
+  }
+
+  sink(topic: string, given = {}) {
+    return sinkOf(this.#server, { topic, ...given }, this.stage);
+  }
+
+  reader(topic: string, given = {}): Reader {
+    const brokers = [this.#server.address];
+    const options = optionsOf(kafkaSource, { brokers, topic, ...given });
+    return this.#readers.adopt(
+      source.open(options, this.stage) as Reader,
+      (reader) => reader.close!(),
+    );
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#readers.disposeAsync();
+  }
+}
+
+/** Reads the next records, which must follow no gap. */
+export async function take(
+  reader: Reader,
+  count: number,
+  cursor?: string,
+  partition?: number,
+) {
+  await using reading = new Reading(reader, cursor, partition);
+  const records = await reading.take(count);
+  assertEquals(reading.gaps, []);
+  return records;
+}
+
+/** The broker applies the rule a moment later. */
+export async function allowOnlyDescribe(
+  { admin }: KafkaServer,
+  resourceName: string,
+  type: "TOPIC" | "GROUP" = "TOPIC",
+): Promise<void> {
+  await admin.createAcls({
+    creations: [{
+      resourceType: ResourceTypes[type],
+      resourceName,
+      resourcePatternType: ResourcePatternTypes.LITERAL,
+      principal: "User:*",
+      host: "*",
+      operation: AclOperations.DESCRIBE,
+      permissionType: AclPermissionTypes.ALLOW,
+    }],
+  });
+}
 
 export function readerOf(
   { address }: KafkaServer,
@@ -32,16 +111,20 @@ export function checkSource({ address }: KafkaServer, given: object) {
 }
 
 /** With the encoder of a schema, if the options have one. */
-export async function sinkOf({ address }: KafkaServer, given: object) {
+export async function sinkOf(
+  { address }: KafkaServer,
+  given: object,
+  context = stageOf(),
+) {
   const options = optionsOf(kafkaSink, { brokers: [address], ...given });
   const stage = {
     name: "kafka",
     role: "sink",
     options: "",
-    ...stageOf(),
+    ...context,
   } as const;
   const driver = await loadDriver(stage, options);
-  return await openSink(driver as SinkDriver<unknown>, options);
+  return await openSink(driver as SinkDriver<unknown>, options, context);
 }
 
 /** Reads a partition until now. The payloads are sorted, because topics take turns. */

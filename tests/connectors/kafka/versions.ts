@@ -1,11 +1,17 @@
 /** The proxy lowers the versions that the broker lists, and the real broker answers the older requests. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
+import {
+  kafkaPartitionFetchBytes,
+  kafkaUnwatchedMs,
+} from "../../../lib/connector/limits.ts";
 import { viewOf } from "../../../lib/data/byte_writer.ts";
+import { wordsOf } from "../../../lib/router/hosted/cursor_words.ts";
 import { rejection } from "../../fixtures/rejection.ts";
 import { until } from "../../fixtures/until.ts";
-import { Reading } from "../direct_stage.ts";
+import { Reading, textOf } from "../direct_stage.ts";
 import { Trial } from "../mirror/kafka_trial.ts";
+import { numbers, payloadsOf } from "../open_reader.ts";
 import type { KafkaServer } from "../servers/kafka.ts";
 import {
   checkSource,
@@ -24,6 +30,7 @@ const oldest = {
   8: 6,
   9: 5,
   10: 2,
+  15: 4,
   19: 4,
   22: 1,
   32: 2,
@@ -60,6 +67,7 @@ export const versionSituations: Situations = {
         topic,
         compression: "zstd",
       });
+      assertEquals(await checkSource(server, { brokers, topic, group }), []);
       const large = "x".repeat(70_000);
       assertEquals(await sink.write(["a", large]), ["ok", "ok"]);
       await using reader = await readerOf(server, { brokers, topic, group });
@@ -107,6 +115,97 @@ export const versionSituations: Situations = {
     await rejection(reading.take(1), Code.Unavailable);
     const { payloads, gaps } = await readToEnd(reader, { cursor });
     assertEquals([payloads, gaps.length], [["new"], 1]);
+  },
+
+  "notices a new topic with the old name, if topics have no ids": async (
+    server,
+  ) => {
+    const topic = "reborn";
+    const fill = async (values: readonly string[]) => {
+      await server.createTopic(topic);
+      await server.produce(topic, values);
+    };
+    using old = lower(server, { 3: 8 });
+    await using reader = await readerOf(server, {
+      brokers: old.brokers,
+      topic,
+    });
+    await using updated = await readerOf(server, { topic });
+    await fill(["a", "b"]);
+    let last = await readToEnd(reader);
+    const keys = last.records.map(({ id }) => textOf(id!.idempotencyKey));
+    assertEquals((await readToEnd(reader)).records, last.records);
+    assertEquals(wordsOf(last.cursor!), "at offset 2");
+    // The new topic ends at the cursor, after it, and before it.
+    for (const values of [["a", "b"], ["c", "d", "e"], ["f"]]) {
+      await server.deleteTopic(topic);
+      await fill(values);
+      const { cursor } = last;
+      last = await readToEnd(reader, { cursor });
+      assertEquals(last.payloads, values);
+      assertMatch(last.gaps.join("|"), /^[^|]*created again[^|]*$/);
+      assertEquals(await readToEnd(updated, { cursor }), last);
+      keys.push(...last.records.map(({ id }) => textOf(id!.idempotencyKey)));
+    }
+    assertEquals(new Set(keys).size, 8);
+  },
+
+  "notices a new topic without an id after backpressure": async (server) => {
+    const topic = "unwatched", large = "x".repeat(600_000);
+    const fill = async (values: readonly string[]) => {
+      await server.createTopic(topic);
+      for (const value of values) await server.produce(topic, [value]);
+    };
+    await fill([large, large, large]);
+    using old = lower(server, oldest);
+    await using reader = await readerOf(server, {
+      brokers: old.brokers,
+      topic,
+    });
+    await using reading = new Reading(reader);
+    const lowered = server.proxy.tamperAnswers;
+    let fetched = 0;
+    server.proxy.tamperAnswers = (bytes, at) => {
+      lowered(bytes, at);
+      fetched += bytes.length;
+    };
+    // The source holds the next two answers, and then stops fetching.
+    await reading.take(1);
+    await until(() => fetched > 2 * kafkaPartitionFetchBytes + large.length);
+    const pausedMs = performance.now();
+    await server.deleteTopic(topic);
+    await fill(numbers(4));
+    await until(() => performance.now() - pausedMs > 2 * kafkaUnwatchedMs);
+    const values: string[] = [];
+    while (values.at(-1) !== "3") {
+      values.push(...payloadsOf(await reading.take(1)));
+    }
+    assertEquals(values.filter((value) => value !== large), numbers(4));
+    assertEquals(reading.gaps.length, 1);
+  },
+
+  "takes no topic for deleted while a broker starts": async (server) => {
+    const topic = "starting";
+    await server.createTopic(topic);
+    await server.produce(topic, ["a"]);
+    using old = lower(server, oldest);
+    const { brokers } = old;
+    await using reader = await readerOf(server, { brokers, topics: [topic] });
+    await using sink = await sinkOf(server, { brokers, topic: "{{text}}" });
+    const { cursor } = await readToEnd(reader);
+    server.proxy.cut();
+    const lowered = server.proxy.tamperAnswers;
+    // Behind the size and the id of an answer, zeros are lists without brokers and topics.
+    server.proxy.tamperAnswers = (bytes, at) =>
+      at === 0 ? lowered(bytes, at) : void bytes.fill(0, 8);
+    await until(async () => {
+      const error = await rejection(
+        readToEnd(reader, { cursor }),
+        Code.Unavailable,
+      );
+      return /does not know its cluster/.test(error.message);
+    });
+    await rejection(sink.write([topic]), Code.Unavailable);
   },
 
   "names the request that a broker is too old for": async (server) => {

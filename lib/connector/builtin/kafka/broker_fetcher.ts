@@ -12,6 +12,7 @@ import {
   kafkaLongPollMs,
   kafkaPollMsPerPartition,
   kafkaShortPollMs,
+  kafkaUnwatchedMs,
 } from "../../limits.ts";
 import type { ByteBudget } from "./byte_budget.ts";
 import type { TopicOptions } from "./definition.ts";
@@ -38,6 +39,8 @@ export interface Subscription {
   peek(): Fetched | undefined;
   /** Frees the memory of that answer. */
   finish(): void;
+  /** True at the first call, and if the fetches have paused since the last call. So they can have missed a deletion. */
+  hasPaused(): boolean;
   /** Idempotent. */
   close(): void;
 }
@@ -50,6 +53,8 @@ interface Feed extends FetchFrom {
   last: Fetched["kind"] | undefined;
   isBehind: boolean;
   isInLongPoll: boolean;
+  hasPaused: boolean;
+  answeredMs: number;
   /** When messages last came, and when they came before that. */
   lastMs: number;
   previousMs: number;
@@ -95,6 +100,8 @@ export class BrokerFetcher {
       last: undefined,
       isBehind: true,
       isInLongPoll: false,
+      hasPaused: false,
+      answeredMs: -Infinity,
       lastMs: -Infinity,
       previousMs: -Infinity,
     };
@@ -103,6 +110,11 @@ export class BrokerFetcher {
     return {
       peek: () => feed.answers[0],
       finish: () => this.#finish(feed),
+      hasPaused: () => {
+        const { hasPaused } = feed;
+        feed.hasPaused = false;
+        return hasPaused;
+      },
       close: () => this.#remove(feed),
     };
   }
@@ -163,13 +175,17 @@ export class BrokerFetcher {
       { topic, partition, leaderEpoch, position }
     ));
     const answerFor = await this.#fetch(poll, asked);
+    const nowMs = systemClock.monotonicMs();
     feeds.forEach((feed, i) => {
       if (poll === this.#long) feed.isInLongPoll = false;
       const answer = answerFor(asked[i]!);
       // A feed that moves to the long poll is in both polls for a moment. The first answer counts.
       const isCurrent = feed.position === asked[i]!.position &&
         this.#feeds.has(feed) && !hasEnded(feed);
-      if (answer && isCurrent) this.#accept(feed, answer);
+      if (!answer || !isCurrent) return;
+      feed.hasPaused ||= poll.startMs - feed.answeredMs > kafkaUnwatchedMs;
+      feed.answeredMs = nowMs;
+      this.#accept(feed, answer);
     });
     poll.isRunning = false;
     this.#schedule();

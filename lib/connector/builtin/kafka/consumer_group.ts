@@ -5,9 +5,8 @@
 import { ProtocolError } from "@platformatic/kafka";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
-import type { Log } from "../../../base/log.ts";
 import { inTime, pause } from "../../../base/pause.ts";
-import type { ReadStart } from "../../contract.ts";
+import type { ReadStart, StageContext } from "../../contract.ts";
 import {
   kafkaCommitAgeMs,
   kafkaCommitMs,
@@ -19,13 +18,19 @@ import type { BrokerConnection } from "./broker_connection.ts";
 import { brokerFault } from "./broker_errors.ts";
 import type { SourceOptions } from "./definition.ts";
 import { originOf, type Position, positionOf } from "./position.ts";
-import { findCoordinator, offsetCommit, offsetFetch } from "./requests.ts";
+import {
+  describeGroups,
+  findCoordinator,
+  offsetCommit,
+  offsetFetch,
+} from "./requests.ts";
 import {
   byPartition,
   byTopic,
   sharedRequest,
   type TopicPartition,
 } from "./shared_request.ts";
+import { lacksRight } from "./topic_checks.ts";
 import { addressOf, TopicClient } from "./topic_client.ts";
 import { cursorFor, cursorsIn } from "./topic_cursors.ts";
 import type { TopicLookups } from "./topic_lookups.ts";
@@ -43,12 +48,15 @@ type Coded = { readonly errorCode: number };
 
 const groupKey = 0;
 const noGeneration = -1;
+const authorStart = "conveyor ";
 
 export class ConsumerGroup {
   readonly #options: SourceOptions;
   readonly #name: string;
   readonly #lookups: TopicLookups;
-  readonly #log: Log;
+  readonly #log: StageContext["log"];
+  /** Kafka stores this text with each offset. */
+  readonly #author: string;
   readonly #client: TopicClient;
   readonly #closing = new AbortController();
   readonly #kept = new Map<number, Kept>();
@@ -63,26 +71,54 @@ export class ConsumerGroup {
   );
   #committing: Promise<void> | undefined;
   #warning: string | undefined;
+  #hasWarnedOfAuthor = false;
 
-  constructor(options: SourceOptions, lookups: TopicLookups, log: Log) {
+  constructor(
+    options: SourceOptions,
+    lookups: TopicLookups,
+    stage: StageContext,
+  ) {
     this.#options = options;
     this.#name = options.group!;
     this.#lookups = lookups;
-    this.#log = log;
+    this.#log = stage.log;
+    this.#author = `${authorStart}${stage.pipelineId}/${stage.stageId}`;
     this.#client = new TopicClient(options);
   }
 
   /** Undefined if the group has no offset for the partition. */
   async positionOf(asked: TopicPartition): Promise<Position | undefined> {
-    const offset = (await this.#offsets(asked))(asked)?.committedOffset ?? -1n;
-    return offset < 0n ? undefined : { epoch: -1, offset: Number(offset) };
+    const found = (await this.#offsets(asked))(asked);
+    if (!found || found.committedOffset < 0n) return undefined;
+    const author = found.metadata ?? "";
+    const isOfOther = author.startsWith(authorStart) && author !== this.#author;
+    if (isOfOther && !this.#hasWarnedOfAuthor) {
+      this.#hasWarnedOfAuthor = true;
+      this.#log.warn(
+        'Messages skipped: a partition starts at the offset of another source. If both need all messages, give each its own "group"',
+        { group: this.#name, source: author.slice(authorStart.length) },
+      );
+    }
+    return { epoch: -1, offset: Number(found.committedOffset) };
   }
 
-  /** Throws if the login may not use the group. */
-  async check(): Promise<void> {
-    await this.#fetch([]).catch((error) => {
+  /** Throws if the login may not read the offsets. Returns warnings about the commits. */
+  async check(): Promise<readonly string[]> {
+    const { members, authorizedOperations } = await this.#ask(
+      async (connection) => {
+        const { groups } = await describeGroups(connection, [this.#name], true);
+        return { ...groups[0]!, topics: [] };
+      },
+    ).catch((error) => {
       throw brokerFault(this.#options, error);
     });
+    const group = quote(this.#name);
+    return [
+      lacksRight(authorizedOperations, "Read") &&
+      `The source cannot commit to the group ${group}: the login lacks the right "Read"; add it with kafka-acls.sh`,
+      members.length > 0 &&
+      `The group ${group} has members. As soon as they leave, the source overwrites their offsets, and they skip what it has read. Stop them for good, or choose another "group"`,
+    ].filter((warning) => warning !== false);
   }
 
   /** Commits the cursors of this read from now on. An idle partition has only the cursor of its start. */
@@ -147,7 +183,7 @@ export class ConsumerGroup {
           partitionIndex,
           committedOffset: BigInt(at.offset),
           committedLeaderEpoch: at.epoch,
-          committedMetadata: "",
+          committedMetadata: this.#author,
         };
       });
     });

@@ -4,12 +4,14 @@
  */
 import { Buffer, isUtf8 } from "node:buffer";
 import { compressionsAlgorithmsByBitmask } from "@platformatic/kafka";
+import { crc32cIn } from "../../../base/crc32c.ts";
 import {
   BatchBuilder,
   NumberedFields,
   sharedFields,
 } from "../../../data/batch_builder.ts";
 import { type ByteWriter, viewOf } from "../../../data/byte_writer.ts";
+import { tombstoneName } from "../../../data/tombstone.ts";
 import type { ReadEvent, StageName } from "../../contract.ts";
 import {
   kafkaComparedHeadersMax,
@@ -19,6 +21,7 @@ import {
 import { bufferOf } from "../../parts/node_buffer.ts";
 import { sourceKey } from "../../parts/source_key.ts";
 import type { SourceOptions } from "./definition.ts";
+import { cursors, OffsetRuns } from "./event_cursors.ts";
 import type { AbortedTransaction, FetchedMessages } from "./fetch_request.ts";
 import {
   attribute,
@@ -28,11 +31,11 @@ import {
   escapePrefix,
   int64At,
   ownPrefix,
-  tombstoneName,
 } from "./message_format.ts";
 import {
   cursorOf,
   cursorStart,
+  needsMarks,
   type Position,
   positionAfter,
 } from "./position.ts";
@@ -46,9 +49,12 @@ const noView = viewOf(noBytes);
 export class FetchedRecords {
   /** The name of a header that a message had twice, so that a value was dropped. */
   repeatedHeader: string | undefined;
+  /** The mark of the last record so far. */
+  mark: string | undefined;
   /** The start and the size of each header name of the message so far. */
   readonly #names: number[] = [];
   readonly #origin: string;
+  readonly #hasMarks: boolean;
   readonly #keepsTombstones: boolean;
   readonly #fields: NumberedFields;
   readonly #keyStartOf: (epoch: number) => DataView;
@@ -85,6 +91,7 @@ export class FetchedRecords {
       "kafka.partition": `${partition}`,
     };
     this.#origin = origin;
+    this.#hasMarks = needsMarks(origin);
     this.#keepsTombstones = tombstones === "keep";
     this.#fields = new NumberedFields({ recordType, metadata }, "kafka.offset");
     this.#keyStartOf = (epoch) =>
@@ -128,11 +135,13 @@ export class FetchedRecords {
     }
     if (this.#left === 0) [this.#bytes, this.#view] = [noBytes, noView];
     if (batch.count > 0) {
-      const start = cursorStart(this.#origin, this.#epoch);
-      return { kind: "records", batch, cursorAfter: cursors(start, offsets) };
+      this.mark = offsets.markAt(batch.count - 1);
+      const cursorAfter = cursors(this.#origin, this.#epoch, offsets);
+      return { kind: "records", batch, cursorAfter };
     }
     batch.release();
-    return { kind: "progress", cursor: cursorOf(this.#origin, end) };
+    const cursor = cursorOf(this.#origin, { ...end, mark: this.mark });
+    return { kind: "progress", cursor };
   }
 
   /** Reads batches of one epoch while they are likely to fit the event, so that few batches are split. */
@@ -228,8 +237,16 @@ export class FetchedRecords {
       else if (this.#at - timeAt > 7) ms = this.#distantTime(timeAt);
       const delta = this.#integer(), offset = firstOffset + delta;
       if (!(delta >= 0 && delta <= deltaMax)) throw this.#fault("is damaged");
+      const start = this.#at;
       if (offset >= this.#fromOffset && this.#add(batch, offset, ms, end)) {
         offsets.add(offset + 1);
+        if (this.#hasMarks) {
+          // Compaction changes neither these bytes nor the time.
+          const sum = crc32cIn(this.#view, start, end, ms);
+          batch.idempotencyKey.byte(0x7e).decimal(sum);
+          offsets.sums.push(sum);
+        }
+        batch.end();
       }
       if (this.#at > end) throw this.#fault("is damaged");
       this.#at = end;
@@ -237,7 +254,7 @@ export class FetchedRecords {
     }
   }
 
-  /** Adds the message whose key comes next. Returns false for a tombstone that is skipped. */
+  /** Adds the parts of the message whose key comes next. Returns false for a tombstone that is skipped. */
   #add(batch: BatchBuilder, offset: number, ms: number, end: number): boolean {
     const keyStart = this.#skip(this.#size(end)), keyEnd = this.#at;
     const valueSize = this.#size(end);
@@ -253,7 +270,6 @@ export class FetchedRecords {
       this.#addHeader(fields, end, n);
     }
     if (ms >= 0 && ms <= timeMsMax) this.#addTime(batch, ms);
-    batch.end();
     return true;
   }
 
@@ -349,34 +365,6 @@ export class FetchedRecords {
     const offset = int64At(this.#batches, this.#head + batchAt.firstOffset);
     return new Error(`the batch at offset ${offset} ${what}`);
   }
-}
-
-/** A list of offsets that stores only its gaps. It lives until its records are settled. */
-class OffsetRuns {
-  last: number | undefined;
-  #count = 0;
-  readonly #runs: { readonly index: number; readonly offset: number }[] = [];
-
-  add(offset: number): void {
-    if (offset - 1 !== this.last) {
-      this.#runs.push({ index: this.#count, offset });
-    }
-    this.last = offset;
-    this.#count++;
-  }
-
-  at(i: number): number {
-    const { index, offset } = this.#runs.findLast(({ index }) => index <= i)!;
-    return offset + i - index;
-  }
-}
-
-/** This closure is made here, so that it keeps no batch in memory. */
-function cursors(
-  start: string,
-  offsets: OffsetRuns,
-): (i: number) => string {
-  return (i) => start + offsets.at(i);
 }
 
 function isOwnName(bytes: Uint8Array, start: number, end: number): boolean {

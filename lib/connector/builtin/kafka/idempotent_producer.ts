@@ -22,6 +22,7 @@ import { unknownFault } from "../../parts/unknown_fault.ts";
 import { encodingFault } from "../../parts/write_encoded.ts";
 import { brokerFault, silenceOf, wordsOf } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
+import type { ExpiryWarnings } from "./expiry_warnings.ts";
 import { OutgoingMessages } from "./outgoing_messages.ts";
 import { type ChunkAnswer, type Identity, produce } from "./produce_request.ts";
 import { initProducerId } from "./requests.ts";
@@ -60,6 +61,7 @@ export class IdempotentProducer implements Session {
   readonly #options: SinkOptions;
   readonly #client: TopicClient;
   readonly #topics: SinkTopics;
+  readonly #expiry: ExpiryWarnings;
   readonly #closing = new AbortController();
   /** The next sequence number of each partition. */
   readonly #sequences = new Map<string, number>();
@@ -67,9 +69,14 @@ export class IdempotentProducer implements Session {
   #buffers: ByteWriter[] = [];
   #identity: Identity | undefined;
 
-  constructor(options: SinkOptions, topics: SinkTopics) {
+  constructor(
+    options: SinkOptions,
+    topics: SinkTopics,
+    expiry: ExpiryWarnings,
+  ) {
     this.#options = options;
     this.#topics = topics;
+    this.#expiry = expiry;
     this.#client = new TopicClient(options);
   }
 
@@ -88,6 +95,12 @@ export class IdempotentProducer implements Session {
     );
     let backlogs = targets.flatMap((target) =>
       backlogsOf(target, batch, messages, call)
+    );
+    await this.#expiry.check(
+      this.#client,
+      backlogs.map((
+        { topic, chunks },
+      ) => [topic.name, messages.timesMs[chunks[0]![0]!]!]),
     );
     while (backlogs.length > 0) {
       const byLeader = Map.groupBy(
@@ -238,7 +251,10 @@ export class IdempotentProducer implements Session {
       backlog.chunks.unshift(chunk);
     } else if (!refusals.includes(error.apiId) || backlog.isInDoubt) {
       const fault = this.#fault(backlog, error);
-      const isKnown = fault.code !== Code.Unavailable ||
+      // A missing right for one topic must not stop the records of the others.
+      const isOfOneTopic = this.#options.topicOf &&
+        error.apiId === "TOPIC_AUTHORIZATION_FAILED";
+      const isKnown = fault.code !== Code.Unavailable && !isOfOneTopic ||
         producerFaults.test(error.apiId);
       backlog.fatal = isKnown
         ? fault

@@ -1,4 +1,5 @@
 /** The layout of Kafka's batches of messages, and the metadata names that the connector uses. */
+import { tombstoneName } from "../../../data/tombstone.ts";
 
 /** The positions of the fields of a batch. */
 export const batchAt = {
@@ -33,8 +34,6 @@ export const attribute = {
 /** A header with this prefix could pass for the connector's metadata, so it gets `escapePrefix`. */
 export const ownPrefix = "kafka.";
 export const escapePrefix = "kafka.header.";
-/** "true" if the message has no value, which deletes its key from a compacted topic. */
-export const tombstoneName = "kafka.tombstone";
 /** The metadata that describes a message, and is no header. */
 export const ownNames: readonly string[] = [
   "kafka.topic",

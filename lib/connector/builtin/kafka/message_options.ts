@@ -17,7 +17,12 @@ export const messageTime: Option<"event_time" | "now" | RecordField> = parsed(
   (name) => {
     if (name === "event_time" || name === "now") return name;
     const field = typeof name === "string" ? fieldNamed(name) : undefined;
-    return field && ((batch, i) => msIn(fieldText(field(batch, i)), `${name}`));
+    return field && ((batch, i) => {
+      // A tombstone has no payload.
+      const { starts, ends } = batch.payloads;
+      if (field.jsonPath && starts[i] === ends[i]) return undefined;
+      return msIn(fieldText(field(batch, i)), `${name}`);
+    });
   },
 );
 

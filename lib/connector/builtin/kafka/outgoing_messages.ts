@@ -9,13 +9,9 @@ import { msOf } from "../../../base/wire_time.ts";
 import type { BatchView, EntryVisitor } from "../../../data/batch_view.ts";
 import type { ByteWriter } from "../../../data/byte_writer.ts";
 import { fieldText } from "../../../data/field.ts";
+import { tombstoneName } from "../../../data/tombstone.ts";
 import type { SinkOptions } from "./definition.ts";
-import {
-  binaryPrefix,
-  escapePrefix,
-  ownNames,
-  tombstoneName,
-} from "./message_format.ts";
+import { binaryPrefix, escapePrefix, ownNames } from "./message_format.ts";
 import type { SinkTopic } from "./sink_topics.ts";
 
 /** A metadata name of the batch, and the positions of its latest entry. */

@@ -15,8 +15,10 @@ import type { ByteBudget } from "./byte_budget.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
 import type { SourceOptions } from "./definition.ts";
 import { FetchedRecords } from "./fetched_records.ts";
+import { hasOtherMessage } from "./marks.ts";
 import {
   cursorOf,
+  needsMarks,
   originOf,
   type Position,
   positionOf,
@@ -73,7 +75,7 @@ export class PartitionRead {
     running.add(this);
     try {
       const found = await abortable(lookups.find(options.topic), signal);
-      const wasDeleted = yield* this.#deletion(topicIdOf(cursor), found);
+      const wasDeleted = yield* this.#deletion(cursor, found);
       const isThere = found && partition < found.leaders.length;
       if (options.topics && !isThere && (wasDeleted || !cursor)) return;
       const topic = existing(options, found);
@@ -99,13 +101,16 @@ export class PartitionRead {
           { topic, partition, leaderEpoch: leader.epoch, position },
           () => this.#wake(),
         );
+        records.mark = position.mark;
         const missing: Missing | undefined = yield* this.#follow(
           records,
           position,
+          (mark) =>
+            hasOtherMessage(this.#parts, topic, partition, origin, mark),
         );
         this.#subscription.close();
         if (!missing) break;
-        position = yield* this.#recover(topic, origin, missing);
+        position = yield* this.#recover(topic, origin, missing, records.mark);
         yield { kind: "progress", cursor: cursorOf(origin, position) };
       }
       if (!this.#isClosed) yield { kind: "end" };
@@ -130,15 +135,16 @@ export class PartitionRead {
 
   /** Reports if the topic of the cursor is gone. If that topic still exists, only the option has changed. */
   async *#deletion(
-    id: string | undefined,
+    cursor: string | undefined,
     found: Topic | undefined,
   ): AsyncGenerator<ReadEvent, boolean> {
     const { options: { topic, topics }, lookups } = this.#parts;
+    const id = topicIdOf(cursor);
     if (!id || hasId(found, id)) return false;
     if (await abortable(lookups.hasTopicId(id), this.#start.signal)) {
       return false;
     }
-    yield deletedTopic(id, topics && topic);
+    yield deletedTopic(cursor!, topics && topic);
     return true;
   }
 
@@ -146,10 +152,19 @@ export class PartitionRead {
   async *#follow(
     records: FetchedRecords,
     position: Position,
+    isReplaced: (mark: string) => Promise<boolean>,
   ): AsyncGenerator<ReadEvent, Missing | undefined> {
     const subscription = this.#subscription!;
     while (!this.#isClosed) {
       const answer = subscription.peek();
+      const isUsable = answer?.kind === "messages" ||
+        answer?.kind === "nothing";
+      if (isUsable && subscription.hasPaused() && records.mark) {
+        if (await abortable(isReplaced(records.mark), this.#start.signal)) {
+          return { offset: position.offset, divergesAt: -1 };
+        }
+        continue;
+      }
       switch (answer?.kind) {
         case undefined:
           await new Promise<void>((resolve) => this.#wake = resolve);
@@ -226,23 +241,28 @@ export class PartitionRead {
     topic: Topic,
     origin: string,
     { offset: cursor, divergesAt }: Missing,
+    mark: string | undefined,
   ): AsyncGenerator<ReadEvent, Position> {
     const { partition, signal } = this.#start, { lookups } = this.#parts;
     const first = await abortable(
       lookups.firstPosition(topic, partition),
       signal,
     );
-    const offset = Math.max(divergesAt, first.offset);
+    // A new topic has the epochs of the old one, so they do not show where the logs differ.
+    const mayBeNew = needsMarks(origin);
+    const offset = Math.max(mayBeNew ? -1 : divergesAt, first.offset);
     const place = `partition ${partition} of topic "${topic.name}"`;
     if (offset !== cursor) {
       yield {
         kind: "gap",
-        id: `${origin} at ${cursor}`,
+        id: `${origin} at ${cursor}${mark ? ` after ${mark}` : ""}`,
         what: offset > cursor
           ? `Kafka deleted the offsets ${cursor} to ${
             offset - 1
           } in ${place} before they were read. Their messages are lost`
-          : `Kafka has truncated ${place}, and lost its latest messages. The source goes back from offset ${cursor} to ${offset}`,
+          : `Kafka has truncated ${place}, and lost its latest messages${
+            mayBeNew ? ", or the topic was created again" : ""
+          }. The source goes back from offset ${cursor} to ${offset}`,
       };
     }
     return { epoch: -1, offset };
@@ -263,11 +283,12 @@ export async function startPosition(
     await lookups.firstPosition(topic, partitionIndex, options.since);
 }
 
-export function deletedTopic(id: string, name?: string): ReadGap {
+/** The partitions of a topic share the gap, unless a later topic can have the same id. */
+export function deletedTopic(cursor: string, name?: string): ReadGap {
   const topic = name ? `"${name}"` : "that the source read before";
   return {
     kind: "gap",
-    id: `kafka:${id} deleted`,
+    id: `${needsMarks(cursor) ? cursor : `kafka:${topicIdOf(cursor)}`} deleted`,
     what:
       `The Kafka topic ${topic} was deleted or created again. Its unread messages are lost, if it had any`,
   };

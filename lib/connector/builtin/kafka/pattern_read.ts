@@ -20,7 +20,7 @@ import { readsTopic } from "./topic_names.ts";
 /** The read of one topic. */
 interface Follower {
   isIdle: boolean;
-  /** The error of an attempt that had no event. */
+  /** The error of an attempt that had no event but a gap. */
   trouble?: string | undefined;
 }
 
@@ -114,7 +114,7 @@ export class PatternRead {
       const topic = topics.find((each) => hasId(each, id));
       if (topic) stored.set(topic.name, single!);
       else if (!await abortable(lookups.hasTopicId(id), signal)) {
-        yield deletedTopic(id);
+        yield deletedTopic(single!);
       }
     }
     const kept = [...stored].filter(([name]) =>
@@ -168,7 +168,8 @@ export class PatternRead {
     );
     for await (const event of read.events()) {
       if (event.kind === "end") return;
-      attempt.hadEvent = true;
+      // Each attempt repeats a gap, until a cursor follows it.
+      attempt.hadEvent ||= event.kind !== "gap";
       follower.trouble = undefined;
       follower.isIdle = event.kind === "idle";
       if (follower.isIdle) this.#wake();

@@ -9,6 +9,8 @@ export interface Position {
    * offsets again, but with a higher epoch.
    */
   readonly epoch: number;
+  /** The offset and the checksum of the last message that was read. Only if the origin `needsMarks`. */
+  readonly mark?: string | undefined;
 }
 
 export interface TopicName {
@@ -34,21 +36,41 @@ export function originOf(
   return `kafka:${topicIdOf(cursor) === nameId ? nameId : id}:${partition}`;
 }
 
-/** `origin` names the topic by its id, and the partition. */
-export function cursorOf(origin: string, { epoch, offset }: Position): string {
-  return cursorStart(origin, epoch) + offset;
+/** True if a later topic can have the same origin. Then cursors and keys also have a checksum of their message. */
+export function needsMarks(origin: string): boolean {
+  const id = topicIdOf(origin);
+  return id !== undefined && !isBrokerId(id);
 }
 
-/** The part of a cursor before its offset. */
+export function markOf(offset: number, checksum: number): string {
+  return `${offset}.${checksum}`;
+}
+
+export function markedOffset(mark: string): number {
+  return parseInt(mark);
+}
+
+/** `origin` names the topic by its id, and the partition. */
+export function cursorOf(
+  origin: string,
+  { epoch, offset, mark }: Position,
+): string {
+  return mark
+    ? `${origin}@${epoch}~${mark}:${offset}`
+    : cursorStart(origin, epoch) + offset;
+}
+
+/** The part of a cursor without a mark before its offset. */
 export function cursorStart(origin: string, epoch: number): string {
   return `${origin}@${epoch}:`;
 }
 
 /** Undefined if the cursor has another origin. */
 export function positionOf(origin: string, cursor = ""): Position | undefined {
-  const [, from, epoch, offset] = /^(.*)@(-?\d+):(\d+)$/.exec(cursor) ?? [];
+  const [, from, epoch, mark, offset] =
+    /^(.*)@(-?\d+)(?:~([\d.]+))?:(\d+)$/.exec(cursor) ?? [];
   return from === origin
-    ? { epoch: Number(epoch), offset: Number(offset) }
+    ? { epoch: Number(epoch), offset: Number(offset), mark }
     : undefined;
 }
 

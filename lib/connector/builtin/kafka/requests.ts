@@ -8,6 +8,8 @@ import {
   createTopicsV7,
   describeConfigsV2,
   describeConfigsV4,
+  describeGroupsV4,
+  describeGroupsV5,
   findCoordinatorV2,
   findCoordinatorV4,
   initProducerIdV1,
@@ -26,13 +28,20 @@ import {
 import type { BrokerConnection } from "./broker_connection.ts";
 import { withErrorCodes } from "./broker_errors.ts";
 
-export const metadata = request(
+const anyMetadata = request(
   "Metadata",
   metadataV12,
   metadataV10,
   metadataV8,
   metadataV7,
 );
+
+/** A broker that has just started lists no broker, and says of each topic that it does not exist. */
+export const metadata: typeof anyMetadata = async (...args) => {
+  const answer = await anyMetadata(...args);
+  if (answer.brokers.length > 0) return answer;
+  throw new Error("the broker does not know its cluster yet");
+};
 export const listOffsets = request(
   "ListOffsets",
   listOffsetsV7,
@@ -57,6 +66,11 @@ export const offsetFetch = request(
   "OffsetFetch",
   offsetFetchV7,
   offsetFetchV5,
+);
+export const describeGroups = request(
+  "DescribeGroups",
+  describeGroupsV5,
+  describeGroupsV4,
 );
 export const describeConfigs = request(
   "DescribeConfigs",

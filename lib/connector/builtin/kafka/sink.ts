@@ -1,13 +1,12 @@
 /** Writes records to a topic. A record is written when all in-sync replicas have it. */
-import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
-import { msOf } from "../../../base/wire_time.ts";
 import type { SinkDriver } from "../../contract.ts";
 import { sessionWriter } from "../../parts/session_writer.ts";
 import { IdempotentProducer } from "./idempotent_producer.ts";
 import type { SinkOptions } from "./definition.ts";
+import { ExpiryWarnings } from "./expiry_warnings.ts";
 import { SinkTopics } from "./sink_topics.ts";
-import { checkTopic, retentionOf } from "./topic_checks.ts";
+import { checkTopic } from "./topic_checks.ts";
 import { TopicClient } from "./topic_client.ts";
 import { withTokens } from "./with_tokens.ts";
 
@@ -15,35 +14,23 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
   check,
   open: async (options, { log }) => {
     await check(options);
-    let retentionMs = options.topicOf || options.timestamp !== "event_time"
-      ? Infinity
-      : await retentionOf(options);
-    const topics = new SinkTopics(options);
+    const topics = new SinkTopics(options), expiry = new ExpiryWarnings(log);
     const writer = sessionWriter(
       `Kafka at ${options.brokers.join(", ")}`,
-      () => new IdempotentProducer(options, topics),
+      () => new IdempotentProducer(options, topics, expiry),
       Code.DeadlineExceeded,
     );
     return {
       ...writer,
-      write: (batch, call) => {
-        const eventMs = msOf(batch.eventTime(0)) ?? Infinity;
-        if (eventMs < systemClock.nowMs() - retentionMs) {
-          log.warn(
-            'Kafka may delete new messages at once, as their event time is older than "retention.ms": set timestamp: now',
-            { topic: options.topic },
-          );
-          retentionMs = Infinity;
-        }
-        return writer.write(batch, call).catch((error) => {
+      write: (batch, call) =>
+        writer.write(batch, call).catch((error) => {
           // Records of other partitions can pass while one broker is silent. That proves nothing.
           const waits = batch.count === 1 && error instanceof ConveyorError &&
             error.code === Code.DeadlineExceeded;
           throw waits
             ? new ConveyorError(Code.Unavailable, error.message)
             : error;
-        });
-      },
+        }),
     };
   },
 });

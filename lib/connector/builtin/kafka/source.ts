@@ -39,17 +39,15 @@ function labelled(options: SourceOptions): SourceOptions {
 
 async function check(
   options: SourceOptions,
-  { log }: StageContext,
+  stage: StageContext,
 ): Promise<readonly string[]> {
   const warnings =
     await (options.topics
       ? checkPatterns(options)
       : checkTopic(options, "Read"));
-  if (options.group) {
-    const group = new ConsumerGroup(options, new TopicLookups(options), log);
-    await group.check().finally(() => group.close());
-  }
-  return warnings;
+  if (!options.group) return warnings;
+  const group = new ConsumerGroup(options, new TopicLookups(options), stage);
+  return [...warnings, ...await group.check().finally(() => group.close())];
 }
 
 async function checkPatterns(options: SourceOptions): Promise<string[]> {
@@ -71,7 +69,7 @@ function open(options: SourceOptions, stage: StageContext): Reader {
   const lookups = new TopicLookups(options);
   const group = options.group === undefined
     ? undefined
-    : new ConsumerGroup(options, lookups, stage.log);
+    : new ConsumerGroup(options, lookups, stage);
   const parts: ReadParts = {
     options,
     stage,

@@ -5,6 +5,7 @@
 import { Buffer } from "node:buffer";
 import type { SASLOptions } from "@platformatic/kafka";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import { wordsOf } from "./broker_errors.ts";
 import type { Tokens } from "./definition.ts";
 
 /** Calls `noteSession` if the broker limits the time of the session. */
@@ -22,10 +23,13 @@ export async function tokenLogin(
       send(connection, Buffer.from(message.join("\x01")), (error, answer) => {
         // The library would take the broker's reason for a success.
         const reason = answer?.authBytes.toString() ?? "";
-        const fault = error ?? (isRefusal(reason) ? refusal(reason) : null);
+        const fault = error ??
+          (isRefusal(reason)
+            ? refusal(reason.replaceAll(token.value, "…"))
+            : null);
         if (fault) {
           if (!error || error instanceof AggregateError) tokens.refused(token);
-          return done(fault);
+          return done(withoutToken(fault, token.value));
         }
         const sessionMs = Number(answer!.sessionLifetimeMs);
         if (sessionMs > 0) noteSession(sessionMs);
@@ -46,4 +50,12 @@ function refusal(reason: string): Error {
       quote(reason.replaceAll('"', ""))
     }; its log has the reason`,
   );
+}
+
+/** The broker's words reach the log and the status, and can repeat the token. */
+function withoutToken(fault: Error, token: string): Error {
+  const words = wordsOf(fault);
+  return words.includes(token)
+    ? new ConveyorError(Code.FailedPrecondition, words.replaceAll(token, "…"))
+    : fault;
 }

@@ -46,28 +46,22 @@ export async function checkTopics(
   return (await Promise.all(warnings)).flat();
 }
 
+export function lacksRight(rights: number, right: "Read" | "Write"): boolean {
+  return Boolean(rights & rightBits.Describe) && !(rights & rightBits[right]);
+}
+
 export function requireRight(
   topic: string,
   rights: number,
   right: "Read" | "Write",
 ): void {
-  if (!(rights & rightBits.Describe) || rights & rightBits[right]) return;
+  if (!lacksRight(rights, right)) return;
   throw new ConveyorError(
     Code.FailedPrecondition,
     `Cannot use Kafka topic ${
       quote(topic)
     }: the login lacks the right "${right}"; add it with kafka-acls.sh`,
   );
-}
-
-/** The age by its own time at which a message expires. Infinity if there is none, or it is unknown. */
-export async function retentionOf(options: TopicOptions): Promise<number> {
-  using client = new TopicClient(options);
-  const setting = await settingsOf(client, options.topic);
-  const ms = Number(setting("retention.ms"));
-  const expires = ms > 0 && setting("cleanup.policy").includes("delete") &&
-    setting("message.timestamp.type") === "CreateTime";
-  return expires ? ms : Infinity;
 }
 
 /** Reads the settings that make messages expire. A setting is empty if the broker does not tell it. */

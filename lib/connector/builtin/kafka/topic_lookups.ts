@@ -12,6 +12,7 @@ import {
   kafkaPatternTopicsMax,
 } from "../../limits.ts";
 import type { SourceOptions } from "./definition.ts";
+import { type Fetched, fetchPartitions } from "./fetch_request.ts";
 import type { Position } from "./position.ts";
 import { listOffsets } from "./requests.ts";
 import {
@@ -43,7 +44,7 @@ export class TopicLookups {
   readonly #closing = new AbortController();
   /** By broker and time. */
   readonly #offsets = new Map<string, (asked: Question) => Promise<Offsets>>();
-  /** By the id of an earlier topic. */
+  /** The open questions, by the id of an earlier topic. */
   readonly #earlier = new Map<string, () => Promise<boolean>>();
   readonly #describe = sharedRequest<readonly string[], Topics>(
     this.#closing.signal,
@@ -86,7 +87,7 @@ export class TopicLookups {
       () => this.#client.hasTopicId(id),
     );
     this.#earlier.set(id, ask);
-    return ask();
+    return ask().finally(() => this.#earlier.delete(id));
   }
 
   /** The position of the oldest message, or of the first one at or after a time. */
@@ -106,6 +107,24 @@ export class TopicLookups {
   /** The position after the last message that no open transaction precedes. */
   endPosition(topic: Topic, partition: number): Promise<Position> {
     return this.#positionAt(topic, partition, ListOffsetTimestamps.LATEST);
+  }
+
+  /** Fetches only the batch that has this position. */
+  async batchAt(
+    topic: Topic,
+    partition: number,
+    position: Position,
+  ): Promise<Fetched> {
+    const { address, epoch } = leaderOf(topic, partition);
+    const asked = { topic, partition, leaderEpoch: epoch, position };
+    for (;;) {
+      const answerFor = await fetchPartitions(
+        await this.#client.connectionTo(address),
+        { waitMs: 0, bytesMax: 1, partitions: [asked] },
+      );
+      const answer = answerFor(asked);
+      if (answer) return answer;
+    }
   }
 
   close(): void {

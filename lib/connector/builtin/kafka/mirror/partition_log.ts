@@ -6,6 +6,7 @@ import {
 } from "@platformatic/kafka";
 import { returnBytes } from "../../../../base/byte_pool.ts";
 import { BatchView } from "../../../../data/batch_view.ts";
+import { tombstoneName } from "../../../../data/tombstone.ts";
 import {
   kafkaMirrorHeldBytesMax,
   kafkaMirrorKeyBytesMax,
@@ -15,7 +16,6 @@ import { bufferOf } from "../../../parts/node_buffer.ts";
 import type { SourceOptions } from "../definition.ts";
 import { fetchPartitions } from "../fetch_request.ts";
 import { FetchedRecords } from "../fetched_records.ts";
-import { tombstoneName } from "../message_format.ts";
 import { murmur2 } from "../outgoing_messages.ts";
 import { listOffsets } from "../requests.ts";
 import type { Leader, TopicClient } from "../topic_client.ts";

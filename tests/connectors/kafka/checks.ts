@@ -1,0 +1,85 @@
+/** What `apply` checks: the topic, the rights, TLS and passwords. */
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { Code } from "../../../lib/base/errors.ts";
+import {
+  kafkaSink,
+  kafkaSource,
+} from "../../../lib/connector/builtin/kafka/definition.ts";
+import { driver as sinkDriver } from "../../../lib/connector/builtin/kafka/sink.ts";
+import { driver as sourceDriver } from "../../../lib/connector/builtin/kafka/source.ts";
+import { freePort } from "../../fixtures/free_ports.ts";
+import { rejection } from "../../fixtures/rejection.ts";
+import { until } from "../../fixtures/until.ts";
+import { optionsOf } from "../direct_stage.ts";
+import { payloadsOf } from "../open_reader.ts";
+import { allowOnlyDescribe, Drivers, type Situations, take } from "./trial.ts";
+
+export const checkSituations: Situations = {
+  "checks the rights of the login": async (server) => {
+    await using drivers = new Drivers(server);
+    const topic = "guarded";
+    await server.createTopic(topic);
+    await allowOnlyDescribe(server, topic);
+    const refusal = (check: Promise<unknown>) => check.then(String, String);
+    const given = { brokers: [server.address], topic };
+    await until(async () =>
+      (await refusal(
+        sinkDriver.check!(optionsOf(kafkaSink, given), drivers.stage),
+      ))
+        .includes('lacks the right "Write"')
+    );
+    assertStringIncludes(
+      await refusal(
+        sourceDriver.check!(optionsOf(kafkaSource, given), drivers.stage),
+      ),
+      'lacks the right "Read"',
+    );
+  },
+
+  "checks the topic, TLS and credentials": async (server) => {
+    await using drivers = new Drivers(server);
+    await server.createTopic("secured");
+    await server.produce("secured", ["v"]);
+    const tls = { ca: await Deno.readTextFile("tests/fixtures/tls/ca.pem") };
+    const sasl = { mechanism: "PLAIN", username: "ada", password: "lovelace" };
+    const valid = {
+      brokers: [server.secureAddress],
+      topic: "secured",
+      tls,
+      sasl,
+    };
+    const check = (given: object) =>
+      sourceDriver.check!(
+        optionsOf(kafkaSource, { ...valid, ...given }),
+        drivers.stage,
+      );
+    const dead = `127.0.0.1:${freePort()}`;
+    assertEquals(payloadsOf(await take(drivers.reader("secured", valid), 1)), [
+      "v",
+    ]);
+    await check({ sasl: { ...sasl, mechanism: "SCRAM-SHA-512" } });
+    await check({ brokers: [dead, server.secureAddress] });
+    const noLogin = await rejection(
+      check({ sasl: undefined }),
+      Code.Unavailable,
+    );
+    assertStringIncludes(noLogin.message, 'may need "sasl"');
+    assertStringIncludes(
+      (await rejection(check({ brokers: [dead] }), Code.Unavailable)).message,
+      dead,
+    );
+    for (
+      const [says, given] of Object.entries({
+        '"nope": it does not exist': { topic: "nope" },
+        "Invalid username or password": { sasl: { ...sasl, password: "x" } },
+        "certificate": { tls: {} },
+        "requires TLS": { tls: undefined, sasl: undefined },
+      })
+    ) {
+      assertStringIncludes(
+        (await rejection(check(given), Code.FailedPrecondition)).message,
+        says,
+      );
+    }
+  },
+};
