@@ -36,7 +36,7 @@ export interface MergeStore {
   /** Undefined if the file is missing. `read` and `has` throw if the store does not tell. */
   read(path: string): Promise<Uint8Array | undefined>;
   has(path: string): Promise<boolean>;
-  /** The file appears whole and durable, or not at all. */
+  /** The file appears whole and durable, or not at all. Each chunk is valid until the next one. */
   write(
     path: string,
     chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,

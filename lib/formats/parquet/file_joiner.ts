@@ -2,7 +2,6 @@
  * Joins Parquet files of this writer that have the same schema. Its pages need no dictionary, so the pages
  * of several files are copied as they are into one row group. Queries are slow with small row groups.
  */
-import { Buffer } from "node:buffer";
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import { ByteReader } from "../byte_reader.ts";
 import { parquetGroupBytes, parquetGroupUnpackedBytes } from "../limits.ts";
@@ -33,7 +32,7 @@ type Column = Fields & {
   };
 };
 
-/** Yields the joined file piece by piece. It holds the files of one row group at a time. */
+/** Yields the joined file piece by piece, and holds one row group at a time. Each piece is valid until the next one. */
 export async function* joinedFile(
   files: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
@@ -45,7 +44,8 @@ export async function* joinedFile(
     for (const { column, pages } of group.columns) {
       chunks.push({ 2: 0n, 3: { ...column, 9: BigInt(position) } });
       position += Number(column[7]);
-      yield Buffer.concat(pages);
+      yield pages.written;
+      pages.free();
     }
     groups.push({ 1: chunks, 2: group.unpackedBytes, 3: group.rows });
     count += group.rows;
@@ -61,18 +61,18 @@ export async function* joinedFile(
 }
 
 class RowGroup {
-  readonly columns: { column: Column; readonly pages: Uint8Array[] }[] = [];
+  readonly columns: { column: Column; readonly pages: ByteWriter }[] = [];
   rows = 0n;
   unpackedBytes = 0n;
-  #heldBytes = 0;
+  #fileBytes = 0;
 
   get isFull(): boolean {
-    return this.#heldBytes >= parquetGroupBytes ||
+    return this.#fileBytes >= parquetGroupBytes ||
       this.unpackedBytes >= parquetGroupUnpackedBytes;
   }
 
   add(file: Uint8Array, footer: Footer): void {
-    this.#heldBytes += file.length;
+    this.#fileBytes += file.length;
     for (const group of footer[4]) {
       this.rows += group[3];
       this.unpackedBytes += group[2];
@@ -81,8 +81,11 @@ class RowGroup {
         const pages = file.subarray(start, start + Number(column[7]));
         if (own) {
           own.column = sumOf(own.column, column);
-          own.pages.push(pages);
-        } else this.columns.push({ column, pages: [pages] });
+          own.pages.raw(pages);
+        } else {this.columns.push({
+            column,
+            pages: new ByteWriter().raw(pages),
+          });}
       }
     }
   }

@@ -7,6 +7,7 @@
  */
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
 import { uploadAbortMs } from "./limits.ts";
 import { element, xmlText } from "../../parts/aws_xml.ts";
 import {
@@ -16,7 +17,6 @@ import {
   textOf,
 } from "../../parts/http_answer.ts";
 import type { HttpRequest } from "../../parts/http_client.ts";
-import { joined } from "../../parts/node_buffer.ts";
 import { type Bucket, errorName, s3Error } from "./bucket.ts";
 
 type Call = Pick<HttpRequest, "signal" | "deadlineMs">;
@@ -25,6 +25,7 @@ type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 export interface NewObject {
   readonly key: string;
   readonly headers: Readonly<Record<string, string>>;
+  /** Each chunk is valid until the next one. */
   readonly chunks: Chunks;
   /** A larger object is uploaded in parts of this size. */
   readonly partBytes: number;
@@ -82,16 +83,22 @@ async function* partsOf(
   chunks: Chunks,
   partBytes: number,
 ): AsyncGenerator<{ readonly body: Uint8Array; readonly isLast: boolean }> {
-  let held: Uint8Array[] = [], size = 0;
+  if (Array.isArray(chunks) && chunks.length === 1) {
+    const [body] = chunks;
+    if (body.length <= partBytes) return yield { body, isLast: true };
+  }
+  // One buffer serves all parts. A new buffer for each part would wait for a rare collection.
+  const part = new ByteWriter();
   for await (const chunk of chunks) {
-    held.push(chunk);
-    for (size += chunk.length; size > partBytes; size -= partBytes) {
-      const all = joined(held);
-      held = [all.subarray(partBytes)];
-      yield { body: all.subarray(0, partBytes), isLast: false };
+    for (let at = 0; at < chunk.length;) {
+      if (part.length === partBytes) {
+        yield { body: part.written, isLast: false };
+        part.length = 0;
+      }
+      part.raw(chunk.subarray(at, at += partBytes - part.length));
     }
   }
-  yield { body: joined(held), isLast: true };
+  yield { body: part.written, isLast: true };
 }
 
 async function begin(

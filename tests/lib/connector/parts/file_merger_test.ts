@@ -58,7 +58,10 @@ class Lake implements MergeStore {
 
   write: MergeStore["write"] = async (path, chunks) => {
     await this.step("write");
-    this.files.set(path, joined(await Array.fromAsync(chunks)));
+    this.files.set(
+      path,
+      joined(await Array.fromAsync(chunks, (chunk) => chunk.slice())),
+    );
     await this.step("written");
   };
 
@@ -115,7 +118,7 @@ Deno.test("FileMerger leaves each row once if its large file appears after the c
   let appear = async () => {};
   lake.write = async (path, chunks, signal) => {
     if (path.startsWith(".")) return write(path, chunks, signal);
-    const sent = await Array.fromAsync(chunks);
+    const sent = await Array.fromAsync(chunks, (chunk) => chunk.slice());
     appear = () => write(path, sent, signal);
     throw new Error("no answer in time");
   };
