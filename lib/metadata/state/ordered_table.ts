@@ -5,20 +5,14 @@
  * for years. A new implementation would first have to earn the same trust.
  */
 import btree from "sorted-btree";
-import type BTree from "sorted-btree";
-
-type Tree<V> = BTree.default<string, V>;
 
 // The package is CommonJS, so its class is a property of the module object.
-const TreeOf = btree.default;
+const Tree = btree.default;
 
 /** The map. Copies share the values, so values are replaced and never changed in place. */
 export class OrderedTable<V> {
-  readonly #tree: Tree<V>;
-
-  constructor(tree: Tree<V> = new TreeOf<string, V>(undefined, byUtf16)) {
-    this.#tree = tree;
-  }
+  // No signature names this type, because module resolvers disagree on what the package exports.
+  #tree = new Tree<string, V>(undefined, byUtf16);
 
   get size(): number {
     return this.#tree.size;
@@ -66,7 +60,9 @@ export class OrderedTable<V> {
 
   /** Copies the map in constant time. Later changes to either map do not affect the other. */
   fork(): OrderedTable<V> {
-    return new OrderedTable(this.#tree.clone());
+    const copy = new OrderedTable<V>();
+    copy.#tree = this.#tree.clone();
+    return copy;
   }
 }
 
