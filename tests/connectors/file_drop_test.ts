@@ -221,17 +221,3 @@ Deno.test("once needs a data directory, moves its files before it ends, and fail
   assertEquals(folder.names("in"), []);
   assertEquals(folder.names("done"), ["a.csv", "b.csv"]);
 });
-
-Deno.test("the check warns that a writer who pauses can lose its file", () =>
-  inFolder(async (folder) => {
-    append(`${folder}/a.csv`, "n\n1\n");
-    const given = { path: `${folder}/*`, when_done: { delete: true } };
-    const warnings = await driver.check!(
-      optionsOf(fileSource, given),
-      stageOf(),
-    );
-    assertMatch(
-      `${warnings}`,
-      /^"when_done" removes a file after 5000 ms.*are lost/,
-    );
-  }));

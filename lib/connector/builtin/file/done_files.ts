@@ -1,6 +1,6 @@
 /**
  * Deletes or moves the files of a drop folder. A file is done when the cluster has stored a cursor with
- * its last bookmark, and it has not changed since.
+ * its last bookmark, it has not changed since, and no writer is known to have it open.
  *
  * A writer can append to a name or replace it between a check and a removal. So the file is first renamed
  * into a hidden folder, and checked there. A file that fails this check, or that a crash has left there,
@@ -9,15 +9,18 @@
 import { basename, dirname, join, relative, sep } from "node:path";
 import { systemClock } from "../../../base/clock.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
+import { pause } from "../../../base/pause.ts";
 import { processPermits } from "../../../base/permissions.ts";
 import type { StageContext } from "../../contract.ts";
-import { fileRemovalRetryMs } from "./limits.ts";
+import { filePollMs, fileRemovalRetryMs } from "./limits.ts";
 import { grantedPath, isInside, realPath } from "../../parts/granted_path.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { bookmarkText, identityOf } from "./file_cursor.ts";
 import { type FoundFile, inTurns, matchingFiles } from "./listing.ts";
 import type { SourceFile } from "./open_binary_file.ts";
+import { OpenWriters } from "./open_writers.ts";
 import { baseFolder, PathPattern } from "./path_pattern.ts";
+import { RemovedFiles } from "./removed_files.ts";
 
 /** Has subfolders with random names, so that two files of one name can be in it. */
 const claimsName = ".conveyor-done";
@@ -29,12 +32,16 @@ export class DoneFiles {
   fault: string | undefined;
   /** The last cursor that the cluster has stored. */
   stored: string;
+  readonly removed = new RemovedFiles();
+  readonly writers = new OpenWriters();
   readonly #options: FileSourceOptions;
   readonly #stage: StageContext;
   /** The hidden folders that may have files. */
   readonly #claims = new Set<string>();
   /** For some of them, an empty subfolder that the next file can use. */
   readonly #spare = new Map<string, string>();
+  /** The files whose writer the log has named. */
+  readonly #logged = new WeakSet<SourceFile>();
   #retryMs = -Infinity;
 
   constructor(options: FileSourceOptions, stored: string, stage: StageContext) {
@@ -56,13 +63,28 @@ export class DoneFiles {
     return this.#infoOf(file, found) !== undefined;
   }
 
-  /** Removes the open files that are done, and closes them. */
+  /** True if a process is known to have the file open for writing. */
+  async hasWriter(file: SourceFile, found = file.found): Promise<boolean> {
+    const process = await this.writers.writerOf(found);
+    if (process === undefined) return false;
+    if (!this.#logged.has(file)) {
+      this.#stage.log.warn("File stays until its writer closes it", {
+        file: found.path,
+        process,
+      });
+    }
+    this.#logged.add(file);
+    return true;
+  }
+
+  /** Removes the open files that are done, and passes them to `removed`. */
   async remove(
     open: Map<string, SourceFile>,
     matching: ReadonlyMap<string, FoundFile>,
     nowMs: number,
   ): Promise<void> {
     if (nowMs < this.#retryMs) return;
+    this.writers.expire();
     const stored = new Set(this.stored.split(" "));
     let waitMs: number | undefined, fault: string | undefined;
     for await (const [id, file] of inTurns(open)) {
@@ -75,12 +97,11 @@ export class DoneFiles {
         waitMs = Math.max(waitMs ?? 0, leftMs);
         continue;
       }
+      if (await this.hasWriter(file, found)) continue;
       try {
-        // If a writer with an open file was just in time, the source still reads its lines.
         if (!this.#removeFile(file, found)) continue;
-        if (!hasSameContent(file.handle.statSync(), file)) continue;
         open.delete(id);
-        file.close();
+        this.removed.add(file, nowMs);
       } catch (error) {
         fault ??= `Cannot remove ${quote(found.path)}: ${messageOf(error)}`;
         waitMs ??= 0;
@@ -92,6 +113,21 @@ export class DoneFiles {
       this.#stage.log.warn("Finished file not removed", { error: fault });
     }
     [this.waitMs, this.fault] = [waitMs, fault];
+  }
+
+  /** Also waits for the young files. Throws if a file cannot be removed, or has grown after its removal. */
+  async removeLast(
+    open: Map<string, SourceFile>,
+    matching: ReadonlyMap<string, FoundFile>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await this.remove(open, matching, Infinity);
+    if (this.waitMs && !this.fault) {
+      await pause(this.waitMs + filePollMs, signal);
+      if (!signal.aborted) await this.remove(open, matching, Infinity);
+    }
+    const fault = this.removed.reopenGrown(open, -Infinity)?.what ?? this.fault;
+    if (fault) throw new Error(fault);
   }
 
   /** Undefined for a link, and for a file whose content would be lost. */
@@ -150,6 +186,8 @@ export class DoneFiles {
       try {
         for (const own of foldersIn(claims)) {
           for (const { name } of [...Deno.readDirSync(own)]) {
+            // NFS keeps a deleted file under such a name while the file is open.
+            if (name.startsWith(".nfs")) continue;
             const path = join(dirname(claims), name);
             if (!infoOf(path)) Deno.renameSync(join(own, name), path);
           }

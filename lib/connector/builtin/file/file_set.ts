@@ -3,7 +3,6 @@
  * are bounded: if too many files match, the source opens them in steps and closes finished files.
  */
 import { messageOf } from "../../../base/errors.ts";
-import { pause } from "../../../base/pause.ts";
 import type {
   ReadEvent,
   ReadRecords,
@@ -13,7 +12,6 @@ import type {
 import {
   fileAwayMs,
   fileFaultsLoggedMax,
-  filePollMs,
   fileQuietMs,
   fileScanMsMax,
   filesPerStep,
@@ -21,6 +19,7 @@ import {
   pollMsPerFile,
   pollMsPerName,
   pollMsPerSubfolder,
+  restPerWriterSearch,
 } from "./limits.ts";
 import type { FileSettings } from "./definition.ts";
 import { DoneFiles } from "./done_files.ts";
@@ -68,8 +67,10 @@ export class FileSet implements Disposable {
   /** The time that the source should leave to others between two looks at its files. */
   get restMs(): number {
     const { open, matching, subfolderCount } = this.#files;
-    return open.size * pollMsPerFile + matching.size * pollMsPerName +
-      subfolderCount * pollMsPerSubfolder;
+    const names = matching.size + (this.#done?.removed.count ?? 0);
+    return open.size * pollMsPerFile + names * pollMsPerName +
+      subfolderCount * pollMsPerSubfolder +
+      (this.#done?.writers.searchMs ?? 0) * restPerWriterSearch;
   }
 
   /** True if the next read has files to open, and needs no pause. */
@@ -83,6 +84,11 @@ export class FileSet implements Disposable {
     return !this.#options.follow && waiting.size + faults.size === 0 &&
       this.#done?.waitMs === undefined &&
       open.values().every((file) => this.#ended.has(file));
+  }
+
+  /** True while the source waits for late lines in removed files. */
+  get watchesRemoved(): boolean {
+    return !!this.#done?.removed.count;
   }
 
   /** True if each file was read to its present end, or cannot be read. */
@@ -120,14 +126,7 @@ export class FileSet implements Disposable {
 
   /** Removes the files after the last cursor of a read with `until` is stored. Throws if it cannot. */
   async removeLast(signal: AbortSignal): Promise<void> {
-    const done = this.#done, { open, matching } = this.#files;
-    if (done === undefined) return;
-    await done.remove(open, matching, Infinity);
-    if (done.waitMs && !done.fault) {
-      await pause(done.waitMs + filePollMs, signal);
-      if (!signal.aborted) await done.remove(open, matching, Infinity);
-    }
-    if (done.fault) throw new Error(done.fault);
+    await this.#done?.removeLast(this.#files.open, this.#files.matching, signal);
   }
 
   /** Describes the files that cannot be read or removed now. */
@@ -143,6 +142,9 @@ export class FileSet implements Disposable {
   async *read(nowMs: number): AsyncGenerator<ReadEvent> {
     const files = this.#files;
     if (this.#untried === undefined) await this.#done?.recover();
+    this.#done?.writers.expire();
+    const gap = this.#done?.removed.reopenGrown(files.open, nowMs);
+    if (gap) yield gap;
     if (this.#needsScan) {
       this.#lastScanMs = nowMs;
       yield* files.scan(
@@ -178,7 +180,8 @@ export class FileSet implements Disposable {
       if (
         nowMs - this.#lastScanMs >= fileScanMsMax ||
         waiting.size + faults.size > 0 || open.size !== matching.size ||
-        this.#done?.waitMs !== undefined || !this.#files.hasSameNames
+        this.#done?.waitMs !== undefined || !this.#files.hasSameNames ||
+        this.#done?.removed.hasGrown
       ) return false;
       for (const [id, file] of open) {
         if (!matching.has(id) || file.isOverwritten) return false;
@@ -200,6 +203,7 @@ export class FileSet implements Disposable {
   [Symbol.dispose](): void {
     this.#isReading = false;
     this.#files[Symbol.dispose]();
+    this.#done?.removed[Symbol.dispose]();
   }
 
   get #needsScan(): boolean {
@@ -212,7 +216,7 @@ export class FileSet implements Disposable {
 
   async *#readOpen(nowMs: number): AsyncGenerator<ReadRecords> {
     const { follow } = this.#options;
-    const { open, matching, faults } = this.#files;
+    const { open, matching } = this.#files;
     // A cursor names all files. Sliced and added texts share their memory.
     const texts = this.#bookmarkTexts();
     let before = this.#cursorStart(), after = texts.join(""), at = 0;
@@ -223,6 +227,8 @@ export class FileSet implements Disposable {
       file.mayGrow = follow && !this.#done && this.#files.isLive(id);
       // A single pass cannot watch a file for a minute.
       file.countsAge ||= follow && this.#until !== undefined;
+      const isLate = this.#done?.removed.late.has(file);
+      if (isLate) this.#ended.delete(file);
       let isOver = false;
       try {
         if (!this.#ended.has(file)) yield* file.read(nowMs, others);
@@ -230,23 +236,43 @@ export class FileSet implements Disposable {
           file.quietMs(nowMs) >= fileQuietMs;
         if (
           file.hasUnfinishedRow && (isOver || await file.looksFinished(nowMs))
-        ) yield* file.finish(others);
+        ) {
+          if (await this.#leavesLastRow(file)) this.#ended.add(file);
+          else yield* file.finish(others);
+        }
         if (!follow && !file.hasUnreadBytes) this.#ended.add(file);
         // The wait for a file that does not grow is short, so the files keep their order.
-        else if (!follow && !file.hasGrown) return;
+        else if (!follow && !file.hasGrown && !this.#ended.has(file)) return;
       } catch (error) {
-        // The next scan opens the file again, or finds that it is gone.
-        faults.set(file.found.path, messageOf(error));
+        this.#setAside(file, error);
         before += bookmarkText(file.bookmark);
-        this.#files.parked.set(id, file.bookmark);
-        this.#files.waiting.set(id, file.found);
-        isOver = true;
+        continue;
       }
-      if (isOver) {
+      if (isLate && !file.hasUnreadBytes && !file.isOverwritten) {
+        open.delete(id);
+        this.#done!.removed.add(file, nowMs);
+      } else if (isOver) {
         open.delete(id);
         file.close();
       } else before += bookmarkText(file.bookmark);
     }
+  }
+
+  /** A single pass over a drop folder leaves half a row to a later pass, if its writer is still there. */
+  async #leavesLastRow(file: SourceFile): Promise<boolean> {
+    const { follow, last_line_after } = this.#options;
+    return !follow && last_line_after === undefined &&
+      !!await this.#done?.hasWriter(file);
+  }
+
+  /** The next scan opens the file again, or finds that it is gone. */
+  #setAside(file: SourceFile, error: unknown): void {
+    const { found, bookmark } = file, files = this.#files;
+    files.faults.set(found.path, messageOf(error));
+    files.parked.set(found.id, bookmark);
+    files.waiting.set(found.id, found);
+    files.open.delete(found.id);
+    file.close();
   }
 
   #cursorStart(): string {

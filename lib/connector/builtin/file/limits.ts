@@ -42,6 +42,13 @@ export const lastRowQuietMs = 60_000;
 export const lastRowOnceQuietMs = 5_000;
 /** Time after which a `file` source tries again if it could not delete or move a file. */
 export const fileRemovalRetryMs = 10_000;
+/** A removed file stays open for this time, in case its writer continues. A deleted file keeps its space so long. */
+export const removedFileWatchMs = 600_000;
+/** Removed files that stay open, and their bytes. Then the oldest are closed early. */
+export const removedFilesMax = 500;
+export const removedBytesMax = 1024 * 1024 * 1024;
+/** After a search for the writers of files, the source rests for so many times as long. */
+export const restPerWriterSearch = 4;
 /** Lines and bytes of an event of a log. The next line, or the next part of a line, begins a new record. */
 export const eventLinesMax = 10_000;
 export const eventBytesMax = 2 * 1024 * 1024;

@@ -26,19 +26,15 @@ import { spansOf } from "./file_cursor.ts";
 import { FileSet } from "./file_set.ts";
 import { filesLag } from "./lag.ts";
 import { inTurns, matchingFiles, openFound } from "./listing.ts";
+import { seesWriters } from "./open_writers.ts";
 
 export const driver: SourceDriver<FileSourceOptions> = {
   async check(options, stage) {
     const { path } = options;
     try {
       await settingsOf(options);
-      if (!options.when_done) return await warningsOf(options, stage);
-      requireRemovable(options, stage);
-      return [
-        ...await warningsOf(options, stage),
-        `"when_done" removes a file after ${options.when_done.after} ms without a change, even if its writer has it open. ` +
-        'Later lines are lost then: rename files into the folder when they are complete, or raise "after"',
-      ];
+      if (options.when_done) requireRemovable(options, stage);
+      return [...await warningsOf(options, stage), ...writerWarnings(options)];
     } catch (error) {
       throw diskError(`read "${path}"`, error);
     }
@@ -58,6 +54,14 @@ async function settingsOf(options: FileSourceOptions): Promise<FileSettings> {
   if (options.multiline === undefined) return options;
   const { eventStartTest } = await import("./event_pattern.ts");
   return { ...options, beginsEvent: eventStartTest(options.multiline) };
+}
+
+function writerWarnings({ when_done }: FileSourceOptions): string[] {
+  if (!when_done || seesWriters()) return [];
+  return [
+    `"when_done" can remove a file whose writer pauses for ${when_done.after} ms, because this router cannot see the open files of all processes. ` +
+    'Rename files into the folder when they are complete, or raise "after"',
+  ];
 }
 
 async function warningsOf(
@@ -107,7 +111,7 @@ async function* read(
     running.add(files);
     using _entry = { [Symbol.dispose]: () => void running.delete(files) };
     await using holder = follow ? new FileHolder(files, stage.log) : undefined;
-    let busyMs = systemClock.monotonicMs();
+    let busyMs = systemClock.monotonicMs(), wasDone = false;
     do {
       let isIdle = true;
       holder?.begin();
@@ -123,11 +127,15 @@ async function* read(
       }
       if (isIdle) yield { kind: "idle" };
       else busyMs = systemClock.monotonicMs();
-      if (files.isDone) stage.log.info("Files read to their end", { path });
-      else if (files.hasBacklog) continue;
-      else if (isIdle) await nextChange(files, busyMs, signal);
+      if (files.isDone && !wasDone) {
+        stage.log.info("Files read to their end", { path });
+        wasDone = true;
+      }
+      if (files.isDone && !files.watchesRemoved) break;
+      if (files.hasBacklog) continue;
+      if (isIdle) await nextChange(files, busyMs, signal);
       else await pause(files.restMs, signal);
-    } while (!files.isDone && !signal.aborted);
+    } while (!signal.aborted);
   } catch (error) {
     throw diskError(`read "${path}"`, error);
   }
