@@ -17,28 +17,13 @@ import {
   lastRowQuietMs,
 } from "../../lib/connector/builtin/file/limits.ts";
 import { recordsOf } from "../fixtures/batches.ts";
+import { cri, messages, time } from "../fixtures/container_logs.ts";
 import { append, Follower } from "../fixtures/file_follower.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
 import { optionsOf, stageOf, textOf } from "./direct_stage.ts";
 
-const time = "2026-01-02T03:04:05.123456789Z";
 const container = { format: "container" };
 const multiline = { next_line: "^\\s" };
-
-/** "oP1" is the partial line "1" on stdout. */
-function cri(...lines: string[]): string {
-  return lines.map((line) =>
-    `${time} ${line[0] === "o" ? "stdout" : "stderr"} ${line[1]} ${
-      line.slice(2)
-    }\n`
-  ).join("");
-}
-
-function messages(payloads: readonly string[]): string[] {
-  return payloads.map((text) =>
-    text.startsWith("{") ? JSON.parse(text).message : "unreadable"
-  );
-}
 
 Deno.test("container reads CRI and Docker, with the time and the pod", () =>
   inFolder(async (folder) => {
@@ -168,7 +153,8 @@ Deno.test("a busy stream does not hold up the other, and a partial line waits lo
     Deno.removeSync(path);
     await step(70_001);
     assertEquals(await step(70_001 + fileQuietMs), ["last words"]);
-    assertEquals([source.stage.logged, source.gaps], [[], []]);
+    assertEquals([source.stage.logged.length, source.gaps], [1, []]);
+    assertMatch(source.stage.logged[0]!, /^Partial line sent[^]*line: 5/);
   }));
 
 Deno.test("an event above its limits goes on in the next record", () =>

@@ -209,6 +209,11 @@ export const file: Connector = {
   sink: fileSink,
 };
 
+/** True if a record can have several lines of a log. */
+export function hasEvents({ format, multiline }: FileSourceOptions): boolean {
+  return format === "container" || multiline !== undefined;
+}
+
 /** The format of a file that is not binary. */
 export function sourceFormat(
   { format, records_at, multiline }: FileSourceOptions,

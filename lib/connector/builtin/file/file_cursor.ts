@@ -21,7 +21,10 @@ export interface Bookmark extends Position, FileNotes {
   readonly open?: OpenEvents | undefined;
 }
 
-/** For each stream of a log, the start of an event that began before the bookmark and was not sent yet. */
+/**
+ * For each stream of a log, the start of an event that began before the bookmark and was not sent yet.
+ * A position after the bookmark is the end of an event that was sent with the rotated file.
+ */
 export type OpenEvents = readonly (Position | undefined)[];
 
 /** What the source last saw of the whole file. */

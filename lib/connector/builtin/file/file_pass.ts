@@ -5,7 +5,7 @@ import { RowReader } from "../../../formats/row_reader.ts";
 import type { ReadRecords, StageContext } from "../../contract.ts";
 import { fileCheckBytes } from "./limits.ts";
 import { FileRecords, type RowMark } from "../../parts/file_records.ts";
-import type { FileSettings } from "./definition.ts";
+import { type FileSettings, hasEvents } from "./definition.ts";
 import {
   type Bookmark,
   bookmarkText,
@@ -39,8 +39,8 @@ export class FilePass {
     this.from = from;
     this.records = new FileRecords(path, settings.record_type, keys, stage);
     this.#checkedMax = plain ? fileCheckBytes : 0;
-    if (settings.format === "container" || settings.multiline) {
-      this.events = new LogEvents(this.records, from, path, settings);
+    if (hasEvents(settings)) {
+      this.events = new LogEvents(this.records, from, path, settings, stage.log);
     }
     const first = (from.open ?? []).reduce<Position>(
       (first, each) => each && each.byte < first.byte ? each : first,

@@ -21,13 +21,15 @@ import {
   pollMsPerSubfolder,
   restPerWriterSearch,
 } from "./limits.ts";
-import type { FileSettings } from "./definition.ts";
+import { type FileSettings, hasEvents } from "./definition.ts";
 import { DoneFiles } from "./done_files.ts";
 import { bookmarkText, cursorStart } from "./file_cursor.ts";
 import { FileFinder } from "./file_finder.ts";
 import { joinSmall } from "./joined_records.ts";
 import { failOn, inTurns } from "./listing.ts";
 import type { SourceFile } from "./open_binary_file.ts";
+import { OpenFile } from "./open_file.ts";
+import { rotatedPairs } from "./rotated_events.ts";
 
 export class FileSet implements Disposable {
   readonly #options: FileSettings;
@@ -162,7 +164,7 @@ export class FileSet implements Disposable {
       yield event;
     }
     await this.#done?.remove(files.open, files.matching, nowMs);
-    const cursor = this.#cursorStart() + this.#bookmarkTexts().join("");
+    const cursor = this.#cursorStart() + bookmarkTexts(files.open.values()).join("");
     if (cursor !== this.#lastCursor) {
       yield { kind: "progress", cursor: this.#lastCursor = cursor };
     }
@@ -217,16 +219,15 @@ export class FileSet implements Disposable {
   async *#readOpen(nowMs: number): AsyncGenerator<ReadRecords> {
     const { follow } = this.#options;
     const { open, matching } = this.#files;
+    if (hasEvents(this.#options)) yield* this.#readRotated(nowMs);
     // A cursor names all files. Sliced and added texts share their memory.
-    const texts = this.#bookmarkTexts();
+    const texts = bookmarkTexts(open.values());
     let before = this.#cursorStart(), after = texts.join(""), at = 0;
     for await (const [id, file] of inTurns(open)) {
       after = after.slice(texts[at++]!.length);
       const others = before + after;
       // The source itself removes the files of a drop folder, which must be no gap after a crash.
       file.mayGrow = follow && !this.#done && this.#files.isLive(id);
-      // A single pass cannot watch a file for a minute.
-      file.countsAge ||= follow && this.#until !== undefined;
       const isLate = this.#done?.removed.late.has(file);
       if (isLate) this.#ended.delete(file);
       let isOver = false;
@@ -258,6 +259,34 @@ export class FileSet implements Disposable {
     }
   }
 
+  /** Joins the events that a rotation has cut. It must come before the first read of the next file. */
+  async *#readRotated(nowMs: number): AsyncGenerator<ReadRecords> {
+    const files = this.#files, all = [...files.open.values()];
+    const pairs = new Map(rotatedPairs(
+      all.filter((file) => file instanceof OpenFile),
+      ({ found }) => files.isLive(found.id),
+    ));
+    if (pairs.size === 0) return;
+    const paired = new Set([...pairs].flat());
+    const texts = bookmarkTexts(paired);
+    const unpaired = new Set(all).difference(paired);
+    let before = this.#cursorStart() + bookmarkTexts(unpaired).join("");
+    let after = texts.join(""), at = 0;
+    for await (const old of inTurns(paired)) {
+      after = after.slice(texts[at++]!.length);
+      const next = pairs.get(old);
+      if (next && !this.#ended.has(old)) {
+        const others = before + after.slice(texts[at]!.length);
+        try {
+          yield* old.readBefore(next, nowMs, others);
+        } catch (error) {
+          this.#setAside(old, error);
+        }
+      }
+      before += bookmarkText(old.bookmark);
+    }
+  }
+
   /** A single pass over a drop folder leaves half a row to a later pass, if its writer is still there. */
   async #leavesLastRow(file: SourceFile): Promise<boolean> {
     const { follow, last_line_after } = this.#options;
@@ -281,19 +310,15 @@ export class FileSet implements Disposable {
       Array.from(parked.values(), bookmarkText).join("");
   }
 
-  #bookmarkTexts(): string[] {
-    return Array.from(
-      this.#files.open.values(),
-      ({ bookmark }) => bookmarkText(bookmark),
-    );
-  }
-
   async #openNext(): Promise<void> {
     const files = this.#files;
     const room = openFilesMax - files.open.size;
     const count = files.isCrowded ? Math.min(filesPerStep, room) : room;
     const ids = count > 0 ? this.#untried!.splice(-count).reverse() : [];
     for await (const id of inTurns(ids)) files.take(files.waiting.get(id)!);
+    // A single pass cannot watch a file for a minute.
+    if (!this.#options.follow || this.#until === undefined) return;
+    for (const file of files.open.values()) file.countsAge = true;
   }
 
   /** The newest files stay open, because they are the most likely to grow. */
@@ -339,6 +364,10 @@ export class FileSet implements Disposable {
     this.#loggedFaults = logged;
     this.#faultCount = faults.size;
   }
+}
+
+function bookmarkTexts(files: Iterable<SourceFile>): string[] {
+  return Array.from(files, ({ bookmark }) => bookmarkText(bookmark));
 }
 
 function wasWritten({ handle, size, bookmark }: SourceFile): boolean {

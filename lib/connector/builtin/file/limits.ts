@@ -52,6 +52,8 @@ export const restPerWriterSearch = 4;
 /** Lines and bytes of an event of a log. The next line, or the next part of a line, begins a new record. */
 export const eventLinesMax = 10_000;
 export const eventBytesMax = 2 * 1024 * 1024;
+/** Bytes at the start of a log that are searched for the rest of an event after a rotation. Then the event ends. */
+export const eventRestBytesMax = 2 * eventBytesMax;
 /** Characters at the start of a line that the pattern of `multiline` sees. */
 export const eventPatternCharsMax = 1_024;
 /** Bytes at the start of a file, and of the last line read, that show whether it was overwritten. */

@@ -6,6 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { crc32 } from "node:zlib";
+import type { Log } from "../../../base/log.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { bytesIn, type Line, type LineParser } from "../../../formats/line.ts";
 import type { Position, RowEnd, RowOutput } from "../../../formats/row.ts";
@@ -43,6 +44,15 @@ interface Stream {
   quietSinceMs?: number | null | undefined;
 }
 
+/** The search for the rest of a stream's open event in the next file. */
+interface Search {
+  readonly stream: number;
+  /** The starts of the runs that began in this file. */
+  readonly own: readonly (Position | undefined)[];
+  /** The end of the last line of the next file that one of these runs has taken. */
+  takenByte: number;
+}
+
 export interface EventOutput extends RowOutput {
   /** Ends a record of several lines. `seen` is the last line that was read, which can be a later one. */
   endEvent(
@@ -76,13 +86,20 @@ export class LogEvents implements LineParser, RowOutput {
   readonly #seenBytes = new ByteWriter();
   /** A container's line up to its last CR, which does not end it. */
   #pieces: Line[] = [];
+  #search: Search | undefined;
+  readonly #path: string;
+  readonly #log: Log | undefined;
+  #cuts = 0;
 
   constructor(
     records: EventOutput,
     from: Bookmark,
     path: string,
     settings: FileSettings,
+    log?: Log,
   ) {
+    this.#path = path;
+    this.#log = log;
     this.#records = records;
     this.#from = from;
     this.#settings = settings;
@@ -149,12 +166,30 @@ export class LogEvents implements LineParser, RowOutput {
     }
   }
 
+  /**
+   * Ends the open event of a stream after a rotation. `nextLines` passes the lines of the next file to
+   * this object. Returns the end of the last line that the event has taken there, or zero.
+   */
+  endWith(index: number, nextLines: Iterable<void>): number {
+    const stream = this.#streams[index]!;
+    if (!(stream.event ?? stream.parts)) return 0;
+    const own = [stream.event?.from, stream.parts?.from];
+    const search = this.#search = { stream: index, own, takenByte: 0 };
+    for (const _ of nextLines) if (!(stream.event ?? stream.parts)) break;
+    if (stream.parts && !own.includes(stream.parts.from)) {
+      [stream.parts, stream.partsBytes] = [undefined, 0];
+    }
+    [this.#search, this.#pieces] = [undefined, []];
+    this.#end(stream);
+    return search.takenByte;
+  }
+
   #addText(line: Line): void {
     if (line.fault !== undefined) {
       return this.#refuse(line, bytesIn(line.raw), line.fault);
     }
     this.#see(line);
-    if (this.#wasSent(line, 0)) return;
+    if (this.#isLeftOut(line, 0)) return;
     const from = { byte: line.start, line: line.line - 1 };
     const texts = [line.toString()], { start, end } = line.text;
     const run = { from, head: undefined, texts, toByte: line.byte };
@@ -178,23 +213,27 @@ export class LogEvents implements LineParser, RowOutput {
     const head = this.#container!.read(bytes);
     if (head === undefined) return this.#refuse(last, bytes, notOfContainer);
     this.#see(last);
-    if (this.#wasSent(last, head.stream)) return;
+    if (this.#isLeftOut(last, head.stream)) return;
     const stream = this.#streams[head.stream]!;
     const from = { byte: first.start, line: first.line - 1 };
     const parts = stream.parts ??= { from, head, texts: [], toByte: 0 };
     parts.toByte = last.byte;
+    if (this.#search?.own.includes(parts.from)) {
+      this.#search.takenByte = last.byte;
+    }
     stream.partsBytes += last.byte - first.start;
     stream.quietSinceMs = null;
     if (head.isPartial && stream.partsBytes < eventBytesMax) {
       parts.texts.push(Buffer.from(head.text));
     } else {
       parts.texts.push(head.text);
-      this.#endParts(stream);
+      this.#endParts(stream, head.isPartial);
     }
   }
 
-  #endParts(stream: Stream): void {
+  #endParts(stream: Stream, isCut: boolean): void {
     const { from, head, texts, toByte } = stream.parts!;
+    if (isCut) this.#warnOfCut("Partial line sent without its end", from);
     const bytes = texts.length === 1 ? texts[0]! : Buffer.concat(texts);
     stream.parts = undefined;
     stream.partsBytes = 0;
@@ -207,21 +246,27 @@ export class LogEvents implements LineParser, RowOutput {
     if (beginsEvent === undefined) return this.#send(line);
     stream.quietSinceMs = null;
     stream.eventBytes += bytes + 1;
+    const isFirst = beginsEvent(line.texts[0]!), search = this.#search;
+    const isOfNextFile = search && !search.own.includes(line.from);
     if (
-      event && event.texts.length < eventLinesMax &&
-      stream.eventBytes <= eventBytesMax && !beginsEvent(line.texts[0]!)
+      !isFirst && event && event.texts.length < eventLinesMax &&
+      stream.eventBytes <= eventBytesMax
     ) {
       event.texts.push(line.texts[0]!);
       event.toByte = line.toByte;
+      if (isOfNextFile) search.takenByte = line.toByte;
       return;
     }
-    stream.event = line;
+    if (!isFirst && !isOfNextFile) {
+      this.#warnOfCut("Event sent without its first line", line.from);
+    }
+    stream.event = isOfNextFile ? undefined : line;
     stream.eventBytes = bytes;
     if (event) this.#send(event);
   }
 
   #end(stream: Stream): void {
-    if (stream.parts) this.#endParts(stream);
+    if (stream.parts) this.#endParts(stream, true);
     const { event } = stream;
     stream.event = undefined;
     if (event) this.#send(event);
@@ -247,18 +292,30 @@ export class LogEvents implements LineParser, RowOutput {
 
   #refuse(line: Line, bytes: Uint8Array, fault: string): void {
     this.#see(line);
-    if (line.byte <= this.#from.byte) return;
+    if (line.byte <= this.#from.byte || this.#search) return;
     this.payload.raw(bytes);
     this.endRow(line, `line ${line.line} ${fault}`);
   }
 
-  /** True for a line before the bookmark that belongs to no open event. */
-  #wasSent({ byte }: Line, stream: number): boolean {
+  /** A wrong pattern cuts every event, so only the 1st, 10th, 100th, … cut is logged. */
+  #warnOfCut(message: string, { line }: Position): void {
+    if (!Number.isInteger(Math.log10(++this.#cuts))) return;
+    const fields = { file: this.#path, line: line + 1, count: this.#cuts };
+    this.#log?.warn(message, fields);
+  }
+
+  /** True for a line that belongs to no open event, and is before the bookmark or in the next file. */
+  #isLeftOut({ byte }: Line, stream: number): boolean {
     const from = this.#from;
+    if (this.#search) {
+      const { event, parts } = this.#streams[stream]!;
+      return stream !== this.#search.stream || !(event ?? parts);
+    }
     return byte <= (from.open?.[stream] ?? from).byte;
   }
 
   #see({ byte, line, start, raw }: Line): void {
+    if (this.#search) return;
     const bytes = this.#seenBytes;
     const end = Math.min(raw.end - raw.start, fileCheckBytes);
     bytes.length = 0;
@@ -267,9 +324,11 @@ export class LogEvents implements LineParser, RowOutput {
   }
 
   #noteOpen(): void {
-    const open = this.#streams.map(({ event, parts }) =>
-      (event ?? parts)?.from
-    );
+    const open = this.#streams.map(({ event, parts }, at) => {
+      const sent = this.#from.open?.[at];
+      const isAhead = sent && this.#seen && sent.byte > this.#seen.byte;
+      return isAhead ? sent : (event ?? parts)?.from;
+    });
     this.#open.push(this.lastOpen = open.some(Boolean) ? open : undefined);
   }
 }

@@ -24,7 +24,7 @@ import type { FoundFile } from "./listing.ts";
 import { OpenFile } from "./open_file.ts";
 
 /** `OpenFile` describes the members. */
-export type SourceFile = Pick<OpenFile, keyof OpenFile>;
+export type SourceFile = Omit<OpenFile, "isUnread" | "readBefore">;
 
 /** A file that an earlier version has refused as binary stays refused, so no old rows arrive late. */
 export function sourceFile(

@@ -14,6 +14,7 @@ import {
   lastRowOnceQuietMs,
   lastRowQuietMs,
 } from "./limits.ts";
+import { streams } from "./container_line.ts";
 import { ContentCheck } from "./content_check.ts";
 import { type FileSettings, sourceFormat } from "./definition.ts";
 import { readAt } from "./disk.ts";
@@ -25,8 +26,9 @@ import {
   firstBookmark,
 } from "./file_cursor.ts";
 import { FilePass } from "./file_pass.ts";
-import { hasWholeRows } from "./last_row.ts";
+import { endsWithWholeRow, startAt } from "./last_row.ts";
 import type { FoundFile } from "./listing.ts";
+import { firstLines, skipping, withLastCursor } from "./rotated_events.ts";
 
 /** The source's cursor without the bookmark of this file. */
 type OtherBookmarks = string;
@@ -105,6 +107,10 @@ export class OpenFile {
     return !this.isOverwritten && !!this.#pass.events?.hasOpenEvent;
   }
 
+  get isUnread(): boolean {
+    return this.size === 0 && this.#pass.from.line === 0;
+  }
+
   get hasGrown(): boolean {
     return this.#hasGrown;
   }
@@ -152,11 +158,50 @@ export class OpenFile {
     nowMs: number,
     others: OtherBookmarks,
   ): AsyncGenerator<ReadRecords> {
-    const info = this.handle.statSync(), { size, mtime } = info;
-    if (versionOf(info) === this.#version) {
-      if (this.#pass.events) yield* this.#flush(nowMs, others);
-      return this.#warnOfLastLine(nowMs);
+    const info = this.handle.statSync();
+    if (versionOf(info) === this.#version) this.#warnOfLastLine(nowMs);
+    else yield* this.#readNew(info, nowMs, others);
+    if (this.#pass.events && !this.isOverwritten) {
+      this.#pass.events.flush(nowMs, this.countsAge ? this.#ageMs : 0);
+      yield* this.#take(others);
     }
+  }
+
+  /** Reads the rest of a rotated log, and ends its open events in the next file. `rest` names neither file. */
+  async *readBefore(
+    next: OpenFile,
+    nowMs: number,
+    rest: OtherBookmarks,
+  ): AsyncGenerator<ReadRecords> {
+    const others = () => rest + bookmarkText(next.bookmark);
+    // Bytes in the next file show that the writer has left this one, so that look comes first.
+    const hasRest = next.isUnread && next.handle.statSync().size > 0 &&
+      !compressionOfFile(next.handle);
+    const info = this.handle.statSync();
+    if (versionOf(info) !== this.#version) {
+      yield* this.#readNew(info, nowMs, others());
+    }
+    const { isInLine } = startAt(this.handle, { byte: this.size, line: 0 });
+    if (!hasRest || isInLine || this.isOverwritten) return;
+    const events = this.#pass.events!;
+    for (const stream of streams.keys()) {
+      const lines = firstLines(next.handle, next.#check, this.#options, events);
+      const byte = events.endWith(stream, lines);
+      const [records] = this.#take(others());
+      if (byte > 0) {
+        next.#pass = next.#newPass(skipping(next.bookmark, stream, byte));
+      }
+      const cursor = others() + bookmarkText(this.bookmark);
+      if (records) yield withLastCursor(records, cursor);
+    }
+  }
+
+  async *#readNew(
+    info: Deno.FileInfo,
+    nowMs: number,
+    others: OtherBookmarks,
+  ): AsyncGenerator<ReadRecords> {
+    const { size, mtime } = info;
     if (await this.checkOverwritten()) return;
     this.#version = versionOf(info);
     this.#modifiedMs = mtime?.getTime() ?? 0;
@@ -174,13 +219,6 @@ export class OpenFile {
       throw error;
     }
     this.#isBehind = this.isOverwritten;
-    if (this.#pass.events) yield* this.#flush(nowMs, others);
-  }
-
-  #flush(nowMs: number, others: OtherBookmarks): readonly ReadRecords[] {
-    if (this.isOverwritten) return [];
-    this.#pass.events!.flush(nowMs, this.countsAge ? this.#ageMs : 0);
-    return this.#take(others);
   }
 
   #warnOfLastLine(nowMs: number): void {
@@ -222,27 +260,10 @@ export class OpenFile {
       return false;
     }
     this.#cutVersion = this.#version;
-    if (await this.#endsWithWholeRow()) return true;
+    const isUntouched = !this.#hasGrown && this.#pass.from.byte === 0;
+    if (await endsWithWholeRow(this, this.#options, isUntouched)) return true;
     this.#warnOfLastLine(nowMs);
     return false;
-  }
-
-  /** A program that buffers its output can pause in the middle of a row for any time. */
-  async #endsWithWholeRow(): Promise<boolean> {
-    // A value in brackets is passed on as soon as it is whole.
-    if (this.#format === "json" || this.#pass.events) return false;
-    // Half a line of text looks like a whole one, so the lines of a log always wait.
-    if (this.#format === "text") {
-      return !this.#hasGrown && this.#pass.from.byte === 0 &&
-        !/\.log\b[^/]*$/i.test(this.found.path);
-    }
-    return await hasWholeRows(
-      this.handle,
-      this.bookmark,
-      this.#format,
-      this.#options,
-    ) &&
-      this.handle.statSync().size === this.#size;
   }
 
   /** Yields one unreadable record for the whole file. A bookmark with a line and no byte says so. */
