@@ -195,13 +195,15 @@ export const sourceSituations = {
       (await trial.stages())["in"]!.recordsDeadLettered > 0n
     );
     const letters = await trial.takeDeadLetters();
+    const { line = 3, reason = /\.jsonl": line 3 is not JSON/ } =
+      origin.unreadable ?? {};
     assertEquals(
       letters.map((
         { stageId, record },
       ) => [stageId, record!.metadata["line"], textOf(record!.payload)]),
-      [["in", "3", cut]],
+      [["in", `${line}`, cut]],
     );
-    assertMatch(letters[0]!.errorMessage, /\.jsonl": line 3 is not JSON/);
+    assertMatch(letters[0]!.errorMessage, reason);
   },
 
   async "hidden secrets"(trial, open): Promise<void> {
