@@ -39,6 +39,8 @@ export interface LineParser {
   /** True until the parser has the header, which it also needs to continue in the middle. */
   readonly needsHeader?: boolean;
   readonly hasUnfinishedRow?: boolean;
+  /** True if these first bytes of an input have the parser's form, even if they look binary. */
+  knows?(start: Uint8Array): boolean;
   add(line: Line): void;
   /** Gives up waiting for the rest of an unfinished row. */
   finish?(): void;

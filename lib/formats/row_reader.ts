@@ -24,6 +24,7 @@ export class RowReader {
   /** Returns another reader if the first bytes need one. */
   #probe: ((start: Uint8Array) => FormatReader | false) | undefined;
   readonly #encoding: string | undefined;
+  readonly #parser: LineParser | undefined;
 
   /** With `records_at`, any input is read as `json`. A parser in place of a format gets the lines. */
   constructor(
@@ -35,6 +36,7 @@ export class RowReader {
     const lines = (format: Format | LineParser): FormatReader =>
       new LineRows(format, options, out, from);
     this.#encoding = options.encoding;
+    this.#parser = typeof format === "string" ? undefined : format;
     if (format === "json" || options.records_at !== undefined) {
       this.#rows = new JsonRows(options, out, from);
     } else if (format === "json or jsonl") {
@@ -64,6 +66,7 @@ export class RowReader {
 
   /** Throws DamagedFile if these first bytes are those of a binary file. */
   requireText(start: Uint8Array): void {
+    if (this.#parser?.knows?.(start)) return;
     const fault = binaryFault(start, this.#encoding);
     if (fault !== undefined) throw new DamagedFile(fault);
   }

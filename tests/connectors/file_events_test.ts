@@ -75,6 +75,35 @@ Deno.test("container joins each stream apart, and keeps odd lines", () =>
     assertEquals(textOf(source.records[8]!.payload), "plain");
   }));
 
+Deno.test("container reads a log that begins with binary output", () =>
+  inFolder(async (folder) => {
+    const noise = "\x01\x02\xff".repeat(50);
+    const bytes = Buffer.from(cri(`oF${noise}`, "oFnext"), "latin1");
+    for (
+      const [name, content] of [["a", bytes], ["b", gzipSync(bytes)]] as const
+    ) {
+      Deno.writeFileSync(`${folder}/${name}`, content);
+      const given = { ...container, follow: false };
+      using source = new Follower(`${folder}/${name}`, "", given);
+      assertEquals(messages(await source.read()), [
+        noise.replaceAll("\xff", "\ufffd"),
+        "next",
+      ]);
+    }
+  }));
+
+Deno.test("the lines after an unreadable first line do not join the event before it", () =>
+  inFolder(async (folder) => {
+    const text = "a\n \xff\n 1\nb\xff\n 2\nc\n";
+    Deno.writeFileSync(`${folder}/a`, Buffer.from(text, "latin1"));
+    using source = new Follower(`${folder}/a`, "", { multiline });
+    const rows = await source.read();
+    assertEquals(
+      rows.map((row) => /line \d is not valid/.exec(row)?.[0] ?? row),
+      ["line 2 is not valid", "a\n 1", "line 4 is not valid", " 2"],
+    );
+  }));
+
 Deno.test("events continue from each cursor, with the same records and keys", () =>
   inFolder(async (folder) => {
     let seed = 1;

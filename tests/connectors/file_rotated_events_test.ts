@@ -42,11 +42,15 @@ Deno.test("a rotation at any line gives the same events, from each cursor and wi
       const random = seededRandom(seed), path = `${folder}/${seed}.log`;
       const pick = <T>(...some: T[]): T =>
         some[Math.floor(random() * some.length)]!;
-      const given = [container, { ...container, multiline }, { multiline }][seed % 3]!;
+      const given = [container, { ...container, multiline }, {
+        multiline,
+      }][seed % 3]!;
       const lines = Array.from({ length: 12 }, (_, n) => {
         const text = `${pick("", " ", " ")}${n}`;
         if (!("format" in given)) return `${text}\n`;
-        return random() < 0.1 ? `broken ${n}\n` : cri(pick("oF", "oP", "eF", "eP") + text);
+        return random() < 0.1
+          ? `broken ${n}\n`
+          : cri(pick("oF", "oP", "eF", "eP") + text);
       });
       // The error of a broken line names its file, so only the payloads count.
       const payloads = ({ records }: Follower) =>
@@ -62,7 +66,11 @@ Deno.test("a rotation at any line gives the same events, from each cursor and wi
       Deno.renameSync(path, `${path}.1`);
       append(path, lines.slice(cut).join(""));
       await readAll(source);
-      assertEquals(payloads(source).sort(), payloads(whole).sort(), `SEED ${seed}`);
+      assertEquals(
+        payloads(source).sort(),
+        payloads(whole).sort(),
+        `SEED ${seed}`,
+      );
       for (const [n, { cursor }] of source.records.entries()) {
         using next = new Follower(path, cursor, given);
         await readAll(next);
@@ -90,9 +98,18 @@ for (const follow of [true, false]) {
         Deno.utimeSync(`${folder}/${name}`, at + 1, at + 1);
       }
       using source = new Follower(`${folder}/*`, "", { multiline, follow });
-      assertEquals(await readAll(source), ["a\n 1\n 2", "b\n 3", "c", "d", " 4"]);
+      assertEquals(await readAll(source), [
+        "a\n 1\n 2",
+        "b\n 3",
+        "c",
+        "d",
+        " 4",
+      ]);
       assertEquals(source.stage.logged.length, 1);
-      assertMatch(source.stage.logged[0]!, /without its first line[^]*worker.2/);
+      assertMatch(
+        source.stage.logged[0]!,
+        /without its first line[^]*worker.2/,
+      );
     }));
 }
 

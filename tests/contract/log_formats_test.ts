@@ -37,7 +37,8 @@ const samples: Record<string, [object, string[], (text: string) => string]> = {
   "container of Docker": [
     { format: "container" },
     lines,
-    (text) => halves(text).map((each, at) => docker(each + "\n".repeat(at))).join(""),
+    (text) =>
+      halves(text).map((each, at) => docker(each + "\n".repeat(at))).join(""),
   ],
   "text with multiline": [{ multiline }, events, (text) => `${text}\n`],
   "container with multiline": [

@@ -71,7 +71,11 @@ function logOf(trial: Trial, { partitions = 1 }: Plan, form: LogForm): Origin {
   const put = (rows: readonly string[]) =>
     Deno.writeTextFile(path, rows.map(form.linesOf).join(""), { append: true });
   return {
-    options: { path: `${folder}/${form.pattern}`, follow: true, ...form.options },
+    options: {
+      path: `${folder}/${form.pattern}`,
+      follow: true,
+      ...form.options,
+    },
     outage,
     put,
     lag: {
@@ -155,7 +159,8 @@ if (Deno.args.includes("long")) {
     variant: "from the end",
     source: {
       exempt: {
-        "resume at any cursor": "without a router, nothing shows that the first read has found the end",
+        "resume at any cursor":
+          "without a router, nothing shows that the first read has found the end",
       },
       open(trial, _server, plan) {
         const form = { ...jsonLines, old: ["{}"], options: { start: "end" } };

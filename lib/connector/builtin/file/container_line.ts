@@ -21,6 +21,12 @@ const criHead = /^(\S+) (stdout|stderr) ([PF])(?::\S*)?(?: |$)/;
 const criHeadBytesMax = 128;
 const timeForm = /^(.{19})(?:\.(\d{1,9}))?(Z|[+-].{5})$/;
 
+/** True if the bytes begin as a line of CRI does. A container can print any bytes after that. */
+export function startsAsCri(bytes: Uint8Array): boolean {
+  const head = Buffer.from(bytes.subarray(0, criHeadBytesMax));
+  return criHead.test(head.toString("latin1"));
+}
+
 export class ContainerLines {
   /** The last time without its fraction, which most lines share. */
   #second = "";

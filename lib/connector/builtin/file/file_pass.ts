@@ -40,7 +40,13 @@ export class FilePass {
     this.records = new FileRecords(path, settings.record_type, keys, stage);
     this.#checkedMax = plain ? fileCheckBytes : 0;
     if (hasEvents(settings)) {
-      this.events = new LogEvents(this.records, from, path, settings, stage.log);
+      this.events = new LogEvents(
+        this.records,
+        from,
+        path,
+        settings,
+        stage.log,
+      );
     }
     const first = (from.open ?? []).reduce<Position>(
       (first, each) => each && each.byte < first.byte ? each : first,

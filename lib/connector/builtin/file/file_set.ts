@@ -128,7 +128,11 @@ export class FileSet implements Disposable {
 
   /** Removes the files after the last cursor of a read with `until` is stored. Throws if it cannot. */
   async removeLast(signal: AbortSignal): Promise<void> {
-    await this.#done?.removeLast(this.#files.open, this.#files.matching, signal);
+    await this.#done?.removeLast(
+      this.#files.open,
+      this.#files.matching,
+      signal,
+    );
   }
 
   /** Describes the files that cannot be read or removed now. */
@@ -164,7 +168,8 @@ export class FileSet implements Disposable {
       yield event;
     }
     await this.#done?.remove(files.open, files.matching, nowMs);
-    const cursor = this.#cursorStart() + bookmarkTexts(files.open.values()).join("");
+    const cursor = this.#cursorStart() +
+      bookmarkTexts(files.open.values()).join("");
     if (cursor !== this.#lastCursor) {
       yield { kind: "progress", cursor: this.#lastCursor = cursor };
     }

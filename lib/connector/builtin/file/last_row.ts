@@ -5,7 +5,11 @@ import type { Position, Start } from "../../../formats/row.ts";
 import { RowList } from "../../../formats/row_list.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import { readWholeFile } from "../../../formats/whole_file.ts";
-import { type FileSourceOptions, hasEvents, sourceFormat } from "./definition.ts";
+import {
+  type FileSourceOptions,
+  hasEvents,
+  sourceFormat,
+} from "./definition.ts";
 import { readAt } from "./disk.ts";
 import type { FoundFile } from "./listing.ts";
 

@@ -20,6 +20,7 @@ import {
   type ContainerLine,
   ContainerLines,
   podOf,
+  startsAsCri,
   streams,
 } from "./container_line.ts";
 import type { FileSettings } from "./definition.ts";
@@ -137,6 +138,10 @@ export class LogEvents implements LineParser, RowOutput {
     this.#noteOpen();
   }
 
+  knows(start: Uint8Array): boolean {
+    return this.#container !== undefined && startsAsCri(start);
+  }
+
   add(line: Line): void {
     if (this.#container === undefined) return this.#addText(line);
     const first = this.#pieces[0] ?? line;
@@ -186,6 +191,10 @@ export class LogEvents implements LineParser, RowOutput {
 
   #addText(line: Line): void {
     if (line.fault !== undefined) {
+      // The lines after an unreadable first line must not join the event before it.
+      if (this.#settings.beginsEvent!(line.toString())) {
+        this.#end(this.#streams[0]!);
+      }
       return this.#refuse(line, bytesIn(line.raw), line.fault);
     }
     this.#see(line);

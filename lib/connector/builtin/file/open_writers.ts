@@ -74,7 +74,9 @@ function writes(link: string): boolean {
 }
 
 function namesIn(folder: string): string[] {
-  return attempt(() => Array.from(Deno.readDirSync(folder), ({ name }) => name)) ??
+  return attempt(() =>
+    Array.from(Deno.readDirSync(folder), ({ name }) => name)
+  ) ??
     [];
 }
 
