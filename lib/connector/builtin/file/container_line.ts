@@ -19,6 +19,7 @@ export interface ContainerLine {
 
 const criHead = /^(\S+) (stdout|stderr) ([PF])(?::\S*)?(?: |$)/;
 const criHeadBytesMax = 128;
+const cr = Uint8Array.of(13);
 const timeForm = /^(.{19})(?:\.(\d{1,9}))?(Z|[+-].{5})$/;
 
 /** True if the bytes begin as a line of CRI does. A container can print any bytes after that. */
@@ -33,12 +34,15 @@ export class ContainerLines {
   #seconds = NaN;
 
   /** Returns undefined if the line has neither form. The result can share memory with `bytes`. */
-  read(bytes: Buffer): ContainerLine | undefined {
+  read(bytes: Buffer, ending: string): ContainerLine | undefined {
     if (bytes[0] === 0x7b) return this.#ofDocker(bytes);
     const head = criHead.exec(bytes.toString("latin1", 0, criHeadBytesMax));
     if (head === null) return undefined;
-    const text = bytes.subarray(head[0].length);
-    return this.#line(head[1]!, head[2], head[3] === "P", text);
+    const isPartial = head[3] === "P";
+    let text = bytes.subarray(head[0].length);
+    // The runtime ends a part with LF alone, so a CR before it is in the middle of the container's line.
+    if (isPartial && ending[0] === "\r") text = Buffer.concat([text, cr]);
+    return this.#line(head[1]!, head[2], isPartial, text);
   }
 
   #ofDocker(bytes: Buffer): ContainerLine | undefined {

@@ -219,7 +219,7 @@ export class LogEvents implements LineParser, RowOutput {
       bytes = Buffer.concat([...before, bytes]);
     }
     if (bytes.length === 0) return;
-    const head = this.#container!.read(bytes);
+    const head = this.#container!.read(bytes, last.ending);
     if (head === undefined) return this.#refuse(last, bytes, notOfContainer);
     this.#see(last);
     if (this.#isLeftOut(last, head.stream)) return;
