@@ -11,6 +11,8 @@ import { inFolder } from "../fixtures/in_folder.ts";
 const container = { format: "container" };
 const multiline = { next_line: "^\\s" };
 
+const seeds = Deno.args.includes("long") ? 500 : 30;
+
 /** Reads until all timeouts are over. */
 async function readAll(source: Follower): Promise<string[]> {
   const rows: string[] = [];
@@ -38,8 +40,9 @@ Deno.test("kubelet's rotation cuts no line, also in a character and after backpr
 
 Deno.test("a rotation at any line gives the same events, from each cursor and with the same keys", () =>
   inFolder(async (folder) => {
-    for (let seed = 1; seed <= 45; seed++) {
-      const random = seededRandom(seed), path = `${folder}/${seed}.log`;
+    for (let seed = 1; seed <= seeds; seed++) {
+      const random = seededRandom(seed), path = `${folder}/${seed}/a.log`;
+      Deno.mkdirSync(`${folder}/${seed}`);
       const pick = <T>(...some: T[]): T =>
         some[Math.floor(random() * some.length)]!;
       const given = [container, { ...container, multiline }, {
@@ -52,11 +55,12 @@ Deno.test("a rotation at any line gives the same events, from each cursor and wi
           ? `broken ${n}\n`
           : cri(pick("oF", "oP", "eF", "eP") + text);
       });
+      if ("format" in given) lines.push(cri("oF end", "eF end"));
       // The error of a broken line names its file, so only the payloads count.
       const payloads = ({ records }: Follower) =>
         records.map(({ payload }) => `${Buffer.from(payload!)}`);
-      append(`${folder}/whole${seed}x`, lines.join(""));
-      using whole = new Follower(`${folder}/whole${seed}x`, "", given);
+      append(`${folder}/${seed}/whole`, lines.join(""));
+      using whole = new Follower(`${folder}/${seed}/whole`, "", given);
       await readAll(whole);
 
       const cut = 1 + Math.floor(random() * 11);

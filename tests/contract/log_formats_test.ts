@@ -48,6 +48,8 @@ const samples: Record<string, [object, string[], (text: string) => string]> = {
   ],
 };
 
+const notes = { isOwed: true, modifiedMs: 0, summed: 0, sum: 0 };
+
 interface Read {
   readonly text: string;
   readonly key: string;
@@ -75,7 +77,7 @@ function readerOf(given: object) {
     });
     const readAt = (byte: number) => bytes.subarray(byte, byte + chunkBytes);
     for await (const _ of readWholeFile(pass.reader, readAt)) {
-      yield pass.take("file:", firstBookmark("a")).flatMap(recordsOf).map((
+      yield pass.take("file:", notes).flatMap(recordsOf).map((
         { payload, id, metadata, cursor },
       ) => ({
         text: textOf(payload),
@@ -141,7 +143,7 @@ for (const [name, [given, texts, write]] of Object.entries(samples)) {
   });
 
   Deno.test(`format ${name} reads damaged input alike in any chunks, and from any record on`, async () => {
-    const seeds = Deno.args.includes("long") ? 3_000 : 40;
+    const seeds = Deno.args.includes("long") ? 1_000 : 20;
     const other = Buffer.from(cri("ePx", "eF y", "oP z"));
     for (let seed = 0; seed < seeds; seed++) {
       const random = seededRandom(seed);

@@ -202,7 +202,7 @@ if (Deno.args.includes("long")) {
           lag: {
             unit: "bytes",
             figure: () => Promise.resolve(bytes),
-            resumes: () => /^after 0 lines \(0 bytes\) of 0 files$/,
+            resumes: () => /^at the start of the files$/,
           },
         };
       },
