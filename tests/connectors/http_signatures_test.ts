@@ -3,7 +3,7 @@
  * hundred dependencies. So it runs in a process of its own, and only with `-- long`.
  */
 import { createHmac } from "node:crypto";
-import { gzipSync } from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Webhook } from "standardwebhooks";
 import { Code } from "../../lib/base/errors.ts";
@@ -71,6 +71,7 @@ async function sourceOf(signature: object) {
     return Promise.resolve([]);
   });
   return {
+    url: `http://${listen}`,
     records,
     async post(body: BodyInit, headers: Sent): Promise<string> {
       const init = { method: "POST", body, headers };
@@ -118,15 +119,49 @@ Deno.test("http source answers only a signed challenge of Slack, and makes no re
   assertEquals(source.records, []);
 });
 
-Deno.test("http source checks the signature of a compressed body before it expands the body", async () => {
+Deno.test("http source takes a compressed body that was signed before or after compression", async () => {
   await using source = await sourceOf({ scheme: "stripe", secret });
-  const body = gzipSync(event), time = seconds();
-  const hmac = createHmac("sha256", secret).update(`${time}.`).update(body);
-  await source.post(new Uint8Array(body), {
-    "content-encoding": "gzip",
-    "stripe-signature": `t=${time},v1=${hmac.digest("hex")}`,
-  });
-  assertEquals(source.records.map(({ payload }) => payload), [event]);
+  const body = new Uint8Array(gzipSync(event)), time = seconds();
+  const post = (signed: string | Uint8Array) => {
+    const hmac = createHmac("sha256", secret).update(`${time}.`).update(signed);
+    return source.post(body, {
+      "content-encoding": "gzip",
+      "stripe-signature": `t=${time},v1=${hmac.digest("hex")}`,
+    });
+  };
+  assertMatch(await post("another"), /^401 /);
+  assertMatch(await post(body), /^200 /);
+  assertMatch(await post(event), /^200 /);
+  const [first] = source.records;
+  assert(first!.key);
+  assertEquals(source.records, [{ ...first!, payload: event }, first!]);
+});
+
+Deno.test("http sink signs the text of a compressed body, as the vendors' libraries need it", async () => {
+  const seen: [Sent, string][] = [];
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    async (request) => {
+      const text = textOf(gunzipSync(await request.bytes()));
+      seen.push([Object.fromEntries(request.headers), text]);
+      return new Response();
+    },
+  );
+  const write = async (url: string, scheme: string, compression: string) => {
+    const given = { url, signature: { scheme, secret }, compression };
+    await using sink = await openSink(sinkDriver, optionsOf(httpSink, given));
+    assertEquals(await sink.write([event]), ["ok"]);
+  };
+  for (const scheme of ["stripe", "standard", "slack"]) {
+    await write(`http://127.0.0.1:${server.addr.port}`, scheme, "gzip");
+    await using source = await sourceOf({ scheme, secret });
+    await write(source.url, scheme, "zstd");
+    assertEquals(source.records.map(({ payload }) => payload), [event]);
+  }
+  const [toStripe, toStandard] = seen;
+  const header = toStripe![0]["stripe-signature"];
+  await stripe.constructEventAsync(toStripe![1], header, secret);
+  new Webhook(secret).verify(toStandard![1], toStandard![0]);
 });
 
 /** The headers of two attempts at `event`. `between` runs after the first, which fails. */

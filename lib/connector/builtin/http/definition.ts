@@ -127,17 +127,8 @@ const sinkOptions = group(
   },
   (options) =>
     clientConflict(options) ?? oauthConflict(options) ??
-      signedConflict(options) ??
       columnsConflict(options) ?? rawConflict(options),
 );
-
-function signedConflict(
-  options: { readonly signature: unknown; readonly compression: unknown },
-): string | undefined {
-  return options.signature && options.compression
-    ? 'has "signature" and "compression", but receivers differ in which bytes they check: remove one of them'
-    : undefined;
-}
 
 function oauthConflict(
   { oauth, username, headers }: ClientOptions & { readonly oauth: unknown },

@@ -125,16 +125,22 @@ export class Signatures {
     return write({ id, time, signatures });
   }
 
-  /** One signature must fit one key. The time of a comparison does not show how near a signature is. */
+  /**
+   * One signature must fit one key. The time of a comparison does not show how near a signature is.
+   * `sent` is the body before decompression, because senders differ in which bytes they sign.
+   */
   check(
     headers: Pick<Headers, "get">,
     body: Uint8Array,
     nowMs: number,
+    sent: Uint8Array = body,
   ): Verdict {
     const scheme = this.#scheme;
     const { id, time, signatures } = scheme
       .read((name) => headers.get(name) ?? "");
-    const expected = this.#hmacs(id, time, body).flatMap((hmac) =>
+    const hmacs = this.#hmacs(id, time, body);
+    if (sent !== body) hmacs.push(...this.#hmacs(id, time, sent));
+    const expected = hmacs.flatMap((hmac) =>
       scheme.encodings.map((name) => Buffer.from(hmac.toString(name)))
     );
     const isSigned = signatures.map((text) => Buffer.from(text)).some((given) =>

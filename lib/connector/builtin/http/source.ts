@@ -47,16 +47,16 @@ class Webhook implements Listener {
       const path = pathOf(url);
       requireAllowed(request, path, options);
       body = await this.#port.bodies.read(request);
-      const signed = this.#signatures
-        ?.check(headers, body, systemClock.nowMs());
-      if (signed?.kind === "challenge") return new Response(signed.challenge);
-      if (signed?.kind === "refused") {
-        throw new RefusedRequest(401, signed.reason);
-      }
       const coding = headers.get("content-encoding")?.toLowerCase();
       const plain = coding === undefined
         ? body
         : await decompressed(body, coding, options.max_bytes);
+      const signed = this.#signatures
+        ?.check(headers, plain, systemClock.nowMs(), body);
+      if (signed?.kind === "challenge") return new Response(signed.challenge);
+      if (signed?.kind === "refused") {
+        throw new RefusedRequest(401, signed.reason);
+      }
       const records = recordsOfRequest(
         headers,
         path,

@@ -91,7 +91,6 @@ Deno.test("http refuses a signature whose options do not fit, and shows no secre
       [/must be a list/, { secret, scheme: "slack", other_secrets: secret }],
       [/is missing/, { secret, header: "a" }, {}],
       [/one signature/, { secret, scheme: "slack", other_secrets: ["a"] }, {}],
-      [/which bytes/, { secret, scheme: "slack" }, { compression: "gzip" }],
     ] as [RegExp, object, object?][]
   ) {
     const faults = new Faults();
