@@ -104,6 +104,38 @@ testOrSkip(redisMissing, "redis on a cluster", async (t) => {
     },
   );
 
+  await t.step(
+    "apply refuses a loop through two nodes",
+    async () => {
+      await using router = await HostedRouter.start();
+      const pipeline = (written: string, more = "") =>
+        `id: loop
+stages:
+  - { id: in, connector: { redis: { url: "${home.url}", stream: a } }, ${more} }
+  - { id: out, connector: { redis: { url: "redis://localhost:${away.port}", stream: ${written} } } }
+edges: [in -> out]`;
+      const { code, stderr } = await router.tryApply(pipeline("a"));
+      assertMatch(
+        `${code} ${stderr}`,
+        /^[^0].*node of the same Redis Cluster/s,
+      );
+      await router.apply(pipeline("b"));
+      await router.apply(pipeline(
+        "a",
+        "routing_rules: [{ name: again, condition: { record_type: retry }, target_stages: [out] }]",
+      ));
+      const other = sinkOptions(away, {
+        url: "redis://127.0.0.1:1",
+        stream: "a",
+      });
+      const options = sourceOptions(home, { stream: "a" });
+      assertEquals(
+        await sourceDriver.check!(options, stageOf(), undefined, [other]),
+        [],
+      );
+    },
+  );
+
   const replica = await cluster.addReplica(home);
 
   await t.step(

@@ -348,11 +348,12 @@ async function checkFunction(
   return [];
 }
 
-/** The stages of the same connector behind an edge without a condition. */
+/** The stages of the same connector behind an edge without a condition. Routing rules can end a loop too. */
 function sinksAfter(
   { stages, edges }: PipelineConfig,
   { stageId, name }: ConnectorStage,
 ): readonly ConnectorConfig[] {
+  if (stages.find(({ id }) => id === stageId)?.routingRules.length) return [];
   return edges.flatMap(({ fromStage, toStage, condition }) => {
     if (fromStage !== stageId || condition) return [];
     const stage = stages.find(({ id }) => id === toStage);

@@ -18,6 +18,9 @@ export class RedisServer extends ServerProgram {
   readonly address: string;
   readonly url: string;
 
+  /** The password of the default user, from the line `requirepass`. */
+  readonly password: string | undefined;
+
   /** `settings` are further lines of the configuration. */
   static async start(...settings: readonly string[]): Promise<RedisServer> {
     const server = new RedisServer(freePort(), settings);
@@ -37,6 +40,7 @@ export class RedisServer extends ServerProgram {
       ].join("\n"),
     );
     this.port = port;
+    this.password = /^requirepass (.*)/m.exec(settings.join("\n"))?.[1];
     this.address = `127.0.0.1:${port}`;
     this.url = `redis://${this.address}`;
   }
@@ -50,7 +54,7 @@ export class RedisServer extends ServerProgram {
   /** Runs `work` with a connection of its own. */
   async use<T>(work: (redis: Redis) => Promise<T>): Promise<T> {
     await using connection = nodeConnection(
-      { url: this.url } as RedisOptions,
+      { url: this.url, password: this.password } as RedisOptions,
       this.address,
     );
     return await connection.use(work);

@@ -4,8 +4,12 @@ import { freePort } from "../../fixtures/free_ports.ts";
 import { until } from "../../fixtures/until.ts";
 import { RedisServer } from "./redis.ts";
 
-/** A node with the port on which other nodes reach it. */
-export type ClusterNode = RedisServer & { id: string; busPort: number };
+/** `busPort` and `peerPort` are for other nodes. With `tls-cluster yes`, `peerPort` is the port for TLS. */
+export type ClusterNode = RedisServer & {
+  id: string;
+  busPort: number;
+  peerPort: number;
+};
 
 export class RedisCluster implements AsyncDisposable {
   readonly nodes: ClusterNode[] = [];
@@ -75,7 +79,15 @@ export class RedisCluster implements AsyncDisposable {
     const keys = await command(from, "GETKEYSINSLOT", slot, 9) as string[];
     for (const [at, each] of keys.entries()) {
       await from.use((redis) =>
-        redis.call("MIGRATE", "127.0.0.1", to.port, each, 0, 60_000)
+        redis.call(
+          "MIGRATE",
+          "127.0.0.1",
+          to.peerPort,
+          each,
+          0,
+          60_000,
+          ...to.password ? ["AUTH", to.password] : [],
+        )
       );
       await between(at === keys.length - 1 ? "all keys" : "a key");
     }
@@ -94,16 +106,22 @@ export class RedisCluster implements AsyncDisposable {
 
   async #add(): Promise<ClusterNode> {
     const busPort = freePort();
+    const tlsPort = this.#settings.includes("tls-cluster yes") ? freePort() : 0;
     const server = await RedisServer.start(
       "cluster-enabled yes",
       `cluster-port ${busPort}`,
       "cluster-node-timeout 600000",
       "cluster-allow-replica-migration no",
       "repl-diskless-sync no",
+      `tls-port ${tlsPort}`,
       ...this.#settings,
     );
     const id = await command(server, "MYID") as string;
-    const node = Object.assign(server, { id, busPort });
+    const node = Object.assign(server, {
+      id,
+      busPort,
+      peerPort: tlsPort || server.port,
+    });
     await command(node, "SET-CONFIG-EPOCH", this.nodes.push(node));
     return node;
   }
@@ -111,9 +129,9 @@ export class RedisCluster implements AsyncDisposable {
   /** Introduces each node to all others, because gossip takes seconds. */
   async #meet(): Promise<void> {
     for (const node of this.nodes) {
-      for (const { port, busPort } of this.nodes) {
-        if (port === node.port) continue;
-        await command(node, "MEET", "127.0.0.1", port, busPort);
+      for (const { peerPort, busPort } of this.nodes) {
+        if (peerPort === node.peerPort) continue;
+        await command(node, "MEET", "127.0.0.1", peerPort, busPort);
       }
     }
     for (const { id } of this.nodes) await this.#untilAll("NODES", RegExp(id));

@@ -62,6 +62,9 @@ function reasonOf(words: string): string {
   if (words.includes("--allow-net")) {
     return "connectors may not use this node of the cluster; add it to --connector-hosts and --allow-net";
   }
+  if (/altnames|not valid for name|NotValidForName/.test(words)) {
+    return `${words}; if the certificates of a cluster have names, set "cluster-announce-hostname" and "cluster-preferred-endpoint-type hostname" on each node`;
+  }
   const wayOut = advice[words.split(" ", 1)[0]!];
   return wayOut ? `${words.replace(/\.$/, "")}; ${wayOut}` : words;
 }

@@ -1,5 +1,5 @@
 // Pure: no I/O, no clock, no randomness.
-/** Reads the errors with which a node of a Redis Cluster sends a command to another node. */
+/** Reads the addresses in the answers of a Redis Cluster, such as an error that names another node. */
 
 export interface Redirect {
   /** `moved` holds for all later commands, and `ask` for this one. */
@@ -25,4 +25,14 @@ export function addressOf(
 ): string {
   if (!host) return from.replace(/\d+$/, `${port}`);
   return /^[^[]*:/.test(host) ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** Each node in an answer to CLUSTER NODES, by its IP address and by its name if it has one. */
+export function nodeAddresses(lines: string, from: string): string[] {
+  return [...lines.matchAll(/^\S+ (\S*):(\d+)@\d+(?:,([^\s,]+))?/gm)]
+    .flatMap(([, ip, port, name]) =>
+      (name ? [ip, name] : [ip]).map((host) =>
+        addressOf(host, Number(port), from)
+      )
+    );
 }

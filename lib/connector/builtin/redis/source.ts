@@ -23,11 +23,16 @@ import {
 import { digest } from "../../parts/digest.ts";
 import { sourceKey } from "../../parts/source_key.ts";
 import { checkSource } from "./checks.ts";
+import { requireNoLoop } from "./cluster_loop.ts";
 import { hasStream } from "./connection.ts";
 import { recordOf } from "./entry.ts";
 import { streamLag } from "./lag.ts";
 import { type Connection, redisConnection, Route } from "./route.ts";
-import { groupPrefix, type RedisSourceOptions } from "./definition.ts";
+import {
+  groupPrefix,
+  type RedisSinkOptions,
+  type RedisSourceOptions,
+} from "./definition.ts";
 import {
   beginning,
   cannotCount,
@@ -48,8 +53,11 @@ interface Cursor {
 }
 
 export const driver: SourceDriver<RedisSourceOptions> = {
-  check: async (options) => {
+  check: async (options, _stage, _tables, sinks = []) => {
     await using connection = redisConnection(options);
+    await connection.use((redis) =>
+      requireNoLoop(redis, options, sinks as RedisSinkOptions[])
+    );
     return await connection.use(async (redis) => [
       ...await checkSource(redis, options.stream),
       ...await hasStream(redis, options.stream)
