@@ -51,6 +51,7 @@ export interface DirectSink extends AsyncDisposable {
   write(
     records: readonly (string | Partial<Record>)[],
     timeoutMs?: number,
+    signal?: AbortSignal,
   ): Promise<string[]>;
   finish(): Promise<void>;
 }
@@ -62,11 +63,15 @@ export async function openSink<T>(
 ): Promise<DirectSink> {
   const sink = await driver.open(options, stage);
   return {
-    write: async (records, timeoutMs = 60_000) => {
+    write: async (
+      records,
+      timeoutMs = 60_000,
+      signal = new AbortController().signal,
+    ) => {
       const failures = await sink.write(batchOf(records.map(recordOf)), {
         timeoutMs,
         deadlineMs: systemClock.monotonicMs() + timeoutMs,
-        signal: new AbortController().signal,
+        signal,
       });
       const results = records.map(() => "ok");
       for (const { from, to, error = "not tried" } of failures) {

@@ -125,7 +125,10 @@ testOrSkip(
         [log.trace_id, log.span_id, log.time, span.scope.name],
         [span.trace_id, span.span_id, "2026-01-01T00:00:00.123456789Z", "cart"],
       );
-      assertMatch(written[at + 1]!, /"id":9007199254740993,"raw":"AP8="/);
+      assertMatch(
+        written[at + 1]!,
+        /"id":9007199254740993,"raw":{"bytes_value":"AP8="}/,
+      );
     }
 
     // The request is larger than the source's budget of records in flight.
@@ -166,6 +169,7 @@ Deno.test("otlp source answers over HTTP as the specification says", async () =>
   assertEquals(await post({ body: "" }, protobuf), "200 x-protobuf ");
   assertMatch(await post({}, { authorization: "Bearer u" }), /^401 json/);
   assertMatch(await post({ path: "/" }), /^404 json.*\/v1\/logs/);
+  assertMatch(await post({ path: "/v1/traces" }), /^400 json.*\/v1\/logs/);
   assertMatch(await post({ method: "PUT" }), /^405 json/);
   assertMatch(await post({}, { "content-type": "text/plain" }), /^415 json/);
   assertMatch(await post({}, { "content-encoding": "br" }), /^415 json/);
@@ -220,6 +224,39 @@ Deno.test("otlp reads a partial success in each protocol, and gRPC has a limit a
   }
 });
 
+Deno.test(
+  "otlp sink blames no record for plain text at a port with TLS, or for an unknown compression",
+  async () => {
+    let words = "";
+    await using server = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+      (request) =>
+        request.headers.has("content-encoding")
+          ? new Response(words, { status: 400 })
+          : new Response(),
+    );
+    const options = optionsOf(otlpSink, {
+      url: `http://127.0.0.1:${server.addr.port}`,
+      protocol: "http/protobuf",
+      compression: "zstd",
+    });
+    await using sink = await openSink(driver, options);
+    for (
+      words of [
+        "Client sent an HTTP request to an HTTPS server.",
+        "The plain HTTP request was sent to HTTPS port",
+        "unsupported Content-Encoding: zstd",
+      ]
+    ) {
+      await rejection(
+        driver.check!(options, stageOf()),
+        Code.FailedPrecondition,
+      );
+      await rejection(sink.write([recordOf("logs")]), Code.Aborted);
+    }
+  },
+);
+
 Deno.test("otlp sink decides by the HTTP status who is at fault", async () => {
   let answer = (_path: string) => new Response("OK");
   const seen: string[] = [];
@@ -250,7 +287,8 @@ Deno.test("otlp sink decides by the HTTP status who is at fault", async () => {
   assertMatch((await sink.write([request]))[0]!, /answered 400: why$/);
   for (
     const [code, ...statuses] of [
-      [Code.Unavailable, 429, 502, 503, 504],
+      [Code.Unavailable, 429, 503],
+      [Code.DeadlineExceeded, 502, 504],
       [Code.FailedPrecondition, 401],
       [Code.Aborted, 403, 404, 500],
     ] as const

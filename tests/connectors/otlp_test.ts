@@ -3,7 +3,12 @@ import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { inTime } from "../../lib/base/pause.ts";
 import { driver as sinkDriver } from "../../lib/connector/builtin/otlp/sink.ts";
 import { otlpSink } from "../../lib/connector/builtin/otlp/definition.ts";
+import {
+  exportMethod,
+  serviceNames,
+} from "../../lib/connector/builtin/otlp/protocol.ts";
 import { drainTimeoutMs } from "../../lib/net/limits.ts";
+import { RpcServer } from "../../lib/net/rpc/server.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { freePort } from "../fixtures/free_ports.ts";
 import { HostedRouter } from "../fixtures/hosted_router.ts";
@@ -128,6 +133,34 @@ edges: [receive -> forward]`);
     assertEquals(Deno.readTextFileSync(`${server.folder}/spans`), "a\nb\n");
   },
 );
+
+Deno.test("otlp sink suspects a record after RESOURCE_EXHAUSTED only if the server names no delay", async () => {
+  let details = {};
+  await using server = new RpcServer({}, () => {});
+  server.add<
+    { export: { request: Uint8Array; response: Uint8Array; kind: "unary" } }
+  >(
+    { name: serviceNames.logs, methods: { export: exportMethod("logs") } },
+    {
+      export: () => {
+        throw new ConveyorError(
+          Code.ResourceExhausted,
+          "over the quota",
+          details,
+        );
+      },
+    },
+  );
+  const listen = `127.0.0.1:${freePort()}`;
+  await server.listen(listen, "listen");
+  await using sink = await openSink(
+    sinkDriver,
+    optionsOf(otlpSink, { url: `http://${listen}`, signal: "logs" }),
+  );
+  await rejection(sink.write(["x1"]), Code.DeadlineExceeded);
+  details = { retryDelayMs: 1 };
+  await rejection(sink.write(["x1"]), Code.Unavailable);
+});
 
 Deno.test("otlp reaches a server whose name alone is granted", async () => {
   let requests = 0;

@@ -106,18 +106,10 @@ function loopFinding(
 /** Checks that the sink can take the source's payloads. */
 function misfitOf(source: OptionsAs, sink: OptionsAs, name: string): Verdict {
   const wayOut = "put a transform between them";
-  const splits = source(otlpSource)?.split;
-  if (splits === false && needsJson(sink)) {
+  if (source(otlpSource)?.split === false && needsJson(sink)) {
     return {
       description:
         `needs JSON, but the source ${name} gives OTLP requests as protobuf: set "split: true" at the source, or use the sink "otlp"`,
-      isCertain: true,
-    };
-  }
-  if (splits && sink(otlpSink)) {
-    return {
-      description:
-        `needs OTLP requests, but the source ${name} splits them: remove "split", or ${wayOut}`,
       isCertain: true,
     };
   }

@@ -30,6 +30,20 @@ export function codeOfStatus(status: number): Code {
   return aboutContent.has(status) ? Code.InvalidArgument : unknownFault;
 }
 
+/** The code for a failed request to a server that can refuse a record with its status. */
+export function codeOfAnswer(answer: Answer): Code {
+  const { status } = answer;
+  // A gateway got no answer. The server may be down, or too slow for this request, or crash at it.
+  if (status === 502 || status === 504) return Code.DeadlineExceeded;
+  return isAboutTransport(answer) ? unknownFault : codeOfStatus(status);
+}
+
+/** Servers also answer 400 to plain text on a port for TLS, and to a compression that they lack. */
+export function isAboutTransport(answer: Answer): boolean {
+  return answer.status === 400 &&
+    /HTTPS (port|server)|content-encoding/i.test(textOf(answer));
+}
+
 /** The code for a failed write to a server that has another way to refuse a record. */
 export function bulkCode(status: number): Code {
   const code = codeOfStatus(status);

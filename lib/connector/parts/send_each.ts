@@ -9,7 +9,7 @@ import { asRefusal, failureAt } from "./write_encoded.ts";
  * the remaining records are not tried. So the router does not repeat the requests that have succeeded.
  */
 export async function sendEach(
-  { count }: BatchView,
+  { count }: Pick<BatchView, "count">,
   { signal, timeoutMs, deadlineMs }: WriteCall,
   concurrency: number,
   send: (i: number) => Promise<void>,

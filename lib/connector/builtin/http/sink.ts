@@ -8,7 +8,12 @@ import { mediaTypes } from "../../../formats/format.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
 import type { SinkDriver, WriteCall, Writer } from "../../contract.ts";
 import { digest } from "../../parts/digest.ts";
-import { type Answer, answerError, textOf } from "../../parts/http_answer.ts";
+import {
+  type Answer,
+  answerError,
+  codeOfAnswer,
+  textOf,
+} from "../../parts/http_answer.ts";
 import { HttpClient } from "../../parts/http_client.ts";
 import { OAuthTokens } from "../../parts/oauth_tokens.ts";
 import { sendEach } from "../../parts/send_each.ts";
@@ -106,11 +111,7 @@ function writer(
     if (options.dead_letter_statuses.includes(answer.status)) {
       throw answerError(answer, Code.InvalidArgument);
     }
-    // A gateway got no answer. The server may be down, or too slow for this request, or crash at it.
-    if (answer.status === 502 || answer.status === 504) {
-      throw answerError(answer, Code.DeadlineExceeded);
-    }
-    if (!answer.ok) throw answerError(answer);
+    if (!answer.ok) throw answerError(answer, codeOfAnswer(answer));
   };
   if (format === "raw") {
     return (batch, call) =>

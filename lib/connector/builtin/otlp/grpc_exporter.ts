@@ -91,9 +91,13 @@ const lasting: ReadonlySet<Code> = new Set([
 
 function writeCode(error: ConveyorError): Code {
   if (error.code === Code.DeadlineExceeded) return error.code;
-  return lasting.has(error.code) && !(error instanceof UnansweredError)
-    ? unknownFault
-    : checkCode(error);
+  const code = checkCode(error);
+  if (error instanceof UnansweredError) return code;
+  if (lasting.has(error.code)) return unknownFault;
+  // Without a delay, OTLP does not promise that a retry can pass. The request may exceed a whole quota.
+  const mayLast = error.code === Code.ResourceExhausted &&
+    code === Code.Unavailable && error.retryDelayMs === undefined;
+  return mayLast ? Code.DeadlineExceeded : code;
 }
 
 function checkCode(error: ConveyorError): Code {

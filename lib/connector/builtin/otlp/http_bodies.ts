@@ -1,6 +1,7 @@
 /** The two encodings of OTLP over HTTP. Inside the connector, each message is protobuf. */
-import { exactJson } from "../../../formats/typed_values.ts";
-import type { Message } from "./messages.ts";
+import { Misfit } from "../../../formats/misfit.ts";
+import { exactJson, membersOf } from "../../../formats/typed_values.ts";
+import { type Message, requests } from "./messages.ts";
 import { decode, encode } from "./transcoding.ts";
 
 export interface Encoding {
@@ -18,10 +19,21 @@ export const protobuf: Encoding = {
 export const json: Encoding = {
   type: "application/json",
   read: (message, body) =>
-    body.length === 0 ? body : encode(message, exactJson(body)),
+    body.length === 0 ? body : encode(message, ownJson(message, body)),
   write: (message, bytes) =>
     new TextEncoder().encode(JSON.stringify(decode(message, bytes))),
 };
+
+/** OTLP ignores unknown fields. So a request at the path of another signal would be lost in silence. */
+function ownJson(message: Message, body: Uint8Array): unknown {
+  const members = membersOf(exactJson(body));
+  for (const [signal, other] of Object.entries(requests)) {
+    const { jsonName } = other.fields[0]!;
+    if (other === message || !members[jsonName]) continue;
+    throw new Misfit(`has "${jsonName}", which belongs to /v1/${signal}`);
+  }
+  return members;
+}
 
 /** The encoding that `Content-Type` names. */
 export function encodingOf(headers: Headers): Encoding | undefined {

@@ -4,7 +4,8 @@ import {
   type Answer,
   answerError,
   blamelessCode,
-  codeOfStatus,
+  codeOfAnswer,
+  isAboutTransport,
   refuseWebPage,
 } from "../../parts/http_answer.ts";
 import { HttpClient, urlBelow } from "../../parts/http_client.ts";
@@ -13,6 +14,9 @@ import { encodingOf, json, protobuf } from "./http_bodies.ts";
 import { answers, type Message, requests, status } from "./messages.ts";
 import { type Exporter, readAnswer, readAs } from "./protocol.ts";
 import { decode } from "./transcoding.ts";
+
+/** A request without items. Unlike an empty body, it is compressed. */
+const emptyResource = Uint8Array.of(0x0a, 0);
 
 export function httpExporter(options: OtlpSinkOptions): Exporter {
   const client = new HttpClient(options, options.compression);
@@ -35,7 +39,8 @@ export function httpExporter(options: OtlpSinkOptions): Exporter {
       let answer!: Answer;
       // A server may have only some signals, or allow only some to this login.
       for (const signal of options.signal ? [options.signal] : signals) {
-        answer = await post(signal, new Uint8Array(0));
+        answer = await post(signal, emptyResource);
+        if (isAboutTransport(answer)) break;
         if (answer.ok || [400, 422].includes(answer.status)) return;
       }
       throw answerError(answer, blamelessCode(answer.status), wordsOf(answer));
@@ -43,7 +48,7 @@ export function httpExporter(options: OtlpSinkOptions): Exporter {
     async send(signal, request, call) {
       const answer = await post(signal, request, call);
       if (!answer.ok) {
-        throw answerError(answer, codeOfStatus(answer.status), wordsOf(answer));
+        throw answerError(answer, codeOfAnswer(answer), wordsOf(answer));
       }
       return bodyOf(answer, answers[signal], readAnswer) ??
         { rejected: 0, message: "" };

@@ -6,6 +6,7 @@ import { decompressed, RefusedRequest } from "../../parts/refused_request.ts";
 import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
 import { type Encoding, encodingOf, json, protobuf } from "./http_bodies.ts";
 import { TooManyItems } from "./items.ts";
+import { otlpSlowRequestMs } from "./limits.ts";
 import { answers, type Message, requests, status } from "./messages.ts";
 import { type Accept, readAs, type Receiver } from "./protocol.ts";
 import { encode } from "./transcoding.ts";
@@ -16,6 +17,12 @@ export function httpReceiver(options: OtlpSourceOptions): Receiver {
     const { headers } = request;
     const encoding = encodingOf(headers);
     let body: Uint8Array | undefined;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    // Deno prints a notice at the first use of `signal`, so only a slow request uses it.
+    const onLeft = (left: () => void): void => {
+      const watch = () => request.signal.addEventListener("abort", left);
+      timer = setTimeout(watch, otlpSlowRequestMs);
+    };
     try {
       const signal = signalOf(request, options.token);
       if (encoding === undefined) throw unknownType(headers);
@@ -25,12 +32,17 @@ export function httpReceiver(options: OtlpSourceOptions): Receiver {
         ? await decompressed(body, coding, options.max_bytes)
         : body;
       const read = readAs(signal, () => encoding.read(requests[signal], plain));
-      return response(encoding, answers[signal], await accept(signal, read));
+      return response(
+        encoding,
+        answers[signal],
+        await accept(signal, read, onLeft),
+      );
     } catch (error) {
       const { message } = asConveyorError(error);
       const words = encode(status, { message });
       return response(encoding ?? json, status, words, statusOf(error));
     } finally {
+      clearTimeout(timer);
       port.finish(body);
     }
   };

@@ -2,7 +2,6 @@
  * Splits a request into one JSON record for each span, log record or data point. A record has all
  * fields of its kind, also the unset ones, so that a table sees the same columns each time.
  */
-import { Buffer } from "node:buffer";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
@@ -10,7 +9,6 @@ import { unreadableType } from "../../../base/unreadable_type.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { writeTime } from "../../../formats/times.ts";
 import { otlpItemBytesMax, otlpItemsMax } from "./limits.ts";
-import { digest } from "../../parts/digest.ts";
 import type { Signal } from "./definition.ts";
 import {
   anyValue,
@@ -25,9 +23,10 @@ import {
   span,
 } from "./messages.ts";
 import { countItems, faultOf, readAs } from "./protocol.ts";
+import { Uniqueness } from "./request_keys.ts";
 import { decode, type Tree } from "./transcoding.ts";
 
-const itemTypes = {
+export const itemTypes = {
   traces: "otlp.span",
   metrics: "otlp.data_point",
   logs: "otlp.log_record",
@@ -43,22 +42,27 @@ export class TooManyItems extends ConveyorError {
   }
 }
 
+export interface Split {
+  readonly records: readonly MessageInit<Record>[];
+  /** True if an equal request must be a retry. */
+  readonly isUnique: boolean;
+}
+
 /** Throws InvalidArgument. An item that cannot be read becomes an unreadable record with its bytes. */
-export function itemRecords(
-  signal: Signal,
-  request: Uint8Array,
-): MessageInit<Record>[] {
+export function itemRecords(signal: Signal, request: Uint8Array): Split {
   if (countItems(signal, request) > otlpItemsMax) throw new TooManyItems();
   const tree = readAs(signal, () => decode(requests[signal], request, true));
   const out = new ByteWriter();
   const records: MessageInit<Record>[] = [];
   const ends = [0];
-  let isUnique = signal === "traces";
-  for (const { message, items, shared } of groupsOf(signal, tree)) {
+  const uniqueness = new Uniqueness();
+  for (const { message, items, shared, areEvents } of groupsOf(signal, tree)) {
     for (const bytes of items) {
       try {
-        const nanos = writeItem(out, message, decode(message, bytes), shared);
-        isUnique ||= nanos % 1_000_000n !== 0n;
+        const item = decode(message, bytes);
+        const nanos = writeItem(out, message, item, shared);
+        uniqueness.add(areEvents || message !== span && nanos === 0n, nanos);
+        uniqueness.add(false, nanosOf(item.observedTimeUnixNano));
         const eventTime = nanos === 0n ? undefined : {
           seconds: nanos / 1_000_000_000n,
           nanos: Number(nanos % 1_000_000_000n),
@@ -70,18 +74,19 @@ export function itemRecords(
           faultOf(thrown)
         }`;
         out.raw(bytes);
+        uniqueness.add(areEvents, 0n);
         records.push({ recordType: unreadableType, metadata: { error } });
       }
       ends.push(out.length);
     }
   }
-  // Two events in one millisecond can make equal requests. With finer times, an equal one is a retry.
-  const key = isUnique && digest([signal, request]);
-  return records.map((record, at) => ({
-    ...record,
-    id: key ? { idempotencyKey: Buffer.from(`${key}:${at}`) } : undefined,
-    payload: out.bytes.subarray(ends[at], ends[at + 1]),
-  }));
+  return {
+    records: records.map((record, at) => ({
+      ...record,
+      payload: out.bytes.subarray(ends[at], ends[at + 1]),
+    })),
+    isUnique: uniqueness.isCertain,
+  };
 }
 
 interface Group {
@@ -89,6 +94,8 @@ interface Group {
   readonly items: readonly Uint8Array[];
   /** The members that all these items have, each with a comma after it. */
   readonly shared: readonly Uint8Array[];
+  /** True for log records and deltas. */
+  readonly areEvents: boolean;
 }
 
 function* groupsOf(signal: Signal, request: Tree): Generator<Group> {
@@ -107,7 +114,8 @@ function* groupsOf(signal: Signal, request: Tree): Generator<Group> {
         }
       } else {
         const items = listAt<Uint8Array>(scoped, contents);
-        yield { message: contents.message!, items, shared };
+        const areEvents = signal === "logs";
+        yield { message: contents.message!, items, shared, areEvents };
       }
     }
   }
@@ -126,6 +134,7 @@ function* pointsOf(tree: Tree, shared: Group["shared"]): Generator<Group> {
     message: points.message!,
     items: listAt(data, points),
     shared: [out.written, ...shared],
+    areEvents: data.aggregationTemporality === delta,
   };
 }
 
@@ -154,7 +163,8 @@ function writeItem(
   item: Tree,
   shared: Group["shared"],
 ): bigint {
-  if (message === logRecord && nanosOf(item.timeUnixNano) === 0n) {
+  const hasTime = nanosOf(item.timeUnixNano) !== 0n;
+  if (message === logRecord && !hasTime) {
     item.timeUnixNano = item.observedTimeUnixNano;
   }
   const nanos = nanosOf(
@@ -164,14 +174,24 @@ function writeItem(
   if (message === span) {
     const end = nanosOf(item.endTimeUnixNano);
     out.text(`"duration_ns":${nanos && end ? end - nanos : null},`);
-  }
+  } else if (message === logRecord) out.text(`"has_time":${hasTime},`);
   for (const members of shared) out.raw(members);
   close(out, "}");
   return nanos;
 }
 
 const comma = 0x2c;
-const instant = { form: "instant", digits: 9 } as const;
+const delta = 1;
+export const instant = { form: "instant", digits: 9 } as const;
+/**
+ * An attribute or a body with bytes, NaN or an infinity is an object with one of these names, because a
+ * text would lose its type. A map that looks like such an object is inside `kvlist_value`.
+ */
+export const taggedKinds: ReadonlySet<unknown> = new Set([
+  "bytes_value",
+  "double_value",
+  "kvlist_value",
+]);
 const keys = new Map<Field, string>();
 
 /** Leaves out the items of a message, and the kinds of a metric. */
@@ -191,10 +211,15 @@ function writeMembers(out: ByteWriter, message: Message, tree: Tree): void {
   }
 }
 
+/** The name of a field in a record. */
+export function memberName({ name }: Field): string {
+  return name.replace("_unix_nano", "");
+}
+
 function keyOf(field: Field): string {
   let key = keys.get(field);
   if (key === undefined) {
-    keys.set(field, key = `"${field.name.replace("_unix_nano", "")}":`);
+    keys.set(field, key = `"${memberName(field)}":`);
   }
   return key;
 }
@@ -244,10 +269,18 @@ function writeAny(out: ByteWriter, tree: Tree | undefined): void {
   if (!field) return void out.text("null");
   const value = tree[field.jsonName];
   const values = field.message?.byNumber[1];
+  const list = values && listAt<Tree>(value as Tree, values);
+  const isMap = values?.message === keyValue;
+  const isTagged = isMap
+    ? taggedKinds.has(list![0]?.key) &&
+      list!.every(({ key }) => key === list![0]!.key)
+    : field.type === "bytes" ||
+      field.type === "double" && !Number.isFinite(Number(value));
+  if (isTagged) out.text(`{${keyOf(field)}`);
   if (!values) writeValue(out, field, value);
-  else if (values.message === keyValue) {
-    writePairs(out, listAt(value as Tree, values));
-  } else writeList(out, values, listAt(value as Tree, values));
+  else if (isMap) writePairs(out, list);
+  else writeList(out, values, list);
+  if (isTagged) out.text("}");
 }
 
 function writeList(

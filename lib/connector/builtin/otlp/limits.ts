@@ -10,3 +10,11 @@ export const otlpItemsMax = 100_000;
 export const otlpItemBytesMax = 64 * 1024 * 1024;
 /** Values of a message that is decoded at once. A message with more is refused. */
 export const otlpValuesMax = 4_000_000;
+/** Bytes of the split records in one request of the sink. Further records get another request. */
+export const otlpJoinedBytesMax = 1024 * 1024;
+/** A request with this many different times in milliseconds does not come twice by chance. */
+export const otlpUniqueTimes = 10;
+/** Requests without a success whose keys a source keeps for their retries. It forgets the oldest. */
+export const otlpOpenKeysMax = 10_000;
+/** After this wait, an HTTP source notices a sender that has left. An earlier retry can get new keys. */
+export const otlpSlowRequestMs = 2_000;

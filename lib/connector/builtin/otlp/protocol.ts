@@ -91,10 +91,14 @@ export interface Receiver {
   close(): void | Promise<void>;
 }
 
-/** Answers a request of the source, or throws a ConveyorError. Both messages are protobuf. */
+/**
+ * Answers a request of the source, or throws a ConveyorError. Both messages are protobuf. `onLeft`
+ * adds a listener for a sender that stops waiting.
+ */
 export type Accept = (
   signal: Signal,
   request: Uint8Array,
+  onLeft: (listener: () => void) => void,
 ) => Promise<Uint8Array>;
 
 const partialSuccessTag = 1 << 3 | 2;

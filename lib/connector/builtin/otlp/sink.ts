@@ -1,16 +1,14 @@
-/** Sends each record as one OTLP request. */
-import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import { requireValue } from "../../../data/tombstone.ts";
-import { Misfit } from "../../../formats/misfit.ts";
-import { exactJson } from "../../../formats/typed_values.ts";
+/** Sends records as OTLP requests. */
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { SinkDriver, WriteCall } from "../../contract.ts";
 import { sendEach } from "../../parts/send_each.ts";
-import { type OtlpSinkOptions, type Signal, signals } from "./definition.ts";
+import { unknownFault } from "../../parts/unknown_fault.ts";
+import { asRefusal, failureAt } from "../../parts/write_encoded.ts";
+import { type BatchRequest, requestsOf } from "./batch_requests.ts";
+import type { OtlpSinkOptions } from "./definition.ts";
 import { grpcExporter } from "./grpc_exporter.ts";
 import { httpExporter } from "./http_exporter.ts";
-import { requests } from "./messages.ts";
-import { countItems, type Exporter, readAs, recordTypeOf } from "./protocol.ts";
-import { encode } from "./transcoding.ts";
+import { countItems, type Exporter } from "./protocol.ts";
 
 export const driver: SinkDriver<OtlpSinkOptions> = {
   async check(options) {
@@ -23,15 +21,18 @@ export const driver: SinkDriver<OtlpSinkOptions> = {
     const exporter = await exporterOf(options);
     let lastWarning = "";
     const send = async (
-      recordType: string,
-      payload: Uint8Array,
+      { indexes, make }: BatchRequest,
       call: WriteCall,
     ): Promise<void> => {
-      const signal = signalOf(recordType, options.signal);
-      const request = requestOf(signal, payload);
+      const { signal, bytes } = make();
       // Many servers answer Internal to malformed bytes, which would look like an outage.
-      const items = countItems(signal, request);
-      const { rejected, message } = await exporter.send(signal, request, call);
+      const items = countItems(signal, bytes);
+      const { rejected, message } = await exporter.send(signal, bytes, call)
+        .catch((error) => {
+          if (indexes.length === 1) throw error;
+          // The router halves the batch to find the refused record.
+          throw new ConveyorError(unknownFault, asRefusal(error).message);
+        });
       // OTLP forbids a retry after a partial success, and does not say which items were rejected.
       if (rejected > 0) {
         throw new ConveyorError(
@@ -44,11 +45,21 @@ export const driver: SinkDriver<OtlpSinkOptions> = {
       log.warn("Request accepted with a warning", { warning: message });
     };
     return {
-      write: (batch, call) =>
-        sendEach(batch, call, options.concurrency, (i) => {
-          requireValue(batch, i);
-          return send(batch.recordType(i), batch.payload(i), call);
-        }),
+      async write(batch, call) {
+        const { list, refusals } = requestsOf(batch, options.signal);
+        const failures = await sendEach(
+          { count: list.length },
+          call,
+          options.concurrency,
+          (at) => send(list[at]!, call),
+        );
+        return refusals.concat(
+          failures.flatMap(({ from, to, error }) =>
+            list.slice(from, to).flatMap(({ indexes }) => indexes)
+              .map((i) => failureAt(i, error))
+          ),
+        );
+      },
       close: () => exporter.close(),
     };
   },
@@ -56,31 +67,4 @@ export const driver: SinkDriver<OtlpSinkOptions> = {
 
 function exporterOf(options: OtlpSinkOptions): Exporter | Promise<Exporter> {
   return (options.protocol === "grpc" ? grpcExporter : httpExporter)(options);
-}
-
-/** A payload is a request as protobuf or as JSON. No field of a request has the tag "{". */
-function requestOf(signal: Signal, payload: Uint8Array): Uint8Array {
-  if (payload[0] !== 0x7b) return payload;
-  return readAs(signal, () => {
-    const request = encode(requests[signal], exactJson(payload));
-    if (request.length > 0) return request;
-    // A server would ignore all fields of other JSON, and answer with success.
-    throw new Misfit(`has no "${requests[signal].fields[0]!.jsonName}"`);
-  });
-}
-
-function signalOf(
-  recordType: string,
-  fallback: Signal | undefined,
-): Signal {
-  const signal = signals.find((each) => recordTypeOf(each) === recordType) ??
-    fallback;
-  if (signal !== undefined) return signal;
-  const types = signals.map(recordTypeOf).join(", ");
-  throw new ConveyorError(
-    Code.InvalidArgument,
-    `Without "signal", the record type must be one of ${types}, found ${
-      quote(recordType)
-    }`,
-  );
 }

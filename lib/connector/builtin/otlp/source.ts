@@ -1,11 +1,15 @@
 /** Receives OTLP. A request is answered when all its records are settled. */
+import { Buffer } from "node:buffer";
+import type { MessageInit } from "../../../../proto/codec.ts";
+import type { Record } from "../../../../proto/messages/common.ts";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { RpcServer } from "../../../net/rpc/server.ts";
 import { decompressing } from "../../../net/runtime/compressed_calls.ts";
 import type { Deliver, Listener, SourceDriver } from "../../contract.ts";
+import { digest } from "../../parts/digest.ts";
 import { hasToken } from "../../parts/http_credentials.ts";
-import { type OtlpSourceOptions, signals } from "./definition.ts";
+import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
 import { grpcCoding } from "./grpc_coding.ts";
 import { httpReceiver } from "./http_receiver.ts";
 import { itemRecords } from "./items.ts";
@@ -19,6 +23,7 @@ import {
   serviceNames,
   writeAnswer,
 } from "./protocol.ts";
+import { OpenKeys } from "./request_keys.ts";
 
 export const driver: SourceDriver<OtlpSourceOptions> = {
   open(options, { log }): Listener {
@@ -33,23 +38,54 @@ export const driver: SourceDriver<OtlpSourceOptions> = {
 };
 
 function acceptor(deliver: Deliver, split: boolean): Accept {
-  return async (signal, payload) => {
+  const openKeys = new OpenKeys();
+  return async (signal, payload, onLeft) => {
     const success = new Uint8Array(0);
     if (payload.length === 0) return success;
     const itemsEach = split ? 1 : countItems(signal, payload);
-    const records = split ? itemRecords(signal, payload) : [{
-      recordType: recordTypeOf(signal),
-      payload,
-      metadata: { items: `${itemsEach}` },
-    }];
+    const { records, release } = split
+      ? keyedItems(signal, payload, openKeys)
+      : { records: [requestRecord(signal, payload, itemsEach)] };
+    let isAnswered = false;
+    if (release) onLeft(() => isAnswered || release());
     const reasons = await deliver(records).catch((error) => {
+      release?.();
       // Every exporter retries after Unavailable. After ResourceExhausted, many drop their data.
       throw new ConveyorError(Code.Unavailable, messageOf(error));
     });
+    isAnswered = true;
     const [message] = reasons;
     return message === undefined
       ? success
       : writeAnswer({ rejected: reasons.length * itemsEach, message });
+  };
+}
+
+function requestRecord(
+  signal: Signal,
+  payload: Uint8Array,
+  items: number,
+): MessageInit<Record> {
+  const metadata = { items: `${items}` };
+  return { recordType: recordTypeOf(signal), payload, metadata };
+}
+
+/** `release` keeps the keys for a retry. It is absent if the content gives the keys. */
+function keyedItems(
+  signal: Signal,
+  request: Uint8Array,
+  openKeys: OpenKeys,
+): { records: MessageInit<Record>[]; release?: (() => void) | undefined } {
+  const { records, isUnique } = itemRecords(signal, request);
+  const content = digest([signal, request]);
+  const taken = isUnique ? undefined : openKeys.take(content);
+  const key = taken?.key ?? content;
+  return {
+    records: records.map((record, at) => ({
+      ...record,
+      id: { idempotencyKey: Buffer.from(`${key}:${at}`) },
+    })),
+    release: taken?.release,
   };
 }
 
@@ -75,9 +111,13 @@ function grpcReceiver(
       for (const signal of signals) {
         const methods = { export: exportMethod(signal) };
         server.add<Methods>({ name: serviceNames[signal], methods }, {
-          export: (request, { metadata }) => {
-            if (hasToken(metadata["authorization"]?.[0], token)) {
-              return accept(signal, request);
+          export: (request, call) => {
+            if (hasToken(call.metadata["authorization"]?.[0], token)) {
+              return accept(
+                signal,
+                request,
+                (listener) => call.signal.addEventListener("abort", listener),
+              );
             }
             throw new ConveyorError(
               Code.Unauthenticated,

@@ -50,7 +50,7 @@ Deno.test("a pipeline is refused if OTLP requests go to a sink that needs JSON",
   read(otlp, 'otlp: { url: "${env:COLLECTOR}" }');
   const split = 'otlp: { listen: "127.0.0.1:4317", split: true }';
   assertEquals(read(split, "file: { path: out.jsonl }"), "");
-  assertThrows(() => read(split, `otlp: { ${url} }`), Error, "splits them");
+  assertEquals(read(split, `otlp: { ${url} }`), "");
 });
 
 Deno.test("a loop is refused on a plain edge, and gets a warning on any other path", () => {

@@ -1,10 +1,4 @@
-import {
-  assert,
-  assertEquals,
-  assertMatch,
-  assertNotEquals,
-  assertThrows,
-} from "@std/assert";
+import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { Code, type ConveyorError } from "../../../../../lib/base/errors.ts";
 import { seededRandom } from "../../../../../lib/base/random.ts";
 import { unreadableType } from "../../../../../lib/base/unreadable_type.ts";
@@ -24,7 +18,7 @@ import { otlpRequest, otlpSamples } from "../../../../fixtures/otlp_samples.ts";
 const textOf = (bytes?: Uint8Array) =>
   new TextDecoder("utf-8", { fatal: true }).decode(bytes);
 const recordsOf = (signal: Signal, request: object = otlpSamples[signal]) =>
-  itemRecords(signal, encode(requests[signal], request));
+  itemRecords(signal, encode(requests[signal], request)).records;
 const textsOf = (signal: Signal, request?: object) =>
   recordsOf(signal, request).map(({ payload }) => textOf(payload));
 const logs = (...logRecords: object[]) => otlpRequest("Logs", { logRecords });
@@ -43,8 +37,8 @@ const origin =
 Deno.test("itemRecords() writes a log record and a span with exact values", () => {
   assertEquals(textsOf("logs"), [
     `{"time":${at},"observed_time":${later},"severity_number":17,"severity_text":"ERROR","event_name":"paid",` +
-    `"body":{"text":"a\\"\\n\\u0000é😀","no":false,"min":-9223372036854775808,"whole":2.0,"nan":"NaN",` +
-    `"bytes":"AP/+","list":[0,null],"__proto__":{"k":"v"}},${described},${ids},"flags":1,${origin}}`,
+    `"body":{"text":"a\\"\\n\\u0000é😀","no":false,"min":-9223372036854775808,"whole":2.0,"nan":{"double_value":"NaN"},` +
+    `"bytes":{"bytes_value":"AP/+"},"list":[0,null],"__proto__":{"k":"v"}},${described},${ids},"flags":1,"has_time":true,${origin}}`,
   ]);
   assertEquals(textsOf("traces"), [
     `{${ids},"trace_state":"a=b","parent_span_id":"00000000000000ff","name":"pay","kind":"server",` +
@@ -88,21 +82,44 @@ Deno.test("itemRecords() writes unset fields, and the observed time of a log rec
     textsOf("logs", { resourceLogs: [{}, { scopeLogs: [{ logRecords }] }] }),
     [
       `{"time":${at},"observed_time":${at},"severity_number":0,"severity_text":"","event_name":"","body":null,${none},` +
-      `"trace_id":null,"span_id":null,"flags":0,"resource":{${none},"entity_refs":[],"schema_url":""},` +
+      `"trace_id":null,"span_id":null,"flags":0,"has_time":false,"resource":{${none},"entity_refs":[],"schema_url":""},` +
       `"service":null,"scope":{"name":"","version":"",${none},"schema_url":""}}`,
     ],
   );
 });
 
-Deno.test("itemRecords() gives a repeated request the same keys, unless it could be a new one", () => {
-  const keysOf = (timeUnixNano: string) =>
-    recordsOf("logs", logs({ timeUnixNano }, { timeUnixNano }))
-      .map(({ id }) => id?.idempotencyKey && textOf(id.idempotencyKey));
-  const keys = keysOf("1000001");
-  assertEquals(new Set(keys).size, 2);
-  assertEquals(keysOf("1000001"), keys);
-  assertNotEquals(keysOf("1000002")[0], keys[0]);
-  assertEquals(keysOf("1000000"), [undefined, undefined]);
+Deno.test("itemRecords() calls a request unique only if new events cannot make an equal one", () => {
+  const isUnique = (signal: Signal, request: object) =>
+    itemRecords(signal, encode(requests[signal], request)).isUnique;
+  const times = (count: number, step: number) =>
+    Array.from({ length: count }, (_, n) => ({ timeUnixNano: ++n * step }));
+  const milli = { timeUnixNano: 1e6 };
+  for (
+    const [expected, ...logRecords] of [
+      [true, milli, { timeUnixNano: 1_001_000 }],
+      [true, { ...milli, observedTimeUnixNano: 1_001_000 }],
+      [true, ...times(10, 1e6)],
+      [false, ...times(9, 1e6), milli],
+      [false, ...times(20, 1e9)],
+      [false, {}],
+    ] as const
+  ) assertEquals(isUnique("logs", logs(...logRecords)), expected);
+  const gauge = { gauge: { dataPoints: [milli] } };
+  const sum = (aggregationTemporality: number) => ({
+    sum: { dataPoints: [milli], aggregationTemporality },
+  });
+  for (
+    const [expected, ...metrics] of [
+      [true, gauge, sum(2)],
+      [false, gauge, sum(1)],
+      [false, { gauge: { dataPoints: [{}] } }],
+    ] as const
+  ) {
+    assertEquals(
+      isUnique("metrics", otlpRequest("Metrics", { metrics })),
+      expected,
+    );
+  }
 });
 
 Deno.test("itemRecords() makes only the item with a broken text unreadable", () => {
@@ -111,7 +128,7 @@ Deno.test("itemRecords() makes only the item with a broken text unreadable", () 
     logs({ severityText: "~" }, { severityText: "fine" }),
   );
   request[request.indexOf(0x7e)] = 0xff;
-  const [broken, fine] = itemRecords("logs", request);
+  const [broken, fine] = itemRecords("logs", request).records;
   assertEquals(
     [broken!.recordType, broken!.payload!.toHex(), fine!.recordType],
     [unreadableType, "1a01ff", "otlp.log_record"],
@@ -146,7 +163,7 @@ Deno.test("itemRecords() gives an error or all items for a damaged request", () 
       if (!isCut) bytes[below(bytes.length)] = below(256);
       let records;
       try {
-        records = itemRecords(signal, bytes);
+        records = itemRecords(signal, bytes).records;
       } catch (error) {
         assertEquals((error as ConveyorError).code, Code.InvalidArgument);
         continue;

@@ -1,0 +1,46 @@
+/**
+ * Names the requests of a source that splits. A request of OTLP has no id, and an equal request can be
+ * a retry or can have new events. Two successful requests share a key only if their content shows a retry.
+ */
+import { otlpOpenKeysMax, otlpUniqueTimes } from "./limits.ts";
+
+/** Collects the times of a request's items, and tells whether an equal request must be a retry. */
+export class Uniqueness {
+  readonly #millis = new Set<bigint>();
+  #hasFineTime = false;
+  #hasEvents = false;
+
+  get isCertain(): boolean {
+    return !this.#hasEvents || this.#hasFineTime ||
+      this.#millis.size >= otlpUniqueTimes;
+  }
+
+  /** An event can happen twice at one time. A span has an id, and a gauge or a total has one value at a time. */
+  add(isEvent: boolean, nanos: bigint): void {
+    this.#hasEvents ||= isEvent;
+    if (this.#hasFineTime || nanos % 1_000_000_000n === 0n) return;
+    if (nanos % 1_000_000n !== 0n) this.#hasFineTime = true;
+    else if (this.#millis.size < otlpUniqueTimes) this.#millis.add(nanos);
+  }
+}
+
+/** The keys of requests that got no success, by the digest of the request. The next equal request takes one. */
+export class OpenKeys {
+  readonly #keys = new Map<string, string[]>();
+
+  /** `release` says that the sender got no success. Only its first call counts. */
+  take(content: string): { readonly key: string; release(): void } {
+    const open = this.#keys.get(content);
+    const key = open?.pop() ?? crypto.randomUUID();
+    if (open?.length === 0) this.#keys.delete(content);
+    let isReleased = false;
+    const release = (): void => {
+      if (isReleased) return;
+      isReleased = true;
+      this.#keys.set(content, [...this.#keys.get(content) ?? [], key]);
+      if (this.#keys.size <= otlpOpenKeysMax) return;
+      this.#keys.delete(this.#keys.keys().next().value!);
+    };
+    return { key, release };
+  }
+}
