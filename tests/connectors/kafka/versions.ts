@@ -193,19 +193,27 @@ export const versionSituations: Situations = {
     await using reader = await readerOf(server, { brokers, topics: [topic] });
     await using sink = await sinkOf(server, { brokers, topic: "{{text}}" });
     const { cursor } = await readToEnd(reader);
-    server.proxy.cut();
     const lowered = server.proxy.tamperAnswers;
-    // Behind the size and the id of an answer, zeros are lists without brokers and topics.
-    server.proxy.tamperAnswers = (bytes, at) =>
-      at === 0 ? lowered(bytes, at) : void bytes.fill(0, 8);
-    await until(async () => {
-      const error = await rejection(
-        readToEnd(reader, { cursor }),
-        Code.Unavailable,
-      );
-      return /does not know its cluster/.test(error.message);
-    });
-    await rejection(sink.write([topic]), Code.Unavailable);
+    // Zeros are empty lists. The brokers follow the id of the answer, and the topics follow the controller.
+    const phases = [[8, /not know its cluster/], [
+      65,
+      /lists no topic/,
+    ]] as const;
+    for (const [from, says] of phases) {
+      server.proxy.tamperAnswers = (bytes, at) =>
+        at === 0 ? lowered(bytes, at) : void bytes.fill(0, from);
+      server.proxy.cut();
+      for (
+        const use of [
+          () => readToEnd(reader, { cursor }),
+          () => sink.write([topic]),
+        ]
+      ) {
+        await until(async () =>
+          says.test((await rejection(use(), Code.Unavailable)).message)
+        );
+      }
+    }
   },
 
   "names the request that a broker is too old for": async (server) => {

@@ -65,7 +65,7 @@ export class SinkTopics {
     if (names.every((name) => this.#known.has(name))) {
       return names.map((name) => [this.#known.get(name)!, byName.get(name)!]);
     }
-    const found = await client.topics(names);
+    const found = await client.confirmedTopics(names);
     return [...byName].flatMap(([name, records]): Target[] => {
       const refusal = refusalOf(name, found.get(name));
       if (!refusal) {

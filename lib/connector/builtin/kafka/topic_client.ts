@@ -43,6 +43,8 @@ export class TopicClient {
   readonly #options: TopicOptions;
   readonly #connections = new Map<string, BrokerConnection>();
   readonly #connecting = new Map<string, Promise<BrokerConnection>>();
+  /** The connections on which a broker has described a topic. */
+  readonly #informed = new WeakSet<BrokerConnection>();
   readonly #closing = new AbortController();
   /** The brokers to ask, beginning with the broker that answered last. */
   #brokers: readonly string[];
@@ -62,7 +64,7 @@ export class TopicClient {
     withRights = false,
   ): Promise<Topics> {
     const answer = await this.askAny((connection) =>
-      metadata(connection, names && [...names], false, withRights)
+      this.#describe(connection, names && [...names], withRights)
     );
     this.#brokers = [
       ...new Set([
@@ -82,15 +84,53 @@ export class TopicClient {
     return topicIn(await this.topics([name], withRights), name, this.#options);
   }
 
+  /** As `topics`, for a caller that gives up something if a topic is missing. */
+  async confirmedTopics(names: readonly string[]): Promise<Topics> {
+    const found = await this.topics(names);
+    if (names.every((name) => found.has(name))) return found;
+    return topicsIn(
+      await this.#askInformed((connection) =>
+        this.#describe(connection, [...names])
+      ),
+    );
+  }
+
   /** True if a topic of any name has this id. */
   async hasTopicId(topicId: string): Promise<boolean> {
-    const answer = await this.askAny((connection) => {
+    const answer = await this.#askInformed((connection) => {
       const canAsk = isBrokerId(topicId) && connection.takes(metadataV12.api);
-      return metadata(connection, canAsk ? [{ topicId }] : null, false, false);
+      return this.#describe(connection, canAsk ? [{ topicId }] : null);
     });
     return answer.topics.some(({ errorCode }) =>
       errorCode === protocolErrors.TOPIC_AUTHORIZATION_FAILED!.code
     ) || topicsIn(answer).values().some((topic) => hasId(topic, topicId));
+  }
+
+  async #describe(
+    connection: BrokerConnection,
+    topics: Parameters<typeof metadata>[1],
+    withRights = false,
+  ): Promise<metadataV12.MetadataResponse> {
+    const answer = await metadata(connection, topics, false, withRights);
+    if (answer.topics.some(({ errorCode }) => errorCode === 0)) {
+      this.#informed.add(connection);
+    }
+    return answer;
+  }
+
+  /** With ZooKeeper, a broker answers for seconds before it learns the topics. Until then all look deleted. */
+  #askInformed<T>(
+    request: (connection: BrokerConnection) => Promise<T>,
+  ): Promise<T> {
+    return this.askAny(async (connection) => {
+      if (!this.#informed.has(connection)) {
+        await this.#describe(connection, null);
+      }
+      if (this.#informed.has(connection)) return await request(connection);
+      throw new Error(
+        "the broker lists no topic at all. It is still starting, or the login may see no topic that exists",
+      );
+    });
   }
 
   /** Sends a request to one broker after the other, until one answers. */
