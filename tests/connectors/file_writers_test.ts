@@ -1,6 +1,6 @@
 /** `when_done` and a writer that pauses with its file open. */
 import { existsSync } from "node:fs";
-import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { fileSource } from "../../lib/connector/builtin/file/definition.ts";
 import {
   fileQuietMs,
@@ -13,6 +13,8 @@ import type { Reader } from "../../lib/connector/contract.ts";
 import { recordsOf } from "../fixtures/batches.ts";
 import { append, Follower } from "../fixtures/file_follower.ts";
 import { inFolder } from "../fixtures/in_folder.ts";
+import { OnceFolder } from "../fixtures/once_folder.ts";
+import { until } from "../fixtures/until.ts";
 import { bytesOf, optionsOf, stageOf, textOf } from "./direct_stage.ts";
 
 const deleting = { when_done: { delete: true, after: "0s" } };
@@ -171,20 +173,27 @@ Deno.test(
     }),
 );
 
-Deno.test(
-  "a read until now fails if a removed file grows at its end",
-  blind,
-  () =>
-    inFolder(async (folder) => {
-      using writer = writerOf(`${folder}/a`, "1\n");
-      using source = new Follower(`${folder}/a`, "", deleting);
-      await source.read();
-      await settle(source);
-      writer.write("2\n");
-      await assertRejects(
-        () => source.files.removeLast(new AbortController().signal),
-        Error,
-        'grew after "when_done" had removed it',
-      );
-    }),
-);
+Deno.test("once fails with a gap if a removed file grows while it waits for another file", async () => {
+  using folder = new OnceFolder();
+  const afterMs = 2_000,
+    [a, b] = [`${folder.path}/in/a`, `${folder.path}/in/b`];
+  const when_done = { delete: true, after: `${afterMs}ms` };
+  Deno.mkdirSync(`${folder.path}/in`);
+  folder.write("in/b", "2\n").pipeline({
+    read: { connector: { file: { path: "in/*", when_done } } },
+    out: { connector: { file: { path: "out.txt" } } },
+  });
+  using writer = writerOf(a, "1\n");
+  await until(() => Date.now() - Deno.statSync(a).ctime!.getTime() > afterMs);
+  const ended = folder.run("once p.yaml --data-dir d");
+  await until(() => {
+    // A change of its mode keeps the other file young.
+    Deno.chmodSync(b, 0o644);
+    return !existsSync(a);
+  });
+  writer.write("3\n");
+  const { code, stderr } = await ended;
+  assertEquals(code, 1, stderr);
+  assertMatch(stderr, /Gap at "read": The file "in\/a" grew after "when_done"/);
+  assertEquals(folder.lines("out.txt").sort(), ["1", "2"]);
+});

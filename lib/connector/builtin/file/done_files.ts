@@ -11,7 +11,7 @@ import { systemClock } from "../../../base/clock.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import { processPermits } from "../../../base/permissions.ts";
-import type { StageContext } from "../../contract.ts";
+import type { ReadStart, StageContext } from "../../contract.ts";
 import { filePollMs, fileRemovalRetryMs } from "./limits.ts";
 import { grantedPath, isInside, realPath } from "../../parts/granted_path.ts";
 import type { FileSourceOptions } from "./definition.ts";
@@ -115,19 +115,21 @@ export class DoneFiles {
     [this.waitMs, this.fault] = [waitMs, fault];
   }
 
-  /** Also waits for the young files. Throws if a file cannot be removed, or has grown after its removal. */
+  /** Also waits for the young files. Throws if a file cannot be removed. */
   async removeLast(
     open: Map<string, SourceFile>,
     matching: ReadonlyMap<string, FoundFile>,
-    signal: AbortSignal,
+    { signal, keepGap }: ReadStart,
   ): Promise<void> {
     await this.remove(open, matching, Infinity);
     if (this.waitMs && !this.fault) {
       await pause(this.waitMs + filePollMs, signal);
       if (!signal.aborted) await this.remove(open, matching, Infinity);
     }
-    const fault = this.removed.reopenGrown(open, -Infinity)?.what ?? this.fault;
-    if (fault) throw new Error(fault);
+    // No event may follow the end of a read, and a retry would not find this gap again.
+    const gap = this.removed.reopenGrown(open, -Infinity);
+    if (gap) await keepGap?.(gap);
+    if (this.fault) throw new Error(this.fault);
   }
 
   /** Undefined for a link, and for a file whose content would be lost. */

@@ -127,12 +127,9 @@ export class FileSet implements Disposable {
   }
 
   /** Removes the files after the last cursor of a read with `until` is stored. Throws if it cannot. */
-  async removeLast(signal: AbortSignal): Promise<void> {
-    await this.#done?.removeLast(
-      this.#files.open,
-      this.#files.matching,
-      signal,
-    );
+  async removeLast(start: ReadStart): Promise<void> {
+    const { open, matching } = this.#files;
+    await this.#done?.removeLast(open, matching, start);
   }
 
   /** Describes the files that cannot be read or removed now. */

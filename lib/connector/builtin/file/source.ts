@@ -96,11 +96,12 @@ async function warningsOf(
 
 async function* read(
   options: FileSourceOptions,
-  { cursor = "", signal, until }: ReadStart,
+  start: ReadStart,
   stage: StageContext,
   running: Set<FileSet>,
 ): AsyncGenerator<ReadEvent> {
-  const { path, follow } = options;
+  const { path, follow } = options, { signal, until } = start;
+  let { cursor = "" } = start;
   try {
     const settings = await settingsOf(options);
     if (options.start === "end" && spansOf(cursor) === "") {
@@ -123,7 +124,7 @@ async function* read(
       holder?.end();
       if (until && files.isAtEnd) {
         yield files.end();
-        return await files.removeLast(signal);
+        return await files.removeLast(start);
       }
       if (isIdle) yield { kind: "idle" };
       else busyMs = systemClock.monotonicMs();
