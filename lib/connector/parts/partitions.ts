@@ -61,7 +61,7 @@ function timeIn(text: string, unit: string, part: string): string {
   const start = `${date}T${hour}:${minute}`;
   if (new Date(`${start}Z`).getUTCDate() === Number(date?.slice(8))) {
     const [, hours, minutes = "00"] =
-      /([+-]\d\d):?(\d\d)?$/.exec(text.slice(16)) ?? [];
+      /([+-]\d\d):?(\d\d)?/.exec(text.slice(16)) ?? [];
     const time = hours
       ? new Date(`${start}${hours}:${minutes}`).toJSON()
       : start;
