@@ -79,7 +79,7 @@ export async function runOnce(call: Call): Promise<void> {
     ? run.watch(replay(letters, pipelineId))
     : run.read();
   const failure = await working
-    .then(() => run.watch(router.records.finishSinks()))
+    .then(() => run.watch(router.records.finishSinks(waitMs)))
     .then(() => undefined, (error) => error);
   line.clear();
   await reportRun(call, {

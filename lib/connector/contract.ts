@@ -202,8 +202,11 @@ export interface Writer {
    * of the stage makes one call at a time, but a call that timed out can overlap with its retry.
    */
   write(batch: BatchView, call: WriteCall): Promise<readonly Failure[]>;
-  /** For a sink that `worksBetweenWrites`. `once` calls it after the last write, and waits for the rest of that work. */
-  finish?(): void | Promise<void>;
+  /**
+   * For a sink that `worksBetweenWrites`. `once` calls it after the last write, and waits for the rest of
+   * that work. Rejects with Unavailable if a server stays away for `waitMs`.
+   */
+  finish?(waitMs: number): void | Promise<void>;
   close?(): void | Promise<void>;
 }
 

@@ -55,7 +55,7 @@ export interface StartedRecords {
   readonly supervisor: PipelineSupervisor;
   /** For a router without ports, whose caller reads the sources. */
   readonly sources: () => Iterable<LocalSource>;
-  readonly finishSinks: () => Promise<void>;
+  readonly finishSinks: (waitMs: number) => Promise<void>;
   readonly host: ConnectorHost;
   readonly state: State;
 }
@@ -129,7 +129,7 @@ export async function startRecords(
     lags,
     hosted: targets.lifecycle,
     sources: () => targets.hosted.sources(),
-    finishSinks: () => targets.hosted.finish(),
+    finishSinks: (waitMs) => targets.hosted.finish(waitMs),
     host: targets.host,
     state,
     activity: new FlowActivity(flow, directory.calls, pulls, {

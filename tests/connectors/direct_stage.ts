@@ -79,7 +79,7 @@ export async function openSink<T>(
       }
       return results;
     },
-    finish: async () => await sink.finish?.(),
+    finish: async () => await sink.finish?.(0),
     [Symbol.asyncDispose]: async () => await sink.close?.(),
   };
 }

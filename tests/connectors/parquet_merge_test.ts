@@ -10,6 +10,7 @@ import { objectStore } from "../../lib/connector/builtin/s3/merge_store.ts";
 import { AwsCredentials } from "../../lib/connector/parts/aws_credentials.ts";
 import { digest } from "../../lib/connector/parts/digest.ts";
 import { FileMerger } from "../../lib/connector/parts/file_merger.ts";
+import { mergeAttemptsMax } from "../../lib/connector/parts/limits.ts";
 import { ByteWriter } from "../../lib/data/byte_writer.ts";
 import { parquetGroupBytes } from "../../lib/formats/limits.ts";
 import { format } from "../../lib/formats/parquet/format.ts";
@@ -113,6 +114,33 @@ Deno.test("once merges the files of all partitions before it ends", async () => 
     found.push(...(await binaryRowsOf("parquet", bytes)).flat());
   }
   assertEquals(found.sort(), lines.sort());
+});
+
+Deno.test("once waits for the server of a merge as long as --wait says", async () => {
+  let requests = 0;
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    ({ url }) => {
+      if (url.includes("list-type")) return new Response("</ListBucketResult>");
+      requests++;
+      return new Response(null, { status: 503 });
+    },
+  );
+  const s3 = {
+    endpoint: `http://127.0.0.1:${server.addr.port}`,
+    bucket: "lake",
+    access_key_id: "a",
+    secret_access_key: "b",
+    format: "parquet",
+    merge: {},
+  };
+  using folder = new OnceFolder().write("in.jsonl", "").pipeline({
+    r: { connector: { file: { path: "in.jsonl" } } },
+    w: { connector: { s3 } },
+  });
+  const { error } = await folder.once("--wait 0s", 69);
+  assertMatch(`${error}`, /^Stage "w" .* cannot merge .*answered 503/);
+  assert(requests < mergeAttemptsMax, `${requests} requests`);
 });
 
 Deno.test("a router finishes the merge of a crashed run, although no record comes", async () => {

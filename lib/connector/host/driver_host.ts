@@ -202,8 +202,8 @@ export class DriverHost implements DriverCalls {
     await this.#opened();
   }
 
-  async finish(): Promise<void> {
-    await (await this.#opened() as Writer).finish?.();
+  async finish(waitMs: number): Promise<void> {
+    await (await this.#opened() as Writer).finish?.(waitMs);
   }
 
   async lookUp(

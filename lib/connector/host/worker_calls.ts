@@ -118,7 +118,7 @@ export interface DriverCalls {
   write(request: WriteRequest, signal: AbortSignal): Promise<WriteAnswer>;
   /** For a sink that works between its writes. `finish` resolves when that work is done. */
   open(): Promise<void>;
-  finish(): Promise<void>;
+  finish(waitMs: number): Promise<void>;
   /** Resolves with a serialized BatchLookupResponse. */
   lookUp(request: WriteRequest, signal: AbortSignal): Promise<Uint8Array>;
   skipped(): string | undefined;

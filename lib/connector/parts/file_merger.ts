@@ -7,7 +7,8 @@
  * is tried until it is finished. Merges run one at a time, and no write waits for them.
  */
 import { crc32 } from "node:zlib";
-import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
+import { timeoutMsMax } from "../../base/limits.ts";
 import { pause } from "../../base/pause.ts";
 import { type Scheduler, systemScheduler } from "../../base/scheduler.ts";
 import {
@@ -22,6 +23,7 @@ import {
   mergeCollectedFilesMax,
   mergedFilesMax,
   mergedFooterBytes,
+  mergeLastRetryMsMax,
   mergeReadBytesMax,
   mergeReadFilesMax,
   mergeRetryMs,
@@ -79,8 +81,12 @@ export class FileMerger {
   #collectedFiles = 0;
   #queuedFiles = 0;
   #work: Promise<void>;
-  /** Ends the wait of `finish`. */
-  #giveUp: ((error: ConveyorError) => void) | undefined;
+  /** The call of `finish`. */
+  #finishing:
+    | { readonly waitMs: number; readonly giveUp: (cause: unknown) => void }
+    | undefined;
+  /** Cancels the timer that ends `finish` during an outage. */
+  #cancelWait: (() => void) | undefined;
 
   constructor(
     store: MergeStore,
@@ -122,11 +128,12 @@ export class FileMerger {
     if (isFull) this.#end(folder);
   }
 
-  /** Merges the rest, however long that takes. Rejects if the store fails again and again. */
-  finish(): Promise<void> {
+  /** Merges the rest, however long that takes. Rejects if the store is away for `waitMs`, or refuses again and again. */
+  finish(waitMs: number): Promise<void> {
     for (const folder of this.#open.keys()) this.#end(folder);
     return new Promise((resolve, reject) => {
-      this.#giveUp = reject;
+      const giveUp = (cause: unknown) => reject(unfinished(this.#stage, cause));
+      this.#finishing = { waitMs: Math.min(waitMs, timeoutMsMax), giveUp };
       this.#work.then(resolve);
     });
   }
@@ -140,6 +147,7 @@ export class FileMerger {
       () => this.#timeUp.abort(new Error("the stage has stopped")),
     );
     await this.#work.finally(cancel);
+    this.#endWait();
   }
 
   #begin(folder: string, schema: string): Group {
@@ -179,6 +187,7 @@ export class FileMerger {
     for (let n = 1, merges = 0; !this.#timeUp.signal.aborted; n++) {
       try {
         await this.#finishStoredPlan();
+        this.#endWait();
         if (group && merges++ < mergeAttemptsMax) await this.#merge(group);
         return;
       } catch (error) {
@@ -186,12 +195,27 @@ export class FileMerger {
         this.#stage.log.warn("Merge of files failed", {
           error: messageOf(error),
         });
-        if (n >= mergeAttemptsMax) this.#giveUp?.(unfinished(error));
+        if (isOutage(error) && merges < mergeAttemptsMax) this.#wait(error);
+        else if (n >= mergeAttemptsMax) this.#finishing?.giveUp(error);
       }
       if (signal.aborted) return;
-      const pauseMs = Math.min(mergeRetryMs * 2 ** (n - 1), mergeRetryMsMax);
+      const pauseMs = Math.min(
+        mergeRetryMs * 2 ** (n - 1),
+        this.#finishing ? mergeLastRetryMsMax : mergeRetryMsMax,
+      );
       await pause(pauseMs, signal, this.#scheduler);
     }
+  }
+
+  #wait(outage: unknown): void {
+    if (!this.#finishing) return;
+    const { waitMs, giveUp } = this.#finishing;
+    this.#cancelWait ??= this.#scheduler.after(waitMs, () => giveUp(outage));
+  }
+
+  #endWait(): void {
+    this.#cancelWait?.();
+    this.#cancelWait = undefined;
   }
 
   async #merge(group: Group): Promise<void> {
@@ -250,14 +274,19 @@ export class FileMerger {
   }
 }
 
-function unfinished(error: unknown): ConveyorError {
-  const isOutage = error instanceof ConveyorError &&
+function isOutage(error: unknown): boolean {
+  return error instanceof ConveyorError &&
     (error.code === Code.Unavailable || error.code === Code.DeadlineExceeded);
+}
+
+function unfinished({ stageId }: StageContext, error: unknown): ConveyorError {
   return new ConveyorError(
-    isOutage ? Code.Unavailable : Code.FailedPrecondition,
-    `The records are stored, but the merge of their files failed: ${
+    isOutage(error) ? Code.Unavailable : Code.FailedPrecondition,
+    `Stage ${
+      quote(stageId)
+    } has stored all records, but cannot merge their files: ${
       messageOf(error)
-    }. Run again, because rows can exist twice until then`,
+    }. Rows can exist twice until the next run`,
   );
 }
 

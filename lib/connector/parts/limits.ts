@@ -18,5 +18,7 @@ export const mergeAttemptsMax = 5;
 /** The pause after a failed attempt. It doubles with each failure in a row. */
 export const mergeRetryMs = 1_000;
 export const mergeRetryMsMax = 30_000;
+/** The longest pause while `once` waits for the last merges. */
+export const mergeLastRetryMsMax = 4_000;
 /** Time for the last merges of a sink that closes. It leaves time to delete before the router stops waiting. */
 export const mergeCloseMs = 1_200;

@@ -62,8 +62,8 @@ export class HostedSink {
     this.#connector.call("open", undefined, unlimited).catch(() => {});
   }
 
-  finish(): Promise<void> {
-    return this.#connector.call("finish", undefined, unlimited);
+  finish(waitMs: number): Promise<void> {
+    return this.#connector.call("finish", waitMs, unlimited);
   }
 
   close(): Promise<void> {

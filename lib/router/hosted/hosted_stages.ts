@@ -80,10 +80,12 @@ export class HostedStages {
     }
   }
 
-  /** Waits for the work that sinks do between their writes. */
-  async finish(): Promise<void> {
+  /** Waits for the work that sinks do between their writes. A server may stay away for `waitMs`. */
+  async finish(waitMs: number): Promise<void> {
     for (const { work, selector } of this.#called.values()) {
-      if (worksBetweenWrites(selector)) await (work as HostedSink).finish();
+      if (worksBetweenWrites(selector)) {
+        await (work as HostedSink).finish(waitMs);
+      }
     }
   }
 

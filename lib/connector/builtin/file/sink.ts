@@ -108,7 +108,7 @@ async function wholeFiles(
     merger?.add(path, bytes);
   };
   return {
-    finish: () => merger?.finish(),
+    finish: (waitMs) => merger?.finish(waitMs),
     close: () => merger?.close(),
     async write(batch, call) {
       const { row, file } = await nextWriter(), folders: string[] = [];

@@ -106,7 +106,7 @@ export const driver: SinkDriver<S3SinkOptions> = {
           (rows) => storeByPrefix(target, entriesOf(batch, rows, prefixes)),
         );
       }),
-      finish: () => merger?.finish(),
+      finish: (waitMs) => merger?.finish(waitMs),
       async close() {
         await merger?.close();
         bucket.close();

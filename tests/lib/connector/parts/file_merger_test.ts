@@ -1,9 +1,10 @@
 /** The merge of Parquet files, in a store in memory that can fail at each step. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { Code } from "../../../../lib/base/errors.ts";
+import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { ByteWriter } from "../../../../lib/data/byte_writer.ts";
 import {
   mergeCloseMs,
+  mergeLastRetryMsMax,
   mergeRetryMs,
   mergeRetryMsMax,
 } from "../../../../lib/connector/parts/limits.ts";
@@ -134,10 +135,10 @@ Deno.test("FileMerger deletes the small files after an outage of any length", as
   await lake.add(merger, "2.parquet", '{"a":2}');
   lake.step = (what) =>
     assert(what !== "remove" || lake.files.size < 4, "down");
-  const refused = rejection(merger.finish(), Code.FailedPrecondition);
+  const refused = rejection(merger.finish(0), Code.FailedPrecondition);
   await lake.time.advance(0);
   await lake.time.advance(100 * mergeRetryMsMax);
-  assertMatch((await refused).message, /are stored.*down.*Run again/);
+  assertMatch((await refused).message, /"stage" has stored.*down.*twice/);
   lake.step = () => {};
   await lake.time.advance(mergeRetryMsMax);
   assertEquals(await lake.rows(), ['{"a":1},{"a":2}']);
@@ -149,8 +150,30 @@ Deno.test("FileMerger gives its last merges any time if it is asked to finish", 
   await lake.add(merger, "1.parquet", '{"a":1}');
   await lake.add(merger, "2.parquet", '{"a":2}');
   lake.step = () => lake.time.advance(mergeCloseMs);
-  await merger.finish();
+  await merger.finish(0);
   assertEquals(await lake.rows(), ['{"a":1},{"a":2}']);
+});
+
+Deno.test("FileMerger finishes after an outage, unless the outage lasts for the whole wait", async () => {
+  for (const waitMs of [2_000, 300_000]) {
+    for (const isBack of [true, false]) {
+      const lake = new Lake(), merger = lake.merger();
+      await lake.add(merger, "1.parquet", '{"a":1}');
+      await lake.add(merger, "2.parquet", '{"a":2}');
+      await lake.time.advance(0);
+      lake.step = () => Promise.reject(new ConveyorError(Code.Unavailable, ""));
+      let end: unknown = "waits";
+      merger.finish(waitMs).then(() => end = "done", ({ code }) => end = code);
+      await lake.time.advance(0);
+      await lake.time.advance(Math.max(0, waitMs - mergeLastRetryMsMax - 1));
+      assertEquals(end, "waits");
+      if (isBack) lake.step = () => {};
+      await lake.time.advance(mergeLastRetryMsMax + 1);
+      assertEquals(end, isBack ? "done" : Code.Unavailable);
+      await merger.close();
+      assertEquals([lake.files.size, lake.time.waiting], [isBack ? 1 : 2, 0]);
+    }
+  }
 });
 
 Deno.test("FileMerger makes no second copy if it may not delete", async () => {
