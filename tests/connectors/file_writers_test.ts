@@ -5,9 +5,12 @@ import { fileSource } from "../../lib/connector/builtin/file/definition.ts";
 import {
   fileQuietMs,
   lastRowOnceQuietMs,
+  removedBytesMax,
   removedFilesMax,
   removedFileWatchMs,
 } from "../../lib/connector/builtin/file/limits.ts";
+import type { SourceFile } from "../../lib/connector/builtin/file/open_binary_file.ts";
+import { RemovedFiles } from "../../lib/connector/builtin/file/removed_files.ts";
 import { driver } from "../../lib/connector/builtin/file/source.ts";
 import type { Reader } from "../../lib/connector/contract.ts";
 import { recordsOf } from "../fixtures/batches.ts";
@@ -144,6 +147,18 @@ Deno.test(
       assertEquals(await settle(source), ["open"]);
     }),
 );
+
+Deno.test("a large removed file stays open, and closes the files before it", () => {
+  const closed: string[] = [];
+  using removed = new RemovedFiles();
+  for (const [id, size] of Object.entries({ a: 1, b: removedBytesMax, c: 1 })) {
+    const handle = { statSync: () => ({ size }) };
+    const file = { found: { id }, size, handle, close: () => closed.push(id) };
+    removed.add(file as unknown as SourceFile, 0);
+  }
+  removed.reopenGrown(new Map(), 0);
+  assertEquals([closed, removed.count], [["a"], 2]);
+});
 
 Deno.test(
   "a source without follow waits for late lines after its last file",
