@@ -7,6 +7,7 @@ import { Bucket } from "../../lib/connector/builtin/s3/bucket.ts";
 import { s3Sink } from "../../lib/connector/builtin/s3/definition.ts";
 import { uploadPartBytesMin } from "../../lib/connector/builtin/s3/limits.ts";
 import { objectStore } from "../../lib/connector/builtin/s3/merge_store.ts";
+import { driver as s3Driver } from "../../lib/connector/builtin/s3/sink.ts";
 import { AwsCredentials } from "../../lib/connector/parts/aws_credentials.ts";
 import { digest } from "../../lib/connector/parts/digest.ts";
 import { FileMerger } from "../../lib/connector/parts/file_merger.ts";
@@ -223,7 +224,9 @@ testOrSkip(minioMissing, "merge with MinIO", async ({ step }) => {
     }
     const merge = { bytes: 1e9, after: 1_000 };
     const merger = new FileMerger(store, merge, stage, new ManualTime());
-    for (const [n, file] of files.entries()) merger.add(`${n}.parquet`, file);
+    for (const [n, file] of files.entries()) {
+      merger.add(`${n}.parquet`, file, "");
+    }
     await merger.close();
     const uploads = await ask({
       uploads: "",
@@ -236,6 +239,32 @@ testOrSkip(minioMissing, "merge with MinIO", async ({ step }) => {
   }
   const isMerged = async (name: string) =>
     assertMatch(`${await keysIn(name)}`, /^0-\w+\.parquet$/);
+
+  await step("joins no objects whose names have different dates", async () => {
+    await minio.ask("PUT", "dated");
+    await using sink = await openSink(
+      s3Driver,
+      optionsOf(s3Sink, {
+        endpoint: minio.url,
+        bucket: "dated",
+        ...minio.keys,
+        prefix: "logs/{{date}}_",
+        format: "parquet",
+        merge: {},
+      }),
+    );
+    for (const n of [1, 2]) {
+      const payload = bytesOf(`{"n":${n}}`);
+      await sink.write([0n, 90_000n].map((seconds) => (
+        { payload, eventTime: { seconds, nanos: 0 } }
+      )));
+    }
+    await sink.finish();
+    assertEquals(
+      (await keysIn("dated")).map((key) => key.split("_")[0]),
+      ["logs/1970-01-01", "logs/1970-01-02"],
+    );
+  });
 
   await step("takes no refusal for a missing object", async () => {
     await minio.ask("PUT", "refused");

@@ -50,7 +50,7 @@ export interface MergeStore {
   remove(paths: readonly string[]): Promise<void>;
 }
 
-/** Files of one folder and one schema. */
+/** Files of one prefix and one schema. */
 interface Group {
   readonly schema: string;
   /** By path. */
@@ -73,7 +73,7 @@ export class FileMerger {
   readonly #scheduler: Pick<Scheduler, "after">;
   /** Query engines skip a name that begins with a dot. */
   readonly #planPath: string;
-  /** The groups that still take files, by folder, the oldest first. */
+  /** The groups that still take files, by prefix, the oldest first. */
   readonly #open = new Map<string, Group>();
   readonly #closing = new AbortController();
   readonly #timeUp = new AbortController();
@@ -103,8 +103,8 @@ export class FileMerger {
     this.#work = this.#run();
   }
 
-  /** Notes a file that the sink has just created. */
-  add(path: string, file: Uint8Array): void {
+  /** Notes a file that the sink has just created. `prefix` is the start of its path that describes its rows. */
+  add(path: string, file: Uint8Array, prefix: string): void {
     if (this.#closing.signal.aborted) return;
     if (this.#collectedFiles >= mergeCollectedFilesMax) {
       this.#end(this.#open.keys().next().value!);
@@ -112,10 +112,9 @@ export class FileMerger {
     if (this.#collectedFiles + this.#queuedFiles >= mergeWaitingFilesMax) {
       return;
     }
-    const folder = path.slice(0, path.lastIndexOf("/") + 1);
     const schema = digest([schemaBytes(file)]);
-    if (this.#open.get(folder)?.schema !== schema) this.#end(folder);
-    const group = this.#open.get(folder) ?? this.#begin(folder, schema);
+    if (this.#open.get(prefix)?.schema !== schema) this.#end(prefix);
+    const group = this.#open.get(prefix) ?? this.#begin(prefix, schema);
     if (group.checksums.has(path)) return;
     this.#collectedFiles++;
     group.checksums.set(path, crc32(file));
@@ -125,12 +124,12 @@ export class FileMerger {
     const isFull = group.bytes >= this.#options.bytes ||
       group.footerBytes >= mergedFooterBytes ||
       group.checksums.size >= mergedFilesMax;
-    if (isFull) this.#end(folder);
+    if (isFull) this.#end(prefix);
   }
 
   /** Merges the rest, however long that takes. Rejects if the store is away for `waitMs`, or refuses again and again. */
   finish(waitMs: number): Promise<void> {
-    for (const folder of this.#open.keys()) this.#end(folder);
+    for (const prefix of this.#open.keys()) this.#end(prefix);
     return new Promise((resolve, reject) => {
       const giveUp = (cause: unknown) => reject(unfinished(this.#stage, cause));
       this.#finishing = { waitMs: Math.min(waitMs, timeoutMsMax), giveUp };
@@ -140,7 +139,7 @@ export class FileMerger {
 
   /** Merges the rest, as far as the time allows. */
   async close(): Promise<void> {
-    for (const folder of this.#open.keys()) this.#end(folder);
+    for (const prefix of this.#open.keys()) this.#end(prefix);
     this.#closing.abort();
     const cancel = this.#scheduler.after(
       mergeCloseMs,
@@ -150,26 +149,26 @@ export class FileMerger {
     this.#endWait();
   }
 
-  #begin(folder: string, schema: string): Group {
+  #begin(prefix: string, schema: string): Group {
     const group = {
       schema,
       checksums: new Map(),
       cancelTimer: this.#scheduler.after(
         this.#options.after,
-        () => this.#end(folder),
+        () => this.#end(prefix),
       ),
       bytes: 0,
       largestBytes: 0,
       footerBytes: 0,
     };
-    this.#open.set(folder, group);
+    this.#open.set(prefix, group);
     return group;
   }
 
-  #end(folder: string): void {
-    const group = this.#open.get(folder);
+  #end(prefix: string): void {
+    const group = this.#open.get(prefix);
     if (!group) return;
-    this.#open.delete(folder);
+    this.#open.delete(prefix);
     group.cancelTimer();
     const { size } = group.checksums;
     this.#collectedFiles -= size;

@@ -79,13 +79,9 @@ class RowGroup {
       for (const [n, { 3: column }] of group[1].entries()) {
         const start = Number(column[9]), own = this.columns[n];
         const pages = file.subarray(start, start + Number(column[7]));
-        if (own) {
-          own.column = sumOf(own.column, column);
-          own.pages.raw(pages);
-        } else {this.columns.push({
-            column,
-            pages: new ByteWriter().raw(pages),
-          });}
+        if (own) own.column = sumOf(own.column, column);
+        else this.columns.push({ column, pages: new ByteWriter() });
+        this.columns[n]!.pages.raw(pages);
       }
     }
   }

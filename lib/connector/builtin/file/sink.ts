@@ -105,7 +105,7 @@ async function wholeFiles(
       compression ? await compressed(bytes, compression) : bytes,
       below,
     );
-    merger?.add(path, bytes);
+    merger?.add(path, bytes, below);
   };
   return {
     finish: (waitMs) => merger?.finish(waitMs),

@@ -236,7 +236,8 @@ async function create(
     chunks: [bytes],
     partBytes: options.part_bytes ?? Infinity,
   }, call);
-  if (isCreated) merger?.add(key.slice(rootOf(options).length), bytes);
+  const path = key.slice(rootOf(options).length);
+  if (isCreated) merger?.add(path, bytes, entries[0]!.prefix);
   return isCreated;
 }
 

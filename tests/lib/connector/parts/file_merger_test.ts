@@ -1,4 +1,5 @@
 /** The merge of Parquet files, in a store in memory that can fail at each step. */
+import { dirname } from "node:path";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { ByteWriter } from "../../../../lib/data/byte_writer.ts";
@@ -41,7 +42,7 @@ class Lake implements MergeStore {
     const writer = await format.writer(undefined), row = new ByteWriter();
     writer.row(batchOf([{ payload: bytesOf(json) }]), 0, row);
     this.files.set(path, await writer.file([row.written]));
-    merger.add(path, this.files.get(path)!);
+    merger.add(path, this.files.get(path)!, dirname(path));
   }
 
   /** The rows of each file. */
