@@ -62,11 +62,24 @@ test("redis sink refuses a tombstone that its fields would not show", async (ser
       sinkDriver,
       sinkOptions(server, { fields }),
     );
-    return (await sink.write([tombstone("7")])).join();
+    const idempotencyKey = bytesOf(JSON.stringify(fields));
+    const id = {
+      sourceId: "",
+      partition: 0,
+      sequenceNumber: 0n,
+      idempotencyKey,
+    };
+    return (await sink.write([{ ...tombstone("7"), id }])).join();
   };
-  assertMatch(await write({ k: "key", v: "text" }), /is a delete/);
+  for (const fields of [{ k: "key" }, { v: "text" }, { k: "key", v: "json" }]) {
+    assertMatch(await write(fields), /is a delete/);
+  }
   await write({ k: "key", gone: "metadata.kafka.tombstone" });
-  assertEquals(await server.entries("orders"), [["k", "7", "gone", "true"]]);
+  await write({ k: "key", v: "text" });
+  assertEquals(await server.entries("orders"), [
+    ["k", "7", "gone", "true"],
+    ["k", "7", "v", ""],
+  ]);
 });
 
 test("redis sink bounds its keys and the stream, and forgets the keys of a deleted stream", async (server) => {

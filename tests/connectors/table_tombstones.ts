@@ -64,4 +64,17 @@ export async function assertTombstonesDelete(
   assertEquals([whole, await database.texts("select a from pairs")], ["ok", [
     "1.1",
   ]]);
+
+  // Without the option, a row with the key and the text shows the delete as an empty text.
+  await database.execute("create table latest (k text primary key, v text)");
+  await using latest = await database.open({
+    table: "latest",
+    on_conflict: "update",
+    columns: { k: "key", v: "text" },
+  });
+  await latest.write([{ key: bytesOf("7"), payload: bytesOf("old") }]);
+  assertEquals(await latest.write([tombstone("7")]), ["ok"]);
+  assertEquals(await database.texts("select k || '=' || v from latest"), [
+    "7=",
+  ]);
 }

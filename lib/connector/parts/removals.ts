@@ -42,17 +42,18 @@ export function removalOf(payload: unknown): string | undefined {
   return after ? undefined : removals.get(op);
 }
 
-/** Throws for a tombstone of Kafka, unless one of the fields takes the metadata that marks it. */
+/** Throws for a tombstone of Kafka, unless the fields show it: by its metadata, or by its key with an empty text. */
 export function refuseTombstone(
   batch: BatchView,
   i: number,
   fields: Fields,
 ): void {
   if (!isTombstone(batch, i)) return;
-  const isShown = fields.some((field) =>
-    field === fieldNamed("metadata") ||
-    !field?.jsonPath && field !== fieldNamed("json") &&
-      field?.(batch, i) === "true"
+  const has = (name: string): boolean => fields.includes(fieldNamed(name));
+  const needsJson = has("json") || fields.some((field) => field?.jsonPath);
+  const isShown = !needsJson && (
+    has("metadata") || has("key") && has("text") ||
+    fields.some((field) => field?.(batch, i) === "true")
   );
   if (!isShown) requireValue(batch, i);
 }
