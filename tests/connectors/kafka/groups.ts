@@ -44,7 +44,9 @@ export const groupSituations: Situations = {
       const [record] = await reading.take(1);
       assertEquals(record!.metadata!["kafka.offset"], "2");
       await reader.stored!(0, record!.cursor);
-      await until(() => stage.logged.some((line) => /has members/.test(line)));
+      await until(() =>
+        stage.logged.some((line) => /has members.*overwrites/.test(line))
+      );
       await other.close();
       await until(async () => await server.committed(group, topic) === 3);
     },

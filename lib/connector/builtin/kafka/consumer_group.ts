@@ -116,8 +116,7 @@ export class ConsumerGroup {
     return [
       lacksRight(authorizedOperations, "Read") &&
       `The source cannot commit to the group ${group}: the login lacks the right "Read"; add it with kafka-acls.sh`,
-      members.length > 0 &&
-      `The group ${group} has members. As soon as they leave, the source overwrites their offsets, and they skip what it has read. Stop them for good, or choose another "group"`,
+      members.length > 0 && hasMembers(this.#name),
     ].filter((warning) => warning !== false);
   }
 
@@ -238,13 +237,14 @@ export class ConsumerGroup {
 
   #fault(error: ProtocolError): Error {
     if (!/MEMBER|GENERATION|REBALANCE/.test(error.apiId)) return error;
-    return new ConveyorError(
-      Code.FailedPrecondition,
-      `The group ${
-        quote(this.#name)
-      } has members, and Kafka takes only their offsets. Stop these consumers, or choose another "group"`,
-    );
+    return new ConveyorError(Code.FailedPrecondition, hasMembers(this.#name));
   }
+}
+
+function hasMembers(group: string): string {
+  return `The group ${
+    quote(group)
+  } has members. As soon as they leave, the source overwrites their offsets, and they skip what it has read. Stop them for good, or choose another "group"`;
 }
 
 /** Another router may have the partition of a read that has ended. So its last cursor gets only one try. */
