@@ -326,7 +326,7 @@ export const tokenUnknownLifeMs = 5 * 60_000;
 /** Bytes of one request to a source: the default, and the upper bound of the option. */
 export const requestBytes = 4 * 1024 * 1024;
 export const requestBytesMax = 32 * 1024 * 1024;
-/** Bytes of all open requests to an `http` source. Further requests get status 429. */
+/** Bytes of all open requests to an `http` source, also after decompression. Further requests get status 429. */
 export const openRequestBytesMax = 128 * 1024 * 1024;
 /** Declared bytes of a body that is read in one piece. A larger body is counted as it arrives. */
 export const smallBodyBytesMax = 32 * 1024;

@@ -134,6 +134,11 @@ Deno.test("otlp sink finds the split records that its server refuses or fails at
     (await router.letters()).join("\n"),
     /^12: .*500.*\n16: .*502.*\n3: .*"line" is not a field.*\n7: .*400$/,
   );
+  // The source has watched this request without times for a sender that leaves.
+  assertEquals(
+    router.process.lines.filter((line) => /Deno\.serve/.test(line)),
+    [],
+  );
 });
 
 Deno.test("otlp sink makes one request of each signal, up to a size", async () => {

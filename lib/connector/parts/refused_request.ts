@@ -18,36 +18,55 @@ export function tooLarge(bytesMax: number): RefusedRequest {
   );
 }
 
-/** `coding` is the value of `Content-Encoding`, in lower case. */
+/** `coding` is the value of `Content-Encoding`, in lower case. The returned function throws a RefusedRequest. */
+export async function decompressor(
+  coding: string,
+  bytesMax: number,
+): Promise<Expand> {
+  const expand = await expanderOf(coding, bytesMax);
+  return (body) => {
+    try {
+      return expand(body);
+    } catch (error) {
+      if (error instanceof RangeError) throw tooLarge(bytesMax);
+      throw new RefusedRequest(
+        400,
+        `The body is not ${coding}: ${messageOf(error)}`,
+      );
+    }
+  };
+}
+
 export async function decompressed(
   body: Uint8Array,
   coding: string,
   bytesMax: number,
 ): Promise<Uint8Array> {
-  if (coding === "identity") return body;
+  return (await decompressor(coding, bytesMax))(body);
+}
+
+type Expand = (body: Uint8Array) => Uint8Array;
+
+async function expanderOf(coding: string, bytesMax: number): Promise<Expand> {
+  if (coding === "identity") return (body) => body;
+  if (coding === "zstd") {
+    const { unzstd } = await import("../../formats/zstd.ts");
+    return (body) => unzstd(body, bytesMax);
+  }
   const isGzip = coding === "gzip" || coding === "x-gzip";
-  if (!isGzip && coding !== "deflate" && coding !== "zstd") {
+  if (!isGzip && coding !== "deflate") {
     throw new RefusedRequest(
       415,
       `Content-Encoding must be gzip, deflate or zstd, found ${quote(coding)}`,
     );
   }
   const zlib = await import("node:zlib");
-  // Some senders leave out the zlib header of deflate.
-  const hasHeader = (body[0]! & 0x0f) === 8 &&
-    (body[0]! << 8 | body[1]!) % 31 === 0;
-  const inflate = hasHeader ? zlib.inflateSync : zlib.inflateRawSync;
-  const expand = isGzip ? zlib.gunzipSync : inflate;
-  try {
-    if (coding === "zstd") {
-      return (await import("../../formats/zstd.ts")).unzstd(body, bytesMax);
-    }
+  return (body) => {
+    // Some senders leave out the zlib header of deflate.
+    const hasHeader = (body[0]! & 0x0f) === 8 &&
+      (body[0]! << 8 | body[1]!) % 31 === 0;
+    const inflate = hasHeader ? zlib.inflateSync : zlib.inflateRawSync;
+    const expand = isGzip ? zlib.gunzipSync : inflate;
     return expand(body, { maxOutputLength: bytesMax });
-  } catch (error) {
-    if (error instanceof RangeError) throw tooLarge(bytesMax);
-    throw new RefusedRequest(
-      400,
-      `The body is not ${coding}: ${messageOf(error)}`,
-    );
-  }
+  };
 }

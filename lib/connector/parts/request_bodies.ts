@@ -7,7 +7,7 @@ import {
   smallBodyBytesMax,
 } from "../limits.ts";
 import { joined } from "./node_buffer.ts";
-import { RefusedRequest, tooLarge } from "./refused_request.ts";
+import { decompressor, RefusedRequest, tooLarge } from "./refused_request.ts";
 
 /** A body that has not arrived yet. */
 interface Upload {
@@ -22,6 +22,8 @@ export class RequestBodies {
   readonly #time: Clock & Scheduler;
   /** In the order of their deadlines. */
   readonly #uploads: Set<Upload> = new Set();
+  /** The size after decompression of each open body that was compressed. */
+  readonly #plainBytes = new Map<Uint8Array, number>();
   #openBytes = 0;
   #cancelTimer: (() => void) | undefined;
   #isClosed = false;
@@ -57,8 +59,20 @@ export class RequestBodies {
     });
   }
 
+  /** Rejects with a RefusedRequest. The result also counts as open, until the `release` of `body`. */
+  async decompress(body: Uint8Array, coding: string): Promise<Uint8Array> {
+    const plain = (await decompressor(coding, this.#bytesMax))(body);
+    if (plain === body) return body;
+    this.#open(plain.length);
+    this.#plainBytes.set(body, plain.length);
+    return plain;
+  }
+
   release(body: Uint8Array): void {
     this.#openBytes -= body.length;
+    if (this.#plainBytes.size === 0) return;
+    this.#openBytes -= this.#plainBytes.get(body) ?? 0;
+    this.#plainBytes.delete(body);
   }
 
   /** Refuses the bodies that have not arrived, and all later ones. */
@@ -92,10 +106,14 @@ export class RequestBodies {
   #reserve(upload: Upload, bytes: number): void {
     const bytesMax = this.#bytesMax;
     if (upload.reservedBytes + bytes > bytesMax) throw tooLarge(bytesMax);
+    this.#open(bytes);
+    upload.reservedBytes += bytes;
+  }
+
+  #open(bytes: number): void {
     if (this.#openBytes + bytes > openRequestBytesMax) {
       throw new RefusedRequest(429, "Too many requests are open");
     }
-    upload.reservedBytes += bytes;
     this.#openBytes += bytes;
   }
 

@@ -4,7 +4,7 @@ import { asConveyorError, Code, quote } from "../../../base/errors.ts";
 import type { Deliver, Listener, SourceDriver } from "../../contract.ts";
 import { hasToken } from "../../parts/http_credentials.ts";
 import { HttpPort } from "../../parts/http_port.ts";
-import { decompressed, RefusedRequest } from "../../parts/refused_request.ts";
+import { RefusedRequest } from "../../parts/refused_request.ts";
 import type { HttpSourceOptions } from "./definition.ts";
 import { recordsOfRequest } from "./request_records.ts";
 import { Signatures } from "./signatures.ts";
@@ -50,7 +50,7 @@ class Webhook implements Listener {
       const coding = headers.get("content-encoding")?.toLowerCase();
       const plain = coding === undefined
         ? body
-        : await decompressed(body, coding, options.max_bytes);
+        : await this.#port.bodies.decompress(body, coding);
       const signed = this.#signatures
         ?.check(headers, plain, systemClock.nowMs(), body);
       if (signed?.kind === "challenge") return new Response(signed.challenge);

@@ -2,11 +2,11 @@
 import { asConveyorError, Code, quote } from "../../../base/errors.ts";
 import { hasToken } from "../../parts/http_credentials.ts";
 import { HttpPort } from "../../parts/http_port.ts";
-import { decompressed, RefusedRequest } from "../../parts/refused_request.ts";
+import { RefusedRequest } from "../../parts/refused_request.ts";
+import { abortSignalOf } from "../../parts/request_signal.ts";
 import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
 import { type Encoding, encodingOf, json, protobuf } from "./http_bodies.ts";
 import { TooManyItems } from "./items.ts";
-import { otlpSlowRequestMs } from "./limits.ts";
 import { answers, type Message, requests, status } from "./messages.ts";
 import { type Accept, readAs, type Receiver } from "./protocol.ts";
 import { encode } from "./transcoding.ts";
@@ -17,19 +17,15 @@ export function httpReceiver(options: OtlpSourceOptions): Receiver {
     const { headers } = request;
     const encoding = encodingOf(headers);
     let body: Uint8Array | undefined;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    // Deno prints a notice at the first use of `signal`, so only a slow request uses it.
-    const onLeft = (left: () => void): void => {
-      const watch = () => request.signal.addEventListener("abort", left);
-      timer = setTimeout(watch, otlpSlowRequestMs);
-    };
+    const onLeft = (left: () => void): void =>
+      abortSignalOf(request).addEventListener("abort", left);
     try {
       const signal = signalOf(request, options.token);
       if (encoding === undefined) throw unknownType(headers);
       body = await port.bodies.read(request);
       const coding = headers.get("content-encoding")?.toLowerCase();
       const plain = coding && body.length > 0
-        ? await decompressed(body, coding, options.max_bytes)
+        ? await port.bodies.decompress(body, coding)
         : body;
       const read = readAs(signal, () => encoding.read(requests[signal], plain));
       return response(
@@ -42,7 +38,6 @@ export function httpReceiver(options: OtlpSourceOptions): Receiver {
       const words = encode(status, { message });
       return response(encoding ?? json, status, words, statusOf(error));
     } finally {
-      clearTimeout(timer);
       port.finish(body);
     }
   };

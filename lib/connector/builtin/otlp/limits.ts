@@ -16,5 +16,5 @@ export const otlpJoinedBytesMax = 1024 * 1024;
 export const otlpUniqueTimes = 10;
 /** Requests without a success whose keys a source keeps for their retries. It forgets the oldest. */
 export const otlpOpenKeysMax = 10_000;
-/** After this wait, an HTTP source notices a sender that has left. An earlier retry can get new keys. */
-export const otlpSlowRequestMs = 2_000;
+/** A time this near to a millisecond counts as that millisecond. A sender that computes with doubles misses it. */
+export const otlpTimeNoiseNanos = 512n;

@@ -2,7 +2,11 @@
  * Names the requests of a source that splits. A request of OTLP has no id, and an equal request can be
  * a retry or can have new events. Two successful requests share a key only if their content shows a retry.
  */
-import { otlpOpenKeysMax, otlpUniqueTimes } from "./limits.ts";
+import {
+  otlpOpenKeysMax,
+  otlpTimeNoiseNanos,
+  otlpUniqueTimes,
+} from "./limits.ts";
 
 /** Collects the times of a request's items, and tells whether an equal request must be a retry. */
 export class Uniqueness {
@@ -18,9 +22,10 @@ export class Uniqueness {
   /** An event can happen twice at one time. A span has an id, and a gauge or a total has one value at a time. */
   add(isEvent: boolean, nanos: bigint): void {
     this.#hasEvents ||= isEvent;
-    if (this.#hasFineTime || nanos % 1_000_000_000n === 0n) return;
-    if (nanos % 1_000_000n !== 0n) this.#hasFineTime = true;
-    else if (this.#millis.size < otlpUniqueTimes) this.#millis.add(nanos);
+    if (this.#hasFineTime || this.#millis.size >= otlpUniqueTimes) return;
+    const late = nanos + otlpTimeNoiseNanos, millis = late / 1_000_000n;
+    if (late % 1_000_000n > 2n * otlpTimeNoiseNanos) this.#hasFineTime = true;
+    else if (millis % 1_000n !== 0n) this.#millis.add(millis);
   }
 }
 

@@ -1,3 +1,4 @@
+import { gzipSync } from "node:zlib";
 import { assertEquals, assertRejects } from "@std/assert";
 import { RequestBodies } from "../../../../lib/connector/parts/request_bodies.ts";
 import {
@@ -45,4 +46,32 @@ Deno.test("RequestBodies counts a body until it is released or refused", async (
   assertEquals((await bodies.read(requestOf(all))).length, all.length);
   bodies.close();
   await assertRejects(small, Error, "stopping");
+});
+
+Deno.test("RequestBodies counts a body at its size after decompression", async () => {
+  const size = openRequestBytesMax / 8;
+  const packed = gzipSync(new Uint8Array(size), { level: 1 });
+  const bodies = new RequestBodies(size);
+  const read = await Promise.all(
+    Array.from(
+      { length: 8 },
+      () => bodies.read(requestOf(new Uint8Array(packed))),
+    ),
+  );
+  const results = await Promise.all(
+    read.map((body) =>
+      bodies.decompress(body, "gzip").then(
+        ({ length }) => length,
+        ({ status }) => status,
+      )
+    ),
+  );
+  assertEquals(results.toSorted((a, b) => a - b), [
+    429,
+    ...Array(7).fill(size),
+  ]);
+  bodies.release(read[results.indexOf(size)]!);
+  const again = await bodies.decompress(read[results.indexOf(429)]!, "gzip");
+  assertEquals(again.length, size);
+  bodies.close();
 });

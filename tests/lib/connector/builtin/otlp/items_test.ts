@@ -102,6 +102,9 @@ Deno.test("itemRecords() calls a request unique only if new events cannot make a
       [false, ...times(9, 1e6), milli],
       [false, ...times(20, 1e9)],
       [false, {}],
+      // Milliseconds that went through a double.
+      [false, { timeUnixNano: `${BigInt(1_766_741_504_123 * 1e6)}` }],
+      [false, { timeUnixNano: "1766741504122999999" }],
     ] as const
   ) assertEquals(isUnique("logs", logs(...logRecords)), expected);
   const gauge = { gauge: { dataPoints: [milli] } };
