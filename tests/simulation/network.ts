@@ -10,6 +10,8 @@ import type { World } from "./world.ts";
 
 /** How long a caller waits for an answer. */
 const callTimeoutMs = 1_500;
+/** The copy of a message can come so late that it meets the next request of its kind. */
+const copyLateMsMax = 300;
 
 export class Network {
   readonly #world: World;
@@ -49,7 +51,8 @@ export class Network {
     }
     this.#world.after(this.#delayMs(), to, arrive);
     if (this.duplication > 0 && this.#chance.happens(this.duplication)) {
-      this.#world.after(this.#delayMs(), to, arrive);
+      const lateMs = this.#chance.between(0, copyLateMsMax);
+      this.#world.after(this.#delayMs() + lateMs, to, arrive);
     }
     return true;
   }
