@@ -226,6 +226,8 @@ function spawn(
         TMP: nowhere,
         DENO_NO_PACKAGE_JSON: "1",
         DENO_NO_UPDATE_CHECK: "1",
+        // By itself glibc keeps free memory for each thread apart, which costs about 5 MiB.
+        MALLOC_ARENA_MAX: "1",
         NO_COLOR: "1",
         TZ: "UTC",
       },
