@@ -208,7 +208,7 @@ Deno.test("otlp source gives a retry the same keys, and equal new events other k
     await rejection(send(milli), Code.Unavailable);
     assertEquals([await isRepeat(milli), await isRepeat(milli)], [true, false]);
 
-    // An equal request beside one that still waits has new events.
+    // While the first request waits, an equal request has new events.
     const waits = Promise.withResolvers<void>(),
       held = Promise.withResolvers<string[]>();
     outcome = () => (waits.resolve(), held.promise);
