@@ -10,7 +10,7 @@
  *
  * @module
  */
+import { routerCommand } from "./clients/ctl/serve/serve.ts";
 import { runCommand } from "./lib/cli/command.ts";
-import { routerCommand } from "./clients/ctl/serve.ts";
 
 if (import.meta.main) Deno.exit(await runCommand(routerCommand, Deno.args));

@@ -16,7 +16,7 @@ const layers: readonly (readonly string[])[] = [
   ["lib/cli/"],
   ["lib/sidecar/"],
   ["lib/router/"],
-  ["lib/connector/"],
+  ["lib/connector/", "lib/mirror/"],
   ["lib/function/"],
   ["lib/formats/"],
   ["clients/"],
@@ -38,9 +38,6 @@ const layers: readonly (readonly string[])[] = [
   ["proto/"],
   ["lib/base/"],
 ];
-/** These files of `ctl` write messages as users see them. The dashboard uses them too. */
-const forms =
-  /^clients\/ctl\/(form_names|letter_form|short_forms|write_form)\.ts$/;
 /** All files in these folders are pure. Other pure files say so in their first line. */
 const pureFolders =
   /^lib\/(data|metadata\/(raft|registry|state)|records\/pipeline|net\/http2\/(hpack|protocol))\//;
@@ -95,7 +92,6 @@ function importsOf(path: string, text: string): Import[] {
 
 /** Index of a file's layer in `layers`, or -1 if it has none. */
 function layerOf(path: string): number {
-  if (forms.test(path)) return layerOf("clients/");
   return layers.findIndex((prefixes) =>
     prefixes.some((prefix) => path.startsWith(prefix))
   );
@@ -164,7 +160,7 @@ Deno.test("architecture one file imports grpc-js, and only lib/net/ uses it", ()
 Deno.test("architecture tests open sessions of node:http2 only with its guard", () => {
   const unguarded = sourcesIn("tests/", true).filter(({ path, text }) =>
     path.endsWith("_test.ts") && /\bhttp2\.(connect|create\w+)\(/.test(text) &&
-    !text.includes("fixtures/guarded_http2.ts")
+    !text.includes("fixtures/net/guarded_http2.ts")
   );
   assertEquals(unguarded.map(({ path }) => path), []);
 });

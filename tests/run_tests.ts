@@ -125,7 +125,12 @@ function partsOf(count: number, files: readonly string[]): readonly string[][] {
 /** Runs one part. Its output is printed at the end, and the last line contains its counts. */
 async function part(args: readonly string[]): Promise<Outcome> {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: [...deno, "--preload", "./tests/fixtures/time_limit.ts", ...args],
+    args: [
+      ...deno,
+      "--preload",
+      "./tests/fixtures/time/time_limit.ts",
+      ...args,
+    ],
     stdin: "null",
   }).output();
   show(stdout, Deno.stdout);

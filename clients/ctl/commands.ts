@@ -1,26 +1,26 @@
 /** All commands, in the order of the help. */
-import { applyCommand } from "./apply.ts";
 import type { Flag } from "../../lib/cli/flags.ts";
-import type { Command } from "./command.ts";
-import * as backups from "./backups.ts";
 import { testCommand } from "./cases/command.ts";
-import * as cluster from "./cluster.ts";
-import { connectorsCommand } from "./connectors.ts";
-import { gapCommands } from "./gaps.ts";
-import { historyCommands } from "./history.ts";
-import * as letters from "./letters.ts";
-import { recopyCommand } from "./mirrors.ts";
-import * as offsets from "./offsets.ts";
-import { onceCommand } from "./once.ts";
-import { schemaCommand } from "./pipeline_schema.ts";
-import { disable, enable, get, list, remove } from "./pipelines.ts";
-import { pushCommand } from "./push.ts";
-import { runCommand } from "./run.ts";
-import { status } from "./status.ts";
-import { trace } from "./trace.ts";
-import { createToken } from "./tokens.ts";
-import { tailCommand } from "./tail.ts";
-import { verifyCommand } from "./verify.ts";
+import * as backups from "./cluster/backups.ts";
+import * as cluster from "./cluster/cluster.ts";
+import { createToken } from "./cluster/tokens.ts";
+import type { Command } from "./command.ts";
+import { connectorsCommand } from "./connectors/connectors.ts";
+import * as letters from "./letters/letters.ts";
+import { recopyCommand } from "./mirrors/mirrors.ts";
+import { verifyCommand } from "./mirrors/verify.ts";
+import { onceCommand } from "./once/once.ts";
+import { schemaCommand } from "./pipeline_file/pipeline_schema.ts";
+import { applyCommand } from "./pipelines/apply.ts";
+import { historyCommands } from "./pipelines/history.ts";
+import { disable, enable, get, list, remove } from "./pipelines/pipelines.ts";
+import { pushCommand } from "./records/push.ts";
+import { runCommand } from "./records/run.ts";
+import { tailCommand } from "./records/tail.ts";
+import { trace } from "./records/trace.ts";
+import { gapCommands } from "./sources/gaps.ts";
+import * as offsets from "./sources/offsets.ts";
+import { status } from "./status/status.ts";
 
 /** Flags that select dead letters. */
 const letterFlags: readonly Flag[] = [

@@ -39,7 +39,7 @@ const servers: readonly Server[] = [
   serverOf(
     "serve",
     "run a router, with the pipelines of a file or a folder if one is named",
-    async () => (await import("./serve.ts")).routerCommand,
+    async () => (await import("./serve/serve.ts")).routerCommand,
   ),
   serverOf(
     "sidecar",

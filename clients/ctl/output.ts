@@ -1,6 +1,6 @@
 /** Formats the results of commands. */
 import { stringify } from "yaml";
-import type { Form } from "./write_form.ts";
+import type { Form } from "../forms/write_form.ts";
 
 export const outputs = ["table", "json", "yaml"] as const;
 export type Output = typeof outputs[number];

@@ -5,11 +5,11 @@
 import { clusterService } from "../../lib/router/handlers/cluster_handler.ts";
 import { type Method, rawCodec, rawMethod } from "../../proto/service.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
-import { EtcdCluster } from "../fixtures/etcd_cluster.ts";
-import { KvCluster } from "../fixtures/kv_cluster.ts";
-import { encodeKvCommand } from "../fixtures/kv_machine.ts";
-import type { Storage } from "../fixtures/kv_node.ts";
-import { kvService } from "../fixtures/kv_service.ts";
+import { EtcdCluster } from "../fixtures/consensus/etcd_cluster.ts";
+import { KvCluster } from "../fixtures/consensus/kv_cluster.ts";
+import { encodeKvCommand } from "../fixtures/consensus/kv_machine.ts";
+import type { Storage } from "../fixtures/consensus/kv_node.ts";
+import { kvService } from "../fixtures/consensus/kv_service.ts";
 
 export interface Request {
   readonly method: Method<Uint8Array, Uint8Array, "unary">;

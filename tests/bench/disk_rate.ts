@@ -4,7 +4,7 @@
  */
 import type { StateMachine } from "../../lib/metadata/consensus/state_machine.ts";
 import { openKvStore } from "../../lib/metadata/store/open_kv_store.ts";
-import { MetadataCluster } from "../fixtures/metadata_cluster.ts";
+import { MetadataCluster } from "../fixtures/consensus/metadata_cluster.ts";
 
 const clients = 256;
 const warmUpMs = 500;

@@ -12,7 +12,7 @@
  * `deno task bench:flow [--seconds 5] [--batches 1,100,500]`
  */
 import { parseArgs } from "@std/cli";
-import type { Child } from "../fixtures/child.ts";
+import type { Child } from "../fixtures/process/child.ts";
 import { recordBytes } from "./flow/bench_bytes.ts";
 import type { SourceReport } from "./flow/source_peer.ts";
 import {

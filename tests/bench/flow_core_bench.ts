@@ -9,7 +9,7 @@
  * `deno task bench:core`
  */
 import process from "node:process";
-import { recordBatchMessage } from "../fixtures/record_messages.ts";
+import { recordBatchMessage } from "../fixtures/wire/record_messages.ts";
 import {
   doOwnWork,
   ownWorkRecordBytes,

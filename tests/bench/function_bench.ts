@@ -6,8 +6,12 @@ import { type RecordFunction, serveTransform } from "@conveyor/grpc/connector";
 import { print } from "../../lib/base/platform.ts";
 import { ChannelPool } from "../../lib/net/channel_pool.ts";
 import { rawMethod } from "../../proto/service.ts";
-import { hosted, noLimits, processBatch } from "../fixtures/function_calls.ts";
-import { ServerProcess } from "../fixtures/server_process.ts";
+import {
+  hosted,
+  noLimits,
+  processBatch,
+} from "../fixtures/drivers/function_calls.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { compare, inTurn } from "./in_turn.ts";
 
 const functions: Record<string, RecordFunction> = {

@@ -15,16 +15,19 @@ import {
   checkpointService,
 } from "../../lib/router/handlers/checkpoint_handler.ts";
 import { rawCodec } from "../../proto/service.ts";
+import { pipelineConfig } from "../fixtures/flow/pipelines.ts";
+import { withRouter } from "../fixtures/process/ctl.ts";
 import {
   browserMissing,
   launchBrowser,
   openPage,
-} from "../fixtures/browser.ts";
-import { withRouter } from "../fixtures/ctl.ts";
-import { pipelineConfig } from "../fixtures/pipelines.ts";
-import { RouterCluster } from "../fixtures/router_cluster.ts";
-import { markup, Shop } from "../fixtures/shop.ts";
-import { committedFlow, StateCluster } from "../fixtures/state_cluster.ts";
+} from "../fixtures/routers/browser.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
+import { markup, Shop } from "../fixtures/routers/shop.ts";
+import {
+  committedFlow,
+  StateCluster,
+} from "../fixtures/state/state_cluster.ts";
 import { cpuMsOf } from "./process_usage.ts";
 
 function report(what: string, value: number, unit: string, bar: number): void {

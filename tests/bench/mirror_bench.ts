@@ -11,8 +11,8 @@ import { pause } from "../../lib/base/pause.ts";
 import { print } from "../../lib/base/platform.ts";
 import { PostgresServer } from "../connectors/servers/postgres.ts";
 import { serversFolder } from "../connectors/servers/server_program.ts";
-import { HostedRouter } from "../fixtures/hosted_router.ts";
-import { until } from "../fixtures/until.ts";
+import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
+import { until } from "../fixtures/time/until.ts";
 import { cpuMsOf } from "./process_usage.ts";
 
 const { values: flags } = parseArgs({

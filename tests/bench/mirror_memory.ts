@@ -8,7 +8,7 @@ import { assertEquals } from "@std/assert";
 import { pause } from "../../lib/base/pause.ts";
 import { print } from "../../lib/base/platform.ts";
 import { PostgresServer } from "../connectors/servers/postgres.ts";
-import { HostedRouter } from "../fixtures/hosted_router.ts";
+import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { pssOf, rssMaxOf, treeOf } from "./process_usage.ts";
 
 const { values: flags, positionals } = parseArgs({

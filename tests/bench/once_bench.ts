@@ -7,7 +7,7 @@ import { DatabaseSync } from "node:sqlite";
 import { assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli";
 import { inTime } from "../../lib/base/pause.ts";
-import { OnceFolder } from "../fixtures/once_folder.ts";
+import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import { cpuMsOf, rssOf } from "./process_usage.ts";
 
 const args = parseArgs(Deno.args, { string: ["rows", "rounds"] });

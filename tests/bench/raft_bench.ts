@@ -8,8 +8,8 @@
  * `deno task bench:raft [--quick] [--only reads,stop]`. Without etcd it measures only this cluster.
  */
 import { parseArgs } from "@std/cli";
-import { EtcdCluster } from "../fixtures/etcd_cluster.ts";
-import type { Storage } from "../fixtures/kv_node.ts";
+import { EtcdCluster } from "../fixtures/consensus/etcd_cluster.ts";
+import type { Storage } from "../fixtures/consensus/kv_node.ts";
 import { type ClusterTarget, startEtcd, startOurs } from "./cluster_target.ts";
 import { diskRate } from "./disk_rate.ts";
 import { compare, type InTurn, inTurn } from "./in_turn.ts";

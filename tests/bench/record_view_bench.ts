@@ -6,7 +6,10 @@
  */
 import { RecordJoin } from "../../proto/record_join.ts";
 import { RecordView } from "../../proto/record_view.ts";
-import { busyBatch, recordBatchMessage } from "../fixtures/record_messages.ts";
+import {
+  busyBatch,
+  recordBatchMessage,
+} from "../fixtures/wire/record_messages.ts";
 
 const bytes = recordBatchMessage.encode(busyBatch(100));
 const view = new RecordView();

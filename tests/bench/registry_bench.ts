@@ -11,8 +11,8 @@
  * `deno task bench:registry`
  */
 import { ClusterClient } from "../../clients/cluster_client.ts";
-import { Child } from "../fixtures/child.ts";
-import { ServerProcess } from "../fixtures/server_process.ts";
+import { Child } from "../fixtures/process/child.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { percentile } from "./load.ts";
 import { rssMaxOf } from "./process_usage.ts";
 import { type HeartbeatCost, Hearts } from "./registry/hearts.ts";

@@ -6,8 +6,8 @@
 import { Router } from "../../lib/records/pipeline/route.ts";
 import type { Condition } from "../../proto/messages/router.ts";
 import { RecordView } from "../../proto/record_view.ts";
-import { fanOut } from "../fixtures/pipelines.ts";
-import { recordBatchMessage } from "../fixtures/record_messages.ts";
+import { fanOut } from "../fixtures/flow/pipelines.ts";
+import { recordBatchMessage } from "../fixtures/wire/record_messages.ts";
 
 const types = ["order.created", "order.paid", "order.shipped"];
 const regions = ["eu-west-1", "us-east-1", "ap-south-1", "eu-north-1"];

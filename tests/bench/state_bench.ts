@@ -15,7 +15,11 @@ import { LeaseTable } from "../../lib/metadata/registry/lease.ts";
 import { encodeCommand } from "../../lib/metadata/state/command.ts";
 import { State } from "../../lib/metadata/state/state.ts";
 import { LeaseKind } from "../../proto/messages/state.ts";
-import { configOf, nodeNamed, serviceNamed } from "../fixtures/machine.ts";
+import {
+  configOf,
+  nodeNamed,
+  serviceNamed,
+} from "../fixtures/state/machine.ts";
 import {
   at,
   below,

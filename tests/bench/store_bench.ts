@@ -7,7 +7,7 @@
  */
 import { openKvStore } from "../../lib/metadata/store/open_kv_store.ts";
 import type { RaftStore } from "../../lib/metadata/store/store.ts";
-import { confOf, entry, fill, run } from "../fixtures/store_jobs.ts";
+import { confOf, entry, fill, run } from "../fixtures/store/store_jobs.ts";
 
 const entryBytes = 256;
 const data = fill(entryBytes);

@@ -5,9 +5,9 @@
 import process from "node:process";
 import { draft } from "../../lib/metadata/raft/message.ts";
 import type { Message } from "../../lib/metadata/raft/types.ts";
-import { Child } from "../fixtures/child.ts";
-import { append, heartbeat } from "../fixtures/raft_messages.ts";
-import { RaftPeer } from "../fixtures/raft_peer.ts";
+import { append, heartbeat } from "../fixtures/consensus/raft_messages.ts";
+import { RaftPeer } from "../fixtures/consensus/raft_peer.ts";
+import { Child } from "../fixtures/process/child.ts";
 
 /** Node 1 in this process, and node 2 in one that answers heartbeats. */
 class Pair implements AsyncDisposable {
@@ -22,7 +22,7 @@ class Pair implements AsyncDisposable {
 
   static async start(): Promise<Pair> {
     const one = await RaftPeer.start(1);
-    const echo = new URL("../fixtures/raft_echo.ts", import.meta.url);
+    const echo = new URL("../fixtures/consensus/raft_echo.ts", import.meta.url);
     const child = new Child(echo, one.url);
     one.transport.setPeers(new Map([[2, await child.line()]]));
     return new Pair(one, child);

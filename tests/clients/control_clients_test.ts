@@ -1,19 +1,19 @@
 /** The clients of the control plane with the handlers of a cluster, called without a socket. */
 import { assert, assertEquals } from "@std/assert";
+import { AdminClient } from "../../clients/admin_client.ts";
 import { CheckpointClient } from "../../clients/checkpoint_client.ts";
 import { ClusterClient } from "../../clients/cluster_client.ts";
 import { CoordinatorClient } from "../../clients/coordinator_client.ts";
 import { RegistryClient } from "../../clients/registry_client.ts";
 import { Code } from "../../lib/base/errors.ts";
-import { ServiceType } from "../../proto/messages/common.ts";
 import { NodeSuffrage } from "../../proto/messages/cluster.ts";
+import { ServiceType } from "../../proto/messages/common.ts";
 import { EventType } from "../../proto/messages/registry.ts";
 import { EventType as AssignmentEvent } from "../../proto/messages/sidecar.ts";
-import { AdminClient } from "../../clients/admin_client.ts";
-import { Feed } from "../fixtures/feed.ts";
-import { pipelineConfig } from "../fixtures/pipelines.ts";
-import { rejection } from "../fixtures/rejection.ts";
-import { StateCluster } from "../fixtures/state_cluster.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import { pipelineConfig } from "../fixtures/flow/pipelines.ts";
+import { Feed } from "../fixtures/net/feed.ts";
+import { StateCluster } from "../fixtures/state/state_cluster.ts";
 
 const identity = {
   serviceId: "enrich-1",

@@ -1,10 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
+import { Loopback } from "../../lib/net/rpc/loopback.ts";
 import { adminService } from "../../lib/router/handlers/admin_handler.ts";
 import { pipelinePageBytes } from "../../lib/router/limits.ts";
-import { Loopback } from "../../lib/net/rpc/loopback.ts";
-import { pipelineConfig } from "../fixtures/pipelines.ts";
-import { StateCluster } from "../fixtures/state_cluster.ts";
+import { pipelineConfig } from "../fixtures/flow/pipelines.ts";
+import { StateCluster } from "../fixtures/state/state_cluster.ts";
 
 Deno.test("describePipelines() reads all pages", async () => {
   await using cluster = await StateCluster.start(1);

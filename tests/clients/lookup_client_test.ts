@@ -2,14 +2,14 @@ import { assertEquals } from "@std/assert";
 import { LookupClient } from "../../clients/lookup_client.ts";
 import { Code } from "../../lib/base/errors.ts";
 import type { Handlers } from "../../lib/net/rpc/handler.ts";
+import { Loopback } from "../../lib/net/rpc/loopback.ts";
 import {
   type LookupServiceMethods,
   LookupStatus,
 } from "../../proto/messages/lookup.ts";
 import { type Service, serviceOf } from "../../proto/service.ts";
-import { Loopback } from "../../lib/net/rpc/loopback.ts";
-import { rejection } from "../fixtures/rejection.ts";
-import { recordOf } from "../fixtures/transform_server.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import { recordOf } from "../fixtures/services/transform_server.ts";
 
 const service: Service<LookupServiceMethods> = serviceOf(
   "conveyor.lookup.LookupService",

@@ -6,14 +6,14 @@ import {
   type RecordOutcome,
   SourceClient,
 } from "@conveyor/grpc";
+import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
-import { TcpProxy } from "../fixtures/tcp_proxy.ts";
-import { until } from "../fixtures/until.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const plain = (count: number, first: number) =>
   numbers(count, first).map(({ payload }) => ({ payload }));

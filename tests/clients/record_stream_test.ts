@@ -4,17 +4,17 @@ import { SinkClient } from "../../clients/sink_client.ts";
 import { TransformClient } from "../../clients/transform_client.ts";
 import { Code } from "../../lib/base/errors.ts";
 import type { Handlers } from "../../lib/net/rpc/handler.ts";
+import { Loopback } from "../../lib/net/rpc/loopback.ts";
 import type { SinkServiceMethods } from "../../proto/messages/sink.ts";
 import type { TransformServiceMethods } from "../../proto/messages/transform.ts";
 import { serviceOf } from "../../proto/service.ts";
-import { Loopback } from "../../lib/net/rpc/loopback.ts";
-import { rejection } from "../fixtures/rejection.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
 import {
   recordOf,
   startTransform,
   transformService,
   unchanged,
-} from "../fixtures/transform_server.ts";
+} from "../fixtures/services/transform_server.ts";
 
 type ProcessStream = NonNullable<
   Handlers<TransformServiceMethods>["processStream"]

@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { RecordWindow } from "../../clients/record_window.ts";
 import { ConveyorError } from "../../lib/base/errors.ts";
-import { recordOf } from "../fixtures/transform_server.ts";
+import { recordOf } from "../fixtures/services/transform_server.ts";
 
 const id = {
   sourceId: "test",

@@ -3,16 +3,16 @@
  * this file has no leak checks, like channel_reconnect_test.ts.
  */
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import { routersMax } from "../../clients/limits.ts";
 import { RouterChannel } from "../../clients/router_channel.ts";
+import { Code, ConveyorError } from "../../lib/base/errors.ts";
+import { requestIdKey } from "../../lib/base/metadata_keys.ts";
 import { notLeader } from "../../lib/metadata/consensus/not_leader.ts";
 import { noQuorum } from "../../lib/metadata/consensus/refusal.ts";
-import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import { adminService } from "../../lib/router/handlers/admin_handler.ts";
-import { routersMax } from "../../clients/limits.ts";
-import { requestIdKey } from "../../lib/base/metadata_keys.ts";
 import type { CallContext } from "../../lib/net/rpc/handler.ts";
-import { rejection } from "../fixtures/rejection.ts";
-import { type Served, served } from "../fixtures/served.ts";
+import { adminService } from "../../lib/router/handlers/admin_handler.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import { type Served, served } from "../fixtures/net/served.ts";
 
 const { enablePipeline } = adminService.methods;
 const request = { pipelineId: "p" };

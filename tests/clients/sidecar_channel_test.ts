@@ -12,9 +12,9 @@ import {
   type SidecarDataPlaneMethods,
 } from "../../proto/messages/sidecar.ts";
 import { type Service, serviceOf } from "../../proto/service.ts";
-import { freePort } from "../fixtures/free_ports.ts";
-import { TcpProxy } from "../fixtures/tcp_proxy.ts";
-import { until } from "../fixtures/until.ts";
+import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const dataPlane: Service<SidecarDataPlaneMethods> = serviceOf(
   "conveyor.sidecar.SidecarDataPlane",

@@ -2,14 +2,14 @@ import { assert, assertEquals } from "@std/assert";
 import { SinkClient } from "../../clients/sink_client.ts";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import type { Handlers } from "../../lib/net/rpc/handler.ts";
+import { Loopback } from "../../lib/net/rpc/loopback.ts";
 import {
   type SinkServiceMethods,
   WriteStatus,
 } from "../../proto/messages/sink.ts";
 import { type Service, serviceOf } from "../../proto/service.ts";
-import { Loopback } from "../../lib/net/rpc/loopback.ts";
-import { rejection } from "../fixtures/rejection.ts";
-import { recordOf } from "../fixtures/transform_server.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import { recordOf } from "../fixtures/services/transform_server.ts";
 
 const service: Service<SinkServiceMethods> = serviceOf(
   "conveyor.sink.SinkService",

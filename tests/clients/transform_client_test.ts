@@ -1,21 +1,21 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import type { ConnectOptions } from "../../lib/net/channel_options.ts";
 import { TransformClient } from "../../clients/transform_client.ts";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
+import type { ConnectOptions } from "../../lib/net/channel_options.ts";
 import type { Handlers } from "../../lib/net/rpc/handler.ts";
+import { Loopback } from "../../lib/net/rpc/loopback.ts";
 import {
   type TransformServiceMethods,
   TransformStatus,
 } from "../../proto/messages/transform.ts";
-import { Loopback } from "../../lib/net/rpc/loopback.ts";
-import { rejection } from "../fixtures/rejection.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
 import {
   identityHandlers,
   recordOf,
   startTransform,
   transformService,
   unchanged,
-} from "../fixtures/transform_server.ts";
+} from "../fixtures/services/transform_server.ts";
 
 function loopback(
   handlers: Handlers<TransformServiceMethods> = identityHandlers(),

@@ -2,9 +2,9 @@ import { assertEquals } from "@std/assert";
 import { SourceClient } from "../../clients/source_client.ts";
 import { RouterNotice, waitForRouter } from "../../clients/wait_for_router.ts";
 import { Code, ConveyorError, messageOf } from "../../lib/base/errors.ts";
-import { FakeRouter } from "../fixtures/fake_router.ts";
-import { freePort } from "../fixtures/free_ports.ts";
-import { rejection } from "../fixtures/rejection.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
+import { FakeRouter } from "../fixtures/routers/fake_router.ts";
 
 /** Fails with each of `codes`, and then returns the number of attempts. */
 function failing(...codes: readonly Code[]): () => Promise<number> {

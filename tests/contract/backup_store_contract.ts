@@ -1,10 +1,10 @@
 /** The contract of every backup store. */
 import { assertEquals } from "@std/assert";
-import type { BackupStore } from "../../lib/metadata/backup/backup_store.ts";
 import { Code } from "../../lib/base/errors.ts";
+import type { BackupStore } from "../../lib/metadata/backup/backup_store.ts";
 import { backupsMax } from "../../lib/metadata/limits.ts";
-import { allOf, backupBytes, inPieces } from "../fixtures/backups.ts";
-import { rejection } from "../fixtures/rejection.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import { allOf, backupBytes, inPieces } from "../fixtures/store/backups.ts";
 
 /**
  * Registers the tests for one kind of store. `open` returns an empty store, and `close` closes it.

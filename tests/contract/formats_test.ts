@@ -19,8 +19,8 @@ import { type Row, RowList } from "../../lib/formats/row_list.ts";
 import { RowReader } from "../../lib/formats/row_reader.ts";
 import { rowWriter } from "../../lib/formats/row_writer.ts";
 import { readWholeFile } from "../../lib/formats/whole_file.ts";
-import { batchOf } from "../fixtures/batches.ts";
-import { rowsOf, shown } from "../fixtures/rows.ts";
+import { batchOf } from "../fixtures/drivers/batches.ts";
+import { rowsOf, shown } from "../fixtures/formats/rows.ts";
 
 interface Sample {
   /** Payloads that the format keeps byte for byte. */

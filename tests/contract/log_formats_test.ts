@@ -17,9 +17,13 @@ import { DamagedFile } from "../../lib/formats/format.ts";
 import { outputRows } from "../../lib/formats/limits.ts";
 import { readWholeFile } from "../../lib/formats/whole_file.ts";
 import { zstdFrame } from "../../lib/formats/zstd.ts";
-import { optionsOf, stageOf, textOf } from "../connectors/direct_stage.ts";
-import { recordsOf } from "../fixtures/batches.ts";
-import { cri, messages, time } from "../fixtures/container_logs.ts";
+import { recordsOf } from "../fixtures/drivers/batches.ts";
+import {
+  optionsOf,
+  stageOf,
+  textOf,
+} from "../fixtures/drivers/direct_stage.ts";
+import { cri, messages, time } from "../fixtures/formats/container_logs.ts";
 
 const lines = ["plain", "", "é 語 😀 ", '"a",b;\t\\', "\u2028", "{"];
 const events = ["plain", "a\n é 語\n \t😀", "", '"b"\n \\', "{\n  }"];

@@ -16,13 +16,13 @@ import { DamagedFile } from "../../lib/formats/format.ts";
 import { outputRows, valueDepthMax } from "../../lib/formats/limits.ts";
 import { schemaTypes } from "../../lib/formats/message_codec.ts";
 import { InvalidSchema, Misfit } from "../../lib/formats/misfit.ts";
-import { batchOf } from "../fixtures/batches.ts";
-import { binaryRowsOf } from "../fixtures/binary_rows.ts";
+import { batchOf } from "../fixtures/drivers/batches.ts";
+import { binaryRowsOf } from "../fixtures/formats/binary_rows.ts";
 import {
   codecOf,
   type SchemaSample,
   schemaSamples,
-} from "../fixtures/schema_samples.ts";
+} from "../fixtures/formats/schema_samples.ts";
 
 /** `-- long` tries many more seeds. */
 const rounds = Deno.args.includes("long") ? 4_000 : 40;

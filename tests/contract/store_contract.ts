@@ -11,8 +11,8 @@ import { entriesBytes } from "../../lib/metadata/raft/entry_size.ts";
 import { MemoryStorage } from "../../lib/metadata/raft/memory_storage.ts";
 import type { HardState } from "../../lib/metadata/raft/types.ts";
 import { decodeManifest } from "../../lib/metadata/store/manifest.ts";
-import type { RaftStore } from "../../lib/metadata/store/store.ts";
 import { StorageError } from "../../lib/metadata/store/storage_error.ts";
+import type { RaftStore } from "../../lib/metadata/store/store.ts";
 import {
   confOf,
   contentOf,
@@ -22,9 +22,9 @@ import {
   receive,
   run,
   save,
-} from "../fixtures/store_jobs.ts";
-import { receiving, saving } from "./store_snapshots.ts";
+} from "../fixtures/store/store_jobs.ts";
 import { first, identity, type StoreDisk, type Test } from "./store_disk.ts";
+import { receiving, saving } from "./store_snapshots.ts";
 
 const noState: HardState = { term: 0, vote: 0, commit: 0 };
 

@@ -4,7 +4,7 @@ import type {
   NodeIdentity,
   RaftStore,
 } from "../../lib/metadata/store/store.ts";
-import { confOf, fill } from "../fixtures/store_jobs.ts";
+import { confOf, fill } from "../fixtures/store/store_jobs.ts";
 
 /** A disk whose store can be opened several times. */
 export interface StoreDisk extends AsyncDisposable {

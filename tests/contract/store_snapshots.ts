@@ -13,7 +13,7 @@ import {
   receive,
   run,
   save,
-} from "../fixtures/store_jobs.ts";
+} from "../fixtures/store/store_jobs.ts";
 import { first, identity, type Test } from "./store_disk.ts";
 
 export function saving(test: Test): void {

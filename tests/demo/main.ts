@@ -9,7 +9,7 @@
  */
 import { parseArgs } from "@std/cli";
 import { AdminClient, SourceClient } from "@conveyor/grpc";
-import { RouterCluster } from "../fixtures/router_cluster.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { airports, flightRows } from "./dataset.ts";
 import { spoiltRows } from "./dead_letters.ts";
 import { LiveLine } from "./live_line.ts";

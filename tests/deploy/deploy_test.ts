@@ -11,15 +11,15 @@ import {
   toRouterOptions,
 } from "../../lib/cli/server_settings.ts";
 import { variableOf } from "../../lib/cli/setting.ts";
-import { pinnedDenoRelease } from "../../lib/net/runtime/deno_release.ts";
 import { drainTimeoutMs } from "../../lib/net/limits.ts";
+import { pinnedDenoRelease } from "../../lib/net/runtime/deno_release.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
-import { ctl } from "../fixtures/ctl.ts";
-import { freePorts } from "../fixtures/free_ports.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { Shell } from "../fixtures/shell.ts";
-import { testOrSkip } from "../fixtures/test_or_skip.ts";
-import { until } from "../fixtures/until.ts";
+import { ctl } from "../fixtures/process/ctl.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { Shell } from "../fixtures/process/shell.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const root = new URL("../../", import.meta.url);
 const folder = new URL("docs/deploy/", root);

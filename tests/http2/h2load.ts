@@ -1,5 +1,5 @@
 /** A short load test with h2load of nghttp2: an independent client with many streams on few connections. */
-import { Child } from "../fixtures/child.ts";
+import { Child } from "../fixtures/process/child.ts";
 import type { SuiteReport } from "./suite_report.ts";
 import { runTool } from "./tools.ts";
 

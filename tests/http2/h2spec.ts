@@ -1,6 +1,6 @@
 /** Runs h2spec against the HTTP/2 under grpc-js: https://github.com/summerwind/h2spec */
-import { Child } from "../fixtures/child.ts";
-import { freePort } from "../fixtures/free_ports.ts";
+import { Child } from "../fixtures/process/child.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
 import type { SuiteReport } from "./suite_report.ts";
 import { runTool } from "./tools.ts";
 

@@ -5,9 +5,10 @@
  */
 import { assertEquals } from "@std/assert";
 import "../../lib/net/runtime/grpc.ts";
-import { installOwnHttp2 } from "../../lib/net/runtime/own_http2.ts";
-import { Channel } from "../../lib/net/channel.ts";
 import { Code } from "../../lib/base/errors.ts";
+import { Channel } from "../../lib/net/channel.ts";
+import { installOwnHttp2 } from "../../lib/net/runtime/own_http2.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
 import {
   concat,
   flags,
@@ -15,14 +16,13 @@ import {
   frameTypes,
   messagePrefix,
   repeated,
-} from "../fixtures/http2_frames.ts";
-import { answerHeaders, serveOddly } from "../fixtures/odd_server.ts";
-import { rejection } from "../fixtures/rejection.ts";
+} from "../fixtures/net/http2_frames.ts";
+import { answerHeaders, serveOddly } from "../fixtures/net/odd_server.ts";
 import {
   identityHandlers,
   startTransform,
   transformService,
-} from "../fixtures/transform_server.ts";
+} from "../fixtures/services/transform_server.ts";
 
 installOwnHttp2();
 

@@ -1,8 +1,8 @@
 /** The official interoperability tests of gRPC, between this package and the Go implementation. */
-import { Child } from "../fixtures/child.ts";
-import { freePort } from "../fixtures/free_ports.ts";
-import { signalled } from "../fixtures/signalled.ts";
-import { until } from "../fixtures/until.ts";
+import { Child } from "../fixtures/process/child.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
+import { signalled } from "../fixtures/process/signalled.ts";
+import { until } from "../fixtures/time/until.ts";
 import { connectInterop, interopCases } from "./interop_client.ts";
 import type { SuiteReport } from "./suite_report.ts";
 import { tlsName, tlsPath } from "./tls_file.ts";

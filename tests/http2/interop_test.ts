@@ -3,7 +3,7 @@
  * HTTP/2. `deno task wire:suites` runs them against Go.
  */
 import { http2Variable } from "../../lib/net/runtime/own_http2.ts";
-import { Child } from "../fixtures/child.ts";
+import { Child } from "../fixtures/process/child.ts";
 import type { Http2Kind } from "./expected_failures.ts";
 import { connectInterop, interopCases } from "./interop_client.ts";
 

@@ -4,20 +4,20 @@
  */
 import { assertEquals } from "@std/assert";
 import "../../lib/net/runtime/grpc.ts";
-import { installOwnHttp2 } from "../../lib/net/runtime/own_http2.ts";
-import { Channel } from "../../lib/net/channel.ts";
 import { Code } from "../../lib/base/errors.ts";
-import { goaway, reset } from "../fixtures/http2_frames.ts";
+import { Channel } from "../../lib/net/channel.ts";
+import { installOwnHttp2 } from "../../lib/net/runtime/own_http2.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import { goaway, reset } from "../fixtures/net/http2_frames.ts";
 import {
   answerEnd,
   answerHeaders,
   answerMessage,
   type OddAnswer,
   serveOddly,
-} from "../fixtures/odd_server.ts";
-import { rejection } from "../fixtures/rejection.ts";
-import { transformService } from "../fixtures/transform_server.ts";
-import { until } from "../fixtures/until.ts";
+} from "../fixtures/net/odd_server.ts";
+import { transformService } from "../fixtures/services/transform_server.ts";
+import { until } from "../fixtures/time/until.ts";
 
 installOwnHttp2();
 

@@ -1,5 +1,5 @@
 /** The test certificates. `server.pem` is for the name `conveyor.test`. */
-const folder = new URL("../fixtures/tls/", import.meta.url);
+const folder = new URL("../fixtures/net/tls/", import.meta.url);
 
 /** The name in the server certificate. */
 export const tlsName = "conveyor.test";

@@ -13,18 +13,18 @@ import {
 } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { RouterChannel } from "../../clients/router_channel.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
 import {
   Authority,
   type Issued,
   openssl,
   opensslMissing,
-} from "../fixtures/authority.ts";
-import { ctl } from "../fixtures/ctl.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { rejection } from "../fixtures/rejection.ts";
-import { line, numbers } from "../fixtures/router_setup.ts";
-import { ServerProcess } from "../fixtures/server_process.ts";
-import { until } from "../fixtures/until.ts";
+} from "../fixtures/net/authority.ts";
+import { ctl } from "../fixtures/process/ctl.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
+import { line, numbers } from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
 
 interface Setup {
   readonly folder: string;

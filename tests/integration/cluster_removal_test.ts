@@ -5,12 +5,15 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient, ClusterClient } from "@conveyor/grpc";
-import { exitCodes } from "../../lib/base/exit_codes.ts";
 import { Code } from "../../lib/base/errors.ts";
-import { rejection } from "../fixtures/rejection.ts";
-import { RouterCluster, type RouterNode } from "../fixtures/router_cluster.ts";
-import { line } from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+import { exitCodes } from "../../lib/base/exit_codes.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import {
+  RouterCluster,
+  type RouterNode,
+} from "../fixtures/routers/router_cluster.ts";
+import { line } from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
 
 function test(name: string, fn: () => Promise<void>): void {
   Deno.test({ name, sanitizeOps: false, sanitizeResources: false, fn });

@@ -4,8 +4,8 @@
  */
 import { assertEquals } from "@std/assert";
 import { checkout } from "../../lib/pack/package_files.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { Shell } from "../fixtures/shell.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { Shell } from "../fixtures/process/shell.ts";
 
 Deno.test("the binary has the router and the connectors, and nothing of the tests", () =>
   inFolder(async (folder) => {

@@ -10,11 +10,14 @@
 import { parseArgs } from "@std/cli";
 import { ClusterClient } from "@conveyor/grpc";
 import { seededRandom } from "../../lib/base/random.ts";
-import { ControlClients } from "../fixtures/control_clients.ts";
-import { below } from "../fixtures/mutations.ts";
-import { PodMoves } from "../fixtures/pod_moves.ts";
-import { Rebalances } from "../fixtures/rebalances.ts";
-import { RouterCluster, type RouterNode } from "../fixtures/router_cluster.ts";
+import { ControlClients } from "../fixtures/routers/control_clients.ts";
+import {
+  RouterCluster,
+  type RouterNode,
+} from "../fixtures/routers/router_cluster.ts";
+import { PodMoves } from "../fixtures/sidecars/pod_moves.ts";
+import { Rebalances } from "../fixtures/state/rebalances.ts";
+import { below } from "../fixtures/wire/mutations.ts";
 import { describeVerdict } from "../simulation/describe_verdict.ts";
 import { formatHistory } from "../simulation/history.ts";
 import { checkHistory } from "../simulation/linearizability.ts";

@@ -1,8 +1,8 @@
 /** The program `conveyor`, as `deno install -g` makes it from a checkout. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { checkout } from "../../lib/pack/package_files.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { Shell } from "../fixtures/shell.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { Shell } from "../fixtures/process/shell.ts";
 
 Deno.test("conveyor has the commands of ctl, the servers and completion, in any folder", () =>
   inFolder(async (folder) => {

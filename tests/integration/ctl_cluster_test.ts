@@ -7,19 +7,22 @@ import { Code, ConveyorError } from "@conveyor/grpc";
 import { notLeader } from "../../lib/metadata/consensus/not_leader.ts";
 import { noQuorum } from "../../lib/metadata/consensus/refusal.ts";
 import { adminService } from "../../lib/router/handlers/admin_handler.ts";
-import { assertSays, ctl, withRouter } from "../fixtures/ctl.ts";
-import { freePorts } from "../fixtures/free_ports.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { RouterCluster } from "../fixtures/router_cluster.ts";
+import { served } from "../fixtures/net/served.ts";
+import { assertSays, ctl, withRouter } from "../fixtures/process/ctl.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import {
+  type Ended,
+  ServerProcess,
+} from "../fixtures/process/server_process.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
-import { served } from "../fixtures/served.ts";
-import { type Ended, ServerProcess } from "../fixtures/server_process.ts";
-import { until } from "../fixtures/until.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
 
 interface StageLine {
   readonly router: string;

@@ -4,9 +4,9 @@
  * own process.
  */
 import { assert, assertEquals } from "@std/assert";
-import { assertSays, ctl, withRouter } from "../fixtures/ctl.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { ServerProcess } from "../fixtures/server_process.ts";
+import { assertSays, ctl, withRouter } from "../fixtures/process/ctl.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
 
 const orders = `id: orders
 stages:
@@ -209,7 +209,7 @@ Deno.test("ctl ends without an error when its output is closed", async () => {
 
 Deno.test("ctl sends its certificate to a router that requires one", () =>
   inFolder(async (folder) => {
-    const tls = new URL("../fixtures/tls/", import.meta.url).pathname;
+    const tls = new URL("../fixtures/net/tls/", import.meta.url).pathname;
     await using server = new ServerProcess([
       ...["--listen-addr", "localhost:0", "--http-addr", "off"],
       ...["--data-dir", folder, "--tls-client-ca", `${tls}ca.pem`],

@@ -6,21 +6,21 @@ import { assert, assertEquals } from "@std/assert";
 import { AdminClient, SourceClient, UnavailablePolicy } from "@conveyor/grpc";
 import type { Page } from "playwright-core";
 import { tmpdir } from "node:os";
+import { newToken, tokenLine } from "../../lib/net/access/tokens_file.ts";
+import { edge } from "../fixtures/flow/pipelines.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
   browserMissing,
   click,
   launchBrowser,
   openPage,
   shows,
-} from "../fixtures/browser.ts";
-import { newToken, tokenLine } from "../../lib/net/access/tokens_file.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { edge } from "../fixtures/pipelines.ts";
-import { numbers } from "../fixtures/router_setup.ts";
-import { RouterCluster } from "../fixtures/router_cluster.ts";
-import { markup, Shop } from "../fixtures/shop.ts";
-import { testOrSkip } from "../fixtures/test_or_skip.ts";
-import { until } from "../fixtures/until.ts";
+} from "../fixtures/routers/browser.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
+import { numbers } from "../fixtures/routers/router_setup.ts";
+import { markup, Shop } from "../fixtures/routers/shop.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const deno = [
   "--allow-net=127.0.0.1",

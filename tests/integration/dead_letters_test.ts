@@ -13,18 +13,18 @@ import {
   ReplayStatus,
 } from "@conveyor/grpc";
 import {
+  line,
+  numberOf,
+  numbers,
+  RouterSetup,
+} from "../fixtures/routers/router_setup.ts";
+import {
   begin,
   hundreds,
   lettersOf,
   numbersOf,
   Picky,
-} from "../fixtures/picky_run.ts";
-import {
-  line,
-  numberOf,
-  numbers,
-  RouterSetup,
-} from "../fixtures/router_setup.ts";
+} from "../fixtures/services/picky_run.ts";
 
 Deno.test("records that fail become dead letters, and the rest of their batches is delivered", async () => {
   const run = await begin();

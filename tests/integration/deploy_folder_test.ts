@@ -7,13 +7,13 @@ import { AdminClient } from "../../clients/admin_client.ts";
 import { ClusterClient } from "../../clients/cluster_client.ts";
 import { DeadLetterClient } from "../../clients/dead_letter_client.ts";
 import { HistoryClient } from "../../clients/history_client.ts";
-import { ctl } from "../fixtures/ctl.ts";
-import { freePorts } from "../fixtures/free_ports.ts";
-import { HostedRouter, onLoopback } from "../fixtures/hosted_router.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { tokenOf, tokensFor } from "../fixtures/role_tokens.ts";
-import { runServer } from "../fixtures/server_process.ts";
-import { until } from "../fixtures/until.ts";
+import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
+import { ctl } from "../fixtures/process/ctl.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { runServer } from "../fixtures/process/server_process.ts";
+import { HostedRouter, onLoopback } from "../fixtures/routers/hosted_router.ts";
+import { until } from "../fixtures/time/until.ts";
 
 function pipeline(id: string, function_ = "{ file: word.ts }"): string {
   return `id: ${id}

@@ -6,11 +6,15 @@
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient, Code, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { ctl } from "../fixtures/ctl.ts";
-import { rejection } from "../fixtures/rejection.ts";
-import { line, numbers, RouterSetup } from "../fixtures/router_setup.ts";
-import { RoutersInProcess } from "../fixtures/routers_in_process.ts";
-import { until } from "../fixtures/until.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import { ctl } from "../fixtures/process/ctl.ts";
+import {
+  line,
+  numbers,
+  RouterSetup,
+} from "../fixtures/routers/router_setup.ts";
+import { RoutersInProcess } from "../fixtures/routers/routers_in_process.ts";
+import { until } from "../fixtures/time/until.ts";
 
 Deno.test("a drain through any router waits for the records of the pipeline in all routers", async () => {
   await using routers = await RoutersInProcess.start();

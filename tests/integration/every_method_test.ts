@@ -12,7 +12,7 @@ import { Code } from "../../lib/base/errors.ts";
 import type { RaftTransportMethods } from "../../proto/messages/cluster.ts";
 import { schema } from "../../proto/schema.ts";
 import { serviceOf } from "../../proto/service.ts";
-import { RouterCluster } from "../fixtures/router_cluster.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { adminWalks } from "./every_method/admin_walks.ts";
 import { backupWalks } from "./every_method/backup_walks.ts";
 import { type Called, Calls } from "./every_method/calls.ts";

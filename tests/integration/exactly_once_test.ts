@@ -6,13 +6,13 @@
  */
 import { assertEquals } from "@std/assert";
 import { Code, ConveyorError, type Record } from "@conveyor/grpc";
-import { statuses } from "../fixtures/raw_push.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { statuses } from "../fixtures/services/raw_push.ts";
 
 /** Every other record comes with its own idempotency key. */
 function keyed(count: number) {

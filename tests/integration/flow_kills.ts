@@ -12,10 +12,10 @@ import {
   SourceClient,
   StageType,
 } from "@conveyor/grpc";
-import { batchRecordsWaiting } from "../../lib/records/limits.ts";
 import { seededRandom } from "../../lib/base/random.ts";
-import { freePort } from "../fixtures/free_ports.ts";
-import { Killable } from "../fixtures/killable.ts";
+import { batchRecordsWaiting } from "../../lib/records/limits.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
+import { Killable } from "../fixtures/process/killable.ts";
 
 /** The process that is killed. */
 export type Victim = "router" | "transform" | "sink";
@@ -55,11 +55,11 @@ export async function runKills(plan: KillPlan): Promise<KillOutcome> {
       ...["--data-dir", `${folder}/data`],
     ),
     transform: new Killable(
-      script("../fixtures/double_transform.ts"),
+      script("../fixtures/services/double_transform.ts"),
       ...[url, "double", at()],
     ),
     sink: new Killable(
-      script("../fixtures/file_sink.ts"),
+      script("../fixtures/services/file_sink.ts"),
       ...[url, "store", at(), file],
     ),
   };

@@ -4,14 +4,14 @@ import { AdminClient, DeadLetterClient, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import manifest from "../../deno.json" with { type: "json" };
 import { TailClient } from "../../clients/tail_client.ts";
-import { assertSays, ctl } from "../fixtures/ctl.ts";
-import { HostedRouter, onLoopback } from "../fixtures/hosted_router.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { registered } from "../fixtures/registered.ts";
-import { line, numberOf, numbers } from "../fixtures/router_setup.ts";
-import { RoutersInProcess } from "../fixtures/routers_in_process.ts";
-import { ServerProcess } from "../fixtures/server_process.ts";
-import { until } from "../fixtures/until.ts";
+import { assertSays, ctl } from "../fixtures/process/ctl.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
+import { HostedRouter, onLoopback } from "../fixtures/routers/hosted_router.ts";
+import { line, numberOf, numbers } from "../fixtures/routers/router_setup.ts";
+import { RoutersInProcess } from "../fixtures/routers/routers_in_process.ts";
+import { registered } from "../fixtures/services/registered.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const root = new URL("../../", import.meta.url).pathname;
 

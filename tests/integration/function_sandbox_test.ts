@@ -2,9 +2,9 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { Code, ConveyorError, UnansweredError } from "../../lib/base/errors.ts";
 import type { HostedFunction } from "../../lib/function/hosted_function.ts";
-import { hosted, resultsOf } from "../fixtures/function_calls.ts";
-import { until } from "../fixtures/until.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
+import { hosted, resultsOf } from "../fixtures/drivers/function_calls.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const evaluate = `type Context = { config: object };
 export default (r: { text: string }, { config }: Context) => eval(r.text);`;
@@ -145,7 +145,7 @@ Deno.test("a function starts after Deno was updated under the running program", 
     await Deno.copyFile(Deno.execPath(), deno);
     await Deno.symlink(Deno.execPath(), update);
     const program = `
-      import { hosted } from "./tests/fixtures/function_calls.ts";
+      import { hosted } from "./tests/fixtures/drivers/function_calls.ts";
       Deno.renameSync("${update}", "${deno}");
       await hosted("export default (r) => r").check();`;
     const { code, stderr } = await new Deno.Command(deno, {

@@ -10,10 +10,10 @@ import {
   type RouterServerOptions,
 } from "@conveyor/grpc";
 import { NodeSuffrage } from "../../proto/messages/cluster.ts";
-import { freePorts } from "../fixtures/free_ports.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { line } from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { line } from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
 
 Deno.test("a router with the defaults becomes a cluster of three by --join, and all three restart", () =>
   inFolder(async (folder) => {

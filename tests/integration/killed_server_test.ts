@@ -7,11 +7,11 @@
 import { assert, assertEquals } from "@std/assert";
 import { TransformClient } from "../../clients/transform_client.ts";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import { Child } from "../fixtures/child.ts";
-import { recordOf } from "../fixtures/transform_server.ts";
+import { Child } from "../fixtures/process/child.ts";
+import { recordOf } from "../fixtures/services/transform_server.ts";
 
 const kills = 6;
-const script = new URL("../fixtures/mortal_peer.ts", import.meta.url);
+const script = new URL("../fixtures/net/mortal_peer.ts", import.meta.url);
 const retry = { maxAttempts: 100, initialBackoffMs: 5, maxBackoffMs: 50 };
 const records = [recordOf(1n)];
 

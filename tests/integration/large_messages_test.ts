@@ -12,13 +12,13 @@ import {
   type Record,
   SourceClient,
 } from "@conveyor/grpc";
-import { statuses } from "../fixtures/raw_push.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { statuses } from "../fixtures/services/raw_push.ts";
 
 const messageBytesMax = 2 * 1024 * 1024;
 const settings = { grpc: { messageBytesMax } };

@@ -12,11 +12,15 @@ import {
   toRouterOptions,
 } from "../../lib/cli/server_settings.ts";
 import { resolveRouterOptions } from "../../lib/router/router_options.ts";
-import { freePorts } from "../fixtures/free_ports.ts";
-import { runBesideStubs, stubsMissing } from "../fixtures/python.ts";
-import { line, numbers, RouterSetup } from "../fixtures/router_setup.ts";
-import { signalled } from "../fixtures/signalled.ts";
-import { blockUnder, clone, root } from "../fixtures/manual_blocks.ts";
+import { blockUnder, clone, root } from "../fixtures/manual/manual_blocks.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { signalled } from "../fixtures/process/signalled.ts";
+import {
+  line,
+  numbers,
+  RouterSetup,
+} from "../fixtures/routers/router_setup.ts";
+import { runBesideStubs, stubsMissing } from "../fixtures/services/python.ts";
 
 Deno.test("the settings in the manual exist", async () => {
   const yaml = await blockUnder("docs/operations.md", "Settings", "yaml");

@@ -6,8 +6,11 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { ClusterClient } from "@conveyor/grpc";
-import { RouterCluster, type RouterNode } from "../fixtures/router_cluster.ts";
-import { until } from "../fixtures/until.ts";
+import {
+  RouterCluster,
+  type RouterNode,
+} from "../fixtures/routers/router_cluster.ts";
+import { until } from "../fixtures/time/until.ts";
 
 function test(name: string, fn: () => Promise<void>): void {
   Deno.test({ name, sanitizeOps: false, sanitizeResources: false, fn });

@@ -4,6 +4,7 @@
  * know yet. No leak checks, for the reason in grpc_transport_faults_test.ts.
  */
 import { assert, assertEquals } from "@std/assert";
+import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { GrpcTransport } from "../../lib/metadata/consensus/grpc_transport.ts";
 import type { Member } from "../../lib/metadata/consensus/members.ts";
 import type { LeaderPort } from "../../lib/metadata/consensus/metadata.ts";
@@ -12,13 +13,12 @@ import { PeerGate } from "../../lib/metadata/consensus/peer_gate.ts";
 import { Replicated } from "../../lib/metadata/consensus/replicated.ts";
 import { resolveConsensusOptions } from "../../lib/metadata/consensus/settings.ts";
 import type { RaftPeerPort } from "../../lib/metadata/consensus/transport.ts";
-import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import { RaftHandler } from "../../lib/router/handlers/raft_handler.ts";
 import { RpcServer } from "../../lib/net/rpc/server.ts";
-import { MemoryDisk, MemoryStore } from "../fixtures/memory_store.ts";
-import { ListMachine } from "../fixtures/list_machine.ts";
-import { until } from "../fixtures/metadata_cluster.ts";
-import { raftService } from "../fixtures/raft_peer.ts";
+import { RaftHandler } from "../../lib/router/handlers/raft_handler.ts";
+import { ListMachine } from "../fixtures/consensus/list_machine.ts";
+import { until } from "../fixtures/consensus/metadata_cluster.ts";
+import { raftService } from "../fixtures/consensus/raft_peer.ts";
+import { MemoryDisk, MemoryStore } from "../fixtures/store/memory_store.ts";
 
 const ids = [1, 2, 3];
 const command = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -6,13 +6,13 @@
  */
 import { assertEquals, assertRejects } from "@std/assert";
 import { AdminClient, ConveyorError } from "@conveyor/grpc";
-import { unpackReleased } from "../fixtures/released_source.ts";
-import { line } from "../fixtures/router_setup.ts";
-import { ServerProcess } from "../fixtures/server_process.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
+import { unpackReleased } from "../fixtures/releases/released_source.ts";
+import { line } from "../fixtures/routers/router_setup.ts";
 
 const present = new URL("../../", import.meta.url).pathname;
 const records = 1_000;
-const peer = "tests/fixtures/version_peer.ts";
+const peer = "tests/fixtures/releases/version_peer.ts";
 /** Processes reach only this machine. */
 const deno = [
   "--allow-net=127.0.0.1,localhost",

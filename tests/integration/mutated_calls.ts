@@ -13,14 +13,14 @@ import {
   SourceClient,
 } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { Channel } from "../../lib/net/channel.ts";
 import { type Random, seededRandom } from "../../lib/base/random.ts";
+import { Channel } from "../../lib/net/channel.ts";
 import { schema } from "../../proto/schema.ts";
 import { type Method, rawMethod, serviceOf } from "../../proto/service.ts";
-import { mutated, pick } from "../fixtures/mutations.ts";
-import { randomMessage } from "../fixtures/random_messages.ts";
-import { line, numbers } from "../fixtures/router_setup.ts";
-import { ServerProcess } from "../fixtures/server_process.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
+import { line, numbers } from "../fixtures/routers/router_setup.ts";
+import { mutated, pick } from "../fixtures/wire/mutations.ts";
+import { randomMessage } from "../fixtures/wire/random_messages.ts";
 
 /** The number of calls, and the seed. */
 export interface MutationPlan {

@@ -8,11 +8,11 @@ import { zstdFrame } from "../../lib/formats/zstd.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { pageFiles } from "../../lib/router/dashboard/page_files.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { freePorts } from "../fixtures/free_ports.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { type Job, Shell } from "../fixtures/shell.ts";
-import { testOrSkip } from "../fixtures/test_or_skip.ts";
-import { until } from "../fixtures/until.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { type Job, Shell } from "../fixtures/process/shell.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const developer = new Shell(checkout);
 const conveyor = "node_modules/.bin/conveyor";
@@ -30,7 +30,7 @@ testOrSkip(
       };
       await t.step("a program compiles with its types", async () => {
         await user.output(
-          `cp ${checkout}/tests/fixtures/{packaged_flow,destroyed_session}.ts .
+          `cp ${checkout}/tests/fixtures/{services/packaged_flow,net/destroyed_session}.ts .
           node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node *.ts`,
         );
       });

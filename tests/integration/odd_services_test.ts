@@ -10,21 +10,21 @@ import {
   type TransformResult,
 } from "@conveyor/grpc";
 import type { MessageInit } from "../../proto/codec.ts";
-import { freePort } from "../fixtures/free_ports.ts";
-import { Killable } from "../fixtures/killable.ts";
-import { pushRaw, statuses } from "../fixtures/raw_push.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
+import { Killable } from "../fixtures/process/killable.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { pushRaw, statuses } from "../fixtures/services/raw_push.ts";
 import {
   identityHandlers,
   startTransform,
   unchanged,
-} from "../fixtures/transform_server.ts";
-import { until } from "../fixtures/until.ts";
+} from "../fixtures/services/transform_server.ts";
+import { until } from "../fixtures/time/until.ts";
 
 type Result = MessageInit<TransformResult>;
 
@@ -105,7 +105,7 @@ Deno.test("a sink that stops reading slows its own source within the limits, and
   await using setup = await RouterSetup.start({ flow: { sourceBytesMax } });
   const stored = `${setup.dataDir}/stored.txt`;
   await using sink = new Killable(
-    new URL("../fixtures/file_sink.ts", import.meta.url),
+    new URL("../fixtures/services/file_sink.ts", import.meta.url),
     ...[setup.url, "frozen", `127.0.0.1:${freePort()}`, stored],
   );
   await sink.start();

@@ -8,7 +8,7 @@ import { assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli";
 import { inTime } from "../../lib/base/pause.ts";
 import { seededRandom } from "../../lib/base/random.ts";
-import { OnceFolder } from "../fixtures/once_folder.ts";
+import { OnceFolder } from "../fixtures/process/once_folder.ts";
 
 const args = parseArgs(Deno.args, { string: ["seed", "rounds"] });
 const seed = Number(args.seed ?? Math.floor(Math.random() * 2 ** 32));

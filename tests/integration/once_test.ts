@@ -6,8 +6,8 @@ import {
   assertObjectMatch,
   assertStringIncludes,
 } from "@std/assert";
-import { freePort } from "../fixtures/free_ports.ts";
-import { OnceFolder } from "../fixtures/once_folder.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
+import { OnceFolder } from "../fixtures/process/once_folder.ts";
 
 const read = { connector: { file: { path: "in.csv" } } };
 const out = { connector: { file: { path: "out.jsonl" } } };

@@ -8,13 +8,13 @@ import { assert, assertEquals } from "@std/assert";
 import { setTimeout as delay } from "node:timers/promises";
 import { Code, ConveyorError, type Record } from "@conveyor/grpc";
 import { seededRandom } from "../../lib/base/random.ts";
-import { statuses } from "../fixtures/raw_push.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { statuses } from "../fixtures/services/raw_push.ts";
 
 const count = 2_000;
 const decoder = new TextDecoder();

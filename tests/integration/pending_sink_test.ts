@@ -4,11 +4,15 @@
  * process that keeps records in memory until a flush. It is killed during the flush.
  */
 import { assert, assertEquals } from "@std/assert";
-import { freePort } from "../fixtures/free_ports.ts";
-import { Killable } from "../fixtures/killable.ts";
-import { statuses } from "../fixtures/raw_push.ts";
-import { line, numbers, RouterSetup } from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
+import { Killable } from "../fixtures/process/killable.ts";
+import {
+  line,
+  numbers,
+  RouterSetup,
+} from "../fixtures/routers/router_setup.ts";
+import { statuses } from "../fixtures/services/raw_push.ts";
+import { until } from "../fixtures/time/until.ts";
 
 /** A router, and a sink "store" with flushes of this duration. */
 async function begin(flushMs: number) {
@@ -18,7 +22,7 @@ async function begin(flushMs: number) {
   ) as [string, string];
   const sink = setup.own(
     new Killable(
-      new URL("../fixtures/pending_sink.ts", import.meta.url),
+      new URL("../fixtures/services/pending_sink.ts", import.meta.url),
       ...[setup.url, "store", `127.0.0.1:${freePort()}`],
       ...[stored, `${flushMs}`, written],
     ),

@@ -6,9 +6,12 @@
 import { assert, assertEquals } from "@std/assert";
 import { TransformClient } from "../../clients/transform_client.ts";
 import { Code, UnansweredError } from "../../lib/base/errors.ts";
-import { Nginx, nginxMissing } from "../fixtures/nginx.ts";
-import { testOrSkip } from "../fixtures/test_or_skip.ts";
-import { recordOf, startTransform } from "../fixtures/transform_server.ts";
+import { Nginx, nginxMissing } from "../fixtures/net/nginx.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import {
+  recordOf,
+  startTransform,
+} from "../fixtures/services/transform_server.ts";
 
 const test = testOrSkip.bind(undefined, nginxMissing());
 

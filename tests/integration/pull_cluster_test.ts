@@ -15,11 +15,11 @@ import {
   type SourceHandlers,
 } from "@conveyor/grpc/connector";
 import { nodeLeaseMs } from "../../lib/metadata/limits.ts";
-import { RouterCluster } from "../fixtures/router_cluster.ts";
-import { Consumer, pulledLine } from "../fixtures/consumer.ts";
-import { registered } from "../fixtures/registered.ts";
-import { line, numberOf, numbers } from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
+import { line, numberOf, numbers } from "../fixtures/routers/router_setup.ts";
+import { Consumer, pulledLine } from "../fixtures/services/consumer.ts";
+import { registered } from "../fixtures/services/registered.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const partitions = 12;
 /** The longest that an election takes on a busy machine, repetitions included. */

@@ -6,12 +6,12 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
-import { creditWindowRecords } from "../../lib/records/limits.ts";
 import { seededRandom } from "../../lib/base/random.ts";
-import { freePort } from "../fixtures/free_ports.ts";
-import { Killable } from "../fixtures/killable.ts";
-import { line } from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+import { creditWindowRecords } from "../../lib/records/limits.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
+import { Killable } from "../fixtures/process/killable.ts";
+import { line } from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const records = 2_000;
 const partitions = 4;
@@ -52,11 +52,11 @@ function programsIn(folder: string) {
       { url },
     ),
     sink: new Killable(
-      script("../fixtures/file_sink.ts"),
+      script("../fixtures/services/file_sink.ts"),
       ...[url, "store", at(), `${folder}/sink.txt`],
     ),
     source: new Killable(
-      script("../fixtures/queue_source.ts"),
+      script("../fixtures/services/queue_source.ts"),
       ...[url, "numbers", at(), `${folder}/acked.txt`],
       ...[`${records}`, `${partitions}`],
     ),

@@ -6,8 +6,12 @@
  */
 import { assertEquals } from "@std/assert";
 import { type Connector, serveSource } from "@conveyor/grpc/connector";
-import { line, numbers, RouterSetup } from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+import {
+  line,
+  numbers,
+  RouterSetup,
+} from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
 
 /** A replica of a source of the numbers up to `last`. Each pull from it is added to `pulls`. */
 function serveReplica(

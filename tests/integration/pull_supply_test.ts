@@ -9,20 +9,20 @@ import { assert, assertEquals } from "@std/assert";
 import { AckStatus, Code, SourceClient } from "@conveyor/grpc";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { PullRequest } from "../../proto/messages/source.ts";
-import {
-  Consumer,
-  methods,
-  pulledLine,
-  sourceId,
-} from "../fixtures/consumer.ts";
-import { rejection } from "../fixtures/rejection.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+} from "../fixtures/routers/router_setup.ts";
+import {
+  Consumer,
+  methods,
+  pulledLine,
+  sourceId,
+} from "../fixtures/services/consumer.ts";
+import { until } from "../fixtures/time/until.ts";
 
 function test(name: string, fn: () => Promise<void>): void {
   Deno.test({ name, sanitizeOps: false, sanitizeResources: false, fn });

@@ -20,15 +20,15 @@ import {
 } from "@conveyor/grpc/connector";
 import type { SourceServiceMethods } from "../../proto/messages/source.ts";
 import { type Service, serviceOf } from "../../proto/service.ts";
+import { served } from "../fixtures/net/served.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
-import { served } from "../fixtures/served.ts";
-import { ServerProcess } from "../fixtures/server_process.ts";
-import { until } from "../fixtures/until.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
 
 function test(name: string, fn: () => Promise<void>): void {
   Deno.test({ name, sanitizeOps: false, sanitizeResources: false, fn });

@@ -8,7 +8,7 @@ import {
   serveSink,
   serveTransform,
 } from "@conveyor/grpc/connector";
-import { pythonTest as test } from "../fixtures/python.ts";
+import { pythonTest as test } from "../fixtures/services/python.ts";
 
 test("connector servers answer every method called by a Python client", async (peer) => {
   const options = { address: "127.0.0.1:0" };

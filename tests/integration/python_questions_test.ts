@@ -3,15 +3,15 @@
  * Python's grpcio reads them.
  */
 import { assert, assertEquals } from "@std/assert";
-import { Channel } from "../../lib/net/channel.ts";
-import { serveSink } from "../../lib/connector/connector.ts";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import { pythonTest as test } from "../fixtures/python.ts";
-import { rejection } from "../fixtures/rejection.ts";
+import { serveSink } from "../../lib/connector/connector.ts";
+import { Channel } from "../../lib/net/channel.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import { pythonTest as test } from "../fixtures/services/python.ts";
 import {
   startTransform,
   transformService,
-} from "../fixtures/transform_server.ts";
+} from "../fixtures/services/transform_server.ts";
 
 const { getCapabilities } = transformService.methods;
 

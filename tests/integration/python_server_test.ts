@@ -3,15 +3,15 @@
  * Python's grpcio, every method called, streams included.
  */
 import { assertEquals } from "@std/assert";
+import { Code } from "../../lib/base/errors.ts";
 import {
   LookupClient,
   LookupStatus,
   SinkClient,
   TransformClient,
 } from "../../mod.ts";
-import { Code } from "../../lib/base/errors.ts";
-import { pythonTest as test } from "../fixtures/python.ts";
-import { rejection } from "../fixtures/rejection.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import { pythonTest as test } from "../fixtures/services/python.ts";
 
 const sequences = [1n, 2n ** 53n + 1n, 2n ** 64n - 1n];
 const records = sequences.map((sequenceNumber) => ({

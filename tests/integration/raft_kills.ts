@@ -8,8 +8,8 @@
  * a file for tests/simulation/check_history.ts.
  */
 import { parseArgs } from "@std/cli";
-import { KvCluster } from "../fixtures/kv_cluster.ts";
-import { RecordedClients } from "../fixtures/recorded_clients.ts";
+import { KvCluster } from "../fixtures/consensus/kv_cluster.ts";
+import { RecordedClients } from "../fixtures/consensus/recorded_clients.ts";
 import { describeVerdict } from "../simulation/describe_verdict.ts";
 import { formatHistory } from "../simulation/history.ts";
 import { checkHistory } from "../simulation/linearizability.ts";

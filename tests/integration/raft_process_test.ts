@@ -5,13 +5,13 @@
  * first test is raft_kills.ts.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { Channel } from "../../lib/net/channel.ts";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
+import { Channel } from "../../lib/net/channel.ts";
 import { clusterService } from "../../lib/router/handlers/cluster_handler.ts";
-import { eventually, KvCluster } from "../fixtures/kv_cluster.ts";
-import { KvClient } from "../fixtures/kv_client.ts";
-import { RecordedClients } from "../fixtures/recorded_clients.ts";
-import { rejection } from "../fixtures/rejection.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import { KvClient } from "../fixtures/consensus/kv_client.ts";
+import { eventually, KvCluster } from "../fixtures/consensus/kv_cluster.ts";
+import { RecordedClients } from "../fixtures/consensus/recorded_clients.ts";
 import { describeVerdict } from "../simulation/describe_verdict.ts";
 import { checkHistory } from "../simulation/linearizability.ts";
 

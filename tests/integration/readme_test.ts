@@ -7,10 +7,13 @@ import { fileURLToPath } from "node:url";
 import "vega-datasets";
 import { assert, assertEquals } from "@std/assert";
 import { SourceClient } from "@conveyor/grpc";
-import { freePorts } from "../fixtures/free_ports.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { type Ended, ServerProcess } from "../fixtures/server_process.ts";
-import { blockUnder, clone, root } from "../fixtures/manual_blocks.ts";
+import { blockUnder, clone, root } from "../fixtures/manual/manual_blocks.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import {
+  type Ended,
+  ServerProcess,
+} from "../fixtures/process/server_process.ts";
 
 /** Runs the commands under a heading in a clone, then `more`. Returns what they print. */
 async function walkThrough(

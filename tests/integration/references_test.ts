@@ -3,8 +3,8 @@
  * no log and no store. Method: a router in its own process, with variables that `ctl` does not have.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { HostedRouter } from "../fixtures/hosted_router.ts";
-import { until } from "../fixtures/until.ts";
+import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
+import { until } from "../fixtures/time/until.ts";
 
 function ticks(count: string): string {
   return `id: ticks

@@ -22,9 +22,9 @@ import {
   payloadOf,
   recordCount,
   spare,
-} from "../fixtures/released/written.ts";
-import { unpackReleased } from "../fixtures/released_data.ts";
-import { RouterSetup } from "../fixtures/router_setup.ts";
+} from "../fixtures/releases/first/written.ts";
+import { unpackReleased } from "../fixtures/releases/released_data.ts";
+import { RouterSetup } from "../fixtures/routers/router_setup.ts";
 
 /** Fails unless the router has the whole stored state. */
 async function checkState(setup: RouterSetup): Promise<void> {

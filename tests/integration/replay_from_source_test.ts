@@ -19,14 +19,14 @@ import {
   serveSink,
   serveTransform,
 } from "@conveyor/grpc/connector";
-import { PickyPods } from "../fixtures/picky_pods.ts";
-import { registered } from "../fixtures/registered.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { registered } from "../fixtures/services/registered.ts";
+import { PickyPods } from "../fixtures/sidecars/picky_pods.ts";
 
 const { Settled, Failed, Refused } = ReplayStatus;
 

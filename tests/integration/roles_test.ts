@@ -14,21 +14,29 @@ import {
 } from "@conveyor/grpc";
 import { asConveyorError, type ConveyorError } from "../../lib/base/errors.ts";
 import { configureLog } from "../../lib/base/log.ts";
+import { serveHandlers } from "../../lib/connector/kit/serve.ts";
 import { permittedAt } from "../../lib/net/access/method_roles.ts";
 import { type Role, roles } from "../../lib/net/access/roles.ts";
 import { tokenLine } from "../../lib/net/access/tokens_file.ts";
 import { Channel } from "../../lib/net/channel.ts";
-import { serveHandlers } from "../../lib/connector/kit/serve.ts";
 import {
   type SinkServiceMethods,
   WriteStatus,
 } from "../../proto/messages/sink.ts";
 import { rawCodec, serviceOf } from "../../proto/service.ts";
-import { freePorts } from "../fixtures/free_ports.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { rejection } from "../fixtures/rejection.ts";
-import { servedPaths, tokenOf, tokensFor } from "../fixtures/role_tokens.ts";
-import { line, numbers, RouterSetup } from "../fixtures/router_setup.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import {
+  servedPaths,
+  tokenOf,
+  tokensFor,
+} from "../fixtures/net/role_tokens.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import {
+  line,
+  numbers,
+  RouterSetup,
+} from "../fixtures/routers/router_setup.ts";
 
 configureLog({ level: "ERROR" });
 const access = { tokens: tokensFor(), nodeToken: tokenOf("node") };

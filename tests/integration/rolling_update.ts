@@ -18,11 +18,11 @@ import {
 import { serveSink } from "@conveyor/grpc/connector";
 import { BackupClient } from "../../clients/backup_client.ts";
 import { BackupReader } from "../../lib/metadata/backup/backup_format.ts";
-import { unpackReleased } from "../fixtures/released_source.ts";
-import { RouterCluster } from "../fixtures/router_cluster.ts";
-import { line } from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
-import { allOf } from "../fixtures/backups.ts";
+import { unpackReleased } from "../fixtures/releases/released_source.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
+import { line } from "../fixtures/routers/router_setup.ts";
+import { allOf } from "../fixtures/store/backups.ts";
+import { until } from "../fixtures/time/until.ts";
 
 /** Routers reach only this machine. */
 const deno = [

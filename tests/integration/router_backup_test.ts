@@ -13,10 +13,10 @@ import {
 import { BackupReader } from "../../lib/metadata/backup/backup_format.ts";
 import { SnapshotReader } from "../../lib/metadata/state/snapshot_reader.ts";
 import type { SnapshotEntry } from "../../proto/messages/state.ts";
-import { allOf } from "../fixtures/backups.ts";
-import { RouterCluster } from "../fixtures/router_cluster.ts";
-import { line } from "../fixtures/router_setup.ts";
-import { ServerProcess } from "../fixtures/server_process.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
+import { line } from "../fixtures/routers/router_setup.ts";
+import { allOf } from "../fixtures/store/backups.ts";
 
 const hour = { seconds: 3_600n, nanos: 0 };
 

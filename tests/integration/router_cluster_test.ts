@@ -17,12 +17,15 @@ import {
 } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { exitCodes } from "../../lib/base/exit_codes.ts";
-import { freePorts } from "../fixtures/free_ports.ts";
-import { pushRaw } from "../fixtures/raw_push.ts";
-import { registered } from "../fixtures/registered.ts";
-import { RouterCluster, RouterNode } from "../fixtures/router_cluster.ts";
-import { line, numberOf, numbers } from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import {
+  RouterCluster,
+  RouterNode,
+} from "../fixtures/routers/router_cluster.ts";
+import { line, numberOf, numbers } from "../fixtures/routers/router_setup.ts";
+import { pushRaw } from "../fixtures/services/raw_push.ts";
+import { registered } from "../fixtures/services/registered.ts";
+import { until } from "../fixtures/time/until.ts";
 
 function test(name: string, fn: () => Promise<void>): void {
   Deno.test({ name, sanitizeOps: false, sanitizeResources: false, fn });

@@ -13,13 +13,13 @@ import {
   StageType,
 } from "@conveyor/grpc";
 import { creditWindowRecords } from "../../lib/records/limits.ts";
-import { pushRaw, statuses } from "../fixtures/raw_push.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { pushRaw, statuses } from "../fixtures/services/raw_push.ts";
 
 const highest = 2n ** 64n - 1n;
 

@@ -2,17 +2,17 @@
 import { assert, assertEquals } from "@std/assert";
 import { AckStatus } from "@conveyor/grpc";
 import {
-  begin,
-  hundreds,
-  lettersOf,
-  numbersOf,
-} from "../fixtures/picky_run.ts";
-import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
+} from "../fixtures/routers/router_setup.ts";
+import {
+  begin,
+  hundreds,
+  lettersOf,
+  numbersOf,
+} from "../fixtures/services/picky_run.ts";
 
 Deno.test({
   name: "a router has its pipelines and offsets after a restart",

@@ -11,14 +11,14 @@ import {
   RegistryClient,
   StageType,
 } from "@conveyor/grpc";
-import { statuses } from "../fixtures/raw_push.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { statuses } from "../fixtures/services/raw_push.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const encoder = new TextEncoder();
 

@@ -5,9 +5,12 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
 import { cpuMsOf } from "../bench/process_usage.ts";
-import { line } from "../fixtures/router_setup.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { runServer, ServerProcess } from "../fixtures/server_process.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import {
+  runServer,
+  ServerProcess,
+} from "../fixtures/process/server_process.ts";
+import { line } from "../fixtures/routers/router_setup.ts";
 
 const loopback = ["--listen-addr", "127.0.0.1:0", "--http-addr", "off"];
 

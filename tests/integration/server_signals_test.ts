@@ -6,11 +6,11 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { AdminClient, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { connectTimeoutMs } from "../../lib/net/limits.ts";
-import { freePorts } from "../fixtures/free_ports.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { registered } from "../fixtures/registered.ts";
-import { line, numbers } from "../fixtures/router_setup.ts";
-import { ServerProcess } from "../fixtures/server_process.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
+import { line, numbers } from "../fixtures/routers/router_setup.ts";
+import { registered } from "../fixtures/services/registered.ts";
 
 const loopback = ["--listen-addr", "127.0.0.1:0", "--http-addr", "off"];
 

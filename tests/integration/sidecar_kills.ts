@@ -7,17 +7,17 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient, CoordinatorClient, SourceClient } from "@conveyor/grpc";
-import { creditWindowRecords } from "../../lib/records/limits.ts";
+import { seededRandom } from "../../lib/base/random.ts";
 import {
   leaseSweepMs,
   leaseTtlPerHeartbeat,
 } from "../../lib/metadata/limits.ts";
-import { seededRandom } from "../../lib/base/random.ts";
+import { creditWindowRecords } from "../../lib/records/limits.ts";
 import { manyRows } from "../demo/dataset.ts";
-import { Pod } from "../fixtures/pod.ts";
-import { line } from "../fixtures/router_setup.ts";
-import { RouterNode } from "../fixtures/router_cluster.ts";
-import { freePorts } from "../fixtures/free_ports.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { RouterNode } from "../fixtures/routers/router_cluster.ts";
+import { line } from "../fixtures/routers/router_setup.ts";
+import { Pod } from "../fixtures/sidecars/pod.ts";
 
 /** The number of records, and the seed for the moments of the kills. */
 export interface SidecarKillPlan {

@@ -4,7 +4,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { type DeadLetter, ReplayStatus } from "@conveyor/grpc";
-import { PickyPods } from "../fixtures/picky_pods.ts";
+import { PickyPods } from "../fixtures/sidecars/picky_pods.ts";
 
 /** Fails unless the only dead letter is `before` after another failure. Returns it. */
 async function failedAgain(

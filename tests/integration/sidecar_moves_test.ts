@@ -21,22 +21,22 @@ import {
   serveTransform,
 } from "@conveyor/grpc/connector";
 import { RouterChannel } from "../../clients/router_channel.ts";
+import { RpcServer } from "../../lib/net/rpc/server.ts";
+import { creditWindowRecords } from "../../lib/records/limits.ts";
 import { dataPlaneService } from "../../lib/router/handlers/data_plane_handler.ts";
 import { nameFrom, requestIdOf } from "../../lib/router/handlers/request_id.ts";
 import { sidecarService } from "../../lib/router/handlers/sidecar_handler.ts";
-import { creditWindowRecords } from "../../lib/records/limits.ts";
-import { RpcServer } from "../../lib/net/rpc/server.ts";
-import { untilHealth } from "../fixtures/fake_router.ts";
-import { untilPlaced } from "../fixtures/placements.ts";
-import { Pod } from "../fixtures/pod.ts";
-import { RouterCluster } from "../fixtures/router_cluster.ts";
+import { untilHealth } from "../fixtures/routers/fake_router.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { untilPlaced } from "../fixtures/sidecars/placements.ts";
+import { Pod } from "../fixtures/sidecars/pod.ts";
+import { until } from "../fixtures/time/until.ts";
 
 function test(name: string, fn: () => Promise<void>): void {
   Deno.test({ name, sanitizeOps: false, sanitizeResources: false, fn });

@@ -5,14 +5,17 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { freePorts } from "../fixtures/free_ports.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import {
+  runServer,
+  ServerProcess,
+} from "../fixtures/process/server_process.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
-import { runServer, ServerProcess } from "../fixtures/server_process.ts";
+} from "../fixtures/routers/router_setup.ts";
 
 const script = "lib/sidecar/main.ts";
 const pod = { SIDECAR_ID: "pod-1", POD_IP: "127.0.0.1", GRPC_PORT: "0" };

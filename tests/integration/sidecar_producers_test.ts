@@ -5,8 +5,12 @@
 import { assert, assertEquals } from "@std/assert";
 import { AckStatus, Sidecar, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { line, numbers, RouterSetup } from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+import {
+  line,
+  numbers,
+  RouterSetup,
+} from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
 
 async function refusedSecond(source: SourceClient): Promise<void> {
   await until(() => source.refusal !== undefined);

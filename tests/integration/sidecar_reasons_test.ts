@@ -5,8 +5,12 @@
 import { assertEquals } from "@std/assert";
 import { Sidecar, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { line, numbers, RouterSetup } from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+import {
+  line,
+  numbers,
+  RouterSetup,
+} from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
 
 Deno.test("a sidecar reports why records wait or are refused, to the source and in the status of the pipeline", async () => {
   await using setup = await RouterSetup.start();

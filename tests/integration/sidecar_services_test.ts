@@ -9,21 +9,24 @@ import { AckStatus, Sidecar, SourceClient } from "@conveyor/grpc";
 import { serveSink, serveSource } from "@conveyor/grpc/connector";
 import { pause } from "../../lib/base/pause.ts";
 import { RpcServer } from "../../lib/net/rpc/server.ts";
+import { discover } from "../../lib/sidecar/discovery.ts";
 import type {
   SidecarCoordinatorMethods,
   SidecarHeartbeatRequest,
 } from "../../proto/messages/sidecar.ts";
 import { serviceOf } from "../../proto/service.ts";
-import { Consumer, pulledLine } from "../fixtures/consumer.ts";
-import { discover } from "../../lib/sidecar/discovery.ts";
-import { freePorts, neighbouringPorts } from "../fixtures/free_ports.ts";
+import {
+  freePorts,
+  neighbouringPorts,
+} from "../fixtures/process/free_ports.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { Consumer, pulledLine } from "../fixtures/services/consumer.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const local = { address: "127.0.0.1:0", signals: false };
 

@@ -12,17 +12,17 @@ import {
   SourceClient,
 } from "@conveyor/grpc";
 import { serveSink, serveTransform } from "@conveyor/grpc/connector";
-import { neighbouringPorts } from "../fixtures/free_ports.ts";
-import { Pod } from "../fixtures/pod.ts";
-import { untilPlaced } from "../fixtures/placements.ts";
-import { rejection } from "../fixtures/rejection.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import { neighbouringPorts } from "../fixtures/process/free_ports.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { untilPlaced } from "../fixtures/sidecars/placements.ts";
+import { Pod } from "../fixtures/sidecars/pod.ts";
+import { until } from "../fixtures/time/until.ts";
 
 /** No leak checks: grpc-js may still be dialling a service that is gone. */
 function test(name: string, fn: () => Promise<void>): void {

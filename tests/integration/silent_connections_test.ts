@@ -4,12 +4,12 @@
  * proxy that freezes connections.
  */
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { Channel } from "../../lib/net/channel.ts";
 import { Code } from "../../lib/base/errors.ts";
-import { pythonTest } from "../fixtures/python.ts";
-import { rejection } from "../fixtures/rejection.ts";
-import { TcpProxy } from "../fixtures/tcp_proxy.ts";
-import { transformService } from "../fixtures/transform_server.ts";
+import { Channel } from "../../lib/net/channel.ts";
+import { rejection } from "../fixtures/assertions/rejection.ts";
+import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
+import { pythonTest } from "../fixtures/services/python.ts";
+import { transformService } from "../fixtures/services/transform_server.ts";
 
 const { processBatch, getCapabilities } = transformService.methods;
 

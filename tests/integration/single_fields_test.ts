@@ -18,11 +18,15 @@ import { descriptorSetBase64 } from "../../proto/descriptor_set.ts";
 import { FieldReader } from "../../proto/field_reader.ts";
 import type { SinkServiceMethods } from "../../proto/messages/sink.ts";
 import { rawCodec, serviceOf } from "../../proto/service.ts";
-import { methods, sourceId } from "../fixtures/consumer.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { runBesideStubs, stubsMissing } from "../fixtures/python.ts";
-import { line, numbers, RouterSetup } from "../fixtures/router_setup.ts";
-import { testOrSkip } from "../fixtures/test_or_skip.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import {
+  line,
+  numbers,
+  RouterSetup,
+} from "../fixtures/routers/router_setup.ts";
+import { methods, sourceId } from "../fixtures/services/consumer.ts";
+import { runBesideStubs, stubsMissing } from "../fixtures/services/python.ts";
 import { isInstalled } from "../http2/tools.ts";
 
 const sinkService = serviceOf<SinkServiceMethods>("conveyor.sink.SinkService");
@@ -170,7 +174,7 @@ testOrSkip(
       await Deno.writeFile(`${folder}/batch`, await delivered());
       const { success, stdout, stderr } = await new Deno.Command("go", {
         args: ["run", ".", `${folder}/set`, `${folder}/batch`],
-        cwd: `${root}tests/fixtures/go_reader`,
+        cwd: `${root}tests/fixtures/formats/go_reader`,
       }).output();
       assert(success, new TextDecoder().decode(stderr));
       assertWholeIds(await new Response(stdout).json());

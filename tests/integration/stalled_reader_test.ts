@@ -5,10 +5,13 @@
  */
 import { assertLess } from "@std/assert";
 import { TransformClient } from "../../clients/transform_client.ts";
-import { Child } from "../fixtures/child.ts";
-import { recordOf, startTransform } from "../fixtures/transform_server.ts";
+import { Child } from "../fixtures/process/child.ts";
+import {
+  recordOf,
+  startTransform,
+} from "../fixtures/services/transform_server.ts";
 
-const script = new URL("../fixtures/stall_peer.ts", import.meta.url);
+const script = new URL("../fixtures/net/stall_peer.ts", import.meta.url);
 const rssMbMax = 200;
 const messagesMax = 10;
 /** Memory that stays after the first run: compiled functions, buffers of the runtime. */

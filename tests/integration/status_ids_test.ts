@@ -1,9 +1,9 @@
 /** Goal: `ctl status` takes ids that every object of JavaScript has as a property. */
 import { assertEquals } from "@std/assert";
 import { AdminClient, Sidecar } from "@conveyor/grpc";
-import { ctl } from "../fixtures/ctl.ts";
-import { edge } from "../fixtures/pipelines.ts";
-import { RouterSetup } from "../fixtures/router_setup.ts";
+import { edge } from "../fixtures/flow/pipelines.ts";
+import { ctl } from "../fixtures/process/ctl.ts";
+import { RouterSetup } from "../fixtures/routers/router_setup.ts";
 
 Deno.test("ctl status shows a stage and a source named constructor", async () => {
   await using setup = await RouterSetup.start();

@@ -12,13 +12,13 @@ import {
   SourceClient,
 } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { freePorts } from "../fixtures/free_ports.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { line, numberOf, numbers } from "../fixtures/router_setup.ts";
-import { ServerProcess } from "../fixtures/server_process.ts";
-import { until } from "../fixtures/until.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
+import { line, numberOf, numbers } from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
 
-const folder = new URL("../fixtures/tls/", import.meta.url).pathname;
+const folder = new URL("../fixtures/net/tls/", import.meta.url).pathname;
 const text = (name: string): string => Deno.readTextFileSync(folder + name);
 const flags = [
   ...["--tls-cert", `${folder}server.pem`, "--tls-key", `${folder}server.key`],

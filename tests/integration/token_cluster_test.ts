@@ -6,11 +6,11 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { AdminClient, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { ctl } from "../fixtures/ctl.ts";
-import { freePorts } from "../fixtures/free_ports.ts";
-import { inFolder } from "../fixtures/in_folder.ts";
-import { line, numberOf, numbers } from "../fixtures/router_setup.ts";
-import { ServerProcess } from "../fixtures/server_process.ts";
+import { ctl } from "../fixtures/process/ctl.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
+import { line, numberOf, numbers } from "../fixtures/routers/router_setup.ts";
 
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
 

@@ -13,16 +13,16 @@ import {
   SourceClient,
 } from "@conveyor/grpc";
 import { serveSink, serveTransform } from "@conveyor/grpc/connector";
-import { assertSays, ctl } from "../fixtures/ctl.ts";
-import { registered } from "../fixtures/registered.ts";
-import { RouterCluster } from "../fixtures/router_cluster.ts";
+import { assertSays, ctl } from "../fixtures/process/ctl.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import {
   line,
   numberOf,
   numbers,
   RouterSetup,
-} from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+} from "../fixtures/routers/router_setup.ts";
+import { registered } from "../fixtures/services/registered.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const first = { sourceId: "numbers", sequenceNumber: 1n };
 

@@ -17,19 +17,19 @@ import {
   SourceClient,
   StageType,
 } from "@conveyor/grpc";
-import { Consumer } from "../fixtures/consumer.ts";
-import { RouterSetup } from "../fixtures/router_setup.ts";
-import { until } from "../fixtures/until.ts";
+import { seededRandom } from "../../lib/base/random.ts";
+import { RouterSetup } from "../fixtures/routers/router_setup.ts";
+import { Consumer } from "../fixtures/services/consumer.ts";
 import {
   expectedNames,
   nameOf,
   wholeRecords,
   WholeServices,
-} from "../fixtures/whole_records.ts";
-import { seededRandom } from "../../lib/base/random.ts";
+} from "../fixtures/services/whole_records.ts";
+import { until } from "../fixtures/time/until.ts";
 
 const count = 300;
-const folder = new URL("../fixtures/tls/", import.meta.url);
+const folder = new URL("../fixtures/net/tls/", import.meta.url);
 const pem = (name: string): string =>
   Deno.readTextFileSync(new URL(name, folder));
 const tls = { cert: pem("server.pem"), key: pem("server.key") };

@@ -1,7 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { setIngestionTime } from "../../proto/ingestion_time.ts";
 import { RecordView } from "../../proto/record_view.ts";
-import { type Fields, recordMessage } from "../fixtures/record_messages.ts";
+import {
+  type Fields,
+  recordMessage,
+} from "../fixtures/wire/record_messages.ts";
 
 Deno.test("setIngestionTime() leaves one time in a record, wherever it had its own", () => {
   const id = { id: { sourceId: "shop", sequenceNumber: 1 } };

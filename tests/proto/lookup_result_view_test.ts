@@ -6,7 +6,7 @@ import {
   type Fields,
   lookupResponseMessage,
   recordMessage,
-} from "../fixtures/record_messages.ts";
+} from "../fixtures/wire/record_messages.ts";
 
 const encoder = new TextEncoder();
 

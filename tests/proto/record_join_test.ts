@@ -8,11 +8,11 @@ import { RecordView } from "../../proto/record_view.ts";
 import { schema } from "../../proto/schema.ts";
 import { TransformResultView } from "../../proto/transform_result_view.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
-import { below } from "../fixtures/mutations.ts";
+import { below } from "../fixtures/wire/mutations.ts";
 import {
   randomBatch,
   randomProcessResponse,
-} from "../fixtures/random_records.ts";
+} from "../fixtures/wire/random_records.ts";
 import {
   busyBatch,
   type Fields,
@@ -21,7 +21,7 @@ import {
   recordBatchMessage,
   recordMessage,
   writeRequestMessage,
-} from "../fixtures/record_messages.ts";
+} from "../fixtures/wire/record_messages.ts";
 
 function viewOf(batch: Fields): RecordView {
   return new RecordView().reset(recordBatchMessage.encode(batch)).addBatch();

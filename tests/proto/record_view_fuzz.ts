@@ -17,13 +17,13 @@ import { RecordView } from "../../proto/record_view.ts";
 import { TransformResultView } from "../../proto/transform_result_view.ts";
 import { WireError, type WireErrorKind } from "../../proto/wire.ts";
 import { WriteResultView } from "../../proto/write_result_view.ts";
-import { below, mutated, pick } from "../fixtures/mutations.ts";
+import { below, mutated, pick } from "../fixtures/wire/mutations.ts";
 import {
   randomBatch,
   randomProcessResponse,
   randomRecord,
   randomWriteResponse,
-} from "../fixtures/random_records.ts";
+} from "../fixtures/wire/random_records.ts";
 import {
   type Fields,
   processResponseMessage,
@@ -31,7 +31,7 @@ import {
   recordMessage,
   type ReferenceMessage,
   writeResponseMessage,
-} from "../fixtures/record_messages.ts";
+} from "../fixtures/wire/record_messages.ts";
 import {
   batchFields,
   expectedBatch,
@@ -41,7 +41,7 @@ import {
   recordFields,
   transformFields,
   writeFields,
-} from "../fixtures/view_fields.ts";
+} from "../fixtures/wire/view_fields.ts";
 
 /** The number of inputs, and the seed. */
 export interface FuzzOptions {

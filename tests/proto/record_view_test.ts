@@ -10,19 +10,19 @@ import { seededRandom } from "../../lib/base/random.ts";
 import { RecordView } from "../../proto/record_view.ts";
 import { WireError, type WireErrorKind } from "../../proto/wire.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
-import { randomBatch, randomRecord } from "../fixtures/random_records.ts";
+import { randomBatch, randomRecord } from "../fixtures/wire/random_records.ts";
 import {
   busyBatch,
   recordBatchMessage,
   recordMessage,
   timestampMessage,
-} from "../fixtures/record_messages.ts";
+} from "../fixtures/wire/record_messages.ts";
 import {
   batchFields,
   expectedBatch,
   expectedRecord,
   recordFields,
-} from "../fixtures/view_fields.ts";
+} from "../fixtures/wire/view_fields.ts";
 import { fuzzRecordViews } from "./record_view_fuzz.ts";
 
 function viewOf(...bytes: number[]): RecordView {

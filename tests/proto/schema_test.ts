@@ -1,6 +1,6 @@
 /**
  * Goal: the schema matches its specifications. Method: it is compared with tables from other
- * sources. tests/fixtures/wire_contract.txt has the wire contract. The standard services and types
+ * sources. tests/fixtures/wire/wire_contract.txt has the wire contract. The standard services and types
  * come from their own specifications.
  */
 import { assert, assertEquals } from "@std/assert";
@@ -18,7 +18,7 @@ import protobuf, {
 import { parseContract } from "../../proto/proto_files.ts";
 import { schema } from "../../proto/schema.ts";
 
-const contract = new URL("../fixtures/wire_contract.txt", import.meta.url);
+const contract = new URL("../fixtures/wire/wire_contract.txt", import.meta.url);
 
 /** Facts about the standard services, in the form of wire_contract.txt. */
 const standardFacts = `\

@@ -2,9 +2,12 @@ import { assertEquals } from "@std/assert";
 import { seededRandom } from "../../lib/base/random.ts";
 import { TransformStatus } from "../../proto/messages/transform.ts";
 import { TransformResultView } from "../../proto/transform_result_view.ts";
-import { randomProcessResponse } from "../fixtures/random_records.ts";
-import { processResponseMessage } from "../fixtures/record_messages.ts";
-import { expectedTransform, transformFields } from "../fixtures/view_fields.ts";
+import { randomProcessResponse } from "../fixtures/wire/random_records.ts";
+import { processResponseMessage } from "../fixtures/wire/record_messages.ts";
+import {
+  expectedTransform,
+  transformFields,
+} from "../fixtures/wire/view_fields.ts";
 
 Deno.test("TransformResultView reads the same as protobufjs", () => {
   const random = seededRandom(31);

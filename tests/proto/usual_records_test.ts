@@ -2,7 +2,10 @@ import { assert, assertEquals } from "@std/assert";
 import { RecordView } from "../../proto/record_view.ts";
 import { readUsualFields, readUsualIds } from "../../proto/usual_records.ts";
 import { WireError } from "../../proto/wire.ts";
-import { type Fields, recordMessage } from "../fixtures/record_messages.ts";
+import {
+  type Fields,
+  recordMessage,
+} from "../fixtures/wire/record_messages.ts";
 
 /** Reads `record` after `first` with the loops alone. Undefined if they stop at it. */
 function readUsually(

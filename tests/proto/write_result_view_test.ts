@@ -2,9 +2,9 @@ import { assertEquals } from "@std/assert";
 import { seededRandom } from "../../lib/base/random.ts";
 import { WriteStatus } from "../../proto/messages/sink.ts";
 import { WriteResultView } from "../../proto/write_result_view.ts";
-import { randomWriteResponse } from "../fixtures/random_records.ts";
-import { writeResponseMessage } from "../fixtures/record_messages.ts";
-import { expectedWrite, writeFields } from "../fixtures/view_fields.ts";
+import { randomWriteResponse } from "../fixtures/wire/random_records.ts";
+import { writeResponseMessage } from "../fixtures/wire/record_messages.ts";
+import { expectedWrite, writeFields } from "../fixtures/wire/view_fields.ts";
 
 Deno.test("WriteResultView reads the same as protobufjs", () => {
   const random = seededRandom(41);

@@ -13,7 +13,7 @@ import type {
   Snapshot,
   SoftState,
 } from "../../lib/metadata/raft/types.ts";
-import { text } from "../fixtures/raft_network.ts";
+import { text } from "../fixtures/consensus/raft_network.ts";
 
 export const roleNames: Readonly<Record<Role, string>> = {
   follower: "StateFollower",

@@ -4,20 +4,20 @@
  * interaction tests, without the lines of etcd's logger.
  */
 import type { Refusal } from "../../lib/metadata/raft/types.ts";
-import { bytes, message } from "../fixtures/raft_network.ts";
+import { bytes, message } from "../fixtures/consensus/raft_network.ts";
 import { describeEntry, describePeer, roleNames } from "./describe.ts";
-import {
-  type Parcel,
-  parcelOf,
-  ScriptedNode,
-  type Work,
-} from "./scripted_node.ts";
 import {
   confChange,
   nodeSettings,
   startSnapshot,
   valueOf,
 } from "./script_values.ts";
+import {
+  type Parcel,
+  parcelOf,
+  ScriptedNode,
+  type Work,
+} from "./scripted_node.ts";
 import { type Argument, type Command, parseWords } from "./transcript.ts";
 
 const roundsMax = 1000;

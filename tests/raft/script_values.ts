@@ -7,7 +7,7 @@ import type {
   Config,
   Snapshot,
 } from "../../lib/metadata/raft/types.ts";
-import { bytes } from "../fixtures/raft_network.ts";
+import { bytes } from "../fixtures/consensus/raft_network.ts";
 import type { Argument } from "./transcript.ts";
 
 /** The configuration of a node without its storage, which starts from a snapshot. */

@@ -4,7 +4,6 @@
  * and one for the state machine. Their answers are delivered like messages, and take effect when
  * they arrive.
  */
-import { advance } from "../fixtures/raft_messages.ts";
 import { decodeConfChange } from "../../lib/metadata/raft/conf_change.ts";
 import { MemoryStorage } from "../../lib/metadata/raft/memory_storage.ts";
 import {
@@ -19,6 +18,7 @@ import type {
   Refusal,
   Snapshot,
 } from "../../lib/metadata/raft/types.ts";
+import { advance } from "../fixtures/consensus/raft_messages.ts";
 import {
   describeEntry,
   describeHardState,

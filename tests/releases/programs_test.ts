@@ -4,14 +4,14 @@
  * was not adapted.
  */
 import { assert } from "@std/assert";
-import { inFolder } from "../fixtures/in_folder.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
   firstRelease,
   releaseMissing,
   secondRelease,
   unpackReleased,
-} from "../fixtures/released_source.ts";
-import { testOrSkip } from "../fixtures/test_or_skip.ts";
+} from "../fixtures/releases/released_source.ts";
 
 const root = new URL("../../", import.meta.url).pathname;
 const permissions = [

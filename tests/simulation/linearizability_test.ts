@@ -289,7 +289,7 @@ Deno.test("checkHistory() returns undecided if it reaches its limit", () => {
 Deno.test("describeVerdict() shows the impossible operation and the order before it", () => {
   const events = parseHistory(
     Deno.readTextFileSync(
-      new URL("../fixtures/stale_read.ndjson", import.meta.url),
+      new URL("../fixtures/consensus/stale_read.ndjson", import.meta.url),
     ),
   );
   assertEquals(
@@ -339,7 +339,10 @@ Deno.test("check_history.ts exits with 1 and names the impossible operation of a
     }).output();
     return [code, new TextDecoder().decode(stdout).split("\n")[0]];
   };
-  const stale = new URL("../fixtures/stale_read.ndjson", import.meta.url);
+  const stale = new URL(
+    "../fixtures/consensus/stale_read.ndjson",
+    import.meta.url,
+  );
   assertEquals(await run(stale.pathname), [
     1,
     'Not linearizable: no place for client 2 get("x") -> "a" [events 5 to 6, 4 to 5 ms]',

@@ -4,7 +4,7 @@
  * histories invalid.
  */
 import type { Random } from "../../lib/base/random.ts";
-import { below, pick } from "../fixtures/mutations.ts";
+import { below, pick } from "../fixtures/wire/mutations.ts";
 import type {
   HistoryEvent,
   Invocation,

@@ -3,14 +3,14 @@
  * the operation under its request id, up to a time limit. It records everything in the history. Each value
  * is written once, so that the checker knows who wrote it.
  */
-import type { Metadata } from "../../lib/metadata/consensus/metadata.ts";
 import { requestIdBytes } from "../../lib/base/metadata_keys.ts";
+import type { Metadata } from "../../lib/metadata/consensus/metadata.ts";
 import {
   decodeKvAnswer,
   encodeKvCommand,
   type KvChange,
   type KvCommand,
-} from "../fixtures/kv_machine.ts";
+} from "../fixtures/consensus/kv_machine.ts";
 import type { Chance } from "./chance.ts";
 import type { HistoryEvent } from "./history.ts";
 import type { Invariants } from "./invariants.ts";

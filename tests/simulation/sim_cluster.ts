@@ -9,7 +9,7 @@ import type {
   ConfState,
 } from "../../lib/metadata/raft/types.ts";
 import type { FirstSnapshot } from "../../lib/metadata/store/store.ts";
-import { KvMachine } from "../fixtures/kv_machine.ts";
+import { KvMachine } from "../fixtures/consensus/kv_machine.ts";
 import { SimNode, type SimSite } from "./sim_node.ts";
 import type { Directory, Reachable } from "./sim_transport.ts";
 

@@ -19,9 +19,9 @@ const parts = [
   "package.json",
   "lib",
   "proto",
-  "tests/fixtures/kv_machine.ts",
-  "tests/fixtures/mutations.ts",
-  "tests/fixtures/raft_messages.ts",
+  "tests/fixtures/consensus/kv_machine.ts",
+  "tests/fixtures/wire/mutations.ts",
+  "tests/fixtures/consensus/raft_messages.ts",
   "tests/simulation",
 ];
 /** A hanging mutant is killed after this time. All seeds of one mutant take a minute on an idle machine. */

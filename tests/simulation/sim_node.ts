@@ -2,18 +2,18 @@
  * One node of a simulated cluster: a disk, a clock, and the current process with the real store, core and
  * driver.
  */
+import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import type { CoreBounds } from "../../lib/metadata/consensus/core_bounds.ts";
+import type { Member } from "../../lib/metadata/consensus/members.ts";
 import type { LeaderPort } from "../../lib/metadata/consensus/metadata.ts";
 import { MetadataNode } from "../../lib/metadata/consensus/metadata_node.ts";
-import type { Member } from "../../lib/metadata/consensus/members.ts";
 import type { ConsensusSettings } from "../../lib/metadata/consensus/settings.ts";
 import type { Hello } from "../../lib/metadata/consensus/transport.ts";
 import type { Message, StorageView } from "../../lib/metadata/raft/types.ts";
-import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { openStore } from "../../lib/metadata/store/open_store.ts";
 import { StorageError } from "../../lib/metadata/store/storage_error.ts";
 import type { FirstSnapshot } from "../../lib/metadata/store/store.ts";
-import type { KvChange } from "../fixtures/kv_machine.ts";
+import type { KvChange } from "../fixtures/consensus/kv_machine.ts";
 import { SimDisk } from "./disk.ts";
 import type { Invariants } from "./invariants.ts";
 import type { LeaderWatch } from "./leader_watch.ts";

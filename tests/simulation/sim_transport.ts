@@ -4,6 +4,7 @@
  * dropped after a later one has begun. Each new stream asks the peer whether it admits the sender. A
  * snapshot is sent chunk by chunk, and continues where the peer stands.
  */
+import { asConveyorError } from "../../lib/base/errors.ts";
 import type { LeaderPort } from "../../lib/metadata/consensus/metadata.ts";
 import { protocolVersion } from "../../lib/metadata/consensus/peer_gate.ts";
 import type { RaftPeer } from "../../lib/metadata/consensus/raft_peer.ts";
@@ -13,11 +14,10 @@ import type {
   RaftTransport,
   TransportEvents,
 } from "../../lib/metadata/consensus/transport.ts";
-import { asConveyorError } from "../../lib/base/errors.ts";
 import type { Message } from "../../lib/metadata/raft/types.ts";
 import type { SnapshotManifest } from "../../lib/metadata/store/store.ts";
-import type { KvChange } from "../fixtures/kv_machine.ts";
-import { messageTypes } from "../fixtures/raft_messages.ts";
+import type { KvChange } from "../fixtures/consensus/kv_machine.ts";
+import { messageTypes } from "../fixtures/consensus/raft_messages.ts";
 import type { Network } from "./network.ts";
 import type { Process } from "./process.ts";
 import type { World } from "./world.ts";

@@ -5,7 +5,7 @@
  */
 import type { CoreBounds } from "../../lib/metadata/consensus/core_bounds.ts";
 import type { ConsensusSettings } from "../../lib/metadata/consensus/settings.ts";
-import { KvMachine } from "../fixtures/kv_machine.ts";
+import { KvMachine } from "../fixtures/consensus/kv_machine.ts";
 import type { Chance } from "./chance.ts";
 import { describeVerdict } from "./describe_verdict.ts";
 import { FaultInjector } from "./fault_injector.ts";

@@ -1,12 +1,12 @@
 /** A KvMachine that reports everything it does to the invariants. */
-import { type KvChange, KvMachine } from "../fixtures/kv_machine.ts";
 import type {
   Applied,
   AppliedAt,
   StateMachine,
 } from "../../lib/metadata/consensus/state_machine.ts";
-import type { Invariants } from "./invariants.ts";
 import type { Restoration } from "../../lib/metadata/state/types.ts";
+import { type KvChange, KvMachine } from "../fixtures/consensus/kv_machine.ts";
+import type { Invariants } from "./invariants.ts";
 
 /** Turns every byte into one character. */
 const latin1 = new TextDecoder("latin1");

@@ -1,6 +1,5 @@
 /** Invalid and hostile connections for robustness tests, made from random numbers. */
 import type { Random } from "../../lib/base/random.ts";
-import { echoService } from "./echo.ts";
 import {
   callHeaders,
   concat,
@@ -10,7 +9,8 @@ import {
   hello,
   messagePrefix,
   reset,
-} from "../fixtures/http2_frames.ts";
+} from "../fixtures/net/http2_frames.ts";
+import { echoService } from "./echo.ts";
 
 /** The bytes to send on one connection, and how long it then stays open. */
 export interface Attack {

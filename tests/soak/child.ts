@@ -2,7 +2,7 @@
  * A script of this folder in its own process. It ends with its standard input, so it cannot outlive the
  * test.
  */
-import { signalled } from "../fixtures/signalled.ts";
+import { signalled } from "../fixtures/process/signalled.ts";
 
 /** A running script. Disposing of it kills the process. */
 export class Child {

@@ -12,9 +12,9 @@ import { Faults } from "../../../lib/records/pipeline/faults.ts";
 import { compilePipeline } from "../../../lib/records/pipeline/pipeline.ts";
 import type { CompiledPipeline } from "../../../lib/records/pipeline/types.ts";
 import { readText } from "../files.ts";
-import { FormNodes } from "../form_nodes.ts";
-import { loadPipelines } from "../pipeline_file.ts";
-import { casesSuffix } from "../pipeline_folders.ts";
+import { FormNodes } from "../pipeline_file/form_nodes.ts";
+import { loadPipelines } from "../pipeline_file/pipeline_file.ts";
+import { casesSuffix } from "../pipeline_file/pipeline_folders.ts";
 import { type CaseForm, CaseReader } from "./case_reader.ts";
 import { numberOf } from "./values.ts";
 

@@ -1,12 +1,4 @@
 /** Runs one case in a new trial of its pipeline, so that no case sees the variables or keys of another. */
-import { codecOf, type MessageInit } from "../../../proto/codec.ts";
-import type { Record, RecordBatch } from "../../../proto/messages/common.ts";
-import {
-  type LookupServiceMethods,
-  LookupStatus,
-} from "../../../proto/messages/lookup.ts";
-import { schema } from "../../../proto/schema.ts";
-import { serviceOf } from "../../../proto/service.ts";
 import { messageOf, quote } from "../../../lib/base/errors.ts";
 import { readFlags } from "../../../lib/cli/flags.ts";
 import { BatchView } from "../../../lib/data/batch_view.ts";
@@ -22,8 +14,16 @@ import type {
   CompiledPipeline,
   LookupStage,
 } from "../../../lib/records/pipeline/types.ts";
-import { inputFlags, readRecords } from "../record_input.ts";
-import { sourceReading } from "../source_reading.ts";
+import { codecOf, type MessageInit } from "../../../proto/codec.ts";
+import type { Record, RecordBatch } from "../../../proto/messages/common.ts";
+import {
+  type LookupServiceMethods,
+  LookupStatus,
+} from "../../../proto/messages/lookup.ts";
+import { schema } from "../../../proto/schema.ts";
+import { serviceOf } from "../../../proto/service.ts";
+import { inputFlags, readRecords } from "../records/record_input.ts";
+import { sourceReading } from "../records/source_reading.ts";
 import type { Case } from "./case_file.ts";
 import type { LookupStandIn } from "./case_reader.ts";
 import { type Actual, differences, matches } from "./comparison.ts";

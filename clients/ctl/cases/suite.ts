@@ -5,7 +5,11 @@ import {
   invalidArgument,
 } from "../../../lib/base/errors.ts";
 import type { Call } from "../command.ts";
-import { casesSuffix, filesBelow, isFolder } from "../pipeline_folders.ts";
+import {
+  casesSuffix,
+  filesBelow,
+  isFolder,
+} from "../pipeline_file/pipeline_folders.ts";
 import { requirePermissions } from "../require_permissions.ts";
 import { type Case, readCases } from "./case_file.ts";
 import { runCase } from "./case_run.ts";

@@ -1,6 +1,6 @@
 /** The connectors that come with the package. */
 import { type Connector, namesOf } from "../definition.ts";
-import { withGapOption } from "../parts/gap_option.ts";
+import { withGapOption } from "../source/gap_option.ts";
 import { clickhouse } from "./clickhouse/definition.ts";
 import { elasticsearch } from "./elasticsearch/definition.ts";
 import { file } from "./file/definition.ts";

@@ -7,18 +7,18 @@ import { abortable } from "../../base/abortable.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import type { CursorSource, CursorStart } from "../kit/cursor_record.ts";
-import {
-  cursorLagRecordsMax,
-  cursorNumbers,
-  cursorSaveMs,
-  cursorSavesPerSecond,
-} from "../limits.ts";
 import { CursorLedger } from "./cursor_ledger.ts";
 import {
   type CursorStore,
   firstNumber,
   type SavedCursor,
 } from "./cursor_store.ts";
+import {
+  cursorLagRecordsMax,
+  cursorNumbers,
+  cursorSaveMs,
+  cursorSavesPerSecond,
+} from "./limits.ts";
 
 export interface CursorReadParts {
   readonly source: Pick<CursorSource, "stored">;

@@ -12,7 +12,7 @@ import {
   busyDeliveryRecords,
   deliveredBytesMax,
   deliveredRecordsMax,
-} from "../limits.ts";
+} from "./limits.ts";
 
 interface Delivery {
   readonly answer: PromiseWithResolvers<readonly string[]>;

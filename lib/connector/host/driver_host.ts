@@ -2,6 +2,7 @@
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import type { Log, LogFields } from "../../base/log.ts";
+import { secretHider } from "../../base/secret_hider.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import type {
   ReadRequest,
@@ -22,13 +23,12 @@ import type {
 import { type CursorStore, firstNumber } from "../cursor/cursor_store.ts";
 import type { Inspector } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
-import { movedBytesMin, writeTimeoutShare } from "../limits.ts";
-import { loadDriver } from "./load_driver.ts";
 import { resolvedOptions } from "./connector_options.ts";
+import { movedBytesMin, writeTimeoutShare } from "./limits.ts";
 import { Link, type LinkPort } from "./link.ts";
 import { listenOption, portWarnings } from "./listen_port.ts";
+import { loadDriver } from "./load_driver.ts";
 import type { LookupCalls } from "./lookup_calls.ts";
-import { secretHider } from "../../base/secret_hider.ts";
 import { SourceReads } from "./source_reads.ts";
 import { StageTypes } from "./stage_types.ts";
 import type {

@@ -8,18 +8,18 @@ import type {
 import { schema } from "../../../proto/schema.ts";
 import { type FieldViolation, quote } from "../../base/errors.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { isMirror, mirrorBatch } from "../../mirror/options.ts";
 import { withBufferStages } from "../../records/pipeline/buffer_stages.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
 import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
 import { longForm } from "../../records/pipeline/long_form.ts";
 import { compilePipeline } from "../../records/pipeline/pipeline.ts";
-import { isMirror, mirrorBatch } from "../parts/mirror_options.ts";
 import { bufferFaults } from "./buffer_checks.ts";
 import { readOptions, resolvedOptions, specOf } from "./connector_options.ts";
+import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
 import { checkKeyFields } from "./lookup_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
 import { referenceWarnings, secretFaults } from "./reference_checks.ts";
-import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
 
 const batchCodec = codecOf<BatchPolicy>(
   schema.lookupType("conveyor.router.BatchPolicy"),

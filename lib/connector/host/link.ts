@@ -2,7 +2,7 @@
 import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { PassingMap } from "../../base/passing_map.ts";
-import { movedBytesMin } from "../limits.ts";
+import { movedBytesMin } from "./limits.ts";
 
 /** The signal of a method aborts when its caller no longer waits. */
 type Method = (request: never, signal: AbortSignal) => unknown;

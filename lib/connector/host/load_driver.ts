@@ -1,6 +1,6 @@
 /** Imports the driver that a stage's options ask for. */
+import { isMirror } from "../../mirror/options.ts";
 import type { Driver, StageName } from "../contract.ts";
-import { isMirror } from "../parts/mirror_options.ts";
 import { hasSchema } from "../schemas/options.ts";
 import { type NamedConnector, specOf } from "./connector_options.ts";
 

@@ -11,8 +11,8 @@ import { fieldNamed, type RecordField } from "../../data/field.ts";
 import { LookupCache } from "../../records/flow/calls/lookup_cache.ts";
 import type { LookupSettings } from "../../records/pipeline/types.ts";
 import type { Finder, Found, WriteCall } from "../contract.ts";
-import { lookupRowBytesMax } from "../limits.ts";
-import { encodingFault } from "../parts/write_encoded.ts";
+import { encodingFault } from "../sink/write_encoded.ts";
+import { lookupRowBytesMax } from "./limits.ts";
 
 /** The fields of a LookupResponse after its id. */
 type Outcome = Uint8Array;

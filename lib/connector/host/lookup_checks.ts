@@ -1,7 +1,7 @@
 /** Compares the `key_fields` of a lookup stage with the query of its connector. */
 import type { Faults } from "../../records/pipeline/faults.ts";
-import { recordField } from "../parts/field_option.ts";
-import { parametersIn } from "../parts/lookup_query.ts";
+import { recordField } from "../field_option.ts";
+import { parametersIn } from "../sql/lookup_query.ts";
 import { hasReference } from "./secret_references.ts";
 
 /** `path` is that of the stage's `lookup`. A query from a secret is checked when it is resolved. */

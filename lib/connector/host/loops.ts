@@ -31,8 +31,8 @@ import {
 } from "../builtin/redis/definition.ts";
 import { bucketUrl, s3Sink, s3Source } from "../builtin/s3/definition.ts";
 import type { Spec } from "../definition.ts";
+import { fileCompression } from "../files/format_options.ts";
 import { hostOf } from "../option.ts";
-import { fileCompression } from "../parts/format_options.ts";
 
 /** Returns the options of a stage if it has this connector. */
 export type OptionsAs = <Options>(spec: Spec<Options>) => Options | undefined;

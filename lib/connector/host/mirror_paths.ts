@@ -4,13 +4,14 @@
  */
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { type FieldViolation, quote } from "../../base/errors.ts";
-import { Faults } from "../../records/pipeline/faults.ts";
-import { reachable, reversed } from "../../records/pipeline/graph.ts";
+import { isMirror } from "../../mirror/options.ts";
 import {
   readerSuffix,
   withBufferStages,
   writerSuffix,
 } from "../../records/pipeline/buffer_stages.ts";
+import { Faults } from "../../records/pipeline/faults.ts";
+import { reachable, reversed } from "../../records/pipeline/graph.ts";
 import { compilePipeline } from "../../records/pipeline/pipeline.ts";
 import { targetsOf } from "../../records/pipeline/route.ts";
 import type {
@@ -18,7 +19,6 @@ import type {
   CompiledStage,
 } from "../../records/pipeline/types.ts";
 import type { BufferOptions } from "../builtin/jetstream/definition.ts";
-import { isMirror } from "../parts/mirror_options.ts";
 import { readOptions, specOf } from "./connector_options.ts";
 
 /** Marks the stages before and at each mirror, so that they stop at a record that fails. */

@@ -7,7 +7,7 @@ import type { Reader, ReadEvent } from "../contract.ts";
 import type { CursorRead } from "../cursor/cursor_read.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
 import type { Lag } from "../lag.ts";
-import { LagAge } from "../parts/lag_age.ts";
+import { LagAge } from "../source/lag_age.ts";
 import type { LagRequest } from "./worker_calls.ts";
 
 /** The latest read of a partition. */

@@ -10,7 +10,7 @@ import {
   unknownType,
 } from "../../formats/data_type.ts";
 import type { PipelineTypes } from "../contract.ts";
-import { sourceTypeBytesMax } from "../limits.ts";
+import { sourceTypeBytesMax } from "./limits.ts";
 
 export interface StoredType {
   readonly stageId: string;

@@ -5,7 +5,7 @@
  */
 import { Worker as NodeWorker } from "node:worker_threads";
 import { messageOf } from "../../base/errors.ts";
-import { workerHeapMibMax, workerYoungMib } from "../limits.ts";
+import { workerHeapMibMax, workerYoungMib } from "./limits.ts";
 
 export interface ThreadSetup {
   readonly name: string;

@@ -3,9 +3,8 @@
  * when the process gets a signal. To close, it deregisters, sets health to NOT_SERVING, refuses new
  * calls, waits for calls in flight until a deadline, and then cancels the rest.
  */
+import type { MethodTypes, Service } from "../../../proto/service.ts";
 import { systemClock } from "../../base/clock.ts";
-import { drainTimeoutMs } from "../../net/limits.ts";
-import { recordsAtOnceMax } from "../limits.ts";
 import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import {
@@ -17,6 +16,7 @@ import {
   timeOption,
 } from "../../base/options.ts";
 import { onEndSignal } from "../../base/platform.ts";
+import { drainTimeoutMs } from "../../net/limits.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
 import { Health } from "../../net/rpc/health.ts";
 import {
@@ -25,14 +25,14 @@ import {
 } from "../../net/rpc/reflection.ts";
 import { RpcServer } from "../../net/rpc/server.ts";
 import type { RpcServerOptions } from "../../net/rpc/server_options.ts";
-import type { MethodTypes, Service } from "../../../proto/service.ts";
+import { drainable } from "./drainable.ts";
+import { recordsAtOnceMax } from "./limits.ts";
+import { orderOption, type RecordOrder } from "./record_order.ts";
 import {
   type RegisterOptions,
   resolveRegisterOptions,
 } from "./register_options.ts";
 import { Registration } from "./registration.ts";
-import { drainable } from "./drainable.ts";
-import { orderOption, type RecordOrder } from "./record_order.ts";
 
 /** Options of every service. */
 export interface ConnectorOptions extends RpcServerOptions {

@@ -16,7 +16,7 @@ import { tombstoneName } from "../../data/tombstone.ts";
 import { ByteReader } from "../../formats/byte_reader.ts";
 import { Misfit } from "../../formats/misfit.ts";
 import type { ReadEvent, ReadRecords } from "../contract.ts";
-import { decodedEventBytes } from "../limits.ts";
+import { decodedEventBytes } from "./limits.ts";
 import type { PartDecoder } from "./part_decoder.ts";
 
 export interface Decoders {

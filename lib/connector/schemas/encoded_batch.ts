@@ -9,7 +9,7 @@ import { isTombstone } from "../../data/tombstone.ts";
 import type { Encode } from "../../formats/message_codec.ts";
 import { Misfit } from "../../formats/misfit.ts";
 import type { Failure } from "../contract.ts";
-import { encodingFault, failureAt } from "../parts/write_encoded.ts";
+import { encodingFault, failureAt } from "../sink/write_encoded.ts";
 
 export interface Encoders {
   readonly key: Encode | undefined;

@@ -8,7 +8,7 @@ import {
 import { changedPaths, type DataType } from "../../formats/data_type.ts";
 import type { PageCompression } from "../../formats/format.ts";
 import type { StageContext } from "../contract.ts";
-import { digest } from "../parts/digest.ts";
+import { digest } from "../digest.ts";
 import { localSchema, usable } from "./local_schema.ts";
 import type { FileSchemaChoice } from "./options.ts";
 import { Registry } from "./registry.ts";

@@ -7,8 +7,8 @@ import {
   type SchemaType,
 } from "../../formats/message_codec.ts";
 import type { StageContext } from "../contract.ts";
-import { schemaBytesMax, schemaReferencesMax } from "../limits.ts";
-import { grantedPath } from "../parts/granted_path.ts";
+import { grantedPath } from "../files/granted_path.ts";
+import { schemaBytesMax, schemaReferencesMax } from "./limits.ts";
 import type { SchemaChoice } from "./options.ts";
 
 /** Throws FailedPrecondition. */

@@ -2,6 +2,11 @@
 import { schemaTypes } from "../../formats/message_codec.ts";
 import type { Uses } from "../definition.ts";
 import {
+  basicLoginFields,
+  clientConflict,
+  clientFields,
+} from "../http/http_options.ts";
+import {
   choice,
   group,
   hostOf,
@@ -10,11 +15,6 @@ import {
   text,
   type ValueOf,
 } from "../option.ts";
-import {
-  basicLoginFields,
-  clientConflict,
-  clientFields,
-} from "../parts/http_options.ts";
 
 const registry = group({
   ...clientFields({

@@ -9,7 +9,7 @@ import {
 } from "../../formats/message_codec.ts";
 import { InvalidSchema, Misfit } from "../../formats/misfit.ts";
 import type { PipelineTypes, StageContext } from "../contract.ts";
-import { schemaFaultAgeMs, schemasCachedMax } from "../limits.ts";
+import { schemaFaultAgeMs, schemasCachedMax } from "./limits.ts";
 import { localSchema, usable } from "./local_schema.ts";
 import { isLocal, type SchemaChoice } from "./options.ts";
 import type { Registry } from "./registry.ts";

@@ -7,7 +7,7 @@ import {
   type Schema,
 } from "../../formats/message_codec.ts";
 import type { StageContext } from "../contract.ts";
-import { latestSchemaAgeMs } from "../limits.ts";
+import { latestSchemaAgeMs } from "./limits.ts";
 import { localSchema, usable } from "./local_schema.ts";
 import { isLocal, type SchemaChoice } from "./options.ts";
 import { frameBytes } from "./part_decoder.ts";

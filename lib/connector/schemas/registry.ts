@@ -2,22 +2,22 @@
  * A client of Confluent's interface for schema registries. It throws Unavailable or FailedPrecondition,
  * so no fault of the registry is blamed on a record.
  */
+import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { type Schema, schemaTypes } from "../../formats/message_codec.ts";
 import { InvalidSchema } from "../../formats/misfit.ts";
-import {
-  registryRequestMs,
-  schemaBytesMax,
-  schemaReferencesMax,
-} from "../limits.ts";
-import { systemClock } from "../../base/clock.ts";
 import {
   type Answer,
   answerError,
   isTemporary,
   textOf,
-} from "../parts/http_answer.ts";
-import { HttpClient, urlBelow } from "../parts/http_client.ts";
+} from "../http/http_answer.ts";
+import { HttpClient, urlBelow } from "../http/http_client.ts";
+import {
+  registryRequestMs,
+  schemaBytesMax,
+  schemaReferencesMax,
+} from "./limits.ts";
 import type { RegistryOptions } from "./options.ts";
 
 export interface Registered {

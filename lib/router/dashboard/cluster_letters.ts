@@ -1,5 +1,5 @@
 /** Lists, replays, discards and downloads the dead letters of all routers. Each router stores its own. */
-import { letterForm } from "../../../clients/ctl/letter_form.ts";
+import { letterForm } from "../../../clients/forms/letter_form.ts";
 import {
   type DeadLetter,
   ReplayStatus,

@@ -1,6 +1,6 @@
 /** Writes a kept version of a pipeline as its file. References to secrets stay references. */
 import { stringify } from "yaml";
-import { writeForm } from "../../../clients/ctl/write_form.ts";
+import { writeForm } from "../../../clients/forms/write_form.ts";
 import { schema } from "../../../proto/schema.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { versionAt } from "../../metadata/state/history.ts";

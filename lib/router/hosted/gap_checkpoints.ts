@@ -7,8 +7,8 @@ import type { MessageInit } from "../../../proto/codec.ts";
 import type { SaveCheckpointRequest } from "../../../proto/messages/checkpoint.ts";
 import type { Checkpoint } from "../../../proto/messages/state.ts";
 import type { StageName } from "../../connector/contract.ts";
+import { digest } from "../../connector/digest.ts";
 import type { StoredType } from "../../connector/host/stage_types.ts";
-import { digest } from "../../connector/parts/digest.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { GapList } from "./gap_list.ts";
 

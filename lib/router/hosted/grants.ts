@@ -21,8 +21,8 @@ import {
   needsOfAddress,
   processPermits,
 } from "../../base/permissions.ts";
+import { isInside } from "../../connector/files/granted_path.ts";
 import type { Reference } from "../../connector/host/secret_references.ts";
-import { isInside } from "../../connector/parts/granted_path.ts";
 
 /**
  * What the connectors of pipelines may use. `"*"` grants everything of its kind. The default of each

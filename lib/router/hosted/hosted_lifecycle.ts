@@ -18,46 +18,46 @@ import {
   quote,
 } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
-import { HostedFunction } from "../../function/hosted_function.ts";
+import type {
+  Recopy,
+  SourceTables,
+  StageName,
+} from "../../connector/contract.ts";
 import { bufferUpdateFaults } from "../../connector/host/buffer_checks.ts";
 import {
   resolvedOptions,
   specOf,
 } from "../../connector/host/connector_options.ts";
-import { keyWarnings } from "../../connector/host/key_collisions.ts";
-import { hasPortOf } from "../../connector/host/listen_port.ts";
-import { mirrorSource } from "../../connector/host/mirror_paths.ts";
-import { recopyWayOut } from "../../connector/parts/mirror_options.ts";
 import {
   connectorWarnings,
   createdBy,
   runnableConfig,
 } from "../../connector/host/hosted_config.ts";
+import { keyWarnings } from "../../connector/host/key_collisions.ts";
+import { hasPortOf } from "../../connector/host/listen_port.ts";
+import { mirrorSource } from "../../connector/host/mirror_paths.ts";
 import type { DriverCalls } from "../../connector/host/worker_calls.ts";
+import { HostedFunction } from "../../function/hosted_function.ts";
 import {
   hostedConfigs,
   hostedCount,
   hostedName,
 } from "../../metadata/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
+import { recopyWayOut } from "../../mirror/options.ts";
 import { runnablePipeline } from "../../records/flow/pipelines/runnable_pipeline.ts";
 import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
-import type {
-  Recopy,
-  SourceTables,
-  StageName,
-} from "../../connector/contract.ts";
 import {
   applyStepMs,
   connectorStepMs,
   keptWaitMs,
   verifyRunsMax,
 } from "../limits.ts";
-import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 import { acceptGaps, type MirrorCopies, recopy } from "./mirror_copies.ts";
 import type { OpenGaps } from "./open_gaps.ts";
+import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 
 type HostedStage = ConnectorStage | StageName & FunctionSettings;
 

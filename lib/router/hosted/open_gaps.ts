@@ -8,7 +8,7 @@ import type {
 import { schema } from "../../../proto/schema.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import type { OnGap, StageName } from "../../connector/contract.ts";
-import { chosenOnGap } from "../../connector/parts/gap_option.ts";
+import { chosenOnGap } from "../../connector/source/gap_option.ts";
 import type { Metric } from "../../monitor/sample.ts";
 import { withBufferStages } from "../../records/pipeline/buffer_stages.ts";
 import { gapsListedMax } from "../limits.ts";

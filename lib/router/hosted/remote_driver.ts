@@ -3,14 +3,14 @@ import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
+import { secretHider } from "../../base/secret_hider.ts";
+import type { StageName } from "../../connector/contract.ts";
 import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
 import {
   resolvedOptions,
   specOf,
 } from "../../connector/host/connector_options.ts";
-import type { StageName } from "../../connector/contract.ts";
 import { Link } from "../../connector/host/link.ts";
-import { secretHider } from "../../base/secret_hider.ts";
 import type { Secrets } from "../../connector/host/secret_references.ts";
 import type {
   DriverCalls,
@@ -36,8 +36,8 @@ import type {
 } from "./connector_workers.ts";
 import type { Grants } from "./grants.ts";
 import { nameMissingLibrary } from "./missing_library.ts";
-import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { explained } from "./plain_errors.ts";
+import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import type { ValueCounts } from "./value_counts.ts";
 
 /** The router, as far as its connectors need it. */

@@ -15,14 +15,14 @@ import type {
   StageName,
 } from "../../connector/contract.ts";
 import { cursorKey } from "../../connector/cursor/cursor_store.ts";
-import { cursorTimeoutMs } from "../../connector/limits.ts";
+import { digest } from "../../connector/digest.ts";
 import { mirrorStages } from "../../connector/host/mirror_paths.ts";
 import type { StoredType } from "../../connector/host/stage_types.ts";
-import { digest } from "../../connector/parts/digest.ts";
-import { chosenOnGap } from "../../connector/parts/gap_option.ts";
-import { recopyWayOut } from "../../connector/parts/mirror_options.ts";
+import { cursorTimeoutMs } from "../../connector/limits.ts";
+import { chosenOnGap } from "../../connector/source/gap_option.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { recopyWayOut } from "../../mirror/options.ts";
 import { gapAcceptedLookMs, gapRemovalsAtOnce } from "../limits.ts";
 import { keepReport } from "./copy_reports.ts";
 import {

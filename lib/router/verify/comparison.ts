@@ -12,8 +12,8 @@ import type {
   SourceInspector,
   SourceRows,
 } from "../../connector/inspection.ts";
-import { tableLabel } from "../../connector/parts/mirror_writer.ts";
 import { BatchView } from "../../data/batch_view.ts";
+import { tableLabel } from "../../mirror/writer.ts";
 import { verifyLookUpKeys, verifySuspectsMax } from "../limits.ts";
 import { keyReader } from "./record_keys.ts";
 import {

@@ -2,9 +2,9 @@
 /** Reads the key of a change from its payload, as a mirror does. */
 import { textIn } from "../../../proto/text_cache.ts";
 import type { RowKey } from "../../connector/inspection.ts";
-import { RowReader } from "../../connector/parts/mirror_rows.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { SourceTable } from "../../data/table_change.ts";
+import { RowReader } from "../../mirror/rows.ts";
 
 /** The function throws MalformedChange. A truncate has an empty key. */
 export function keyReader(

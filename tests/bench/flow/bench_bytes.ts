@@ -5,7 +5,7 @@
 import { varintSize } from "../../../proto/field_reader.ts";
 import { WireReader } from "../../../proto/wire.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
-import { recordMessage } from "../../fixtures/record_messages.ts";
+import { recordMessage } from "../../fixtures/wire/record_messages.ts";
 
 /** The size of a record in the bench. */
 export const recordBytes = 256;

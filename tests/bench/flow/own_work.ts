@@ -4,25 +4,25 @@
  * building requests, reading results, acks and offsets.
  */
 import { systemClock } from "../../../lib/base/clock.ts";
-import { RecordBuffer } from "../../../lib/records/flow/record_buffer.ts";
+import { systemRandom } from "../../../lib/base/random.ts";
+import { systemScheduler } from "../../../lib/base/scheduler.ts";
 import {
   firstPositions,
   LaneBatch,
 } from "../../../lib/records/flow/calls/lane_batch.ts";
 import { areIdsOf } from "../../../lib/records/flow/calls/result_match.ts";
 import { Flow } from "../../../lib/records/flow/flow.ts";
-import { systemRandom } from "../../../lib/base/random.ts";
-import { systemScheduler } from "../../../lib/base/scheduler.ts";
-import {
-  processResponseMessage,
-  recordBatchMessage,
-  writeResponseMessage,
-} from "../../fixtures/record_messages.ts";
+import { RecordBuffer } from "../../../lib/records/flow/record_buffer.ts";
 import { RecordJoin } from "../../../proto/record_join.ts";
 import { RecordView } from "../../../proto/record_view.ts";
 import { TransformResultView } from "../../../proto/transform_result_view.ts";
 import { WriteResultView } from "../../../proto/write_result_view.ts";
-import { edge, stage, validPipeline } from "../../fixtures/pipelines.ts";
+import { edge, stage, validPipeline } from "../../fixtures/flow/pipelines.ts";
+import {
+  processResponseMessage,
+  recordBatchMessage,
+  writeResponseMessage,
+} from "../../fixtures/wire/record_messages.ts";
 
 const batchRecords = 500;
 const batches = 100;

@@ -6,11 +6,11 @@
  * sink stops answering until the line `go on`.
  */
 import { RegistryClient, ServiceType } from "@conveyor/grpc";
+import { RpcServer } from "../../../lib/net/rpc/server.ts";
 import type { SinkServiceMethods } from "../../../proto/messages/sink.ts";
 import type { TransformServiceMethods } from "../../../proto/messages/transform.ts";
 import { rawMethod, serviceOf } from "../../../proto/service.ts";
-import { RpcServer } from "../../../lib/net/rpc/server.ts";
-import { TextLineStream } from "../../fixtures/text_lines.ts";
+import { TextLineStream } from "../../fixtures/process/text_lines.ts";
 import { sinkAnswer, transformAnswer } from "./bench_bytes.ts";
 
 const [role, router] = Deno.args as [string, string | undefined];

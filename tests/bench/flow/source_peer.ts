@@ -8,7 +8,7 @@ import { Channel } from "../../../lib/net/channel.ts";
 import { creditWindowRecords } from "../../../lib/records/limits.ts";
 import type { SourceRouterMethods } from "../../../proto/messages/source.ts";
 import { rawMethod, serviceOf } from "../../../proto/service.ts";
-import { TextLineStream } from "../../fixtures/text_lines.ts";
+import { TextLineStream } from "../../fixtures/process/text_lines.ts";
 import { acksIn, PushTemplate } from "./bench_bytes.ts";
 
 /** The results of a source. */

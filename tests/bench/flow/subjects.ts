@@ -2,9 +2,9 @@
  * The processes that the flow benches measure, with the services around them. Each runs in its own process.
  */
 import { AdminClient } from "@conveyor/grpc";
-import { Child } from "../../fixtures/child.ts";
-import { line } from "../../fixtures/router_setup.ts";
-import { ServerProcess } from "../../fixtures/server_process.ts";
+import { Child } from "../../fixtures/process/child.ts";
+import { ServerProcess } from "../../fixtures/process/server_process.ts";
+import { line } from "../../fixtures/routers/router_setup.ts";
 import { sourceName } from "./bench_bytes.ts";
 
 /** A process that a source pushes to. */

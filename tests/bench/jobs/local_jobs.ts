@@ -2,10 +2,10 @@
 import { assertEquals } from "@std/assert";
 import { existsSync } from "node:fs";
 import { pause } from "../../../lib/base/pause.ts";
-import { freePort, freePorts } from "../../fixtures/free_ports.ts";
-import { HostedRouter } from "../../fixtures/hosted_router.ts";
-import { until } from "../../fixtures/until.ts";
 import { functionIdleMsMax } from "../../../lib/function/limits.ts";
+import { freePort, freePorts } from "../../fixtures/process/free_ports.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { addCents, amountOf, checkNumbers, orders } from "./orders.ts";
 import { applyLines, type Figures, usageOf, watch } from "./watch.ts";
 

@@ -3,8 +3,8 @@ import { assertEquals } from "@std/assert";
 import { Consumer, stringDeserializers } from "@platformatic/kafka";
 import type { KafkaServer } from "../../connectors/servers/kafka.ts";
 import type { PostgresServer } from "../../connectors/servers/postgres.ts";
-import { HostedRouter } from "../../fixtures/hosted_router.ts";
-import { MockRegistry } from "../../fixtures/mock_registry.ts";
+import { MockRegistry } from "../../fixtures/mocks/mock_registry.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import {
   addCents,
   amountOf,

@@ -1,6 +1,6 @@
 /** Applies pipelines to a router, and measures the router together with its functions. */
 import { pause } from "../../../lib/base/pause.ts";
-import type { HostedRouter } from "../../fixtures/hosted_router.ts";
+import type { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { cpuMsOf, pssOf, treeOf } from "../process_usage.ts";
 
 export interface Figures {

@@ -3,7 +3,7 @@ import type { RegistryClient } from "../../../clients/registry_client.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import { HealthStatus, ServiceType } from "../../../proto/messages/common.ts";
 import type { HeartbeatRequest } from "../../../proto/messages/registry.ts";
-import { Feed } from "../../fixtures/feed.ts";
+import { Feed } from "../../fixtures/net/feed.ts";
 import { cpuMsOf } from "../process_usage.ts";
 import { connectedClients, connections } from "./clients.ts";
 

@@ -6,7 +6,7 @@ import {
   EventType,
   type HeartbeatRequest,
 } from "../../../proto/messages/registry.ts";
-import { Feed } from "../../fixtures/feed.ts";
+import { Feed } from "../../fixtures/net/feed.ts";
 import { connectedClients, connections } from "./clients.ts";
 
 export const watchers = 1_000;

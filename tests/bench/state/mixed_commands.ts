@@ -2,7 +2,7 @@
 import { seededRandom } from "../../../lib/base/random.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
-import { serviceNamed, sidecarNamed } from "../../fixtures/machine.ts";
+import { serviceNamed, sidecarNamed } from "../../fixtures/state/machine.ts";
 
 const random = seededRandom(1);
 /** A random integer from 0 to `n - 1`. */

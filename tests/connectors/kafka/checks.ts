@@ -7,11 +7,11 @@ import {
 } from "../../../lib/connector/builtin/kafka/definition.ts";
 import { driver as sinkDriver } from "../../../lib/connector/builtin/kafka/sink.ts";
 import { driver as sourceDriver } from "../../../lib/connector/builtin/kafka/source.ts";
-import { freePort } from "../../fixtures/free_ports.ts";
-import { rejection } from "../../fixtures/rejection.ts";
-import { until } from "../../fixtures/until.ts";
-import { optionsOf } from "../direct_stage.ts";
-import { payloadsOf } from "../open_reader.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";
+import { payloadsOf } from "../../fixtures/drivers/open_reader.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { allowOnlyDescribe, Drivers, type Situations, take } from "./trial.ts";
 
 export const checkSituations: Situations = {
@@ -40,7 +40,9 @@ export const checkSituations: Situations = {
     await using drivers = new Drivers(server);
     await server.createTopic("secured");
     await server.produce("secured", ["v"]);
-    const tls = { ca: await Deno.readTextFile("tests/fixtures/tls/ca.pem") };
+    const tls = {
+      ca: await Deno.readTextFile("tests/fixtures/net/tls/ca.pem"),
+    };
     const sasl = { mechanism: "PLAIN", username: "ada", password: "lovelace" };
     const valid = {
       brokers: [server.secureAddress],

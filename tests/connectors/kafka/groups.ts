@@ -1,11 +1,11 @@
 /** The option `group`: the start at the offsets of another consumer, and the commits. */
 import { Consumer } from "@platformatic/kafka";
 import { assertEquals, assertMatch } from "@std/assert";
-import { HostedRouter } from "../../fixtures/hosted_router.ts";
-import { OnceFolder } from "../../fixtures/once_folder.ts";
-import { until } from "../../fixtures/until.ts";
-import { Reading, stageOf } from "../direct_stage.ts";
-import { numbers } from "../open_reader.ts";
+import { Reading, stageOf } from "../../fixtures/drivers/direct_stage.ts";
+import { numbers } from "../../fixtures/drivers/open_reader.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
 import {
   allowOnlyDescribe,
   checkSource,

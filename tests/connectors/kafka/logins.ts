@@ -4,11 +4,11 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { kafkaSource } from "../../../lib/connector/builtin/kafka/definition.ts";
 import { TopicClient } from "../../../lib/connector/builtin/kafka/topic_client.ts";
-import { OAuthTokens } from "../../../lib/connector/parts/oauth_tokens.ts";
-import { rejection } from "../../fixtures/rejection.ts";
-import { TokenServer } from "../../fixtures/token_server.ts";
-import { until } from "../../fixtures/until.ts";
-import { optionsOf } from "../direct_stage.ts";
+import { OAuthTokens } from "../../../lib/connector/login/oauth_tokens.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";
+import { TokenServer } from "../../fixtures/mocks/token_server.ts";
+import { until } from "../../fixtures/time/until.ts";
 import type { KafkaServer } from "../servers/kafka.ts";
 import { tlsFolder } from "../servers/server_program.ts";
 import {

@@ -6,12 +6,12 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { rejection } from "../../fixtures/rejection.ts";
-import { until } from "../../fixtures/until.ts";
-import { stageOf } from "../direct_stage.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
+import { numbers } from "../../fixtures/drivers/open_reader.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { messagesOf } from "../mirror/kafka.ts";
-import { numbers } from "../open_reader.ts";
-import { tombstone } from "../table_tombstones.ts";
+import { tombstone } from "../sql/table_tombstones.ts";
 import {
   allowOnlyDescribe,
   checkSource,

@@ -1,9 +1,9 @@
 /** The option `topics`. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { wordsOf } from "../../../lib/router/hosted/cursor_words.ts";
-import { until } from "../../fixtures/until.ts";
-import { Reading, textOf } from "../direct_stage.ts";
-import { payloadsOf } from "../open_reader.ts";
+import { Reading, textOf } from "../../fixtures/drivers/direct_stage.ts";
+import { payloadsOf } from "../../fixtures/drivers/open_reader.ts";
+import { until } from "../../fixtures/time/until.ts";
 import {
   allowOnlyDescribe,
   checkSource,

@@ -8,15 +8,15 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
 import {
   kafkaDecodedBytesMax,
   kafkaLongPollMs,
-} from "../../../lib/connector/limits.ts";
-import { rejection } from "../../fixtures/rejection.ts";
-import { until } from "../../fixtures/until.ts";
-import { bytesOf, Reading } from "../direct_stage.ts";
-import { assertRead, payloadsOf } from "../open_reader.ts";
+} from "../../../lib/connector/builtin/kafka/limits.ts";
+import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { bytesOf, Reading } from "../../fixtures/drivers/direct_stage.ts";
+import { assertRead, payloadsOf } from "../../fixtures/drivers/open_reader.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { Drivers, keyed, type Situations, take } from "./trial.ts";
 
 export const readSituations: Situations = {

@@ -1,7 +1,7 @@
 /** What the sink writes and the source reads back. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { textOf } from "../direct_stage.ts";
-import { payloadsOf } from "../open_reader.ts";
+import { textOf } from "../../fixtures/drivers/direct_stage.ts";
+import { payloadsOf } from "../../fixtures/drivers/open_reader.ts";
 import { Drivers, keyed, type Situations, take } from "./trial.ts";
 
 export const roundTripSituations: Situations = {

@@ -10,14 +10,14 @@ import {
   kafkaSink,
   kafkaSource,
 } from "../../../lib/connector/builtin/kafka/definition.ts";
+import { driver as source } from "../../../lib/connector/builtin/kafka/source.ts";
 import type {
   SinkDriver,
   StageContext,
 } from "../../../lib/connector/contract.ts";
-import { driver as source } from "../../../lib/connector/builtin/kafka/source.ts";
-import { loadDriver } from "../../../lib/connector/host/load_driver.ts";
 import type { Reader, ReadStart } from "../../../lib/connector/contract.ts";
-import { recordsOf } from "../../fixtures/batches.ts";
+import { loadDriver } from "../../../lib/connector/host/load_driver.ts";
+import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import {
   bytesOf,
   openSink,
@@ -25,8 +25,8 @@ import {
   Reading,
   stageOf,
   textOf,
-} from "../direct_stage.ts";
-import { openReader } from "../open_reader.ts";
+} from "../../fixtures/drivers/direct_stage.ts";
+import { openReader } from "../../fixtures/drivers/open_reader.ts";
 import type { KafkaServer } from "../servers/kafka.ts";
 
 export type Situations = Record<string, (server: KafkaServer) => Promise<void>>;

@@ -4,14 +4,14 @@ import { Code } from "../../../lib/base/errors.ts";
 import {
   kafkaPartitionFetchBytes,
   kafkaUnwatchedMs,
-} from "../../../lib/connector/limits.ts";
+} from "../../../lib/connector/builtin/kafka/limits.ts";
 import { viewOf } from "../../../lib/data/byte_writer.ts";
 import { wordsOf } from "../../../lib/router/hosted/cursor_words.ts";
-import { rejection } from "../../fixtures/rejection.ts";
-import { until } from "../../fixtures/until.ts";
-import { Reading, textOf } from "../direct_stage.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { Reading, textOf } from "../../fixtures/drivers/direct_stage.ts";
+import { numbers, payloadsOf } from "../../fixtures/drivers/open_reader.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { Trial } from "../mirror/kafka_trial.ts";
-import { numbers, payloadsOf } from "../open_reader.ts";
 import type { KafkaServer } from "../servers/kafka.ts";
 import {
   checkSource,

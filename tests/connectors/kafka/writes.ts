@@ -1,10 +1,10 @@
 /** The sink at refused messages, added partitions and lost answers. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { rejection } from "../../fixtures/rejection.ts";
-import { until } from "../../fixtures/until.ts";
-import { Reading, textOf } from "../direct_stage.ts";
-import { payloadsOf } from "../open_reader.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { Reading, textOf } from "../../fixtures/drivers/direct_stage.ts";
+import { payloadsOf } from "../../fixtures/drivers/open_reader.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { Drivers, keyed, type Situations, take } from "./trial.ts";
 
 export const writeSituations: Situations = {

@@ -7,7 +7,7 @@ import {
   tableText,
 } from "../../../lib/data/table_change.ts";
 import type { Record } from "../../../proto/messages/common.ts";
-import { bytesOf } from "../direct_stage.ts";
+import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 
 type Row = { readonly [column: string]: unknown };
 

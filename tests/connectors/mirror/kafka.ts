@@ -1,6 +1,6 @@
 /** Reads the topics of a mirror with the library's own decoder, and is the target `kafka` of the random test. */
 import { Connection, fetchV12, metadataV10 } from "@platformatic/kafka";
-import { identifier } from "../../../lib/connector/parts/table/clauses.ts";
+import { identifier } from "../../../lib/connector/sql/clauses.ts";
 import { KafkaServer } from "../servers/kafka.ts";
 import type { Target } from "./targets.ts";
 

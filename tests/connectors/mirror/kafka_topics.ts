@@ -6,10 +6,10 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { driver } from "../../../lib/connector/builtin/kafka/mirror/sink.ts";
-import { until } from "../../fixtures/until.ts";
-import { openSink } from "../direct_stage.ts";
-import { Memory } from "./memory.ts";
+import { openSink } from "../../fixtures/drivers/direct_stage.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { compact, ids, type Situations, Trial } from "./kafka_trial.ts";
+import { Memory } from "./memory.ts";
 
 export const topicSituations: Situations = {
   "stops at a refused message, and goes on when the topic takes it": async (

@@ -1,10 +1,14 @@
 /** Calls the driver of a Kafka mirror without a router. */
 import { kafkaSink } from "../../../lib/connector/builtin/kafka/definition.ts";
 import { driver } from "../../../lib/connector/builtin/kafka/mirror/sink.ts";
-import { openSink, optionsOf, stageOf } from "../direct_stage.ts";
+import {
+  openSink,
+  optionsOf,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import type { KafkaServer } from "../servers/kafka.ts";
 import { Changes } from "./changes.ts";
 import { compacted, messagesOf } from "./kafka.ts";
-import type { KafkaServer } from "../servers/kafka.ts";
 
 export const compact = { "cleanup.policy": "compact" };
 export const ids = (count: number) =>

@@ -1,15 +1,19 @@
 /** The steps that the mirrors in ClickHouse, OpenSearch and SQLite all pass. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import type { Spec } from "../../../lib/connector/definition.ts";
 import type { SinkDriver } from "../../../lib/connector/contract.ts";
-import { HostedRouter } from "../../fixtures/hosted_router.ts";
-import { until } from "../../fixtures/until.ts";
-import { openSink, optionsOf, stageOf } from "../direct_stage.ts";
+import type { Spec } from "../../../lib/connector/definition.ts";
+import {
+  openSink,
+  optionsOf,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { PostgresServer } from "../servers/postgres.ts";
 import { createEveryType, insertEveryValue } from "./all_types.ts";
 import { Changes } from "./changes.ts";
 import type { StoreTarget } from "./stores.ts";
 import { difference } from "./targets.ts";
-import { PostgresServer } from "../servers/postgres.ts";
 
 export const unchanged = ["big"];
 const move = (c: Changes, from: number, id: number) =>

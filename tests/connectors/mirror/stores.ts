@@ -4,10 +4,10 @@
  */
 import { backup as copyDatabase, DatabaseSync } from "node:sqlite";
 import type postgres from "postgres";
-import { identifier } from "../../../lib/connector/parts/table/clauses.ts";
+import { identifier } from "../../../lib/connector/sql/clauses.ts";
 import { OpenSearch } from "../servers/opensearch.ts";
 import { PythonServer } from "../servers/python_server.ts";
-import { SqliteFile } from "../sqlite_file.ts";
+import { SqliteFile } from "../sqlite/file.ts";
 import type { Table, Target } from "./targets.ts";
 
 type Texts = (string | null)[];

@@ -1,9 +1,9 @@
 /** The targets of the random test. A new mirror needs one more entry in `targets`. */
 import type postgres from "postgres";
-import { identifier } from "../../../lib/connector/parts/table/clauses.ts";
+import { identifier } from "../../../lib/connector/sql/clauses.ts";
 import { PostgresServer } from "../servers/postgres.ts";
-import { clickHouseTarget, openSearchTarget, sqliteTarget } from "./stores.ts";
 import { kafkaTarget } from "./kafka.ts";
+import { clickHouseTarget, openSearchTarget, sqliteTarget } from "./stores.ts";
 import { constrainedTables } from "./workload.ts";
 
 /** A table of the source's schema `public`, as it is now. */

@@ -1,8 +1,8 @@
 /** A mirror from PostgreSQL to PostgreSQL in a router, with the pipeline file that a user writes. */
 import { assert, assertEquals } from "@std/assert";
 import postgres from "postgres";
-import type { HostedRouter } from "../../fixtures/hosted_router.ts";
-import { until } from "../../fixtures/until.ts";
+import type { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
 import type { PostgresServer } from "../servers/postgres.ts";
 import { difference, rowsOf, type Table } from "./targets.ts";
 

@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import type postgres from "postgres";
 import { pause } from "../../../lib/base/pause.ts";
-import { HostedRouter } from "../../fixtures/hosted_router.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { PostgresServer } from "../servers/postgres.ts";
 
 /** Runs only with the argument `long`, which `.ci/run long` passes. */

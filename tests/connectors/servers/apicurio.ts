@@ -1,6 +1,6 @@
 /** The schema registry Apicurio, in memory. `.ci/long_servers/registry` installs it. */
 import { existsSync } from "node:fs";
-import { freePort } from "../../fixtures/free_ports.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
 import { ServerProgram, serversFolder } from "./server_program.ts";
 
 const home = `${serversFolder}/registry`;

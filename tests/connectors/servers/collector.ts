@@ -2,7 +2,7 @@
  * An OpenTelemetry Collector for one test. It forwards the spans that it accepts to this process,
  * as JSON. `.ci/servers/otelcol` builds it.
  */
-import { freePorts } from "../../fixtures/free_ports.ts";
+import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { findProgram, ServerProgram, serversFolder } from "./server_program.ts";
 
 const program = findProgram("otelcol", `${serversFolder}/otelcol`);

@@ -2,10 +2,10 @@
 import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { Admin, Producer } from "@platformatic/kafka";
-import { freePort } from "../../fixtures/free_ports.ts";
-import { signalled } from "../../fixtures/signalled.ts";
-import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
-import { until } from "../../fixtures/until.ts";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
+import { signalled } from "../../fixtures/process/signalled.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { serversFolder, tlsFolder } from "./server_program.ts";
 
 const isOld = Deno.env.get("CONVEYOR_TEST_KAFKA") === "old";
@@ -21,7 +21,7 @@ export class KafkaServer implements AsyncDisposable {
   readonly #behindSecureProxy = freePort();
   /** Carries all connections of clients that start at `secureAddress`. */
   readonly secureProxy: TcpProxy = new TcpProxy(this.#behindSecureProxy);
-  /** Needs TLS with `tests/fixtures/tls/ca.pem`, and SASL as "ada" with the password "lovelace", or an unsigned JWT. */
+  /** Needs TLS with `tests/fixtures/net/tls/ca.pem`, and SASL as "ada" with the password "lovelace", or an unsigned JWT. */
   readonly secureAddress: string = `localhost:${this.secureProxy.port}`;
   readonly #behindProxy = freePort();
   /** Carries all connections of clients that start at `proxiedAddress`. */

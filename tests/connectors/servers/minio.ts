@@ -1,6 +1,6 @@
 /** A MinIO server for one test. `.ci/servers/minio` installs it. */
 import { AwsClient } from "aws4fetch";
-import { freePort } from "../../fixtures/free_ports.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
 import {
   findProgram,
   ServerProgram,

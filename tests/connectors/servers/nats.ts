@@ -6,7 +6,7 @@ import {
   natsConnection,
 } from "../../../lib/connector/builtin/nats/connection.ts";
 import type { ConnectionOptions } from "../../../lib/connector/builtin/nats/definition.ts";
-import { freePort, freePorts } from "../../fixtures/free_ports.ts";
+import { freePort, freePorts } from "../../fixtures/process/free_ports.ts";
 import { findProgram, ServerProgram, serversFolder } from "./server_program.ts";
 
 const program = findProgram("nats-server", `${serversFolder}/nats`);

@@ -1,8 +1,8 @@
 /** An OpenSearch node for one test. `.ci/servers/opensearch` installs it. */
 import { cpSync, existsSync } from "node:fs";
-import { freePort } from "../../fixtures/free_ports.ts";
-import { signalled } from "../../fixtures/signalled.ts";
-import { until } from "../../fixtures/until.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
+import { signalled } from "../../fixtures/process/signalled.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { serversFolder } from "./server_program.ts";
 
 const home = `${serversFolder}/opensearch`;

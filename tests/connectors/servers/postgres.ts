@@ -1,9 +1,9 @@
 /** A PostgreSQL server for one test. `.ci/servers/postgres` and `postgres18` install it. */
 import { existsSync, globSync } from "node:fs";
 import postgres from "postgres";
-import { freePort } from "../../fixtures/free_ports.ts";
-import { signalled } from "../../fixtures/signalled.ts";
-import { until } from "../../fixtures/until.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
+import { signalled } from "../../fixtures/process/signalled.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { serversFolder, tlsFolder } from "./server_program.ts";
 
 const programs = globSync("/usr/lib/postgresql/*/bin").sort()
@@ -29,7 +29,7 @@ const initdbArgs = [
 /** PostgreSQL refuses to run as root. */
 const user = Deno.uid() === 0 ? { uid: 65534, gid: 65534 } : undefined;
 
-/** Asks for a password, and offers TLS for "localhost" with `tests/fixtures/tls/ca.pem`. */
+/** Asks for a password, and offers TLS for "localhost" with `tests/fixtures/net/tls/ca.pem`. */
 export class PostgresServer implements AsyncDisposable {
   readonly port: number = freePort();
   readonly url: string =

@@ -1,6 +1,6 @@
 /** A server of this folder that is written in Python. `.ci/servers/python` installs its packages. */
 import { existsSync } from "node:fs";
-import { freePort } from "../../fixtures/free_ports.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
 import { ServerProgram, serversFolder } from "./server_program.ts";
 
 export const python = `${serversFolder}/python/bin/python`;

@@ -3,7 +3,7 @@ import { cpSync } from "node:fs";
 import type { Redis } from "ioredis";
 import { nodeConnection } from "../../../lib/connector/builtin/redis/connection.ts";
 import type { RedisOptions } from "../../../lib/connector/builtin/redis/definition.ts";
-import { freePort } from "../../fixtures/free_ports.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
 import { findProgram, ServerProgram } from "./server_program.ts";
 
 const program = findProgram("redis-server");

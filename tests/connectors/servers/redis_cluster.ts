@@ -1,7 +1,7 @@
 /** A Redis Cluster of real nodes. No node replaces a failed one by itself, unless the settings say so. */
 import type { Redis } from "ioredis";
-import { freePort } from "../../fixtures/free_ports.ts";
-import { until } from "../../fixtures/until.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { RedisServer } from "./redis.ts";
 
 /** `busPort` and `peerPort` are for other nodes. With `tls-cluster yes`, `peerPort` is the port for TLS. */

@@ -1,8 +1,8 @@
 /** A server that is one process with a configuration file and a folder for its data. */
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { signalled } from "../../fixtures/signalled.ts";
-import { until } from "../../fixtures/until.ts";
+import { signalled } from "../../fixtures/process/signalled.ts";
+import { until } from "../../fixtures/time/until.ts";
 
 /** The folder into which the scripts in `.ci/servers` install. */
 export const serversFolder: string = Deno.env.get("CONVEYOR_TEST_SERVERS") ??
@@ -10,7 +10,7 @@ export const serversFolder: string = Deno.env.get("CONVEYOR_TEST_SERVERS") ??
 
 /** The folder of the test certificates. */
 export const tlsFolder: string = fileURLToPath(
-  new URL("../../fixtures/tls", import.meta.url),
+  new URL("../../fixtures/net/tls", import.meta.url),
 );
 
 /** The path of a program in `folders` or on the PATH. */

@@ -1,14 +1,14 @@
 /** The runs of `conveyor once` on one source. They share a router in this process, which saves its start. */
 import { assertEquals } from "@std/assert";
 import { AdminClient } from "../../../clients/admin_client.ts";
-import { readPipelines } from "../../../clients/ctl/pipeline_file.ts";
+import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import { endlessFaults } from "../../../lib/connector/host/endless_stages.ts";
 import { compilePipeline } from "../../../lib/records/pipeline/pipeline.ts";
 import { BorrowedPlaces } from "../../../lib/router/local/borrowed_places.ts";
 import { LocalRouter } from "../../../lib/router/local/local_router.ts";
 import { OnceRun } from "../../../lib/router/local/once_run.ts";
-import { bytesOf } from "../../connectors/direct_stage.ts";
-import { OnceFolder } from "../../fixtures/once_folder.ts";
+import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { assertRows, rowsTo } from "./rows.ts";
 import type { Origin, Plan } from "./subject.ts";
 import type { Trial } from "./trial.ts";

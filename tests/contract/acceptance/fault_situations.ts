@@ -3,7 +3,7 @@
  * Such a server can fail or hang at one record, or at all, and not say why.
  */
 import { assertEquals, assertMatch } from "@std/assert";
-import { bytesOf } from "../../connectors/direct_stage.ts";
+import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 import { rowOf, rowsTo } from "./rows.ts";
 import { assertStored, recordsOf, sinkSituations } from "./sink_situations.ts";
 import type { FaultyTarget } from "./subject.ts";

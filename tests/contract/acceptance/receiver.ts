@@ -2,8 +2,8 @@
 import { assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import type { Record } from "../../../proto/messages/common.ts";
-import { textOf } from "../../connectors/direct_stage.ts";
-import { until } from "../../fixtures/until.ts";
+import { textOf } from "../../fixtures/drivers/direct_stage.ts";
+import { until } from "../../fixtures/time/until.ts";
 
 export class Receiver {
   /** The rows that the receiver has acknowledged, with their repeats. */

@@ -1,9 +1,9 @@
 /** The situations that every sink must pass. A new entry runs for all sinks. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { readPipelines } from "../../../clients/ctl/pipeline_file.ts";
+import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
-import { bytesOf, textOf } from "../../connectors/direct_stage.ts";
+import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { assertRows, awkwardRows, numberOf, oddRows, rowsTo } from "./rows.ts";
 import { assertSecretsHidden } from "./secrets.ts";
 import { needed, type Target } from "./subject.ts";

@@ -9,7 +9,7 @@ import {
   Reading,
   stageOf,
   textOf,
-} from "../../connectors/direct_stage.ts";
+} from "../../fixtures/drivers/direct_stage.ts";
 import { assertEnds } from "./end_of_input.ts";
 import { assertGapsReported } from "./gaps.ts";
 import { assertLag, lagRows } from "./lag.ts";

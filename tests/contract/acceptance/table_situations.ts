@@ -1,6 +1,6 @@
 /** The situations for a sink that puts fields into the columns of a table. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { bytesOf, textOf } from "../../connectors/direct_stage.ts";
+import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import type { TableTarget } from "./subject.ts";
 import type { Trial } from "./trial.ts";
 

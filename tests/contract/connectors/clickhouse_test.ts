@@ -1,11 +1,11 @@
 /** `clickhouse` against chdb, the engine of ClickHouse. An outage cuts the network. */
 import { assert } from "@std/assert";
-import { bytesOf } from "../../connectors/direct_stage.ts";
 import {
   pythonMissing,
   PythonServer,
 } from "../../connectors/servers/python_server.ts";
-import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
+import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { accept } from "../acceptance/accept.ts";
 import { linesOf, rowOf } from "../acceptance/rows.ts";
 

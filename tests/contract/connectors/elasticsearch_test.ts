@@ -1,11 +1,11 @@
 /** `elasticsearch` against OpenSearch. An outage cuts the network, because the node restarts slowly. */
 import { Buffer } from "node:buffer";
-import { bytesOf } from "../../connectors/direct_stage.ts";
 import {
   OpenSearch,
   openSearchMissing,
 } from "../../connectors/servers/opensearch.ts";
-import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
+import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { accept } from "../acceptance/accept.ts";
 
 const password = "lovelace";

@@ -1,8 +1,8 @@
 /** `file` on the local disk. In an outage, the path of the folder leads to no folder. */
 import { globSync } from "node:fs";
 import { dirname } from "node:path";
-import { bytesOf, textOf } from "../../connectors/direct_stage.ts";
-import { cri } from "../../fixtures/container_logs.ts";
+import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
+import { cri } from "../../fixtures/formats/container_logs.ts";
 import { accept } from "../acceptance/accept.ts";
 import { fileOf, linesOf } from "../acceptance/rows.ts";
 import type { Origin, Outage, Plan, Target } from "../acceptance/subject.ts";

@@ -1,8 +1,8 @@
 /** `http` with the client and the server of the runtime. An outage cuts the network. */
 import { pause } from "../../../lib/base/pause.ts";
-import { bytesOf } from "../../connectors/direct_stage.ts";
-import { freePort } from "../../fixtures/free_ports.ts";
-import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
+import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
 import { accept } from "../acceptance/accept.ts";
 import { endlessRow, slowRow } from "../acceptance/fault_situations.ts";
 import {

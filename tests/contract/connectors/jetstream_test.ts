@@ -2,17 +2,17 @@
 import { bufferWriter } from "../../../lib/connector/builtin/jetstream/definition.ts";
 import { driver } from "../../../lib/connector/builtin/jetstream/sink.ts";
 import {
-  bytesOf,
-  openSink,
-  optionsOf,
-  stageOf,
-} from "../../connectors/direct_stage.ts";
-import {
   natsLogin,
   natsMissing,
   NatsServer,
   natsUsers,
 } from "../../connectors/servers/nats.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
 import type { Place } from "../acceptance/subject.ts";
 
@@ -40,7 +40,7 @@ accept({
   source: {
     exempt: {
       "end of input":
-        "it needs a source before it: see tests/connectors/once_test.ts",
+        "it needs a source before it: see tests/connectors/commands/once_test.ts",
       "unreadable input": "the source does not read the payloads",
     },
     open(trial, server, { partitions = 1 }) {

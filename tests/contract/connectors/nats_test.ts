@@ -1,11 +1,11 @@
 /** `nats` against a NATS server. An outage is a crash of the server. */
-import { textOf } from "../../connectors/direct_stage.ts";
 import {
   natsLogin,
   natsMissing,
   NatsServer,
   natsUsers,
 } from "../../connectors/servers/nats.ts";
+import { textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
 import { chunksOf, rowOf } from "../acceptance/rows.ts";
 import type { Place } from "../acceptance/subject.ts";

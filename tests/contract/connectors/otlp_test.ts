@@ -1,14 +1,14 @@
 /** `otlp` against a Python server with OpenTelemetry's own messages. A row is the name of a span. */
-import { Channel } from "../../../lib/net/channel.ts";
 import { exportMethod } from "../../../lib/connector/builtin/otlp/protocol.ts";
+import { Channel } from "../../../lib/net/channel.ts";
 import { WireReader } from "../../../proto/wire.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
-import { textOf } from "../../connectors/direct_stage.ts";
 import {
   pythonMissing,
   PythonServer,
 } from "../../connectors/servers/python_server.ts";
-import { freePort } from "../../fixtures/free_ports.ts";
+import { textOf } from "../../fixtures/drivers/direct_stage.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
 import { accept } from "../acceptance/accept.ts";
 import { chunksOf, linesOf } from "../acceptance/rows.ts";
 import type { FaultyTarget } from "../acceptance/subject.ts";

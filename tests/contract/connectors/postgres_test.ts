@@ -1,10 +1,10 @@
 /** `postgres` against Debian's PostgreSQL and version 18. An outage is a crash of the server. */
-import { bytesOf, textOf } from "../../connectors/direct_stage.ts";
 import {
   postgres18Missing,
   postgresMissing,
   PostgresServer,
 } from "../../connectors/servers/postgres.ts";
+import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
 import { rowOf } from "../acceptance/rows.ts";
 import type { Place, Subject } from "../acceptance/subject.ts";

@@ -1,9 +1,9 @@
 /** `s3` against MinIO. An outage cuts the network. */
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
-import { bytesOf } from "../../connectors/direct_stage.ts";
 import { minioMissing, MinioServer } from "../../connectors/servers/minio.ts";
-import { TcpProxy } from "../../fixtures/tcp_proxy.ts";
+import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { accept } from "../acceptance/accept.ts";
 import { fileOf, linesOf, numberOf } from "../acceptance/rows.ts";
 import type { Place } from "../acceptance/subject.ts";

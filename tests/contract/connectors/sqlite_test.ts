@@ -1,7 +1,7 @@
 /** `sqlite` on the local disk. In an outage, another connection holds the lock of the file. */
 import type { DatabaseSync } from "node:sqlite";
-import { bytesOf, textOf } from "../../connectors/direct_stage.ts";
-import { SqliteFile } from "../../connectors/sqlite_file.ts";
+import { SqliteFile } from "../../connectors/sqlite/file.ts";
+import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
 import { rowOf } from "../acceptance/rows.ts";
 

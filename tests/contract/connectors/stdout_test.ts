@@ -1,5 +1,5 @@
 /** `stdout`, read from a pipe. */
-import { bytesOf } from "../../connectors/direct_stage.ts";
+import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
 import { linesOf } from "../acceptance/rows.ts";
 

@@ -1,11 +1,11 @@
 /** RouterAdmin. */
 import { assertEquals } from "@std/assert";
+import { Code } from "../../../lib/base/errors.ts";
 import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
 import { historyService } from "../../../lib/router/handlers/history_handler.ts";
 import { sourceAdminService } from "../../../lib/router/handlers/source_admin_handler.ts";
-import { Code } from "../../../lib/base/errors.ts";
 import { ClusterHealth } from "../../../proto/messages/router.ts";
-import { line } from "../../fixtures/router_setup.ts";
+import { line } from "../../fixtures/routers/router_setup.ts";
 import type { Walk } from "./walk.ts";
 
 const admin = adminService.methods;

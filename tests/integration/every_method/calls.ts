@@ -3,12 +3,12 @@
  * a call is found.
  */
 import { assertObjectMatch } from "@std/assert";
-import { Channel } from "../../../lib/net/channel.ts";
 import type { Code } from "../../../lib/base/errors.ts";
+import { Channel } from "../../../lib/net/channel.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Method } from "../../../proto/service.ts";
-import { Conversation } from "../../fixtures/conversation.ts";
-import { rejection } from "../../fixtures/rejection.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { Conversation } from "../../fixtures/net/conversation.ts";
 
 /** Paths of the methods, and whether a call of them succeeded. */
 export type Called = Map<string, boolean>;

@@ -1,16 +1,16 @@
 /** ClusterService, health, reflection and ping. */
 import { assert, assertEquals } from "@std/assert";
-import { clusterService } from "../../../lib/router/handlers/cluster_handler.ts";
 import { Code } from "../../../lib/base/errors.ts";
+import { clusterService } from "../../../lib/router/handlers/cluster_handler.ts";
+import { NodeSuffrage } from "../../../proto/messages/cluster.ts";
 import {
   HealthCheckResponseServingStatus as ServingStatus,
   type HealthMethods,
 } from "../../../proto/messages/health.ts";
 import type { ServerReflectionMethods } from "../../../proto/messages/reflection.ts";
-import { NodeSuffrage } from "../../../proto/messages/cluster.ts";
 import { serviceOf } from "../../../proto/service.ts";
-import { freePorts } from "../../fixtures/free_ports.ts";
-import { until } from "../../fixtures/until.ts";
+import { freePorts } from "../../fixtures/process/free_ports.ts";
+import { until } from "../../fixtures/time/until.ts";
 import type { Calls } from "./calls.ts";
 import type { Walk } from "./walk.ts";
 

@@ -1,9 +1,9 @@
 /** CheckpointService. */
-import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
-import { checkpointService } from "../../../lib/router/handlers/checkpoint_handler.ts";
 import { Code } from "../../../lib/base/errors.ts";
 import { checkpointBytesMax } from "../../../lib/metadata/limits.ts";
-import { line } from "../../fixtures/router_setup.ts";
+import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
+import { checkpointService } from "../../../lib/router/handlers/checkpoint_handler.ts";
+import { line } from "../../fixtures/routers/router_setup.ts";
 import type { Walk } from "./walk.ts";
 
 const progress = checkpointService.methods;

@@ -1,9 +1,9 @@
 /** SourceRouter, SourceService and SidecarDataPlane: records, pushed and pulled. */
 import { assertEquals } from "@std/assert";
+import { Code } from "../../../lib/base/errors.ts";
+import { traceService } from "../../../lib/records/traces/trace_handler.ts";
 import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
 import { dataPlaneService } from "../../../lib/router/handlers/data_plane_handler.ts";
-import { traceService } from "../../../lib/records/traces/trace_handler.ts";
-import { Code } from "../../../lib/base/errors.ts";
 import {
   AckStatus as PushStatus,
   type PushRecordsResponse,
@@ -18,8 +18,8 @@ import {
 } from "../../../proto/messages/source.ts";
 import type { RecordTailMethods } from "../../../proto/messages/tail.ts";
 import { type Method, serviceOf } from "../../../proto/service.ts";
-import { line } from "../../fixtures/router_setup.ts";
-import { until } from "../../fixtures/until.ts";
+import { line } from "../../fixtures/routers/router_setup.ts";
+import { until } from "../../fixtures/time/until.ts";
 import type { Calls } from "./calls.ts";
 import type { Walk } from "./walk.ts";
 

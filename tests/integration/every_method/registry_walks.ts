@@ -1,12 +1,12 @@
 /** ServiceRegistry, and the offsets of groups. */
 import { assert, assertEquals, assertObjectMatch } from "@std/assert";
+import { Code } from "../../../lib/base/errors.ts";
 import { checkpointService } from "../../../lib/router/handlers/checkpoint_handler.ts";
 import { registryService } from "../../../lib/router/handlers/registry_handler.ts";
-import { Code } from "../../../lib/base/errors.ts";
 import { HealthStatus, ServiceType } from "../../../proto/messages/common.ts";
 import { EventType } from "../../../proto/messages/registry.ts";
+import { until } from "../../fixtures/time/until.ts";
 import type { Walk } from "./walk.ts";
-import { until } from "../../fixtures/until.ts";
 
 const registry = registryService.methods;
 const { commitGroupOffset, getGroupOffsets } = checkpointService.methods;

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { inTime, pause } from "../../../lib/base/pause.ts";
-import { ManualTime } from "../../fixtures/manual_time.ts";
+import { ManualTime } from "../../fixtures/time/manual_time.ts";
 
 Deno.test("pause() lasts its time, and leaves no timer", async () => {
   const time = new ManualTime();

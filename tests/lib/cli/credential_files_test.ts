@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { Configuration } from "../../../lib/cli/configuration.ts";
 import { CredentialFiles } from "../../../lib/cli/credential_files.ts";
 import { serverSettings } from "../../../lib/cli/server_settings.ts";
-import { inFolder } from "../../fixtures/in_folder.ts";
+import { inFolder } from "../../fixtures/process/in_folder.ts";
 
 Deno.test("CredentialFiles renews a changed file once it is stable, and outlives a missing one", () =>
   inFolder(async (folder) => {

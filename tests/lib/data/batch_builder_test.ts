@@ -4,7 +4,7 @@ import {
   BatchBuilder,
   NumberedFields,
 } from "../../../lib/data/batch_builder.ts";
-import { batchCodec, randomRecords } from "../../fixtures/batches.ts";
+import { batchCodec, randomRecords } from "../../fixtures/drivers/batches.ts";
 
 Deno.test("BatchBuilder serializes any part of its records with consecutive numbers", () => {
   const random = seededRandom(1);

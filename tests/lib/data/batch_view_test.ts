@@ -3,7 +3,11 @@ import { seededRandom } from "../../../lib/base/random.ts";
 import { BatchView } from "../../../lib/data/batch_view.ts";
 import { RecordJoin } from "../../../proto/record_join.ts";
 import { RecordView } from "../../../proto/record_view.ts";
-import { batchCodec, batchOf, randomRecords } from "../../fixtures/batches.ts";
+import {
+  batchCodec,
+  batchOf,
+  randomRecords,
+} from "../../fixtures/drivers/batches.ts";
 
 const records = randomRecords(200, seededRandom(2)).filter(({ id }) => id).map((
   record,

@@ -1,9 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../../../lib/base/random.ts";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
-import { layoutMissesMax } from "../../../lib/data/limits.ts";
 import { JsonDocument } from "../../../lib/data/json_document.ts";
-import { pick } from "../../fixtures/mutations.ts";
+import { layoutMissesMax } from "../../../lib/data/limits.ts";
+import { pick } from "../../fixtures/wire/mutations.ts";
 
 Deno.test("JsonMembers copies only what JSON.stringify would write", () => {
   const random = seededRandom(1);

@@ -9,7 +9,7 @@ import {
   tableText,
   versionOf,
 } from "../../../lib/data/table_change.ts";
-import { batchOf } from "../../fixtures/batches.ts";
+import { batchOf } from "../../fixtures/drivers/batches.ts";
 
 function metadataOf(name: string, nth: number) {
   return {

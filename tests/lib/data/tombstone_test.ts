@@ -2,7 +2,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { isTombstone } from "../../../lib/data/tombstone.ts";
 import { rowWriter } from "../../../lib/formats/row_writer.ts";
-import { batchOf } from "../../fixtures/batches.ts";
+import { batchOf } from "../../fixtures/drivers/batches.ts";
 
 const metadata = { "kafka.tombstone": "true" };
 const batch = batchOf([

@@ -10,8 +10,8 @@ import {
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { avroBlockBytesMax } from "../../../lib/formats/limits.ts";
 import { InvalidSchema, Misfit } from "../../../lib/formats/misfit.ts";
-import { binaryRowsOf } from "../../fixtures/binary_rows.ts";
-import { codecOf, schemaOf } from "../../fixtures/schema_samples.ts";
+import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";
+import { codecOf, schemaOf } from "../../fixtures/formats/schema_samples.ts";
 
 const schema = (json: unknown) => schemaOf("avro", JSON.stringify(json));
 const codec = (json: unknown, wanted?: unknown) =>

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { assertEquals } from "@std/assert";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { rowWriter } from "../../../lib/formats/row_writer.ts";
-import { batchOf } from "../../fixtures/batches.ts";
+import { batchOf } from "../../fixtures/drivers/batches.ts";
 
 Deno.test("CsvWriter quotes and escapes each kind of value", () => {
   const cases = [

@@ -7,7 +7,10 @@ import {
   typeAt,
 } from "../../../lib/formats/data_type.ts";
 import { messageFormat } from "../../../lib/formats/message_codec.ts";
-import { schemaOf, schemaSamples } from "../../fixtures/schema_samples.ts";
+import {
+  schemaOf,
+  schemaSamples,
+} from "../../fixtures/formats/schema_samples.ts";
 
 const plain = (kind: string) => ({ kind }) as DataType;
 const time = (digits: number, form = "instant") =>

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch } from "@std/assert";
 import type { ReadOptions } from "../../../lib/formats/format.ts";
 import { lineBytesMax } from "../../../lib/formats/limits.ts";
-import { rowsOf, shown } from "../../fixtures/rows.ts";
+import { rowsOf, shown } from "../../fixtures/formats/rows.ts";
 
 /** Also checks that single bytes give the same rows. A fault is shown without the parser's words. */
 function read(

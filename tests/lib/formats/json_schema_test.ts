@@ -1,6 +1,6 @@
 import { assertThrows } from "@std/assert";
 import { Misfit } from "../../../lib/formats/misfit.ts";
-import { codecOf, schemaOf } from "../../fixtures/schema_samples.ts";
+import { codecOf, schemaOf } from "../../fixtures/formats/schema_samples.ts";
 
 Deno.test("JSON Schema follows a reference, also beside the id of its schema", async () => {
   const roots = [{}, {

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { InvalidSchema, Misfit } from "../../../lib/formats/misfit.ts";
-import { codecOf, schemaOf } from "../../fixtures/schema_samples.ts";
+import { codecOf, schemaOf } from "../../fixtures/formats/schema_samples.ts";
 
 const hex = (text: string) => Buffer.from(text, "hex");
 const file = (text: string, head = 'syntax = "proto3";') =>

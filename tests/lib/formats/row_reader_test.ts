@@ -5,7 +5,7 @@ import type { Format } from "../../../lib/formats/format.ts";
 import { csvRowLinesMax, lineBytesMax } from "../../../lib/formats/limits.ts";
 import { RowList } from "../../../lib/formats/row_list.ts";
 import { RowReader } from "../../../lib/formats/row_reader.ts";
-import { rowsOf, shown } from "../../fixtures/rows.ts";
+import { rowsOf, shown } from "../../fixtures/formats/rows.ts";
 
 function read(
   format: Format,

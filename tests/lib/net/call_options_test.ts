@@ -4,8 +4,11 @@ import { SinkClient } from "../../../clients/sink_client.ts";
 import { TransformClient } from "../../../clients/transform_client.ts";
 import { Code } from "../../../lib/base/errors.ts";
 import { serveSink } from "../../../lib/connector/connector.ts";
-import { rejection } from "../../fixtures/rejection.ts";
-import { recordOf, startTransform } from "../../fixtures/transform_server.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import {
+  recordOf,
+  startTransform,
+} from "../../fixtures/services/transform_server.ts";
 
 /** The options, and the field that the error must name. */
 const wrongOptions: readonly (readonly [unknown, string])[] = [

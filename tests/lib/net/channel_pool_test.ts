@@ -5,11 +5,11 @@ import { timeoutMsMax } from "../../../lib/base/limits.ts";
 import { ChannelPool, urlOf } from "../../../lib/net/channel_pool.ts";
 import { RpcServer } from "../../../lib/net/rpc/server.ts";
 import { rawMethod } from "../../../proto/service.ts";
-import { rejection } from "../../fixtures/rejection.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   identityHandlers,
   transformService,
-} from "../../fixtures/transform_server.ts";
+} from "../../fixtures/services/transform_server.ts";
 
 const processBatch = rawMethod(transformService.methods.processBatch);
 const request = new Uint8Array(0);

@@ -3,19 +3,19 @@
  * could not reach. The timer does not keep the process alive.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import type { ConnectOptions } from "../../../lib/net/channel_options.ts";
 import { TransformClient } from "../../../clients/transform_client.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { rejection } from "../../fixtures/rejection.ts";
+import type { ConnectOptions } from "../../../lib/net/channel_options.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   identityHandlers,
   recordOf,
   startTransform,
-} from "../../fixtures/transform_server.ts";
+} from "../../fixtures/services/transform_server.ts";
 
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
 
-const tlsFolder = new URL("../../fixtures/tls/", import.meta.url);
+const tlsFolder = new URL("../../fixtures/net/tls/", import.meta.url);
 const pem = (name: string): string =>
   Deno.readTextFileSync(new URL(name, tlsFolder));
 const serverTls = { cert: pem("server.pem"), key: pem("server.key") };

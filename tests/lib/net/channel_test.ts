@@ -1,16 +1,16 @@
 import { assert, assertEquals, assertGreater } from "@std/assert";
-import type { ConnectOptions } from "../../../lib/net/channel_options.ts";
 import { TransformClient } from "../../../clients/transform_client.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { timeoutMsMax } from "../../../lib/base/limits.ts";
+import type { ConnectOptions } from "../../../lib/net/channel_options.ts";
 import type { CallContext } from "../../../lib/net/rpc/handler.ts";
-import { rejection } from "../../fixtures/rejection.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   identityHandlers,
   recordOf,
   startTransform,
   type TransformServer,
-} from "../../fixtures/transform_server.ts";
+} from "../../fixtures/services/transform_server.ts";
 
 /** A transform whose capabilities are the result of `answer`. */
 function answering(

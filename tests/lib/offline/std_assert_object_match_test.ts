@@ -1,5 +1,5 @@
 import { assertEquals, assertObjectMatch } from "@std/assert";
-import { diff, failure } from "../../fixtures/failed_assertion.ts";
+import { diff, failure } from "../../fixtures/assertions/failed_assertion.ts";
 
 Deno.test("assertObjectMatch() matches a part of objects and arrays, in depth", () => {
   const key = Symbol("key");

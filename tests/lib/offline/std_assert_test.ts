@@ -13,7 +13,7 @@ import {
   assertStringIncludes,
   fail,
 } from "@std/assert";
-import { diff, failure } from "../../fixtures/failed_assertion.ts";
+import { diff, failure } from "../../fixtures/assertions/failed_assertion.ts";
 
 Deno.test("AssertionError() is an Error of that name, with its cause", () => {
   const error = new AssertionError("What", { cause: 1 });

@@ -5,7 +5,10 @@ import {
   assertThrows,
   fail,
 } from "@std/assert";
-import { failure, rejection } from "../../fixtures/failed_assertion.ts";
+import {
+  failure,
+  rejection,
+} from "../../fixtures/assertions/failed_assertion.ts";
 
 Deno.test("assertThrows() returns what was thrown, of any type", () => {
   for (const thrown of ["Panic!", 1, null, undefined, new Error("foo")]) {

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { untilHeard } from "../../../lib/router/membership.ts";
-import { rejection } from "../../fixtures/rejection.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
 
 Deno.test("untilHeard() retries until a majority answers, and logs the reason at most once in a while", async () => {
   const refusals = [Code.Unavailable, Code.DeadlineExceeded, Code.Unavailable];

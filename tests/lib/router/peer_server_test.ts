@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { PeerServer } from "../../../lib/router/peer_server.ts";
-import { rejection } from "../../fixtures/rejection.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
 
 /** A server that fails at these attempts to listen, and a log of its calls. */
 function peerServer(...failures: boolean[]) {

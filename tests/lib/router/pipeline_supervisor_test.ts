@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { BackupClient } from "../../../clients/backup_client.ts";
-import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
 import { commitOffsets } from "../../../lib/metadata/consensus/offset_changes.ts";
 import type { ReplicatedState } from "../../../lib/metadata/consensus/replicated_state.ts";
+import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
 import {
   offsetLookupTimeoutMs,
   pipelinesSliceMs,
@@ -11,10 +11,10 @@ import {
   type PipelinesPort,
   PipelineSupervisor,
 } from "../../../lib/router/pipeline_supervisor.ts";
-import { until } from "../../fixtures/metadata_cluster.ts";
-import { edge, pipelineConfig, stage } from "../../fixtures/pipelines.ts";
-import { register } from "../../fixtures/services.ts";
-import { StateCluster } from "../../fixtures/state_cluster.ts";
+import { until } from "../../fixtures/consensus/metadata_cluster.ts";
+import { edge, pipelineConfig, stage } from "../../fixtures/flow/pipelines.ts";
+import { register } from "../../fixtures/state/services.ts";
+import { StateCluster } from "../../fixtures/state/state_cluster.ts";
 
 /** The calls that a node got, in order. */
 function recorded(): { port: PipelinesPort; told: string[] } {

@@ -6,7 +6,7 @@ import {
 import { codecOf } from "../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { schema } from "../../../proto/schema.ts";
-import { line } from "../../fixtures/router_setup.ts";
+import { line } from "../../fixtures/routers/router_setup.ts";
 
 const config = codecOf<PipelineConfig>(
   schema.lookupType("conveyor.router.PipelineConfig"),

@@ -1,20 +1,20 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import type { MessageInit } from "../../../proto/codec.ts";
-import { HealthStatus, ServiceType } from "../../../proto/messages/common.ts";
-import type { Service } from "../../../proto/messages/state.ts";
+import { systemClock } from "../../../lib/base/clock.ts";
+import { systemScheduler } from "../../../lib/base/scheduler.ts";
+import { ChannelPool } from "../../../lib/net/channel_pool.ts";
+import { RpcServer } from "../../../lib/net/rpc/server.ts";
 import type {
   InstanceRequest,
   ServedKind,
   ServiceInstance,
 } from "../../../lib/records/flow/ports.ts";
 import type { ServiceSelection } from "../../../lib/records/pipeline/types.ts";
-import { ChannelPool } from "../../../lib/net/channel_pool.ts";
-import { systemClock } from "../../../lib/base/clock.ts";
 import { PulledStages } from "../../../lib/records/pull/pulled_stages.ts";
-import { RpcServer } from "../../../lib/net/rpc/server.ts";
-import { systemScheduler } from "../../../lib/base/scheduler.ts";
 import { StateDirectory } from "../../../lib/router/service_directory.ts";
-import { Machine, serviceNamed } from "../../fixtures/machine.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
+import { HealthStatus, ServiceType } from "../../../proto/messages/common.ts";
+import type { Service } from "../../../proto/messages/state.ts";
+import { Machine, serviceNamed } from "../../fixtures/state/machine.ts";
 
 /** A state, and a directory that follows its changes. */
 class Register implements AsyncDisposable {

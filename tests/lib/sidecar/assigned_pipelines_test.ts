@@ -6,12 +6,12 @@ import type {
   PipelineAssignment,
   StageAssignment,
 } from "../../../proto/messages/sidecar.ts";
-import { FlowWorld } from "../../fixtures/flow_world.ts";
-import { writesAll } from "../../fixtures/world_services.ts";
-import { orders } from "../../fixtures/world_source.ts";
-import { recordBatchMessage } from "../../fixtures/record_messages.ts";
-import { edge, pipelineConfig, stage } from "../../fixtures/pipelines.ts";
-import { podOf } from "../../fixtures/local_instances.ts";
+import { FlowWorld } from "../../fixtures/flow/flow_world.ts";
+import { edge, pipelineConfig, stage } from "../../fixtures/flow/pipelines.ts";
+import { writesAll } from "../../fixtures/flow/world_services.ts";
+import { orders } from "../../fixtures/flow/world_source.ts";
+import { podOf } from "../../fixtures/sidecars/local_instances.ts";
+import { recordBatchMessage } from "../../fixtures/wire/record_messages.ts";
 
 const drainTimeoutMs = 5_000;
 const config = pipelineConfig({

@@ -4,21 +4,21 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { CoordinatorClient } from "../../../clients/coordinator_client.ts";
-import { sidecarService } from "../../../lib/router/handlers/sidecar_handler.ts";
 import { requestIdKey } from "../../../lib/base/metadata_keys.ts";
+import { ChannelPool } from "../../../lib/net/channel_pool.ts";
 import type { Handlers } from "../../../lib/net/rpc/handler.ts";
 import { RpcServer } from "../../../lib/net/rpc/server.ts";
-import { ChannelPool } from "../../../lib/net/channel_pool.ts";
+import { sidecarService } from "../../../lib/router/handlers/sidecar_handler.ts";
+import { AssignedPipelines } from "../../../lib/sidecar/assigned_pipelines.ts";
 import {
   ClusterAssignments,
   type ClusterAssignmentsParts,
 } from "../../../lib/sidecar/cluster_assignments.ts";
-import { AssignedPipelines } from "../../../lib/sidecar/assigned_pipelines.ts";
 import { RoutingTable } from "../../../lib/sidecar/routing_table.ts";
 import type { SidecarCoordinatorMethods } from "../../../proto/messages/sidecar.ts";
-import { FlowWorld } from "../../fixtures/flow_world.ts";
-import { until } from "../../fixtures/until.ts";
-import { podOf } from "../../fixtures/local_instances.ts";
+import { FlowWorld } from "../../fixtures/flow/flow_world.ts";
+import { podOf } from "../../fixtures/sidecars/local_instances.ts";
+import { until } from "../../fixtures/time/until.ts";
 
 const sidecarId = "pod-1";
 

@@ -3,7 +3,7 @@ import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { ClusterLetters } from "../../../lib/sidecar/cluster_letters.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
-import { letter } from "../../fixtures/letters.ts";
+import { letter } from "../../fixtures/flow/letters.ts";
 
 Deno.test("ClusterLetters gives a dead letter the same id each time, and different ones different ids", async () => {
   const asked: (string | undefined)[][] = [];

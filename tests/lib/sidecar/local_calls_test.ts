@@ -3,8 +3,8 @@ import { Code } from "../../../lib/base/errors.ts";
 import { attemptTimeoutMs } from "../../../lib/records/limits.ts";
 import { LocalCalls } from "../../../lib/sidecar/local_calls.ts";
 import { ServiceType } from "../../../proto/messages/sidecar.ts";
-import { podOf } from "../../fixtures/local_instances.ts";
-import { rejection } from "../../fixtures/rejection.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { podOf } from "../../fixtures/sidecars/local_instances.ts";
 
 const [first, second] = ["http://here:1", "http://here:2"];
 

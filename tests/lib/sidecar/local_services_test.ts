@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { serveTransform } from "@conveyor/grpc/connector";
+import { ChannelPool } from "../../../lib/net/channel_pool.ts";
 import { Health } from "../../../lib/net/rpc/health.ts";
 import { RpcServer } from "../../../lib/net/rpc/server.ts";
-import { ChannelPool } from "../../../lib/net/channel_pool.ts";
 import { LocalServices } from "../../../lib/sidecar/local_services.ts";
-import { freePorts } from "../../fixtures/free_ports.ts";
 import { ServiceType } from "../../../proto/messages/sidecar.ts";
+import { freePorts } from "../../fixtures/process/free_ports.ts";
 
 Deno.test("LocalServices counts a service as broken after two failed checks, and as healthy after one success", async () => {
   const health = new Health();

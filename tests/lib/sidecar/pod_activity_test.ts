@@ -1,9 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { PodActivity } from "../../../lib/sidecar/pod_activity.ts";
-import { straight } from "../../fixtures/flow_pipelines.ts";
-import { FlowWorld } from "../../fixtures/flow_world.ts";
-import { writesAll } from "../../fixtures/world_services.ts";
-import { orders } from "../../fixtures/world_source.ts";
+import { straight } from "../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../fixtures/flow/flow_world.ts";
+import { writesAll } from "../../fixtures/flow/world_services.ts";
+import { orders } from "../../fixtures/flow/world_source.ts";
 
 Deno.test("PodActivity.pipelines() includes a disabled pipeline until its last record is settled", () => {
   const world = new FlowWorld();

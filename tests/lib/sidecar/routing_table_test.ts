@@ -1,9 +1,9 @@
 import { assertEquals } from "@std/assert";
-import type { ServedKind } from "../../../lib/records/flow/ports.ts";
 import { ChannelPool } from "../../../lib/net/channel_pool.ts";
+import type { ServedKind } from "../../../lib/records/flow/ports.ts";
 import { RoutingTable } from "../../../lib/sidecar/routing_table.ts";
 import type { StageAssignment } from "../../../proto/messages/sidecar.ts";
-import { podOf } from "../../fixtures/local_instances.ts";
+import { podOf } from "../../fixtures/sidecars/local_instances.ts";
 
 const routers = ["http://10.0.0.8:50051", "http://10.0.0.9:50051"];
 

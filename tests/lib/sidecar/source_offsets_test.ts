@@ -1,10 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
-import { checkpointService } from "../../../lib/router/handlers/checkpoint_handler.ts";
 import { Code } from "../../../lib/base/errors.ts";
-import { sourceOffsets } from "../../../lib/sidecar/source_offsets.ts";
 import { Loopback } from "../../../lib/net/rpc/loopback.ts";
-import { rejection } from "../../fixtures/rejection.ts";
+import { checkpointService } from "../../../lib/router/handlers/checkpoint_handler.ts";
+import { sourceOffsets } from "../../../lib/sidecar/source_offsets.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
 
 Deno.test("sourceOffsets() returns the positions of a source from the cluster, and skips refused records", async () => {
   const positions = new Map([[0, 7n], [3, 2n ** 64n - 1n]]);

@@ -1,5 +1,13 @@
 /** Defines `clickhouse`. */
+import { mirrorConflict, mirrorFields } from "../../../mirror/options.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import { recordFields } from "../../field_option.ts";
+import {
+  basicLoginFields,
+  clientConflict,
+  clientFields,
+  compressionField,
+} from "../../http/http_options.ts";
 import {
   choice,
   group,
@@ -10,15 +18,7 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
-import { bulkBatch } from "../../parts/bulk_batch.ts";
-import {
-  basicLoginFields,
-  clientConflict,
-  clientFields,
-  compressionField,
-} from "../../parts/http_options.ts";
-import { recordFields } from "../../parts/field_option.ts";
-import { mirrorConflict, mirrorFields } from "../../parts/mirror_options.ts";
+import { bulkBatch } from "../../sink/bulk_batch.ts";
 
 const setting = parsed(
   "must be a text, a number, true or false",

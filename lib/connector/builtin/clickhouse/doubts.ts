@@ -1,6 +1,6 @@
 /** Collects the warnings about a batch while it is encoded. They count only if its insert succeeds. */
 import { warnedNamesMax } from "../../limits.ts";
-import { emptyColumn, type ValueWarning } from "../../parts/value_warnings.ts";
+import { emptyColumn, type ValueWarning } from "../../sink/value_warnings.ts";
 
 export type Doubt = readonly [ValueWarning, name: string, records: number];
 

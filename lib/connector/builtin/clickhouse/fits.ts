@@ -6,7 +6,7 @@ import {
   rounded,
   unknownField,
   type ValueWarning,
-} from "../../parts/value_warnings.ts";
+} from "../../sink/value_warnings.ts";
 import { type ClickHouseOptions, isOn, unknownFieldsOf } from "./definition.ts";
 import type { Doubts } from "./doubts.ts";
 import type { Column } from "./table.ts";

@@ -1,16 +1,16 @@
 /** Writes records as lines of the format JSONEachRow. */
 import { cachedText } from "../../../../proto/text_cache.ts";
+import type { BatchView } from "../../../data/batch_view.ts";
+import type { ByteWriter } from "../../../data/byte_writer.ts";
 import { fieldJson, payloadJson } from "../../../data/field.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../../data/json_scan.ts";
 import { objectLine, scanObject } from "../../../formats/row_writer.ts";
-import type { BatchView } from "../../../data/batch_view.ts";
-import type { ByteWriter } from "../../../data/byte_writer.ts";
 import {
   deleteRefusal,
   hidesDeletes,
   refuseTombstone,
-} from "../../parts/removals.ts";
-import type { Encode } from "../../parts/write_encoded.ts";
+} from "../../sink/removals.ts";
+import type { Encode } from "../../sink/write_encoded.ts";
 import type { ClickHouseOptions } from "./definition.ts";
 import type { Doubts } from "./doubts.ts";
 import { Fits } from "./fits.ts";

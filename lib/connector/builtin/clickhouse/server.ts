@@ -6,8 +6,8 @@ import {
   blamelessCode,
   bulkCode,
   textOf,
-} from "../../parts/http_answer.ts";
-import { HttpClient, type HttpRequest } from "../../parts/http_client.ts";
+} from "../../http/http_answer.ts";
+import { HttpClient, type HttpRequest } from "../../http/http_client.ts";
 import { type ClickHouseOptions, unknownFieldsOf } from "./definition.ts";
 
 const defaults = {

@@ -8,21 +8,21 @@ import type {
   StageContext,
   WriteCall,
 } from "../../contract.ts";
-import { clickHouseTableAgeMs } from "../../limits.ts";
-import { digest } from "../../parts/digest.ts";
+import { digest } from "../../digest.ts";
 import {
   repeatingBeforeHalving,
   unknownFault,
-} from "../../parts/unknown_fault.ts";
-import { ValueWarnings } from "../../parts/value_warnings.ts";
+} from "../../sink/unknown_fault.ts";
+import { ValueWarnings } from "../../sink/value_warnings.ts";
 import {
   type Encode,
   type Encoded,
   failureAt,
   writeEncoded,
-} from "../../parts/write_encoded.ts";
+} from "../../sink/write_encoded.ts";
 import type { ClickHouseOptions } from "./definition.ts";
 import { Doubts } from "./doubts.ts";
+import { clickHouseTableAgeMs } from "./limits.ts";
 import { rowEncoder } from "./rows.ts";
 import { ClickHouse, noRows, type Rehearsal, ViewError } from "./server.ts";
 import {

@@ -9,7 +9,7 @@ import {
   type JsonSource,
   scanJson,
 } from "../../../data/json_scan.ts";
-import * as precision from "../../parts/precision.ts";
+import * as precision from "../../sql/precision.ts";
 
 /** Returns the rule that the value in this range breaks, or undefined. */
 export type ValueCheck = (

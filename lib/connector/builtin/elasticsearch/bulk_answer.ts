@@ -7,9 +7,9 @@ import {
   bulkCode,
   codeOfStatus,
   textOf,
-} from "../../parts/http_answer.ts";
-import { unknownFault } from "../../parts/unknown_fault.ts";
-import { failureAt } from "../../parts/write_encoded.ts";
+} from "../../http/http_answer.ts";
+import { unknownFault } from "../../sink/unknown_fault.ts";
+import { failureAt } from "../../sink/write_encoded.ts";
 
 export type Action = "create" | "index" | "delete";
 

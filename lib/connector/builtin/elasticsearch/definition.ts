@@ -1,5 +1,13 @@
 /** Defines `elasticsearch` and `opensearch`. */
+import { mirrorConflict, mirrorFields } from "../../../mirror/options.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import { recordField } from "../../field_option.ts";
+import {
+  basicLoginFields,
+  clientConflict,
+  clientFields,
+  compressionField,
+} from "../../http/http_options.ts";
 import {
   choice,
   group,
@@ -8,15 +16,7 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
-import { datedName } from "../../parts/dated_name.ts";
-import {
-  basicLoginFields,
-  clientConflict,
-  clientFields,
-  compressionField,
-} from "../../parts/http_options.ts";
-import { recordField } from "../../parts/field_option.ts";
-import { mirrorConflict, mirrorFields } from "../../parts/mirror_options.ts";
+import { datedName } from "../../sink/dated_name.ts";
 
 const options = group({
   ...clientFields({

@@ -9,20 +9,20 @@ import { isTombstone } from "../../../data/tombstone.ts";
 import { mediaTypes } from "../../../formats/format.ts";
 import { objectLine, scanObject } from "../../../formats/row_writer.ts";
 import type { SinkDriver } from "../../contract.ts";
-import { documentIdBytesMax } from "../../limits.ts";
-import { namesFor, timePlaceholder } from "../../parts/dated_name.ts";
-import { digest } from "../../parts/digest.ts";
+import { digest } from "../../digest.ts";
 import {
   answerError,
   blamelessCode,
   refuseWebPage,
   textOf,
-} from "../../parts/http_answer.ts";
-import { HttpClient, urlBelow } from "../../parts/http_client.ts";
-import { deletedKey } from "../../parts/table/tombstones.ts";
-import { type Encode, writeEncoded } from "../../parts/write_encoded.ts";
+} from "../../http/http_answer.ts";
+import { HttpClient, urlBelow } from "../../http/http_client.ts";
+import { namesFor, timePlaceholder } from "../../sink/dated_name.ts";
+import { type Encode, writeEncoded } from "../../sink/write_encoded.ts";
+import { deletedKey } from "../../sql/tombstones.ts";
 import { type Action, bulkFailures, itemsOf } from "./bulk_answer.ts";
 import type { ElasticsearchOptions } from "./definition.ts";
+import { documentIdBytesMax } from "./limits.ts";
 
 export const driver: SinkDriver<ElasticsearchOptions> = {
   async check(options) {

@@ -12,7 +12,6 @@ import {
 } from "../../../formats/format.ts";
 import { withHead } from "../../../formats/row_writer.ts";
 import type { WriteCall } from "../../contract.ts";
-import { directWriteBytesMax, fileLockPollMsMax } from "../../limits.ts";
 import type { Members } from "./compressed_members.ts";
 import {
   openToWrite,
@@ -22,6 +21,7 @@ import {
   writeAllSync,
 } from "./disk.ts";
 import { type Header, headerFault } from "./file_header.ts";
+import { directWriteBytesMax, fileLockPollMsMax } from "./limits.ts";
 
 /** Resolves when the rows are durable. Each call opens the file, so that it can be rotated. */
 export async function append(

@@ -2,8 +2,8 @@
  * The files that a source with too many files has read and closed. The cursor has only their spans.
  * Memory also has their bookmarks, so until a restart a closed file that grows is not repeated.
  */
-import { digest } from "../../parts/digest.ts";
-import { type Doubts, type Entry, ReadSpans } from "../../parts/read_spans.ts";
+import { digest } from "../../digest.ts";
+import { type Doubts, type Entry, ReadSpans } from "../../files/read_spans.ts";
 import { type Bookmark, createdMsOf } from "./file_cursor.ts";
 import type { FoundFile } from "./listing.ts";
 

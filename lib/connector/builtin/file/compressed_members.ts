@@ -9,8 +9,8 @@ import { compressed } from "../../../formats/compression.ts";
 import type { Compression } from "../../../formats/format.ts";
 import { readChunkBytes } from "../../../formats/limits.ts";
 import { zstdDecoder } from "../../../formats/zstd.ts";
-import { gzipMemberBytesMax } from "../../limits.ts";
 import { readAt } from "./disk.ts";
+import { gzipMemberBytesMax } from "./limits.ts";
 
 /** Six bytes of position and four of length follow the mark. */
 const marks = {

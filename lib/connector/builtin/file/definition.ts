@@ -1,6 +1,28 @@
 /** Defines `file`. */
 import { dirname } from "node:path";
+import {
+  type BinaryName,
+  binaryNames,
+  isBinary,
+} from "../../../formats/binary_format.ts";
+import {
+  type Format,
+  formatOfName,
+  formats,
+  type InputFormat,
+  inputFormat,
+  readFormats,
+} from "../../../formats/format.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import {
+  binaryConflict,
+  columnsConflict,
+  compressionFields,
+  readFields,
+  writeFields,
+} from "../../files/format_options.ts";
+import { mergeConflict, mergeField } from "../../files/merge_option.ts";
+import { partitionField } from "../../files/partitions.ts";
 import {
   choice,
   duration,
@@ -12,30 +34,8 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
-import { mergeConflict, mergeField } from "../../parts/merge_option.ts";
-import { partitionField } from "../../parts/partitions.ts";
-import { bulkBatch } from "../../parts/bulk_batch.ts";
-import {
-  type Format,
-  formatOfName,
-  formats,
-  type InputFormat,
-  inputFormat,
-  readFormats,
-} from "../../../formats/format.ts";
-import {
-  type BinaryName,
-  binaryNames,
-  isBinary,
-} from "../../../formats/binary_format.ts";
 import { fileSchemaField, withSchemaUses } from "../../schemas/options.ts";
-import {
-  binaryConflict,
-  columnsConflict,
-  compressionFields,
-  readFields,
-  writeFields,
-} from "../../parts/format_options.ts";
+import { bulkBatch } from "../../sink/bulk_batch.ts";
 import { baseFolder, isPathPattern } from "./path_pattern.ts";
 
 const multiline = group(

@@ -3,8 +3,8 @@
  * bookmark for each other file. The cluster stores cursors, so later versions must read this form.
  * Earlier versions have no spans, and their bookmarks end after `checked`.
  */
-import { digest } from "../../parts/digest.ts";
 import type { Position } from "../../../formats/row.ts";
+import { digest } from "../../digest.ts";
 import type { PathOptions } from "./path_pattern.ts";
 
 export interface Bookmark extends Position, FileNotes {

@@ -4,8 +4,7 @@
  */
 import { messageOf } from "../../../base/errors.ts";
 import type { ReadEvent, StageContext } from "../../contract.ts";
-import { openFilesMax } from "./limits.ts";
-import { reportDoubts } from "../../parts/listing_doubts.ts";
+import { reportDoubts } from "../../files/listing_doubts.ts";
 import { ClosedFiles } from "./closed_files.ts";
 import type { FileSettings } from "./definition.ts";
 import { isStartOf } from "./file_copy.ts";
@@ -16,6 +15,7 @@ import {
   firstBookmark,
   spansOf,
 } from "./file_cursor.ts";
+import { openFilesMax } from "./limits.ts";
 import {
   failOn,
   filesAround,

@@ -3,8 +3,7 @@ import type { InputFormat } from "../../../formats/format.ts";
 import type { Position, RowEnd } from "../../../formats/row.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import type { ReadRecords, StageContext } from "../../contract.ts";
-import { fileCheckBytes } from "./limits.ts";
-import { FileRecords, type RowMark } from "../../parts/file_records.ts";
+import { FileRecords, type RowMark } from "../../files/file_records.ts";
 import { type FileSettings, hasEvents } from "./definition.ts";
 import {
   type Bookmark,
@@ -13,6 +12,7 @@ import {
   type OpenEvents,
 } from "./file_cursor.ts";
 import { startAt } from "./last_row.ts";
+import { fileCheckBytes } from "./limits.ts";
 import { LogEvents } from "./log_events.ts";
 
 export interface PassParts {

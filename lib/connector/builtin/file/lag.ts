@@ -1,7 +1,7 @@
 /** The lag of a `file` source: the bytes of its files after their bookmarks. It opens no file. */
 import type { StageContext } from "../../contract.ts";
+import { bytesAfter, isCompressed } from "../../files/unread_bytes.ts";
 import type { Distance, LagMeter } from "../../lag.ts";
-import { bytesAfter, isCompressed } from "../../parts/unread_bytes.ts";
 import { ClosedFiles } from "./closed_files.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { diskError } from "./disk.ts";

@@ -60,3 +60,9 @@ export const eventPatternCharsMax = 1_024;
 export const fileCheckBytes = 1_024;
 /** A file that grows is compared whole at this rate, so a file of 1 GB every three hours. */
 export const fileCompareBytesPerMs = 100;
+/** Bytes that a `file` sink copies into the system's cache itself. Another thread writes more. */
+export const directWriteBytesMax = 64 * 1024;
+/** Longest pause between two attempts to lock a file. The attempts end with the write's timeout. */
+export const fileLockPollMsMax = 8;
+/** A sink looks this far back for the last member of a gzip file. */
+export const gzipMemberBytesMax: number = 64 * 1024 * 1024;

@@ -4,10 +4,10 @@ import { systemClock } from "../../../base/clock.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { nextTurn } from "../../../base/pause.ts";
 import type { StageContext } from "../../contract.ts";
-import { filesPerTurn, folderClockMs, foldersMax } from "./limits.ts";
-import { grantedPath, realPath } from "../../parts/granted_path.ts";
+import { grantedPath, realPath } from "../../files/granted_path.ts";
 import { ifFound } from "./disk.ts";
 import { identityOf } from "./file_cursor.ts";
+import { filesPerTurn, folderClockMs, foldersMax } from "./limits.ts";
 import { type PathOptions, PathPattern, type Steps } from "./path_pattern.ts";
 
 export interface FoundFile {

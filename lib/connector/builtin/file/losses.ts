@@ -1,7 +1,7 @@
 /** Describes the files that a source has lost as gaps. */
 import { quote } from "../../../base/errors.ts";
 import type { ReadGap } from "../../contract.ts";
-import { digest } from "../../parts/digest.ts";
+import { digest } from "../../digest.ts";
 import type { SourceFile } from "./open_binary_file.ts";
 import type { Trace } from "./rotation.ts";
 

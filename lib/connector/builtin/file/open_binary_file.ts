@@ -15,11 +15,11 @@ import {
 import { DamagedFile } from "../../../formats/format.ts";
 import { binarySampleBytes } from "../../../formats/limits.ts";
 import type { ReadRecords, StageContext } from "../../contract.ts";
-import { fileQuietMs, lastRowOnceQuietMs, lastRowQuietMs } from "./limits.ts";
-import { FileRecords } from "../../parts/file_records.ts";
+import { FileRecords } from "../../files/file_records.ts";
 import type { FileSettings } from "./definition.ts";
 import { readAt } from "./disk.ts";
 import { type Bookmark, bookmarkText, firstBookmark } from "./file_cursor.ts";
+import { fileQuietMs, lastRowOnceQuietMs, lastRowQuietMs } from "./limits.ts";
 import type { FoundFile } from "./listing.ts";
 import { OpenFile } from "./open_file.ts";
 

@@ -2,12 +2,12 @@
 import { Buffer } from "node:buffer";
 import { systemClock } from "../../../base/clock.ts";
 import { type FileWriter, isBinary } from "../../../formats/binary_format.ts";
+import { compressed } from "../../../formats/compression.ts";
 import {
   compressionOfName,
   extensionOf,
   type Format,
 } from "../../../formats/format.ts";
-import { compressed } from "../../../formats/compression.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
 import type {
   SinkDriver,
@@ -15,16 +15,16 @@ import type {
   WriteCall,
   Writer,
 } from "../../contract.ts";
-import { fileCompression } from "../../parts/format_options.ts";
-import { grantedPath } from "../../parts/granted_path.ts";
-import { foldersOf } from "../../parts/partitions.ts";
+import { fileCompression } from "../../files/format_options.ts";
+import { grantedPath } from "../../files/granted_path.ts";
+import { foldersOf } from "../../files/partitions.ts";
+import { WriteQueue } from "../../files/write_queue.ts";
+import { fileWriters } from "../../schemas/file_writer.ts";
 import {
   type Encode,
   failureAt,
   writeEncoded,
-} from "../../parts/write_encoded.ts";
-import { WriteQueue } from "../../parts/write_queue.ts";
-import { fileWriters } from "../../schemas/file_writer.ts";
+} from "../../sink/write_encoded.ts";
 import { append, faultOfHeader, isPlain, membersFor } from "./append.ts";
 import { type FileSinkOptions, sinkFormat } from "./definition.ts";
 import { diskError, ifFound } from "./disk.ts";
@@ -98,7 +98,7 @@ async function wholeFiles(
   const queue = new WriteQueue(), compression = fileCompression(options);
   const folder = await writing(options, () => new SinkFolder(options, stage));
   const { partition_by: partitions = [], merge } = options;
-  const merging = merge && await import("../../parts/file_merger.ts");
+  const merging = merge && await import("../../files/file_merger.ts");
   const merger = merging && new merging.FileMerger(folder, merge, stage);
   const write = async (bytes: Uint8Array, below: string): Promise<void> => {
     const path = await folder.add(

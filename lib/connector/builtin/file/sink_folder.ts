@@ -3,10 +3,10 @@ import { basename, dirname, join } from "node:path";
 import { systemClock } from "../../../base/clock.ts";
 import { extensionOf } from "../../../formats/format.ts";
 import type { StageContext } from "../../contract.ts";
-import { digest } from "../../parts/digest.ts";
-import type { MergeStore } from "../../parts/file_merger.ts";
-import { fileCompression } from "../../parts/format_options.ts";
-import { grantedPath } from "../../parts/granted_path.ts";
+import { digest } from "../../digest.ts";
+import type { MergeStore } from "../../files/file_merger.ts";
+import { fileCompression } from "../../files/format_options.ts";
+import { grantedPath } from "../../files/granted_path.ts";
 import { type FileSinkOptions, sinkFolder, sinkFormat } from "./definition.ts";
 import { ifFound, openToWrite, syncFolder, writeAll } from "./disk.ts";
 

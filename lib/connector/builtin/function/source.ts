@@ -25,7 +25,7 @@ import type {
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
-import { sourceKey } from "../../parts/source_key.ts";
+import { sourceKey } from "../../source/source_key.ts";
 
 export const driver: SourceDriver<PollOptions> = {
   open: (options, stage) => new Poller(options, stage),

@@ -10,7 +10,7 @@ import type {
   SourceDriver,
   StageName,
 } from "../../contract.ts";
-import { sourceKey } from "../../parts/source_key.ts";
+import { sourceKey } from "../../source/source_key.ts";
 import {
   type GenerateOptions,
   type Placeholder,

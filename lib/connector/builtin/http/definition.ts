@@ -1,22 +1,12 @@
 /** Defines `http`. */
-import { type Connector, driverAt, type Spec } from "../../definition.ts";
-import {
-  choice,
-  group,
-  hostOf,
-  integer,
-  list,
-  optional,
-  text,
-  type ValueOf,
-} from "../../option.ts";
-import { hasReference } from "../../host/secret_references.ts";
 import { formats } from "../../../formats/format.ts";
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import {
   columnsConflict,
   readFields,
   writeFields,
-} from "../../parts/format_options.ts";
+} from "../../files/format_options.ts";
+import { hasReference } from "../../host/secret_references.ts";
 import {
   basicLoginFields,
   clientConflict,
@@ -27,8 +17,18 @@ import {
   listenFields,
   portCannotGoBack,
   portIsEndless,
-} from "../../parts/http_options.ts";
-import { oauthField, oauthHosts } from "../../parts/oauth_option.ts";
+} from "../../http/http_options.ts";
+import { oauthField, oauthHosts } from "../../login/oauth_option.ts";
+import {
+  choice,
+  group,
+  hostOf,
+  integer,
+  list,
+  optional,
+  text,
+  type ValueOf,
+} from "../../option.ts";
 import {
   hasSchema,
   schemaConflict,

@@ -15,9 +15,10 @@ import {
 } from "../../../formats/format.ts";
 import { RowList } from "../../../formats/row_list.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
-import { recordsAtOnceMax, requestBytesMax } from "../../limits.ts";
-import { digest } from "../../parts/digest.ts";
-import { RefusedRequest } from "../../parts/refused_request.ts";
+import { digest } from "../../digest.ts";
+import { requestBytesMax } from "../../http/limits.ts";
+import { RefusedRequest } from "../../http/refused_request.ts";
+import { recordsAtOnceMax } from "../../kit/limits.ts";
 import type { HttpSourceOptions } from "./definition.ts";
 import { formJson, queryMetadata } from "./form_fields.ts";
 

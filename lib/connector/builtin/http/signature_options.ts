@@ -1,6 +1,6 @@
 /** The option `signature` of the source and the sink. */
 import { hasReference } from "../../host/secret_references.ts";
-import { signatureAgeMs, signatureAgeMsMax } from "../../limits.ts";
+import { headerName } from "../../http/http_options.ts";
 import {
   choice,
   duration,
@@ -12,7 +12,7 @@ import {
   text,
   type ValuesOf,
 } from "../../option.ts";
-import { headerName } from "../../parts/http_options.ts";
+import { signatureAgeMs, signatureAgeMsMax } from "./limits.ts";
 
 const scheme = choice("hmac", "stripe", "slack", "standard");
 const schemeHelp = "The kind of signature. `standard` is Standard Webhooks.";

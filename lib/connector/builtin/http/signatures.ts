@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { createHmac, timingSafeEqual } from "node:crypto";
-import { signatureAgeMs } from "../../limits.ts";
+import { signatureAgeMs } from "./limits.ts";
 import type { SignatureOptions } from "./signature_options.ts";
 
 /** What the headers of a request say. A missing part is empty. */

@@ -7,19 +7,19 @@ import { requireValue } from "../../../data/tombstone.ts";
 import { mediaTypes } from "../../../formats/format.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
 import type { SinkDriver, WriteCall, Writer } from "../../contract.ts";
-import { digest } from "../../parts/digest.ts";
+import { digest } from "../../digest.ts";
 import {
   type Answer,
   answerError,
   codeOfAnswer,
   textOf,
-} from "../../parts/http_answer.ts";
-import { HttpClient } from "../../parts/http_client.ts";
-import { OAuthTokens } from "../../parts/oauth_tokens.ts";
-import { sendEach } from "../../parts/send_each.ts";
-import { repeatingBeforeHalving } from "../../parts/unknown_fault.ts";
-import { type Encoded, writeEncoded } from "../../parts/write_encoded.ts";
+} from "../../http/http_answer.ts";
+import { HttpClient } from "../../http/http_client.ts";
+import { sendEach } from "../../http/send_each.ts";
+import { OAuthTokens } from "../../login/oauth_tokens.ts";
 import { hasSchema } from "../../schemas/options.ts";
+import { repeatingBeforeHalving } from "../../sink/unknown_fault.ts";
+import { type Encoded, writeEncoded } from "../../sink/write_encoded.ts";
 import type { HttpSinkOptions } from "./definition.ts";
 import { Signatures } from "./signatures.ts";
 

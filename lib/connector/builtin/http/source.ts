@@ -2,9 +2,9 @@
 import { systemClock } from "../../../base/clock.ts";
 import { asConveyorError, Code, quote } from "../../../base/errors.ts";
 import type { Deliver, Listener, SourceDriver } from "../../contract.ts";
-import { hasToken } from "../../parts/http_credentials.ts";
-import { HttpPort } from "../../parts/http_port.ts";
-import { RefusedRequest } from "../../parts/refused_request.ts";
+import { hasToken } from "../../http/http_credentials.ts";
+import { HttpPort } from "../../http/http_port.ts";
+import { RefusedRequest } from "../../http/refused_request.ts";
 import type { HttpSourceOptions } from "./definition.ts";
 import { recordsOfRequest } from "./request_records.ts";
 import { Signatures } from "./signatures.ts";

@@ -4,7 +4,7 @@
  */
 import type { StreamInfo } from "@nats-io/jetstream";
 import type { ReadGap } from "../../contract.ts";
-import { digest } from "../../parts/digest.ts";
+import { digest } from "../../digest.ts";
 import { nanosOf, type Position } from "../nats/position.ts";
 import type { BufferOptions } from "./definition.ts";
 

@@ -12,17 +12,17 @@ import {
   type ValueOf,
 } from "../../option.ts";
 import {
-  bufferMessageBytes,
-  bufferMessageRecords,
-  bufferPartitionsMax,
-  bufferStreamBytes,
-} from "../../limits.ts";
-import {
   connectionConflict,
   connectionFields,
   natsLibraries,
   streamName,
 } from "../nats/definition.ts";
+import {
+  bufferMessageBytes,
+  bufferMessageRecords,
+  bufferPartitionsMax,
+  bufferStreamBytes,
+} from "./limits.ts";
 
 const options = group({
   ...connectionFields,

@@ -1,7 +1,7 @@
 /** The lag of a buffer. The reader deletes what is settled, so all messages of its partitions count. */
+import type { Redialer } from "../../connection/redialer.ts";
 import type { StageName } from "../../contract.ts";
 import type { LagMeter } from "../../lag.ts";
-import type { Redialer } from "../../parts/redialer.ts";
 import { type Nats, unlessMissing } from "../nats/connection.ts";
 import type { BufferOptions } from "./definition.ts";
 import { subjectOf } from "./messages.ts";

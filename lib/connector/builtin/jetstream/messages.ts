@@ -11,7 +11,7 @@ import type { BatchBuilder } from "../../../data/batch_builder.ts";
 import { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { hashOfNames } from "../../../records/flow/lineage.ts";
-import { bufferMessageRecords } from "../../limits.ts";
+import { bufferMessageRecords } from "./limits.ts";
 
 export interface Packed {
   /** The indexes of its records in the batch. */

@@ -2,7 +2,7 @@
  * Recognises records that were written to a partition twice, by their idempotency keys. Message ids
  * cannot do that, because a source that sends records again forms other batches.
  */
-import { bufferRepeatKeyBytesMax, bufferRepeatMs } from "../../limits.ts";
+import { bufferRepeatKeyBytesMax, bufferRepeatMs } from "./limits.ts";
 
 /** Keeps two generations of keys, each with the checksum of its payload, and drops the older one whole. */
 export class RecentKeys {

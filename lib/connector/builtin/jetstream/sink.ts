@@ -5,6 +5,7 @@
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { KeyedMutex } from "../../../base/keyed_mutex.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
+import type { Redialer } from "../../connection/redialer.ts";
 import type {
   Failure,
   SinkDriver,
@@ -12,7 +13,7 @@ import type {
   WriteCall,
   Writer,
 } from "../../contract.ts";
-import { bufferMessageBytes } from "../../limits.ts";
+import { failureAt } from "../../sink/write_encoded.ts";
 import {
   type Nats,
   natsConnection,
@@ -20,10 +21,9 @@ import {
   unlessMissing,
 } from "../nats/connection.ts";
 import { checkPublishRights, requireReadRights } from "../nats/rights.ts";
-import type { Redialer } from "../../parts/redialer.ts";
-import { failureAt } from "../../parts/write_encoded.ts";
-import { pack, sharesOf, subjectOf, subjectPrefix } from "./messages.ts";
 import type { BufferOptions } from "./definition.ts";
+import { bufferMessageBytes } from "./limits.ts";
+import { pack, sharesOf, subjectOf, subjectPrefix } from "./messages.ts";
 import {
   checkStream,
   ownStream,

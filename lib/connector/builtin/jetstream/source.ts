@@ -9,6 +9,7 @@ import { crc32cIn } from "../../../base/crc32c.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import { BatchBuilder } from "../../../data/batch_builder.ts";
+import type { Redialer } from "../../connection/redialer.ts";
 import type {
   Reader,
   ReadEvent,
@@ -17,7 +18,6 @@ import type {
   StageContext,
 } from "../../contract.ts";
 import type { LagMeter } from "../../lag.ts";
-import { bufferHeldMs, bufferRepeatKeys, bufferTrimMs } from "../../limits.ts";
 import {
   type Nats,
   natsConnection,
@@ -30,7 +30,6 @@ import {
   type Position,
   timeOfMessage,
 } from "../nats/position.ts";
-import type { Redialer } from "../../parts/redialer.ts";
 import {
   type Cursor,
   cursorsOf,
@@ -42,10 +41,11 @@ import {
   purgeGap,
   startCursor,
 } from "./cursor.ts";
+import type { BufferOptions } from "./definition.ts";
 import { bufferLag } from "./lag.ts";
+import { bufferHeldMs, bufferRepeatKeys, bufferTrimMs } from "./limits.ts";
 import { subjectOf, Unpacked } from "./messages.ts";
 import { RecentKeys } from "./recent_keys.ts";
-import type { BufferOptions } from "./definition.ts";
 import { ownStream, prepareStream } from "./stream.ts";
 import { syncWarning } from "./sync_interval.ts";
 

@@ -4,9 +4,9 @@
  */
 import { systemClock } from "../../../base/clock.ts";
 import { messageOf } from "../../../base/errors.ts";
-import { natsConnectMs } from "../../limits.ts";
-import { answerError, textOf } from "../../parts/http_answer.ts";
-import { HttpClient } from "../../parts/http_client.ts";
+import { answerError, textOf } from "../../http/http_answer.ts";
+import { HttpClient } from "../../http/http_client.ts";
+import { natsConnectMs } from "../nats/limits.ts";
 import type { BufferOptions } from "./definition.ts";
 
 const need =

@@ -8,13 +8,13 @@ import {
 } from "@platformatic/kafka";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
+import type { TopicOptions } from "./definition.ts";
 import {
   kafkaConnectTimeoutMs,
   kafkaKeepAliveMs,
   kafkaRequestTimeoutMs,
   kafkaSessionShare,
-} from "../../limits.ts";
-import type { TopicOptions } from "./definition.ts";
+} from "./limits.ts";
 import { tokenLogin } from "./token_login.ts";
 
 /** The forms of one request, the newest first. */

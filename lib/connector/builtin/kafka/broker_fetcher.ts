@@ -7,13 +7,6 @@
 import { returnBytes } from "../../../base/byte_pool.ts";
 import { systemClock } from "../../../base/clock.ts";
 import { pause } from "../../../base/pause.ts";
-import {
-  kafkaBusyMsPerPartition,
-  kafkaLongPollMs,
-  kafkaPollMsPerPartition,
-  kafkaShortPollMs,
-  kafkaUnwatchedMs,
-} from "../../limits.ts";
 import type { ByteBudget } from "./byte_budget.ts";
 import type { TopicOptions } from "./definition.ts";
 import {
@@ -21,6 +14,13 @@ import {
   type FetchFrom,
   fetchPartitions,
 } from "./fetch_request.ts";
+import {
+  kafkaBusyMsPerPartition,
+  kafkaLongPollMs,
+  kafkaPollMsPerPartition,
+  kafkaShortPollMs,
+  kafkaUnwatchedMs,
+} from "./limits.ts";
 import type { Position } from "./position.ts";
 import { TopicClient } from "./topic_client.ts";
 

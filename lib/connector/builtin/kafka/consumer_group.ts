@@ -7,16 +7,16 @@ import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import { inTime, pause } from "../../../base/pause.ts";
 import type { ReadStart, StageContext } from "../../contract.ts";
+import type { BrokerConnection } from "./broker_connection.ts";
+import { brokerFault } from "./broker_errors.ts";
+import type { SourceOptions } from "./definition.ts";
 import {
   kafkaCommitAgeMs,
   kafkaCommitMs,
   kafkaLastCommitMs,
   kafkaRequestTimeoutMs,
   kafkaRetryMs,
-} from "../../limits.ts";
-import type { BrokerConnection } from "./broker_connection.ts";
-import { brokerFault } from "./broker_errors.ts";
-import type { SourceOptions } from "./definition.ts";
+} from "./limits.ts";
 import { originOf, type Position, positionOf } from "./position.ts";
 import {
   describeGroups,

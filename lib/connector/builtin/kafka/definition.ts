@@ -2,12 +2,22 @@
 import { readTimestamp } from "../../../../proto/time_text.ts";
 import { msOf } from "../../../base/wire_time.ts";
 import { fieldNamed, type RecordField } from "../../../data/field.ts";
+import { mirrorConflict, mirrorFields } from "../../../mirror/options.ts";
 import {
   type Connector,
   driverAt,
   type Spec,
   type Uses,
 } from "../../definition.ts";
+import { recordField } from "../../field_option.ts";
+import {
+  awsLoginConflict,
+  awsLoginFields,
+  awsRegion,
+  awsUses,
+} from "../../login/aws_options.ts";
+import { oauthField, oauthHosts } from "../../login/oauth_option.ts";
+import { tls } from "../../login/tls_option.ts";
 import {
   address,
   choice,
@@ -23,16 +33,6 @@ import {
   type ValueOf,
   type ValuesOf,
 } from "../../option.ts";
-import {
-  awsLoginConflict,
-  awsLoginFields,
-  awsRegion,
-  awsUses,
-} from "../../parts/aws_options.ts";
-import { recordField } from "../../parts/field_option.ts";
-import { mirrorConflict, mirrorFields } from "../../parts/mirror_options.ts";
-import { oauthField, oauthHosts } from "../../parts/oauth_option.ts";
-import { tls } from "../../parts/tls_option.ts";
 import {
   keyedSchemaFields,
   schemaConflict,

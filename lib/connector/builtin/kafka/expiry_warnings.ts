@@ -1,7 +1,7 @@
 /** Kafka's retention counts from the time of a message. So a message with an old time can be deleted unread. */
 import { systemClock } from "../../../base/clock.ts";
 import type { Log } from "../../../base/log.ts";
-import { kafkaFreshMs, kafkaPatternTopicsMax } from "../../limits.ts";
+import { kafkaFreshMs, kafkaPatternTopicsMax } from "./limits.ts";
 import { settingsOf } from "./topic_checks.ts";
 import type { TopicClient } from "./topic_client.ts";
 

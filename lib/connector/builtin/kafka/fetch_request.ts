@@ -16,9 +16,9 @@ import {
 import { takeBytes } from "../../../base/byte_pool.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import { releaseBytes } from "../../../net/runtime/release_bytes.ts";
-import { kafkaPartitionFetchBytes } from "../../limits.ts";
-import { bufferOf } from "../../parts/node_buffer.ts";
+import { bufferOf } from "../../connection/node_buffer.ts";
 import type { BrokerConnection } from "./broker_connection.ts";
+import { kafkaPartitionFetchBytes } from "./limits.ts";
 import { batchAt, batchEnd, batchVersion, setInt64 } from "./message_format.ts";
 import {
   isBrokerId,

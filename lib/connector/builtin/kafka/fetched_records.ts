@@ -12,17 +12,17 @@ import {
 } from "../../../data/batch_builder.ts";
 import { type ByteWriter, viewOf } from "../../../data/byte_writer.ts";
 import { tombstoneName } from "../../../data/tombstone.ts";
+import { bufferOf } from "../../connection/node_buffer.ts";
 import type { ReadEvent, StageName } from "../../contract.ts";
+import { sourceKey } from "../../source/source_key.ts";
+import type { SourceOptions } from "./definition.ts";
+import { cursors, OffsetRuns } from "./event_cursors.ts";
+import type { AbortedTransaction, FetchedMessages } from "./fetch_request.ts";
 import {
   kafkaComparedHeadersMax,
   kafkaEventBytes,
   kafkaEventRecords,
-} from "../../limits.ts";
-import { bufferOf } from "../../parts/node_buffer.ts";
-import { sourceKey } from "../../parts/source_key.ts";
-import type { SourceOptions } from "./definition.ts";
-import { cursors, OffsetRuns } from "./event_cursors.ts";
-import type { AbortedTransaction, FetchedMessages } from "./fetch_request.ts";
+} from "./limits.ts";
 import {
   attribute,
   batchAt,

@@ -12,17 +12,13 @@ import { Code, ConveyorError } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
-import {
-  kafkaCutsMax,
-  kafkaRetryMs,
-  kafkaSpareBytesMax,
-} from "../../limits.ts";
-import type { Session, SessionCall } from "../../parts/session_writer.ts";
-import { unknownFault } from "../../parts/unknown_fault.ts";
-import { encodingFault } from "../../parts/write_encoded.ts";
+import type { Session, SessionCall } from "../../connection/session_writer.ts";
+import { unknownFault } from "../../sink/unknown_fault.ts";
+import { encodingFault } from "../../sink/write_encoded.ts";
 import { brokerFault, silenceOf, wordsOf } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
 import type { ExpiryWarnings } from "./expiry_warnings.ts";
+import { kafkaCutsMax, kafkaRetryMs, kafkaSpareBytesMax } from "./limits.ts";
 import { OutgoingMessages } from "./outgoing_messages.ts";
 import { type ChunkAnswer, type Identity, produce } from "./produce_request.ts";
 import { initProducerId } from "./requests.ts";

@@ -9,7 +9,7 @@ import {
 } from "../../../data/field.ts";
 import { readJson } from "../../../data/json_reader.ts";
 import { type Option, parsed } from "../../option.ts";
-import { removalOf } from "../../parts/removals.ts";
+import { removalOf } from "../../sink/removals.ts";
 
 /** A field gives milliseconds since 1970, or undefined if the record has no time. */
 export const messageTime: Option<"event_time" | "now" | RecordField> = parsed(

@@ -3,8 +3,8 @@ import { Buffer } from "node:buffer";
 import { createHash, createHmac } from "node:crypto";
 import { systemClock } from "../../../base/clock.ts";
 import type { StageContext } from "../../contract.ts";
-import { AwsCredentials, type AwsKeys } from "../../parts/aws_credentials.ts";
-import type { AwsLogin } from "../../parts/aws_options.ts";
+import { AwsCredentials, type AwsKeys } from "../../login/aws_credentials.ts";
+import type { AwsLogin } from "../../login/aws_options.ts";
 import type { Tokens } from "./definition.ts";
 
 const algorithm = "AWS4-HMAC-SHA256";

@@ -6,7 +6,7 @@ import { abortable } from "../../../base/abortable.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import type { ReadEvent, ReadStart } from "../../contract.ts";
-import { kafkaTopicRetryMs } from "../../limits.ts";
+import { kafkaTopicRetryMs } from "./limits.ts";
 import {
   deletedTopic,
   PartitionRead,

@@ -15,11 +15,11 @@ import {
 import { varintSize } from "../../../../proto/field_reader.ts";
 import { crc32c } from "../../../base/crc32c.ts";
 import type { ByteWriter } from "../../../data/byte_writer.ts";
-import { kafkaRequestTimeoutMs } from "../../limits.ts";
-import { bufferOf } from "../../parts/node_buffer.ts";
+import { bufferOf } from "../../connection/node_buffer.ts";
 import type { BrokerConnection } from "./broker_connection.ts";
 import { withErrorCodes } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
+import { kafkaRequestTimeoutMs } from "./limits.ts";
 import { batchAt, batchVersion, setInt64 } from "./message_format.ts";
 import type { OutgoingMessages } from "./outgoing_messages.ts";
 

@@ -1,7 +1,7 @@
 /** Thousands of reads start or retry at about the same time, so their questions share requests. */
 import { systemClock } from "../../../base/clock.ts";
 import { pause } from "../../../base/pause.ts";
-import { kafkaLookupMs } from "../../limits.ts";
+import { kafkaLookupMs } from "./limits.ts";
 
 /**
  * Sends one request at a time, with all questions that have come since the previous one. So no answer is

@@ -1,10 +1,10 @@
 /** Writes records to a topic. A record is written when all in-sync replicas have it. */
 import { Code, ConveyorError } from "../../../base/errors.ts";
+import { sessionWriter } from "../../connection/session_writer.ts";
 import type { SinkDriver } from "../../contract.ts";
-import { sessionWriter } from "../../parts/session_writer.ts";
-import { IdempotentProducer } from "./idempotent_producer.ts";
 import type { SinkOptions } from "./definition.ts";
 import { ExpiryWarnings } from "./expiry_warnings.ts";
+import { IdempotentProducer } from "./idempotent_producer.ts";
 import { SinkTopics } from "./sink_topics.ts";
 import { checkTopic } from "./topic_checks.ts";
 import { TopicClient } from "./topic_client.ts";

@@ -6,11 +6,11 @@ import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { systemRandom } from "../../../base/random.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
-import { kafkaTopicAgeMs } from "../../limits.ts";
-import type { SessionCall } from "../../parts/session_writer.ts";
-import { encodingFault } from "../../parts/write_encoded.ts";
+import type { SessionCall } from "../../connection/session_writer.ts";
+import { encodingFault } from "../../sink/write_encoded.ts";
 import { wordsOf } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
+import { kafkaTopicAgeMs } from "./limits.ts";
 import {
   existing,
   type Topic,

@@ -8,17 +8,17 @@ import type {
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
-import {
-  kafkaDecodedBytesMax,
-  kafkaFetchBytes,
-  kafkaFetchedBytesMax,
-  kafkaPartitionFetchBytes,
-} from "../../limits.ts";
 import { BrokerFetcher } from "./broker_fetcher.ts";
 import { ByteBudget } from "./byte_budget.ts";
 import { ConsumerGroup } from "./consumer_group.ts";
 import type { SourceOptions } from "./definition.ts";
 import { topicLag } from "./lag.ts";
+import {
+  kafkaDecodedBytesMax,
+  kafkaFetchBytes,
+  kafkaFetchedBytesMax,
+  kafkaPartitionFetchBytes,
+} from "./limits.ts";
 import { PartitionRead, type ReadParts } from "./partition_read.ts";
 import { PatternRead } from "./pattern_read.ts";
 import { checkTopic, checkTopics } from "./topic_checks.ts";

@@ -9,11 +9,11 @@ import {
 } from "@platformatic/kafka";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
-import { kafkaRequestTimeoutMs } from "../../limits.ts";
-import { digest } from "../../parts/digest.ts";
+import { digest } from "../../digest.ts";
 import { BrokerConnection } from "./broker_connection.ts";
 import { brokerFault, wordsOf } from "./broker_errors.ts";
 import type { TopicOptions } from "./definition.ts";
+import { kafkaRequestTimeoutMs } from "./limits.ts";
 import { isBrokerId, type TopicName } from "./position.ts";
 import { metadata } from "./requests.ts";
 

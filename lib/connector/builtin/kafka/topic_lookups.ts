@@ -7,12 +7,9 @@ import {
 } from "@platformatic/kafka";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
-import {
-  kafkaListingMsPerPartition,
-  kafkaPatternTopicsMax,
-} from "../../limits.ts";
 import type { SourceOptions } from "./definition.ts";
 import { type Fetched, fetchPartitions } from "./fetch_request.ts";
+import { kafkaListingMsPerPartition, kafkaPatternTopicsMax } from "./limits.ts";
 import type { Position } from "./position.ts";
 import { listOffsets } from "./requests.ts";
 import {

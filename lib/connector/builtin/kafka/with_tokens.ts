@@ -3,7 +3,7 @@ import type { Driver, StageContext } from "../../contract.ts";
 import type { Tokens, TopicOptions } from "./definition.ts";
 
 const modules = {
-  oauth: new URL("../../parts/oauth_tokens.ts", import.meta.url),
+  oauth: new URL("../../login/oauth_tokens.ts", import.meta.url),
   msk: new URL("./msk_tokens.ts", import.meta.url),
 };
 

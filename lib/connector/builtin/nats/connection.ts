@@ -19,9 +19,9 @@ import { NodeTransport } from "@nats-io/transport-node/lib/node_transport.js";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { inTime } from "../../../base/pause.ts";
 import { systemRandom } from "../../../base/random.ts";
-import { natsConnectMs, natsRequestMs } from "../../limits.ts";
-import { Redialer } from "../../parts/redialer.ts";
+import { Redialer } from "../../connection/redialer.ts";
 import type { ConnectionOptions } from "./definition.ts";
+import { natsConnectMs, natsRequestMs } from "./limits.ts";
 
 export interface Nats {
   readonly core: NatsConnection;

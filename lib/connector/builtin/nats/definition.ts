@@ -1,5 +1,8 @@
 /** Defines `nats`. */
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import { recordField } from "../../field_option.ts";
+import { loginConflict, loginFields } from "../../login/login_option.ts";
+import { tls } from "../../login/tls_option.ts";
 import {
   address,
   group,
@@ -11,15 +14,12 @@ import {
   type ValueOf,
   type ValuesOf,
 } from "../../option.ts";
-import { natsSubjectCharsMax } from "../../limits.ts";
-import { loginConflict, loginFields } from "../../parts/login_option.ts";
-import { recordField } from "../../parts/field_option.ts";
-import { tls } from "../../parts/tls_option.ts";
 import {
   schemaConflict,
   schemaFields,
   withSchemaUses,
 } from "../../schemas/options.ts";
+import { natsSubjectCharsMax } from "./limits.ts";
 
 /** The options that `nats` shares with the durable buffer. */
 export const connectionFields = {

@@ -2,9 +2,9 @@
 import { AckPolicy, DeliverPolicy } from "@nats-io/jetstream";
 import { nanos } from "@nats-io/transport-node";
 import type { LagMeter } from "../../lag.ts";
-import { natsCounterIdleMs } from "../../limits.ts";
 import { type Nats, natsConnection } from "./connection.ts";
 import type { NatsSourceOptions } from "./definition.ts";
+import { natsCounterIdleMs } from "./limits.ts";
 import { parseCursor, readable, streamInfo } from "./stream_read.ts";
 
 export function streamLag(

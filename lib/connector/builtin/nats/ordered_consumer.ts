@@ -11,14 +11,14 @@ import {
 } from "@nats-io/jetstream";
 import { createInbox, type Msg, nanos } from "@nats-io/transport-node";
 import { Code, ConveyorError } from "../../../base/errors.ts";
+import type { Redialer } from "../../connection/redialer.ts";
+import { hasCode, type Nats } from "./connection.ts";
 import {
   natsConsumerIdleMs,
   natsPullBytes,
   natsPullMessages,
   natsPullMs,
-} from "../../limits.ts";
-import type { Redialer } from "../../parts/redialer.ts";
-import { hasCode, type Nats } from "./connection.ts";
+} from "./limits.ts";
 import { nanosOf, type Position } from "./position.ts";
 import { requirePullRight } from "./rights.ts";
 

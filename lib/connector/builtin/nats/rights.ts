@@ -1,6 +1,6 @@
 /** Finds missing rights of a login without a change to any stream. */
-import { natsProbeMs } from "../../limits.ts";
 import { deniedSubject, missingRight, type Nats } from "./connection.ts";
+import { natsProbeMs } from "./limits.ts";
 import { includes, overlaps } from "./subjects.ts";
 
 const userInfo = "$SYS.REQ.USER.INFO";

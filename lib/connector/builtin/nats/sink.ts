@@ -7,8 +7,8 @@ import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldText } from "../../../data/field.ts";
 import type { Failure, SinkDriver } from "../../contract.ts";
 import { warnedNamesMax } from "../../limits.ts";
-import { unknownFault } from "../../parts/unknown_fault.ts";
-import { encodingFault, failureAt } from "../../parts/write_encoded.ts";
+import { unknownFault } from "../../sink/unknown_fault.ts";
+import { encodingFault, failureAt } from "../../sink/write_encoded.ts";
 import {
   deniedSubject,
   hasCode,

@@ -9,9 +9,9 @@ import {
   type StreamState,
 } from "@nats-io/jetstream";
 import { Code, ConveyorError } from "../../../base/errors.ts";
+import type { Redialer } from "../../connection/redialer.ts";
 import type { ReadEvent, ReadStart, StageName } from "../../contract.ts";
-import type { Redialer } from "../../parts/redialer.ts";
-import { sourceKey } from "../../parts/source_key.ts";
+import { sourceKey } from "../../source/source_key.ts";
 import { type Nats, requireJetStream, unlessMissing } from "./connection.ts";
 import type { NatsSourceOptions } from "./definition.ts";
 import { orderedMessages } from "./ordered_consumer.ts";

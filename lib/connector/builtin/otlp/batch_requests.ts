@@ -5,7 +5,7 @@ import { requireValue } from "../../../data/tombstone.ts";
 import { Misfit } from "../../../formats/misfit.ts";
 import { exactJson } from "../../../formats/typed_values.ts";
 import type { Failure } from "../../contract.ts";
-import { failureAt } from "../../parts/write_encoded.ts";
+import { failureAt } from "../../sink/write_encoded.ts";
 import { type Signal, signals } from "./definition.ts";
 import { itemTypes } from "./items.ts";
 import { type Item, itemOf, joined } from "./joining.ts";

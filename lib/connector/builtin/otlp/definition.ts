@@ -2,6 +2,15 @@
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import { hasReference } from "../../host/secret_references.ts";
 import {
+  headersField,
+  httpsField,
+  httpUrl,
+  listenFields,
+  portCannotGoBack,
+  portIsEndless,
+  tlsConflict,
+} from "../../http/http_options.ts";
+import {
   choice,
   flag,
   group,
@@ -11,15 +20,6 @@ import {
   required,
   type ValueOf,
 } from "../../option.ts";
-import {
-  headersField,
-  httpsField,
-  httpUrl,
-  listenFields,
-  portCannotGoBack,
-  portIsEndless,
-  tlsConflict,
-} from "../../parts/http_options.ts";
 
 export const signals = ["traces", "metrics", "logs"] as const;
 export type Signal = typeof signals[number];

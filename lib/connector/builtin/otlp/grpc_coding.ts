@@ -3,7 +3,7 @@ import { Code, ConveyorError } from "../../../base/errors.ts";
 import { compressed } from "../../../formats/compression.ts";
 import type { Compression } from "../../../formats/format.ts";
 import type { MessageCoding } from "../../../net/runtime/compressed_calls.ts";
-import { decompressed } from "../../parts/refused_request.ts";
+import { decompressed } from "../../http/refused_request.ts";
 
 export function grpcCoding(name: Compression, bytesMax: number): MessageCoding {
   return {

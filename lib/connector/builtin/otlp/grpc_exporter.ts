@@ -8,9 +8,9 @@ import {
 } from "../../../base/errors.ts";
 import { Channel } from "../../../net/channel.ts";
 import { compressing } from "../../../net/runtime/compressed_calls.ts";
-import { httpAnswerBytesMax, httpRequestMs } from "../../limits.ts";
+import { httpAnswerBytesMax, httpRequestMs } from "../../http/limits.ts";
 import { hostOf } from "../../option.ts";
-import { unknownFault } from "../../parts/unknown_fault.ts";
+import { unknownFault } from "../../sink/unknown_fault.ts";
 import type { OtlpSinkOptions } from "./definition.ts";
 import { grpcCoding } from "./grpc_coding.ts";
 import { type Exporter, exportMethod, readAnswer } from "./protocol.ts";

@@ -7,8 +7,8 @@ import {
   codeOfAnswer,
   isAboutTransport,
   refuseWebPage,
-} from "../../parts/http_answer.ts";
-import { HttpClient, urlBelow } from "../../parts/http_client.ts";
+} from "../../http/http_answer.ts";
+import { HttpClient, urlBelow } from "../../http/http_client.ts";
 import { type OtlpSinkOptions, type Signal, signals } from "./definition.ts";
 import { encodingOf, json, protobuf } from "./http_bodies.ts";
 import { answers, type Message, requests, status } from "./messages.ts";

@@ -1,9 +1,9 @@
 /** Receives OTLP over HTTP. An answer has the encoding of its request. */
 import { asConveyorError, Code, quote } from "../../../base/errors.ts";
-import { hasToken } from "../../parts/http_credentials.ts";
-import { HttpPort } from "../../parts/http_port.ts";
-import { RefusedRequest } from "../../parts/refused_request.ts";
-import { abortSignalOf } from "../../parts/request_signal.ts";
+import { hasToken } from "../../http/http_credentials.ts";
+import { HttpPort } from "../../http/http_port.ts";
+import { RefusedRequest } from "../../http/refused_request.ts";
+import { abortSignalOf } from "../../http/request_signal.ts";
 import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
 import { type Encoding, encodingOf, json, protobuf } from "./http_bodies.ts";
 import { TooManyItems } from "./items.ts";

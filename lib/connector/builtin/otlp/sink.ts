@@ -1,9 +1,9 @@
 /** Sends records as OTLP requests. */
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { SinkDriver, WriteCall } from "../../contract.ts";
-import { sendEach } from "../../parts/send_each.ts";
-import { unknownFault } from "../../parts/unknown_fault.ts";
-import { asRefusal, failureAt } from "../../parts/write_encoded.ts";
+import { sendEach } from "../../http/send_each.ts";
+import { unknownFault } from "../../sink/unknown_fault.ts";
+import { asRefusal, failureAt } from "../../sink/write_encoded.ts";
 import { type BatchRequest, requestsOf } from "./batch_requests.ts";
 import type { OtlpSinkOptions } from "./definition.ts";
 import { grpcExporter } from "./grpc_exporter.ts";

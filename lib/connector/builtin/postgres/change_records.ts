@@ -5,8 +5,8 @@
 import { BatchBuilder, metadataName } from "../../../data/batch_builder.ts";
 import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
 import type { ReadEvent, ReadRecords, StageName } from "../../contract.ts";
-import { postgresEventBytes, postgresEventRecords } from "../../limits.ts";
-import { sourceKey } from "../../parts/source_key.ts";
+import { sourceKey } from "../../source/source_key.ts";
+import { postgresEventBytes, postgresEventRecords } from "./limits.ts";
 import { hasValues, PartitionIdentities } from "./partition_identities.ts";
 import {
   type Column,

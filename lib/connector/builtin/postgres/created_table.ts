@@ -1,15 +1,12 @@
 /** The table of a sink as `TableKeeper` needs it, with the statements of `create: true`. */
 import { quote } from "../../../base/errors.ts";
-import { postgresLockTimeoutMs, postgresNameBytesMax } from "../../limits.ts";
-import { identifier } from "../../parts/table/clauses.ts";
-import type { ValueKind } from "../../parts/table/new_columns.ts";
-import { tableMisfit } from "../../parts/table/table.ts";
-import type {
-  TableChange,
-  TableStore,
-} from "../../parts/table/table_keeper.ts";
+import { identifier } from "../../sql/clauses.ts";
+import type { ValueKind } from "../../sql/new_columns.ts";
+import { tableMisfit } from "../../sql/table.ts";
+import type { TableChange, TableStore } from "../../sql/table_keeper.ts";
 import { type Sql, textParameter } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
+import { postgresLockTimeoutMs, postgresNameBytesMax } from "./limits.ts";
 import { madeComment, type PostgresColumn, readCatalog } from "./table.ts";
 
 /** A text is never read as a number or a time, because that would change `007`. */

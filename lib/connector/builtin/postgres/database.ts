@@ -1,13 +1,10 @@
 /** Connects to PostgreSQL, and decides what its errors mean for a stage. */
 import postgres from "postgres";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
-import {
-  postgresConnectTimeoutMs,
-  postgresSetupTimeoutMs,
-} from "../../limits.ts";
-import { answerOf } from "../../parts/session_writer.ts";
-import type { ReplicationSocket } from "./replication_socket.ts";
+import { answerOf } from "../../connection/session_writer.ts";
 import { addressOf, type ServerOptions } from "./definition.ts";
+import { postgresConnectTimeoutMs, postgresSetupTimeoutMs } from "./limits.ts";
+import type { ReplicationSocket } from "./replication_socket.ts";
 
 export type Sql = postgres.Sql;
 export type Settings = { readonly [name: string]: string };

@@ -1,5 +1,6 @@
 /** Defines `postgres`. */
 import { crc32c } from "../../../base/crc32c.ts";
+import { mirrorFields } from "../../../mirror/options.ts";
 import type { StageName } from "../../contract.ts";
 import {
   type Connector,
@@ -7,6 +8,7 @@ import {
   type Spec,
   type Uses,
 } from "../../definition.ts";
+import { tls } from "../../login/tls_option.ts";
 import {
   flag,
   group,
@@ -17,15 +19,13 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
-import { queryField } from "../../parts/lookup_options.ts";
-import { mirrorFields } from "../../parts/mirror_options.ts";
+import { queryField } from "../../sql/lookup_options.ts";
 import {
   keyScopeOf,
   replayWarning,
   rowFields,
   tableConflict,
-} from "../../parts/table/options.ts";
-import { tls } from "../../parts/tls_option.ts";
+} from "../../sql/options.ts";
 import { hasParts, hasWildcard } from "./table_patterns.ts";
 
 /** These parameters of a URL name hosts and files, which `uses` would not report. */

@@ -7,7 +7,7 @@ import {
   identifier,
   keptColumns,
   namesOf,
-} from "../../parts/table/clauses.ts";
+} from "../../sql/clauses.ts";
 import type { Column, Table } from "./table.ts";
 
 /** The values of one column in one statement. */

@@ -2,10 +2,10 @@
 import { systemClock } from "../../../base/clock.ts";
 import { pause } from "../../../base/pause.ts";
 import type { StageName } from "../../contract.ts";
-import { postgresKeptLookMs } from "../../limits.ts";
-import { identifier } from "../../parts/table/clauses.ts";
+import { identifier } from "../../sql/clauses.ts";
 import { type Sql, withDatabase } from "./database.ts";
 import { slotOf, type SourceOptions } from "./definition.ts";
+import { postgresKeptLookMs } from "./limits.ts";
 import { lockTimeoutSql, planPublication } from "./publication.ts";
 import { inspect } from "./slot.ts";
 

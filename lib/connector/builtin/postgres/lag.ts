@@ -1,7 +1,6 @@
 /** The lag of a `postgres` source: the bytes of the server's WAL after the last settled change. */
+import { answerOf } from "../../connection/session_writer.ts";
 import type { Distance, LagMeter } from "../../lag.ts";
-import { postgresSetupTimeoutMs } from "../../limits.ts";
-import { answerOf } from "../../parts/session_writer.ts";
 import {
   misfit,
   serverFault,
@@ -10,6 +9,7 @@ import {
   withDatabase,
 } from "./database.ts";
 import type { SourceOptions } from "./definition.ts";
+import { postgresSetupTimeoutMs } from "./limits.ts";
 
 /** `shared` returns a connection that the source has open, if any. */
 export function slotLag(

@@ -6,12 +6,11 @@ import postgres from "postgres";
 import { abortable } from "../../../base/abortable.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
+import { answerOf } from "../../connection/session_writer.ts";
+import { Sessions } from "../../connection/sessions.ts";
 import type { Found, LookupDriver, LookupKey } from "../../contract.ts";
-import { postgresSetupTimeoutMs } from "../../limits.ts";
-import { requireDistinct, severalRows } from "../../parts/lookup_options.ts";
-import { subquery } from "../../parts/lookup_query.ts";
-import { answerOf } from "../../parts/session_writer.ts";
-import { Sessions } from "../../parts/sessions.ts";
+import { requireDistinct, severalRows } from "../../sql/lookup_options.ts";
+import { subquery } from "../../sql/lookup_query.ts";
 import {
   connect,
   disconnect,
@@ -22,6 +21,7 @@ import {
   wordsOf,
 } from "./database.ts";
 import type { LookupOptions } from "./definition.ts";
+import { postgresSetupTimeoutMs } from "./limits.ts";
 
 export const driver: LookupDriver<LookupOptions> = {
   check: async (options, { log }) => {

@@ -2,7 +2,7 @@
 import { type ByteWriter, copyRange } from "../../../data/byte_writer.ts";
 import { fieldJson } from "../../../data/field.ts";
 import { JsonFlag } from "../../../data/json_scan.ts";
-import { type Cells, char, hasEscape } from "../../parts/table/cells.ts";
+import { type Cells, char, hasEscape } from "../../sql/cells.ts";
 import { nullMark, type Parameter, separator } from "./inserts.ts";
 import type { Column, Rows } from "./table.ts";
 

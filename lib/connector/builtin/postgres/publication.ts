@@ -3,10 +3,10 @@
  * whose updates PostgreSQL would then refuse.
  */
 import { quote } from "../../../base/errors.ts";
-import { postgresLockTimeoutMs, postgresWarningsMax } from "../../limits.ts";
-import { identifier } from "../../parts/table/clauses.ts";
+import { identifier } from "../../sql/clauses.ts";
 import { misfit, type Sql } from "./database.ts";
 import type { SourceOptions } from "./definition.ts";
+import { postgresLockTimeoutMs, postgresWarningsMax } from "./limits.ts";
 import { matchingTables } from "./matching_tables.ts";
 import {
   copyObstacle,

@@ -9,15 +9,8 @@ import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
+import { answerOf } from "../../connection/session_writer.ts";
 import type { ReadGap, SourceNote } from "../../contract.ts";
-import {
-  postgresNoteCharsMax,
-  postgresSetupTimeoutMs,
-  postgresStatementTimeoutMs,
-  postgresTablesCheckMs,
-  postgresTablesCheckShare,
-} from "../../limits.ts";
-import { answerOf } from "../../parts/session_writer.ts";
 import {
   connect,
   disconnect,
@@ -26,6 +19,13 @@ import {
   type Sql,
 } from "./database.ts";
 import type { SourceOptions } from "./definition.ts";
+import {
+  postgresNoteCharsMax,
+  postgresSetupTimeoutMs,
+  postgresStatementTimeoutMs,
+  postgresTablesCheckMs,
+  postgresTablesCheckShare,
+} from "./limits.ts";
 import {
   lockTimeoutSql,
   planPublication,

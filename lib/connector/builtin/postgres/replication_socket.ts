@@ -8,7 +8,7 @@ import { isIP } from "node:net";
 import { Duplex } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import type postgres from "postgres";
-import { postgresReadBytes } from "../../limits.ts";
+import { postgresReadBytes } from "./limits.ts";
 
 export interface Receiver {
   /** The bytes are valid only during the call. */

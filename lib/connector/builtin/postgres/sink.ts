@@ -5,20 +5,15 @@
 import { Code } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
-import type { SinkDriver, StageContext } from "../../contract.ts";
-import {
-  postgresKeptBytesMax,
-  postgresNewRowsMin,
-  postgresPlainInsertRowsMin,
-} from "../../limits.ts";
 import {
   type Session,
   type SessionCall,
   sessionWriter,
-} from "../../parts/session_writer.ts";
-import { FieldWarnings } from "../../parts/table/field_warnings.ts";
-import { keyWarnings } from "../../parts/table/table.ts";
-import { TableKeeper } from "../../parts/table/table_keeper.ts";
+} from "../../connection/session_writer.ts";
+import type { SinkDriver, StageContext } from "../../contract.ts";
+import { FieldWarnings } from "../../sql/field_warnings.ts";
+import { keyWarnings } from "../../sql/table.ts";
+import { TableKeeper } from "../../sql/table_keeper.ts";
 import { requireCreate, tableStore } from "./created_table.ts";
 import {
   connect,
@@ -39,6 +34,11 @@ import {
   insertOf,
   type Parameter,
 } from "./inserts.ts";
+import {
+  postgresKeptBytesMax,
+  postgresNewRowsMin,
+  postgresPlainInsertRowsMin,
+} from "./limits.ts";
 import { parametersOf } from "./parameters.ts";
 import { rightsWarnings } from "./rights.ts";
 import { type PostgresColumn, type Rows, versionSql } from "./table.ts";

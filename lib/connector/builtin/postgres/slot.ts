@@ -2,10 +2,10 @@
 import { abortable } from "../../../base/abortable.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { StageContext, StageName } from "../../contract.ts";
-import { postgresStatementTimeoutMs } from "../../limits.ts";
-import { identifier } from "../../parts/table/clauses.ts";
+import { identifier } from "../../sql/clauses.ts";
 import { misfit, type Sql, withDatabase } from "./database.ts";
 import { slotOf, type SourceOptions } from "./definition.ts";
+import { postgresStatementTimeoutMs } from "./limits.ts";
 import { lsnOf } from "./position.ts";
 import {
   planPublication,

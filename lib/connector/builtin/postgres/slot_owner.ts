@@ -4,7 +4,7 @@
  * the id of the pipeline.
  */
 import { crc32c } from "../../../base/crc32c.ts";
-import { identifier } from "../../parts/table/clauses.ts";
+import { identifier } from "../../sql/clauses.ts";
 import { misfit, type Sql } from "./database.ts";
 
 /** The comment that names the owner of the slot, if it has one. */

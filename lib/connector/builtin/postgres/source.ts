@@ -6,6 +6,7 @@ import { isUtf8 } from "node:buffer";
 import type postgres from "postgres";
 import { abortable } from "../../../base/abortable.ts";
 import { systemClock } from "../../../base/clock.ts";
+import { answerOf } from "../../connection/session_writer.ts";
 import type {
   Reader,
   ReadEvent,
@@ -16,12 +17,7 @@ import type {
   StageContext,
 } from "../../contract.ts";
 import type { LagMeter } from "../../lag.ts";
-import {
-  postgresSilenceMs,
-  postgresStatusMs,
-  postgresTextWarningMs,
-} from "../../limits.ts";
-import { answerOf } from "../../parts/session_writer.ts";
+import { identifier } from "../../sql/clauses.ts";
 import { ChangeRecords } from "./change_records.ts";
 import { changeType } from "./change_type.ts";
 import { forkGap, mirrorGap, stateAtStart } from "./copy/copy_start.ts";
@@ -34,7 +30,6 @@ import {
   originOf,
   type ServerIdentity,
 } from "./cursor_gap.ts";
-import { identifier } from "../../parts/table/clauses.ts";
 import {
   connect,
   disconnect,
@@ -43,10 +38,15 @@ import {
   type Sql,
   withDatabase,
 } from "./database.ts";
+import { slotOf, type SourceOptions } from "./definition.ts";
 import { awaitKept, publishNewTables } from "./kept_changes.ts";
 import { slotLag } from "./lag.ts";
+import {
+  postgresSilenceMs,
+  postgresStatusMs,
+  postgresTextWarningMs,
+} from "./limits.ts";
 import { mirroredTables } from "./mirrored_tables.ts";
-import { ReplicationSocket } from "./replication_socket.ts";
 import {
   commitLsnOf,
   commitLsnText,
@@ -57,9 +57,9 @@ import {
   positionOf,
 } from "./position.ts";
 import { PublicationKeeper } from "./publication_keeper.ts";
+import { ReplicationSocket } from "./replication_socket.ts";
 import { dropLostSlot, hasSlot, prepareSlot, removeSlot } from "./slot.ts";
 import { checkSource } from "./source_check.ts";
-import { slotOf, type SourceOptions } from "./definition.ts";
 import { WalStream } from "./wal_stream.ts";
 
 /** The text of values must not depend on the settings of the server. */

@@ -8,13 +8,13 @@ import {
   float64,
   type Precision,
   seconds,
-} from "../../parts/precision.ts";
-import type { Rows as AnyRows } from "../../parts/table/rows.ts";
+} from "../../sql/precision.ts";
+import type { Rows as AnyRows } from "../../sql/rows.ts";
 import {
   type Catalog,
   type StoredColumn,
   tableMisfit,
-} from "../../parts/table/table.ts";
+} from "../../sql/table.ts";
 import { type Sql, textParameter } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 

@@ -19,7 +19,7 @@ import {
   postgresSmallReadBytes,
   postgresStatusMs,
   postgresThreadSleepMs,
-} from "../../limits.ts";
+} from "./limits.ts";
 import { epochMicros } from "./pgoutput.ts";
 import type { ReplicationSocket } from "./replication_socket.ts";
 

@@ -2,9 +2,9 @@
 import { Redis } from "ioredis";
 import { bareHost } from "../../../base/address_forms.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
-import { redisSilenceMs } from "../../limits.ts";
-import { Redialer } from "../../parts/redialer.ts";
+import { Redialer } from "../../connection/redialer.ts";
 import type { RedisOptions } from "./definition.ts";
+import { redisSilenceMs } from "./limits.ts";
 
 const needsOperator =
   /^(NOAUTH|WRONGPASS|NOPERM|WRONGTYPE|ERR (?!max number))|certificate|--allow-net|^URI malformed/i;

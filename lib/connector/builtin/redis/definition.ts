@@ -7,6 +7,13 @@ import {
   type Uses,
 } from "../../definition.ts";
 import {
+  hasIdempotencyKey,
+  recordField,
+  recordFields,
+} from "../../field_option.ts";
+import { loginFields } from "../../login/login_option.ts";
+import { tls } from "../../login/tls_option.ts";
+import {
   address,
   group,
   hostOf,
@@ -18,14 +25,6 @@ import {
   url,
   type ValueOf,
 } from "../../option.ts";
-import { redisRememberedKeys } from "../../limits.ts";
-import { loginFields } from "../../parts/login_option.ts";
-import {
-  hasIdempotencyKey,
-  recordField,
-  recordFields,
-} from "../../parts/field_option.ts";
-import { tls } from "../../parts/tls_option.ts";
 import {
   hasSchema,
   schemaConflict,
@@ -33,6 +32,7 @@ import {
   type SchemaOptions,
   withSchemaUses,
 } from "../../schemas/options.ts";
+import { redisRememberedKeys } from "./limits.ts";
 
 export const redisPort = 6379;
 

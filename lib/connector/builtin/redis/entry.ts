@@ -5,7 +5,7 @@ import type { Record } from "../../../../proto/messages/common.ts";
 import { decodeUtf8 } from "../../../../proto/utf8.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldText, type RecordField } from "../../../data/field.ts";
-import { refuseTombstone } from "../../parts/removals.ts";
+import { refuseTombstone } from "../../sink/removals.ts";
 import type { PackedList } from "./packed_list.ts";
 
 const metadataPrefix = "metadata.";

@@ -6,11 +6,11 @@
 import type { Redis } from "ioredis";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
-import { redisHopPauseMs, redisHopsMax } from "../../limits.ts";
+import type { Redialer } from "../../connection/redialer.ts";
 import { hostOf } from "../../option.ts";
-import type { Redialer } from "../../parts/redialer.ts";
 import { isReply, nodeConnection, NodeError } from "./connection.ts";
 import { type RedisOptions, redisPort } from "./definition.ts";
+import { redisHopPauseMs, redisHopsMax } from "./limits.ts";
 import { addressOf, type Redirect, redirectOf } from "./redirect.ts";
 
 /** Errors that any command would get. After another error, the server is used as a single one. */

@@ -6,25 +6,25 @@
 import type { Redis } from "ioredis";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import { fieldText } from "../../../data/field.ts";
+import { bufferOf } from "../../connection/node_buffer.ts";
 import type { SinkDriver } from "../../contract.ts";
+import { unknownFault } from "../../sink/unknown_fault.ts";
+import {
+  type Encode,
+  failureAt,
+  writeEncoded,
+} from "../../sink/write_encoded.ts";
+import { checkSink } from "./checks.ts";
+import { closeRedis, hasStream, isReply, serverInfo } from "./connection.ts";
+import type { RedisSinkOptions } from "./definition.ts";
+import { writeEntry } from "./entry.ts";
 import {
   redisEntryFieldsMax,
   redisKeyBytes,
   redisLargeBatchBytes,
   redisRememberedKeys,
-} from "../../limits.ts";
-import { bufferOf } from "../../parts/node_buffer.ts";
-import { unknownFault } from "../../parts/unknown_fault.ts";
-import {
-  type Encode,
-  failureAt,
-  writeEncoded,
-} from "../../parts/write_encoded.ts";
-import { checkSink } from "./checks.ts";
-import { closeRedis, hasStream, isReply, serverInfo } from "./connection.ts";
-import { writeEntry } from "./entry.ts";
+} from "./limits.ts";
 import { listOfLists, PackedList } from "./packed_list.ts";
-import type { RedisSinkOptions } from "./definition.ts";
 import { type Connection, redisConnection } from "./route.ts";
 import { keysOf, replicasOnline, replicated } from "./sink_cluster.ts";
 

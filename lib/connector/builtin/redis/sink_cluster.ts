@@ -2,9 +2,9 @@
 import type { Redis } from "ioredis";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import type { StageName } from "../../contract.ts";
-import { redisReplicaMs } from "../../limits.ts";
 import { serverInfo } from "./connection.ts";
 import { keysName } from "./definition.ts";
+import { redisReplicaMs } from "./limits.ts";
 
 /**
  * The name of the sink's idempotency keys. A script can only use keys of one slot. So in a cluster the

@@ -15,24 +15,20 @@ import type {
   StageContext,
   StageName,
 } from "../../contract.ts";
-import {
-  redisBlockMs,
-  redisReadBytes,
-  redisReadEntries,
-} from "../../limits.ts";
-import { digest } from "../../parts/digest.ts";
-import { sourceKey } from "../../parts/source_key.ts";
+import { digest } from "../../digest.ts";
+import { sourceKey } from "../../source/source_key.ts";
 import { checkSource } from "./checks.ts";
 import { requireNoLoop } from "./cluster_loop.ts";
 import { hasStream } from "./connection.ts";
-import { recordOf } from "./entry.ts";
-import { streamLag } from "./lag.ts";
-import { type Connection, redisConnection, Route } from "./route.ts";
 import {
   groupPrefix,
   type RedisSinkOptions,
   type RedisSourceOptions,
 } from "./definition.ts";
+import { recordOf } from "./entry.ts";
+import { streamLag } from "./lag.ts";
+import { redisBlockMs, redisReadBytes, redisReadEntries } from "./limits.ts";
+import { type Connection, redisConnection, Route } from "./route.ts";
 import {
   beginning,
   cannotCount,

@@ -2,16 +2,16 @@
 import { createHash } from "node:crypto";
 import { AwsV4Signer } from "aws4fetch";
 import { Code, type ConveyorError } from "../../../base/errors.ts";
-import type { AwsCredentials } from "../../parts/aws_credentials.ts";
-import { element } from "../../parts/aws_xml.ts";
 import {
   type Answer,
   answerError,
   blamelessCode,
   refuseWebPage,
   textOf,
-} from "../../parts/http_answer.ts";
-import { HttpClient, type HttpRequest } from "../../parts/http_client.ts";
+} from "../../http/http_answer.ts";
+import { HttpClient, type HttpRequest } from "../../http/http_client.ts";
+import type { AwsCredentials } from "../../login/aws_credentials.ts";
+import { element } from "../../login/aws_xml.ts";
 import { type BucketOptions, bucketUrl } from "./definition.ts";
 import { customerKeyHeaders } from "./encryption.ts";
 

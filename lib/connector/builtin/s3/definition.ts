@@ -1,11 +1,33 @@
 /** Defines `s3`. */
+import { binaryNames } from "../../../formats/binary_format.ts";
+import { formats } from "../../../formats/format.ts";
 import {
   type Connector,
   driverAt,
   type Spec,
   type Uses,
 } from "../../definition.ts";
-import { uploadPartBytesMax, uploadPartBytesMin } from "./limits.ts";
+import {
+  binaryConflict,
+  columnsConflict,
+  compressionFields,
+  readFields,
+  writeFields,
+} from "../../files/format_options.ts";
+import { mergeConflict, mergeField } from "../../files/merge_option.ts";
+import { partitionField } from "../../files/partitions.ts";
+import {
+  headerValue,
+  httpsField,
+  httpUrl,
+  tlsConflict,
+} from "../../http/http_options.ts";
+import {
+  awsLoginConflict,
+  awsLoginFields,
+  awsRegion,
+  awsUses,
+} from "../../login/aws_options.ts";
 import {
   choice,
   duration,
@@ -19,32 +41,10 @@ import {
   type ValueOf,
   type ValuesOf,
 } from "../../option.ts";
-import {
-  awsLoginConflict,
-  awsLoginFields,
-  awsRegion,
-  awsUses,
-} from "../../parts/aws_options.ts";
-import { mergeConflict, mergeField } from "../../parts/merge_option.ts";
-import { partitionField } from "../../parts/partitions.ts";
-import { bulkBatch } from "../../parts/bulk_batch.ts";
-import { datedName } from "../../parts/dated_name.ts";
-import { formats } from "../../../formats/format.ts";
-import { binaryNames } from "../../../formats/binary_format.ts";
 import { fileSchemaField, withSchemaUses } from "../../schemas/options.ts";
-import {
-  binaryConflict,
-  columnsConflict,
-  compressionFields,
-  readFields,
-  writeFields,
-} from "../../parts/format_options.ts";
-import {
-  headerValue,
-  httpsField,
-  httpUrl,
-  tlsConflict,
-} from "../../parts/http_options.ts";
+import { bulkBatch } from "../../sink/bulk_batch.ts";
+import { datedName } from "../../sink/dated_name.ts";
+import { uploadPartBytesMax, uploadPartBytesMin } from "./limits.ts";
 
 const bucketFields = {
   bucket: required(

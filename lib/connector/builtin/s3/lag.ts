@@ -1,7 +1,7 @@
 /** The lag of an `s3` source: the bytes of its unread objects. Each measurement lists the prefix. */
+import { bytesAfter } from "../../files/unread_bytes.ts";
 import type { LagMeter } from "../../lag.ts";
-import type { AwsCredentials } from "../../parts/aws_credentials.ts";
-import { bytesAfter } from "../../parts/unread_bytes.ts";
+import type { AwsCredentials } from "../../login/aws_credentials.ts";
 import { Bucket } from "./bucket.ts";
 import { bucketUrl, type S3SourceOptions } from "./definition.ts";
 import { ObjectCursor, versionOf } from "./object_cursor.ts";

@@ -1,15 +1,15 @@
 /** The objects of a sink, for the merge of its Parquet files. */
 import { createHash } from "node:crypto";
 import { Code, ConveyorError } from "../../../base/errors.ts";
-import { mergedObjectBytesMax, mergePartBytes } from "./limits.ts";
-import { element, xmlText } from "../../parts/aws_xml.ts";
-import type { MergeStore } from "../../parts/file_merger.ts";
-import { type Answer, answerError, textOf } from "../../parts/http_answer.ts";
-import type { HttpRequest } from "../../parts/http_client.ts";
 import { mediaTypes } from "../../../formats/format.ts";
+import type { MergeStore } from "../../files/file_merger.ts";
+import { type Answer, answerError, textOf } from "../../http/http_answer.ts";
+import type { HttpRequest } from "../../http/http_client.ts";
+import { element, xmlText } from "../../login/aws_xml.ts";
 import { type Bucket, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
+import { mergedObjectBytesMax, mergePartBytes } from "./limits.ts";
 import { abortUploads, upload, withRight } from "./upload.ts";
 
 /** The folders that all keys of a sink begin with. The paths of the store are relative to them. */

@@ -7,15 +7,15 @@
  * `s3:SCOPE[SPANS] TIME VERSION,VERSION,… [VERSION BYTE LINE]`. A version that ends with `!` was
  * skipped, and is unread. Earlier versions have no spans, and count all objects up to TIME as read.
  */
+import { beginning, type Position } from "../../../formats/row.ts";
+import { digest } from "../../digest.ts";
+import { type Doubts, type Entry, ReadSpans } from "../../files/read_spans.ts";
+import type { ListedObject } from "./bucket.ts";
 import {
   objectsRemembered,
   objectsRememberedMax,
   objectsSkippedMax,
 } from "./limits.ts";
-import { digest } from "../../parts/digest.ts";
-import { type Doubts, type Entry, ReadSpans } from "../../parts/read_spans.ts";
-import { beginning, type Position } from "../../../formats/row.ts";
-import type { ListedObject } from "./bucket.ts";
 
 /** Names one content of one key. It begins with the object's time. */
 export function versionOf({ key, etag, modifiedMs }: ListedObject): string {

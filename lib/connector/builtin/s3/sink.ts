@@ -7,8 +7,8 @@
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { isBinary } from "../../../formats/binary_format.ts";
-import { extensionOf, mediaTypes } from "../../../formats/format.ts";
 import { compressed } from "../../../formats/compression.ts";
+import { extensionOf, mediaTypes } from "../../../formats/format.ts";
 import { rowWriter } from "../../../formats/row_writer.ts";
 import type {
   Failure,
@@ -17,21 +17,21 @@ import type {
   StageName,
   WriteCall,
 } from "../../contract.ts";
-import { AwsCredentials } from "../../parts/aws_credentials.ts";
-import { namesFor } from "../../parts/dated_name.ts";
-import { digest } from "../../parts/digest.ts";
-import type { FileMerger } from "../../parts/file_merger.ts";
-import { fileCompression } from "../../parts/format_options.ts";
-import { isTemporary } from "../../parts/http_answer.ts";
-import { foldersOf } from "../../parts/partitions.ts";
-import { repeatingBeforeHalving } from "../../parts/unknown_fault.ts";
+import { digest } from "../../digest.ts";
+import type { FileMerger } from "../../files/file_merger.ts";
+import { fileCompression } from "../../files/format_options.ts";
+import { foldersOf } from "../../files/partitions.ts";
+import { isTemporary } from "../../http/http_answer.ts";
+import { AwsCredentials } from "../../login/aws_credentials.ts";
+import { fileWriters } from "../../schemas/file_writer.ts";
+import { namesFor } from "../../sink/dated_name.ts";
+import { repeatingBeforeHalving } from "../../sink/unknown_fault.ts";
 import {
   type Encode,
   type Encoded,
   failureAt,
   writeEncoded,
-} from "../../parts/write_encoded.ts";
-import { fileWriters } from "../../schemas/file_writer.ts";
+} from "../../sink/write_encoded.ts";
 import { Bucket, errorName, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
@@ -83,7 +83,7 @@ export const driver: SinkDriver<S3SinkOptions> = {
     const nextFormat = await objectFormats(options, stage);
     const bucket = new Bucket(options, new AwsCredentials(options, stage));
     const { merge } = options;
-    const merging = merge && await import("../../parts/file_merger.ts");
+    const merging = merge && await import("../../files/file_merger.ts");
     const merger = merging &&
       new merging.FileMerger(objectStore(bucket, options), merge, stage);
     const { partition_by: partitions } = options,

@@ -20,20 +20,20 @@ import type {
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
+import { FileRecords } from "../../files/file_records.ts";
+import { reportDoubts } from "../../files/listing_doubts.ts";
+import { answerError } from "../../http/http_answer.ts";
 import type { LagMeter } from "../../lag.ts";
+import { AwsCredentials } from "../../login/aws_credentials.ts";
+import { Bucket, errorName, type ListedObject, s3Error } from "./bucket.ts";
+import { bucketUrl, fitsUrl, type S3SourceOptions } from "./definition.ts";
+import { type Fetched, fetchedAhead } from "./fetched_ahead.ts";
+import { objectsLag } from "./lag.ts";
 import {
   objectFailuresMax,
   objectRangeBytes,
   objectsListedMax,
 } from "./limits.ts";
-import { AwsCredentials } from "../../parts/aws_credentials.ts";
-import { FileRecords } from "../../parts/file_records.ts";
-import { answerError } from "../../parts/http_answer.ts";
-import { reportDoubts } from "../../parts/listing_doubts.ts";
-import { Bucket, errorName, type ListedObject, s3Error } from "./bucket.ts";
-import { bucketUrl, fitsUrl, type S3SourceOptions } from "./definition.ts";
-import { type Fetched, fetchedAhead } from "./fetched_ahead.ts";
-import { objectsLag } from "./lag.ts";
 import { ObjectCursor, timeOf, versionOf } from "./object_cursor.ts";
 
 interface Reading {

@@ -8,16 +8,16 @@
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
-import { uploadAbortMs } from "./limits.ts";
-import { element, xmlText } from "../../parts/aws_xml.ts";
 import {
   type Answer,
   answerError,
   refuseWebPage,
   textOf,
-} from "../../parts/http_answer.ts";
-import type { HttpRequest } from "../../parts/http_client.ts";
+} from "../../http/http_answer.ts";
+import type { HttpRequest } from "../../http/http_client.ts";
+import { element, xmlText } from "../../login/aws_xml.ts";
 import { type Bucket, errorName, s3Error } from "./bucket.ts";
+import { uploadAbortMs } from "./limits.ts";
 
 type Call = Pick<HttpRequest, "signal" | "deadlineMs">;
 type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;

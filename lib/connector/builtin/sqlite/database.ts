@@ -12,13 +12,13 @@ import {
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import type { StageContext } from "../../contract.ts";
+import { grantedPath } from "../../files/granted_path.ts";
 import {
   sqliteLockPollMs,
   sqliteLockWaitMs,
   sqlitePageBytes,
   sqliteStatementsMax,
-} from "../../limits.ts";
-import { grantedPath } from "../../parts/granted_path.ts";
+} from "./limits.ts";
 
 /** With `create`, the first write makes a missing file. */
 export type Access = "read" | "write" | "create";

@@ -1,21 +1,21 @@
 /** Defines `sqlite`. */
 import { dirname, normalize } from "node:path";
+import { mirrorFields } from "../../../mirror/options.ts";
 import {
   type Connector,
   driverAt,
   type Spec,
   type Uses,
 } from "../../definition.ts";
-import { sqliteBatchBytes, sqliteBatchRecords } from "../../limits.ts";
 import { group, optional, required, text, type ValueOf } from "../../option.ts";
-import { queryField } from "../../parts/lookup_options.ts";
-import { mirrorFields } from "../../parts/mirror_options.ts";
+import { queryField } from "../../sql/lookup_options.ts";
 import {
   keyScopeOf,
   replayWarning,
   rowFields,
   tableConflict,
-} from "../../parts/table/options.ts";
+} from "../../sql/options.ts";
+import { sqliteBatchBytes, sqliteBatchRecords } from "./limits.ts";
 
 const path = required(
   text(

@@ -9,17 +9,13 @@ import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { fieldJson } from "../../../data/field.ts";
 import { JsonFlag } from "../../../data/json_scan.ts";
 import { hexBytes } from "../../../formats/typed_values.ts";
-import { sqliteStatementValues } from "../../limits.ts";
-import { bufferOf } from "../../parts/node_buffer.ts";
-import { type Cells, char, hasEscape } from "../../parts/table/cells.ts";
-import {
-  conflictClause,
-  keptColumns,
-  namesOf,
-} from "../../parts/table/clauses.ts";
-import type { Rows } from "../../parts/table/rows.ts";
-import type { Column, Table } from "../../parts/table/table.ts";
+import { bufferOf } from "../../connection/node_buffer.ts";
+import { type Cells, char, hasEscape } from "../../sql/cells.ts";
+import { conflictClause, keptColumns, namesOf } from "../../sql/clauses.ts";
+import type { Rows } from "../../sql/rows.ts";
+import type { Column, Table } from "../../sql/table.ts";
 import type { Database } from "./database.ts";
+import { sqliteStatementValues } from "./limits.ts";
 import { exactNumber } from "./numbers.ts";
 import type { SqliteColumn } from "./table.ts";
 

@@ -14,12 +14,12 @@ import type {
   StageContext,
   WriteCall,
 } from "../../contract.ts";
-import { sqliteLookupSliceMs } from "../../limits.ts";
-import { requireDistinct, severalRows } from "../../parts/lookup_options.ts";
-import { subquery } from "../../parts/lookup_query.ts";
-import { identifier } from "../../parts/table/clauses.ts";
+import { identifier } from "../../sql/clauses.ts";
+import { requireDistinct, severalRows } from "../../sql/lookup_options.ts";
+import { subquery } from "../../sql/lookup_query.ts";
 import { Database, isFailedExpression } from "./database.ts";
 import type { LookupOptions } from "./definition.ts";
+import { sqliteLookupSliceMs } from "./limits.ts";
 import { exactNumber } from "./numbers.ts";
 
 export const driver: LookupDriver<LookupOptions> = {

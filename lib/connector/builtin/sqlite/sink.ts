@@ -5,16 +5,16 @@
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { nextTurn } from "../../../base/pause.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
-import type { SinkDriver, StageContext } from "../../contract.ts";
 import {
   type Session,
   type SessionCall,
   sessionWriter,
-} from "../../parts/session_writer.ts";
-import { FieldWarnings } from "../../parts/table/field_warnings.ts";
-import { keyWarnings } from "../../parts/table/table.ts";
-import { TableKeeper } from "../../parts/table/table_keeper.ts";
-import { unknownFault } from "../../parts/unknown_fault.ts";
+} from "../../connection/session_writer.ts";
+import type { SinkDriver, StageContext } from "../../contract.ts";
+import { unknownFault } from "../../sink/unknown_fault.ts";
+import { FieldWarnings } from "../../sql/field_warnings.ts";
+import { keyWarnings } from "../../sql/table.ts";
+import { TableKeeper } from "../../sql/table_keeper.ts";
 import { Database, isFailedExpression, labelOf, rowFault } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { Inserts } from "./inserts.ts";

@@ -1,10 +1,10 @@
 /** Reads the table of a sink from the schema, and makes the changes of `create: true`. */
 import { textIn } from "../../../../proto/text_cache.ts";
-import { exact, float64, type Precision } from "../../parts/precision.ts";
-import { identifier } from "../../parts/table/clauses.ts";
-import type { NewColumn } from "../../parts/table/new_columns.ts";
-import type { Catalog, StoredColumn } from "../../parts/table/table.ts";
-import type { TableStore } from "../../parts/table/table_keeper.ts";
+import { identifier } from "../../sql/clauses.ts";
+import type { NewColumn } from "../../sql/new_columns.ts";
+import { exact, float64, type Precision } from "../../sql/precision.ts";
+import type { Catalog, StoredColumn } from "../../sql/table.ts";
+import type { TableStore } from "../../sql/table_keeper.ts";
 import type { Database } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { exactNumber } from "./numbers.ts";

@@ -1,8 +1,8 @@
 /** Defines `stdout`. */
-import { type Connector, driverAt, type Spec } from "../../definition.ts";
-import { choice, group, optional, type ValueOf } from "../../option.ts";
 import { formats } from "../../../formats/format.ts";
-import { columnsConflict, writeFields } from "../../parts/format_options.ts";
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import { columnsConflict, writeFields } from "../../files/format_options.ts";
+import { choice, group, optional, type ValueOf } from "../../option.ts";
 
 const options = group({
   format: optional(choice(...formats), "The format of the lines.", {

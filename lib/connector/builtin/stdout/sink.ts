@@ -3,11 +3,11 @@ import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
 import type { SinkDriver } from "../../contract.ts";
-import { fullPipePauseMs, pipeBytes } from "../../limits.ts";
-import { writeEncoded } from "../../parts/write_encoded.ts";
-import { WriteQueue } from "../../parts/write_queue.ts";
+import { WriteQueue } from "../../files/write_queue.ts";
+import { writeEncoded } from "../../sink/write_encoded.ts";
 import { diskError, writeAll } from "../file/disk.ts";
 import type { StdoutOptions } from "./definition.ts";
+import { fullPipePauseMs, pipeBytes } from "./limits.ts";
 
 /** All stages share the output. A pipe takes a large write in parts, which must not mix. */
 const queue = new WriteQueue();

@@ -3,7 +3,11 @@ import type { FieldViolation } from "../../../../lib/base/errors.ts";
 import { bufferUpdateFaults } from "../../../../lib/connector/host/buffer_checks.ts";
 import { checkPipeline } from "../../../../lib/connector/host/hosted_config.ts";
 import type { PipelineConfig } from "../../../../proto/messages/router.ts";
-import { edge, pipelineConfig, stage } from "../../../fixtures/pipelines.ts";
+import {
+  edge,
+  pipelineConfig,
+  stage,
+} from "../../../fixtures/flow/pipelines.ts";
 
 function buffered(
   more = {},

@@ -4,7 +4,7 @@ import { Deliveries } from "../../../../lib/connector/host/deliveries.ts";
 import {
   busyDeliveryRecords,
   deliveredBytesMax,
-} from "../../../../lib/connector/limits.ts";
+} from "../../../../lib/connector/host/limits.ts";
 
 const listening = () => new Deliveries(0n, new AbortController().signal);
 

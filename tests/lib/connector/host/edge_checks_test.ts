@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
-import type { PipelineConfig } from "../../../../proto/messages/router.ts";
+import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import { connectorWarnings } from "../../../../lib/connector/host/hosted_config.ts";
+import type { PipelineConfig } from "../../../../proto/messages/router.ts";
 
 const read = (source: string, sink: string, edges = "in -> out", more = "") =>
   connectorWarnings(

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
+import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import { runnableConfig } from "../../../../lib/connector/host/hosted_config.ts";
 import type { BatchSettings } from "../../../../lib/records/pipeline/types.ts";
-import { validPipeline } from "../../../fixtures/pipelines.ts";
+import { validPipeline } from "../../../fixtures/flow/pipelines.ts";
 
 function batchOf(sink: string): BatchSettings {
   const [{ config } = {}] = readPipelines(

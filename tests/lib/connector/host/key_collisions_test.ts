@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
+import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import {
   keyWarnings,
   withOwnKeys,

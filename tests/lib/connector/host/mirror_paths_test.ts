@@ -1,11 +1,11 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
+import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import {
   checkPipeline,
   runnableConfig,
 } from "../../../../lib/connector/host/hosted_config.ts";
 import { withMirrorStops } from "../../../../lib/connector/host/mirror_paths.ts";
-import { validPipeline } from "../../../fixtures/pipelines.ts";
+import { validPipeline } from "../../../fixtures/flow/pipelines.ts";
 
 const url = 'url: "postgres://127.0.0.1/a"';
 const source = `{ postgres: { ${url}, tables: [a], existing_rows: true } }`;

@@ -1,7 +1,7 @@
 /** The types that the routers of a cluster share. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { type DataType, typeAt } from "../../../../lib/formats/data_type.ts";
-import { ClusterTypes } from "../../../fixtures/cluster_types.ts";
+import { ClusterTypes } from "../../../fixtures/drivers/cluster_types.ts";
 
 const object = (kinds: Record<string, string>): DataType => ({
   kind: "object",

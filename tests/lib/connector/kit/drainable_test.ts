@@ -1,15 +1,15 @@
 import { assertEquals } from "@std/assert";
-import { drainable } from "../../../../lib/connector/kit/drainable.ts";
 import { Code } from "../../../../lib/base/errors.ts";
+import { drainable } from "../../../../lib/connector/kit/drainable.ts";
+import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import type { SourceServiceMethods } from "../../../../proto/messages/source.ts";
 import { type Service, serviceOf } from "../../../../proto/service.ts";
-import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import {
   identityHandlers,
   recordOf,
   transformService,
-} from "../../../fixtures/transform_server.ts";
+} from "../../../fixtures/services/transform_server.ts";
 
 const source: Service<SourceServiceMethods> = serviceOf(
   "conveyor.source.SourceService",

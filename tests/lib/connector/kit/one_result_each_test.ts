@@ -2,20 +2,20 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { SinkClient } from "../../../../clients/sink_client.ts";
 import { TransformClient } from "../../../../clients/transform_client.ts";
-import { Channel } from "../../../../lib/net/channel.ts";
 import { Code } from "../../../../lib/base/errors.ts";
 import {
   serveSink,
   serveSource,
   serveTransform,
 } from "../../../../lib/connector/connector.ts";
-import { type Service, serviceOf } from "../../../../proto/service.ts";
+import { Channel } from "../../../../lib/net/channel.ts";
 import type { SourceServiceMethods } from "../../../../proto/messages/source.ts";
+import { type Service, serviceOf } from "../../../../proto/service.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import {
   recordOf,
   transformService,
-} from "../../../fixtures/transform_server.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+} from "../../../fixtures/services/transform_server.ts";
 const address = "127.0.0.1:0";
 const source: Service<SourceServiceMethods> = serviceOf(
   "conveyor.source.SourceService",

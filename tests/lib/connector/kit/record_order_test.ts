@@ -4,8 +4,8 @@
  * records than for others.
  */
 import { assertEquals } from "@std/assert";
-import { Channel } from "../../../../lib/net/channel.ts";
 import { SinkClient } from "../../../../clients/sink_client.ts";
+import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import {
   type ConnectorOptions,
   notTried,
@@ -15,7 +15,7 @@ import {
   type SinkFunction,
   type SinkHandlers,
 } from "../../../../lib/connector/connector.ts";
-import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import { Channel } from "../../../../lib/net/channel.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import {
@@ -25,9 +25,9 @@ import {
 import type { SinkServiceMethods } from "../../../../proto/messages/sink.ts";
 import { TransformStatus } from "../../../../proto/messages/transform.ts";
 import { type Service, serviceOf } from "../../../../proto/service.ts";
-import { Barrier } from "../../../fixtures/barrier.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { transformService } from "../../../fixtures/transform_server.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { transformService } from "../../../fixtures/services/transform_server.ts";
+import { Barrier } from "../../../fixtures/time/barrier.ts";
 
 const address = "127.0.0.1:0";
 const sinkService: Service<SinkServiceMethods> = serviceOf(

@@ -3,15 +3,15 @@
  * tests/lib/net/channel_reconnect_test.ts.
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { serveSink } from "../../../../lib/connector/connector.ts";
 import { messageOf } from "../../../../lib/base/errors.ts";
+import { serveSink } from "../../../../lib/connector/connector.ts";
 import { leaseTtlMsMin } from "../../../../lib/metadata/limits.ts";
+import { freePort } from "../../../fixtures/process/free_ports.ts";
 import {
   FakeRouter,
   serveRegistered,
   untilHealth,
-} from "../../../fixtures/fake_router.ts";
-import { freePort } from "../../../fixtures/free_ports.ts";
+} from "../../../fixtures/routers/fake_router.ts";
 
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
 

@@ -5,12 +5,12 @@ import {
   HealthStatus,
   ServiceType,
 } from "../../../../proto/messages/common.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import {
   FakeRouter,
   serveRegistered,
   untilHealth,
-} from "../../../fixtures/fake_router.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+} from "../../../fixtures/routers/fake_router.ts";
 
 Deno.test("register sends identity and address, and then heartbeats", async () => {
   await using router = await FakeRouter.start();

@@ -7,7 +7,7 @@ import {
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { LookupStatus } from "../../../../proto/messages/lookup.ts";
-import { recordOf } from "../../../fixtures/transform_server.ts";
+import { recordOf } from "../../../fixtures/services/transform_server.ts";
 
 const cities: LookupFunction = async (record, keyFields) => {
   await Promise.resolve();

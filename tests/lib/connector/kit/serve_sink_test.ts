@@ -7,8 +7,8 @@ import {
   type SinkHandlers,
 } from "../../../../lib/connector/connector.ts";
 import { WriteStatus } from "../../../../proto/messages/sink.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { recordOf } from "../../../fixtures/transform_server.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { recordOf } from "../../../fixtures/services/transform_server.ts";
 
 const address = "127.0.0.1:0";
 

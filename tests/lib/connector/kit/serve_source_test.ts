@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
-import { Channel } from "../../../../lib/net/channel.ts";
 import { Code } from "../../../../lib/base/errors.ts";
 import {
   serveSource,
   type SourceFunction,
   type SourceHandlers,
 } from "../../../../lib/connector/connector.ts";
+import { Channel } from "../../../../lib/net/channel.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { RecordBatch } from "../../../../proto/messages/common.ts";
 import {
@@ -15,7 +15,7 @@ import {
   type SourceServiceMethods,
 } from "../../../../proto/messages/source.ts";
 import { type Service, serviceOf } from "../../../../proto/service.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
 
 const { methods }: Service<SourceServiceMethods> = serviceOf(
   "conveyor.source.SourceService",

@@ -1,6 +1,5 @@
 /** What all connector servers have in common, tested with a transform. */
 import { assert, assertEquals } from "@std/assert";
-import { Channel } from "../../../../lib/net/channel.ts";
 import { SinkClient } from "../../../../clients/sink_client.ts";
 import { TransformClient } from "../../../../clients/transform_client.ts";
 import { Code } from "../../../../lib/base/errors.ts";
@@ -10,13 +9,14 @@ import {
   serveTransform,
 } from "../../../../lib/connector/connector.ts";
 import type { ConnectorOptions } from "../../../../lib/connector/kit/serve.ts";
+import { Channel } from "../../../../lib/net/channel.ts";
 import {
   HealthCheckResponseServingStatus as ServingStatus,
   type HealthMethods,
 } from "../../../../proto/messages/health.ts";
 import { type Service, serviceOf } from "../../../../proto/service.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { recordOf } from "../../../fixtures/transform_server.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { recordOf } from "../../../fixtures/services/transform_server.ts";
 
 const address = "127.0.0.1:0";
 const health: Service<HealthMethods> = serviceOf("grpc.health.v1.Health");

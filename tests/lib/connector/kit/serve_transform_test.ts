@@ -8,7 +8,7 @@ import {
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { TransformStatus } from "../../../../proto/messages/transform.ts";
-import { recordOf } from "../../../fixtures/transform_server.ts";
+import { recordOf } from "../../../fixtures/services/transform_server.ts";
 
 const address = "127.0.0.1:0";
 

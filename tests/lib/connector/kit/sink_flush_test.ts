@@ -3,7 +3,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { SinkClient } from "../../../../clients/sink_client.ts";
 import { serveSink } from "../../../../lib/connector/connector.ts";
 import { SinkFlush } from "../../../../lib/connector/kit/sink_flush.ts";
-import { recordOf } from "../../../fixtures/transform_server.ts";
+import { recordOf } from "../../../fixtures/services/transform_server.ts";
 
 const noReport = (error: unknown): never => {
   throw error;

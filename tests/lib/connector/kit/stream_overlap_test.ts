@@ -10,8 +10,8 @@ import {
   serveSink,
   serveTransform,
 } from "../../../../lib/connector/connector.ts";
-import { Barrier } from "../../../fixtures/barrier.ts";
-import { recordOf } from "../../../fixtures/transform_server.ts";
+import { recordOf } from "../../../fixtures/services/transform_server.ts";
+import { Barrier } from "../../../fixtures/time/barrier.ts";
 
 const address = "127.0.0.1:0";
 const sequences = (count: number): bigint[] =>

@@ -16,17 +16,17 @@ import { BatchBuilder } from "../../../../lib/data/batch_builder.ts";
 import { schemaTypes } from "../../../../lib/formats/message_codec.ts";
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
+import { tlsFolder } from "../../../connectors/servers/server_program.ts";
+import { recordsOf } from "../../../fixtures/drivers/batches.ts";
 import {
   bytesOf,
   openSink,
   optionsOf,
   stageOf,
   textOf,
-} from "../../../connectors/direct_stage.ts";
-import { tlsFolder } from "../../../connectors/servers/server_program.ts";
-import { recordsOf } from "../../../fixtures/batches.ts";
-import { MockRegistry } from "../../../fixtures/mock_registry.ts";
-import { schemaSamples } from "../../../fixtures/schema_samples.ts";
+} from "../../../fixtures/drivers/direct_stage.ts";
+import { schemaSamples } from "../../../fixtures/formats/schema_samples.ts";
+import { MockRegistry } from "../../../fixtures/mocks/mock_registry.ts";
 
 const place = { brokers: ["127.0.0.1:1"], topic: "t" };
 const tombstone = { metadata: { "kafka.tombstone": "true" } };

@@ -2,21 +2,24 @@ import { assertEquals } from "@std/assert";
 import { TransformClient } from "@conveyor/grpc";
 import { type RecordFunction, serveTransform } from "@conveyor/grpc/connector";
 import { seededRandom } from "../../../../lib/base/random.ts";
-import { readAnswer } from "../../../../lib/data/function_answer.ts";
 import { BatchView } from "../../../../lib/data/batch_view.ts";
+import { readAnswer } from "../../../../lib/data/function_answer.ts";
 import {
   changeEntry,
   noticePayload,
 } from "../../../../lib/data/table_change.ts";
+import { codecOf, unknownFields } from "../../../../proto/codec.ts";
 import type { RecordBatch } from "../../../../proto/messages/common.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { codecOf, unknownFields } from "../../../../proto/codec.ts";
 import {
   hosted,
   noLimits,
   processBatch,
-} from "../../../fixtures/function_calls.ts";
-import { randomId, randomRecord } from "../../../fixtures/random_records.ts";
+} from "../../../fixtures/drivers/function_calls.ts";
+import {
+  randomId,
+  randomRecord,
+} from "../../../fixtures/wire/random_records.ts";
 
 Deno.test("a hosted function gives the same results as serveTransform() for random records", async () => {
   const random = seededRandom(1);

@@ -1,8 +1,12 @@
 import { assertEquals } from "@std/assert";
-import { BackupCheck } from "../../../../lib/metadata/backup/backup_check.ts";
 import { Code } from "../../../../lib/base/errors.ts";
-import { allOf, backupBytes, inPieces } from "../../../fixtures/backups.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+import { BackupCheck } from "../../../../lib/metadata/backup/backup_check.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import {
+  allOf,
+  backupBytes,
+  inPieces,
+} from "../../../fixtures/store/backups.ts";
 
 function checked(bytes: Uint8Array, size?: number): Promise<Uint8Array> {
   return allOf(new BackupCheck().watch(inPieces(bytes, size)));

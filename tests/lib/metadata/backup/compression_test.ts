@@ -1,12 +1,12 @@
 import { assert, assertEquals } from "@std/assert";
+import { Code } from "../../../../lib/base/errors.ts";
 import {
   compressed,
   decompressed,
 } from "../../../../lib/metadata/backup/compression.ts";
-import { Code } from "../../../../lib/base/errors.ts";
 import { CompressionType } from "../../../../proto/messages/backup.ts";
-import { allOf, inPieces } from "../../../fixtures/backups.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { allOf, inPieces } from "../../../fixtures/store/backups.ts";
 
 const bytes = new Uint8Array(1_000_000).map((_, at) => at % 251);
 const { None, Gzip, Zstd } = CompressionType;

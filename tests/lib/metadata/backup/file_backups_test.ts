@@ -1,10 +1,14 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { FileBackups } from "../../../../lib/metadata/backup/file_backups.ts";
-import { testBackupStore } from "../../../contract/backup_store_contract.ts";
 import { Code } from "../../../../lib/base/errors.ts";
+import { FileBackups } from "../../../../lib/metadata/backup/file_backups.ts";
 import { StorageError } from "../../../../lib/metadata/store/storage_error.ts";
-import { allOf, backupBytes, inPieces } from "../../../fixtures/backups.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+import { testBackupStore } from "../../../contract/backup_store_contract.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import {
+  allOf,
+  backupBytes,
+  inPieces,
+} from "../../../fixtures/store/backups.ts";
 
 testBackupStore("FileBackups", async () => {
   const folder = await Deno.makeTempDir();

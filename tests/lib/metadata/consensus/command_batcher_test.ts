@@ -1,15 +1,15 @@
 import { assert, assertEquals } from "@std/assert";
-import { CommandBatcher } from "../../../../lib/metadata/consensus/command_batcher.ts";
-import type { ReplicatedState } from "../../../../lib/metadata/consensus/replicated_state.ts";
 import { Code } from "../../../../lib/base/errors.ts";
+import { CommandBatcher } from "../../../../lib/metadata/consensus/command_batcher.ts";
 import {
   commitOffsets,
   type OffsetCommit,
   type OffsetOutcome,
 } from "../../../../lib/metadata/consensus/offset_changes.ts";
+import type { ReplicatedState } from "../../../../lib/metadata/consensus/replicated_state.ts";
 import { idCharsMax } from "../../../../lib/metadata/limits.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { StateCluster } from "../../../fixtures/state_cluster.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 const { signal } = new AbortController();
 

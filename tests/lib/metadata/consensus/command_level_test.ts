@@ -3,17 +3,17 @@
  * differently. Each node has a machine that knows commands up to a level. Node 1 leads.
  */
 import { assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../../../lib/base/errors.ts";
 import { MemberLevels } from "../../../../lib/metadata/consensus/command_level.ts";
 import type { ConsensusOptions } from "../../../../lib/metadata/consensus/settings.ts";
-import { Code } from "../../../../lib/base/errors.ts";
 import { knownPeersMax } from "../../../../lib/metadata/limits.ts";
-import { ListMachine } from "../../../fixtures/list_machine.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { ListMachine } from "../../../fixtures/consensus/list_machine.ts";
 import {
   MetadataCluster,
   steadyLead,
   until,
-} from "../../../fixtures/metadata_cluster.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+} from "../../../fixtures/consensus/metadata_cluster.ts";
 
 const command = new TextEncoder().encode("new");
 /** A kind of command that was added with level 1. */

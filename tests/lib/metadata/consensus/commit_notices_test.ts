@@ -2,7 +2,10 @@ import { assertEquals } from "@std/assert";
 import { CommitNotices } from "../../../../lib/metadata/consensus/commit_notices.ts";
 import { commitNoticeMs } from "../../../../lib/metadata/limits.ts";
 import type { Message } from "../../../../lib/metadata/raft/types.ts";
-import { append, heartbeat } from "../../../fixtures/raft_messages.ts";
+import {
+  append,
+  heartbeat,
+} from "../../../fixtures/consensus/raft_messages.ts";
 
 const notice = (to: number, commit: number): Message => ({
   ...append(1, to, commit, 0, 0),

@@ -1,11 +1,11 @@
 import { assert, assertEquals } from "@std/assert";
 import { applySliceAnswers } from "../../../../lib/metadata/limits.ts";
-import { ListMachine } from "../../../fixtures/list_machine.ts";
+import { ListMachine } from "../../../fixtures/consensus/list_machine.ts";
 import {
   MetadataCluster,
   storesInMemory,
   until,
-} from "../../../fixtures/metadata_cluster.ts";
+} from "../../../fixtures/consensus/metadata_cluster.ts";
 
 /** Without elections and heartbeats, only the test gives a node work. */
 const silent = { heartbeatIntervalMs: 60_000, electionTimeoutMs: 120_000 };

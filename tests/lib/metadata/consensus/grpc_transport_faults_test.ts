@@ -9,9 +9,12 @@ import {
   PeerLink,
   redialPolicy,
 } from "../../../../lib/metadata/consensus/peer_link.ts";
-import { append, heartbeat } from "../../../fixtures/raft_messages.ts";
-import { RaftPeer } from "../../../fixtures/raft_peer.ts";
-import { TcpProxy } from "../../../fixtures/tcp_proxy.ts";
+import {
+  append,
+  heartbeat,
+} from "../../../fixtures/consensus/raft_messages.ts";
+import { RaftPeer } from "../../../fixtures/consensus/raft_peer.ts";
+import { TcpProxy } from "../../../fixtures/net/tcp_proxy.ts";
 
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
 

@@ -3,11 +3,14 @@
  * grpc_transport_faults_test.ts.
  */
 import { assert, assertEquals } from "@std/assert";
-import { Child } from "../../../fixtures/child.ts";
-import { heartbeat } from "../../../fixtures/raft_messages.ts";
-import { RaftPeer } from "../../../fixtures/raft_peer.ts";
+import { heartbeat } from "../../../fixtures/consensus/raft_messages.ts";
+import { RaftPeer } from "../../../fixtures/consensus/raft_peer.ts";
+import { Child } from "../../../fixtures/process/child.ts";
 
-const script = new URL("../../../fixtures/raft_child.ts", import.meta.url);
+const script = new URL(
+  "../../../fixtures/consensus/raft_child.ts",
+  import.meta.url,
+);
 
 Deno.test({
   name: "a peer that is killed and restarted continues with a new incarnation",

@@ -5,8 +5,11 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import type { Message } from "../../../../lib/metadata/raft/types.ts";
-import { append, heartbeat } from "../../../fixtures/raft_messages.ts";
-import { RaftPeer } from "../../../fixtures/raft_peer.ts";
+import {
+  append,
+  heartbeat,
+} from "../../../fixtures/consensus/raft_messages.ts";
+import { RaftPeer } from "../../../fixtures/consensus/raft_peer.ts";
 
 const appends = (messages: readonly Message[]): readonly number[] =>
   messages.filter(({ type }) => type === "MsgApp").map(({ index }) => index);
@@ -126,7 +129,7 @@ Deno.test("GrpcTransport sends nothing if another node answers than the dialled 
 Deno.test("GrpcTransport uses TLS with a client certificate", async () => {
   const pem = (name: string): string =>
     Deno.readTextFileSync(
-      new URL(`../../../fixtures/tls/${name}`, import.meta.url),
+      new URL(`../../../fixtures/net/tls/${name}`, import.meta.url),
     );
   await using two = await RaftPeer.start(2, {
     server: {

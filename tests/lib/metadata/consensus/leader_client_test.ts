@@ -1,17 +1,20 @@
 import { assertEquals } from "@std/assert";
-import { LeaderClient } from "../../../../lib/metadata/consensus/leader_client.ts";
-import type { Member } from "../../../../lib/metadata/consensus/members.ts";
 import { Code } from "../../../../lib/base/errors.ts";
 import { leaderKey } from "../../../../lib/base/metadata_keys.ts";
+import { LeaderClient } from "../../../../lib/metadata/consensus/leader_client.ts";
+import type { Member } from "../../../../lib/metadata/consensus/members.ts";
 import { decodeAnswer } from "../../../../lib/metadata/state/answer.ts";
-import { steadyLead, until } from "../../../fixtures/metadata_cluster.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import {
   offsetCommand,
   serveCluster,
-} from "../../../fixtures/cluster_server.ts";
-import { leaseOf, register } from "../../../fixtures/services.ts";
-import { StateCluster } from "../../../fixtures/state_cluster.ts";
+} from "../../../fixtures/consensus/cluster_server.ts";
+import {
+  steadyLead,
+  until,
+} from "../../../fixtures/consensus/metadata_cluster.ts";
+import { leaseOf, register } from "../../../fixtures/state/services.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 const { signal } = new AbortController();
 

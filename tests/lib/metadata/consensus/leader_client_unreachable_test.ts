@@ -3,16 +3,16 @@
  * checks, like tests/lib/net/channel_reconnect_test.ts.
  */
 import { assert, assertEquals } from "@std/assert";
+import { Code } from "../../../../lib/base/errors.ts";
 import { LeaderClient } from "../../../../lib/metadata/consensus/leader_client.ts";
 import type { Member } from "../../../../lib/metadata/consensus/members.ts";
-import { Code } from "../../../../lib/base/errors.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import type { Served } from "../../../fixtures/served.ts";
-import { StateCluster } from "../../../fixtures/state_cluster.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import {
   offsetCommand,
   serveCluster,
-} from "../../../fixtures/cluster_server.ts";
+} from "../../../fixtures/consensus/cluster_server.ts";
+import type { Served } from "../../../fixtures/net/served.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 const { signal } = new AbortController();
 const quick = { reconnectBackoffMs: 50, connectTimeoutMs: 300 };

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import type { LeaseRenewal } from "../../../../lib/metadata/consensus/lease_keeper.ts";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import type { LeaseRenewal } from "../../../../lib/metadata/consensus/lease_keeper.ts";
 import {
   leaseRenewalsWaitingMax,
   leaseRenewalsWaitMs,
@@ -9,10 +9,13 @@ import {
 import { healthOf } from "../../../../lib/metadata/state/services.ts";
 import { HealthStatus } from "../../../../proto/messages/common.ts";
 import type { LeaseRef } from "../../../../proto/messages/state.ts";
-import { steadyLead, until } from "../../../fixtures/metadata_cluster.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { leaseOf, register } from "../../../fixtures/services.ts";
-import { StateCluster } from "../../../fixtures/state_cluster.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import {
+  steadyLead,
+  until,
+} from "../../../fixtures/consensus/metadata_cluster.ts";
+import { leaseOf, register } from "../../../fixtures/state/services.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 /** A renewal on a node that collects them: time advances until its answer arrives. */
 async function renewed(

@@ -3,7 +3,7 @@ import { LeaseSweeper } from "../../../../lib/metadata/consensus/lease_sweeper.t
 import { leaseSweepMs } from "../../../../lib/metadata/limits.ts";
 import { LeaseTable } from "../../../../lib/metadata/registry/lease.ts";
 import { LeaseKind, type LeaseRef } from "../../../../proto/messages/state.ts";
-import { ManualTime } from "../../../fixtures/manual_time.ts";
+import { ManualTime } from "../../../fixtures/time/manual_time.ts";
 
 const ttlMs = 3_000;
 

@@ -1,13 +1,13 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import { seededRandom } from "../../../../lib/base/random.ts";
 import {
   messageBytes,
   readMessage,
   writeMessage,
 } from "../../../../lib/metadata/consensus/message_codec.ts";
-import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { draft } from "../../../../lib/metadata/raft/message.ts";
 import type { Message } from "../../../../lib/metadata/raft/types.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
 import { type Codec, codecOf } from "../../../../proto/codec.ts";
 import {
   RaftEntryType,
@@ -17,7 +17,7 @@ import {
 import { schema } from "../../../../proto/schema.ts";
 import { WireError, WireReader } from "../../../../proto/wire.ts";
 import { WireWriter } from "../../../../proto/wire_writer.ts";
-import { randomMessage } from "../../../fixtures/raft_messages.ts";
+import { randomMessage } from "../../../fixtures/consensus/raft_messages.ts";
 
 const codec: Codec<RaftMessage> = codecOf(
   schema.lookupType("conveyor.cluster.RaftMessage"),

@@ -6,14 +6,14 @@ import {
   proposalsWaitingMax,
   readsWaitingMax,
 } from "../../../../lib/metadata/limits.ts";
-import type { MemoryDisk } from "../../../fixtures/memory_store.ts";
-import { ListMachine } from "../../../fixtures/list_machine.ts";
+import { ListMachine } from "../../../fixtures/consensus/list_machine.ts";
 import {
   MetadataCluster,
   steadyLead,
   storesInMemory,
   until,
-} from "../../../fixtures/metadata_cluster.ts";
+} from "../../../fixtures/consensus/metadata_cluster.ts";
+import type { MemoryDisk } from "../../../fixtures/store/memory_store.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

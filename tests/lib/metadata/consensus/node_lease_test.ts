@@ -1,11 +1,14 @@
 import { assert, assertEquals, assertFalse } from "@std/assert";
-import { leaseSweepMs, nodeLeaseMs } from "../../../../lib/metadata/limits.ts";
 import {
   NodeLease,
   type NodeLeaseParts,
 } from "../../../../lib/metadata/consensus/node_lease.ts";
-import { steadyLead, until } from "../../../fixtures/metadata_cluster.ts";
-import { StateCluster } from "../../../fixtures/state_cluster.ts";
+import { leaseSweepMs, nodeLeaseMs } from "../../../../lib/metadata/limits.ts";
+import {
+  steadyLead,
+  until,
+} from "../../../fixtures/consensus/metadata_cluster.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 interface Held {
   readonly lease: NodeLease;

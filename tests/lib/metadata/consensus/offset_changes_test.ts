@@ -1,7 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { commitOffsets } from "../../../../lib/metadata/consensus/offset_changes.ts";
-import { steadyLead, until } from "../../../fixtures/metadata_cluster.ts";
-import { StateCluster } from "../../../fixtures/state_cluster.ts";
+import {
+  steadyLead,
+  until,
+} from "../../../fixtures/consensus/metadata_cluster.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 const hold = { first: 101n, last: 200n };
 const place = { sourceId: "a", partition: 0 };

@@ -1,12 +1,12 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { PeerGate } from "../../../../lib/metadata/consensus/peer_gate.ts";
 import type {
   Hello,
   NodeInfo,
 } from "../../../../lib/metadata/consensus/transport.ts";
-import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { knownPeersMax } from "../../../../lib/metadata/limits.ts";
-import { helloOf } from "../../../fixtures/raft_stream.ts";
+import { helloOf } from "../../../fixtures/consensus/raft_stream.ts";
 
 const nodeInfo: NodeInfo = {
   clusterId: "test",

@@ -1,14 +1,14 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
-import type { Hello } from "../../../../lib/metadata/consensus/transport.ts";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import type { Hello } from "../../../../lib/metadata/consensus/transport.ts";
 import { StorageError } from "../../../../lib/metadata/store/storage_error.ts";
-import { ListMachine } from "../../../fixtures/list_machine.ts";
+import { ListMachine } from "../../../fixtures/consensus/list_machine.ts";
 import {
   MetadataCluster,
   steadyLead,
   until,
-} from "../../../fixtures/metadata_cluster.ts";
-import { snapshotOf } from "../../../fixtures/outgoing_snapshot.ts";
+} from "../../../fixtures/consensus/metadata_cluster.ts";
+import { snapshotOf } from "../../../fixtures/consensus/outgoing_snapshot.ts";
 
 /** A cluster whose leader stays the same. */
 function startCluster(): Promise<MetadataCluster<string, ListMachine>> {

@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { until } from "../../../fixtures/metadata_cluster.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { StateCluster } from "../../../fixtures/state_cluster.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { until } from "../../../fixtures/consensus/metadata_cluster.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 function commit(offset: bigint): {
   commitOffsets: {

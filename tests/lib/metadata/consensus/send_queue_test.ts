@@ -7,7 +7,10 @@ import {
   raftQueueMessagesMax,
 } from "../../../../lib/metadata/limits.ts";
 import type { Message } from "../../../../lib/metadata/raft/types.ts";
-import { append, heartbeat } from "../../../fixtures/raft_messages.ts";
+import {
+  append,
+  heartbeat,
+} from "../../../fixtures/consensus/raft_messages.ts";
 
 const places = (messages: readonly Message[]): string[] =>
   messages.map(({ type, index, commit }) =>

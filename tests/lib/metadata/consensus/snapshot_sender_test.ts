@@ -5,10 +5,13 @@
 import { assert, assertEquals } from "@std/assert";
 import { systemClock } from "../../../../lib/base/clock.ts";
 import { snapshotAttempts } from "../../../../lib/metadata/limits.ts";
-import { heartbeat } from "../../../fixtures/raft_messages.ts";
-import { snapshotOf } from "../../../fixtures/outgoing_snapshot.ts";
-import { type PeerEvent, RaftPeer } from "../../../fixtures/raft_peer.ts";
-import { TcpProxy } from "../../../fixtures/tcp_proxy.ts";
+import { snapshotOf } from "../../../fixtures/consensus/outgoing_snapshot.ts";
+import { heartbeat } from "../../../fixtures/consensus/raft_messages.ts";
+import {
+  type PeerEvent,
+  RaftPeer,
+} from "../../../fixtures/consensus/raft_peer.ts";
+import { TcpProxy } from "../../../fixtures/net/tcp_proxy.ts";
 
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
 const done = (ok: boolean): PeerEvent => ({

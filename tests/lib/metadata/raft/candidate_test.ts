@@ -8,7 +8,7 @@ import {
   RaftNetwork,
   snapshotAt,
   storageWith,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 function candidate(preVote = false): RaftNetwork {
   const network = new RaftNetwork();

@@ -11,7 +11,7 @@ import type {
   ConfChange,
   EntryType,
 } from "../../../../lib/metadata/raft/types.ts";
-import { bytes, changes } from "../../../fixtures/raft_network.ts";
+import { bytes, changes } from "../../../fixtures/consensus/raft_network.ts";
 
 function decoded(type: EntryType, data: Uint8Array): ConfChange | undefined {
   return decodeConfChange({ term: 1, index: 1, type, data });

@@ -2,7 +2,10 @@ import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { checkConfig } from "../../../../lib/metadata/raft/config.ts";
 import type { Config } from "../../../../lib/metadata/raft/types.ts";
-import { config, storageWith } from "../../../fixtures/raft_network.ts";
+import {
+  config,
+  storageWith,
+} from "../../../fixtures/consensus/raft_network.ts";
 
 const good = config(1, storageWith([1]));
 

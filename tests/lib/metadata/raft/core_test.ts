@@ -2,14 +2,14 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "../../../../lib/base/invariant.ts";
 import { Core } from "../../../../lib/metadata/raft/core.ts";
+import { MemoryStorage } from "../../../../lib/metadata/raft/memory_storage.ts";
 import {
   config,
   log,
   members,
   snapshotAt,
   storageWith,
-} from "../../../fixtures/raft_network.ts";
-import { MemoryStorage } from "../../../../lib/metadata/raft/memory_storage.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 function core(voters = [1, 2, 3], given = {}): Core {
   return new Core(config(1, storageWith(voters, log([1, 2])), given));

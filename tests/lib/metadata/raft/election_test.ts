@@ -12,7 +12,7 @@ import {
   RaftNetwork,
   snapshotAt,
   storageWith,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 Deno.test("campaign() starts a new term, votes for itself and asks all others (5.2)", () => {
   const network = new RaftNetwork();

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { EntryCopier } from "../../../../lib/metadata/raft/entry_copy.ts";
-import { entry } from "../../../fixtures/raft_network.ts";
+import { entry } from "../../../fixtures/consensus/raft_network.ts";
 
 Deno.test("EntryCopier.copy() keeps no reference to the caller's buffer", () => {
   const given = [entry(1, 5, "ab"), entry(2, 6), entry(2, 7, "c")];

@@ -6,7 +6,7 @@ import {
   entryFrameBytes,
   payloadBytes,
 } from "../../../../lib/metadata/raft/entry_size.ts";
-import { entry } from "../../../fixtures/raft_network.ts";
+import { entry } from "../../../fixtures/consensus/raft_network.ts";
 
 const frame = entryFrameBytes;
 const entries = [entry(1, 1, "aa"), entry(1, 2, "bbb"), entry(1, 3)];

@@ -13,7 +13,7 @@ import {
   snapshotAt,
   storageWith,
   text,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 /** Node 1 of three. It follows node 2 in the term of its last entry. */
 function follower(terms: number[], commit = 0): RaftNetwork {

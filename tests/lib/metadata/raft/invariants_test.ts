@@ -13,7 +13,7 @@ import {
   message,
   RaftNetwork,
   storageWith,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 const window = { maxInflightMessages: 8, maxInflightBytes: Infinity };
 

@@ -10,7 +10,7 @@ import {
   members,
   snapshotAt,
   storageWith,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 function started(): { core: Core; jobs: JobQueue; storage: MemoryStorage } {
   const storage = storageWith([1, 2, 3], log([1]));

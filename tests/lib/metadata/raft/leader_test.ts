@@ -7,7 +7,7 @@ import {
   message,
   RaftNetwork,
   text,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 /** Reads that a node may answer, as "context@index". */
 function reads(network: RaftNetwork, id: number): string[] {

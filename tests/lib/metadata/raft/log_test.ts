@@ -9,7 +9,7 @@ import {
   members,
   snapshotAt,
   storageWith,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 /** A log whose first terms are durable. The others are not. */
 function raftLog(

@@ -16,7 +16,7 @@ import {
   changes,
   describeMembers,
   members,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 /** The membership after steps such as "+2 -3", or the rule that forbids them. */
 function after(

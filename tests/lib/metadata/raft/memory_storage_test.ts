@@ -10,7 +10,7 @@ import {
   members,
   snapshotAt,
   storageWith,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 /** Entries 4 to 6 with the terms 3, 4 and 5, after a snapshot at 3. */
 function storage(): MemoryStorage {

@@ -18,7 +18,7 @@ import {
   members,
   message,
   snapshotAt,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 const kinds: readonly [type: MessageType, marks: string][] = [
   ["MsgProp", "forwarded"],

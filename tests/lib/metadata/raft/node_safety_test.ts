@@ -20,7 +20,7 @@ import {
   RaftNetwork,
   snapshotAt,
   text,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 const ids = [1, 2, 3, 4];
 

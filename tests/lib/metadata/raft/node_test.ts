@@ -1,5 +1,5 @@
 /** The contract with the code around the node: what a Ready contains, and when notices count. */
-import { advance } from "../../../fixtures/raft_messages.ts";
+import { advance } from "../../../fixtures/consensus/raft_messages.ts";
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
 import { InvariantViolation } from "../../../../lib/base/invariant.ts";
@@ -14,7 +14,7 @@ import {
   Peer,
   RaftNetwork,
   storageWith,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 Deno.test("RaftNode() refuses an invalid configuration", () => {
   const storage = storageWith([1]);

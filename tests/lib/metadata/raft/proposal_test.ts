@@ -11,7 +11,7 @@ import {
   entry,
   message,
   RaftNetwork,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 function appended(network: RaftNetwork): string[] {
   network.process(1);

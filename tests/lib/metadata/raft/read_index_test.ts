@@ -1,7 +1,11 @@
 import { assert, assertEquals, assertFalse } from "@std/assert";
 import { ReadIndex } from "../../../../lib/metadata/raft/read_index.ts";
 import type { Message } from "../../../../lib/metadata/raft/types.ts";
-import { bytes, message, text } from "../../../fixtures/raft_network.ts";
+import {
+  bytes,
+  message,
+  text,
+} from "../../../fixtures/consensus/raft_network.ts";
 
 function request(context: string, from = 1): Message {
   return message("MsgReadIndex", from, 1, 0, { context: bytes(context) });

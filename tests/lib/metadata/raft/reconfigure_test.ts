@@ -13,7 +13,7 @@ import {
   RaftNetwork,
   snapshotAt,
   text,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 function led(
   voters = [1, 2, 3],

@@ -7,7 +7,7 @@ import {
   message,
   RaftNetwork,
   snapshotAt,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 /** A leader with a compacted log. Node 3 lacks the last entries. */
 function behind(): RaftNetwork {

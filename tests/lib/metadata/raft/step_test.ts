@@ -17,7 +17,7 @@ import {
   RaftNetwork,
   snapshotAt,
   storageWith,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 /** Node 1 of three in term 2, with this role. */
 function inRole(role: Role, given: Partial<Config> = {}): [RaftNetwork, Peer] {

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertFalse } from "@std/assert";
 import { Tracker } from "../../../../lib/metadata/raft/tracker.ts";
-import { members } from "../../../fixtures/raft_network.ts";
+import { members } from "../../../fixtures/consensus/raft_network.ts";
 
 function tracker(
   voters: readonly number[],

@@ -15,7 +15,7 @@ import {
   RaftNetwork,
   storageWith,
   text,
-} from "../../../fixtures/raft_network.ts";
+} from "../../../fixtures/consensus/raft_network.ts";
 
 Deno.test("trap: a commit by counting entries of old terms (5.4.2)", () => {
   // Figure 8: node 1 leads term 4 and has an uncommitted entry of term 2.

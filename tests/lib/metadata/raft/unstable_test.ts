@@ -2,7 +2,11 @@ import { assert, assertEquals, assertFalse, assertThrows } from "@std/assert";
 import { InvariantViolation } from "../../../../lib/base/invariant.ts";
 import type { Entry } from "../../../../lib/metadata/raft/types.ts";
 import { Unstable } from "../../../../lib/metadata/raft/unstable.ts";
-import { log, members, snapshotAt } from "../../../fixtures/raft_network.ts";
+import {
+  log,
+  members,
+  snapshotAt,
+} from "../../../fixtures/consensus/raft_network.ts";
 
 function unstable(offset: number, entries: readonly Entry[] = []): Unstable {
   const one = new Unstable(offset);

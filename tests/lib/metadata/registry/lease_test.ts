@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { seededRandom } from "../../../../lib/base/random.ts";
 import { LeaseTable } from "../../../../lib/metadata/registry/lease.ts";
 import { LeaseKind, type LeaseRef } from "../../../../proto/messages/state.ts";
-import { pick } from "../../../fixtures/mutations.ts";
+import { pick } from "../../../fixtures/wire/mutations.ts";
 
 function lease(id: string, registrationId = "r1"): LeaseRef {
   return { kind: LeaseKind.Service, id, registrationId };

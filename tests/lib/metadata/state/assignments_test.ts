@@ -6,8 +6,8 @@ import {
   Machine,
   orders,
   sidecarNamed,
-} from "../../../fixtures/machine.ts";
-import { restore } from "../../../fixtures/restore.ts";
+} from "../../../fixtures/state/machine.ts";
+import { restore } from "../../../fixtures/state/restore.ts";
 
 const all = ["shop", "enrich", "archive"];
 

@@ -6,7 +6,11 @@ import {
 } from "../../../../lib/metadata/limits.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { SaveCheckpoint } from "../../../../proto/messages/state.ts";
-import { bytesOf, Machine, serviceNamed } from "../../../fixtures/machine.ts";
+import {
+  bytesOf,
+  Machine,
+  serviceNamed,
+} from "../../../fixtures/state/machine.ts";
 
 function save(more: MessageInit<SaveCheckpoint> = {}) {
   return {

@@ -1,5 +1,4 @@
 import { assertEquals } from "@std/assert";
-import { configCodec } from "../../../fixtures/pipelines.ts";
 import {
   decodeCommand,
   encodeCommand,
@@ -14,6 +13,7 @@ import {
 import { sourceIdLabel } from "../../../../lib/metadata/state/pull_shares.ts";
 import { StageType } from "../../../../proto/messages/router.ts";
 import type { Command } from "../../../../proto/messages/state.ts";
+import { configCodec } from "../../../fixtures/flow/pipelines.ts";
 
 /** Levels as if leaving groups and the preferences of members were added later. */
 const levels = { leaveGroup: 1, "joinGroup.preferences": 2 } as const;

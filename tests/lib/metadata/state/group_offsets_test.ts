@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { CommitGroupOffsets } from "../../../../proto/messages/state.ts";
-import { Machine, serviceNamed } from "../../../fixtures/machine.ts";
+import { Machine, serviceNamed } from "../../../fixtures/state/machine.ts";
 
 const sources = [{ sourceId: "a", partitions: [0, 1], offsets: [5n, 6n] }];
 

@@ -2,7 +2,11 @@ import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { groupPartitionsMax } from "../../../../lib/metadata/limits.ts";
 import { LeaseKind } from "../../../../proto/messages/state.ts";
-import { configOf, Machine, serviceNamed } from "../../../fixtures/machine.ts";
+import {
+  configOf,
+  Machine,
+  serviceNamed,
+} from "../../../fixtures/state/machine.ts";
 
 function withServices(...ids: readonly string[]): Machine {
   const machine = new Machine();

@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
-import { groupPartitions } from "../../../../lib/metadata/limits.ts";
 import { seededRandom } from "../../../../lib/base/random.ts";
+import { groupPartitions } from "../../../../lib/metadata/limits.ts";
 import { LeaseKind } from "../../../../proto/messages/state.ts";
-import { Machine, serviceNamed } from "../../../fixtures/machine.ts";
+import { Machine, serviceNamed } from "../../../fixtures/state/machine.ts";
 
 const all = Array.from({ length: groupPartitions }, (_, at) => at);
 

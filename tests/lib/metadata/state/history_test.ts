@@ -12,8 +12,8 @@ import {
   versionAt,
 } from "../../../../lib/metadata/state/history.ts";
 import { State } from "../../../../lib/metadata/state/state.ts";
-import { bytesOf, Machine } from "../../../fixtures/machine.ts";
-import { restore } from "../../../fixtures/restore.ts";
+import { bytesOf, Machine } from "../../../fixtures/state/machine.ts";
+import { restore } from "../../../fixtures/state/restore.ts";
 
 const author = "ci";
 const p = { pipelineId: "p", author };

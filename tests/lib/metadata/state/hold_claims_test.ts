@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { Machine, nodeNamed } from "../../../fixtures/machine.ts";
+import { Machine, nodeNamed } from "../../../fixtures/state/machine.ts";
 
 /** Commits offset `offset` of partition 0 of "a", with this hold. */
 function commit(

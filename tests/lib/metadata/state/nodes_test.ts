@@ -2,8 +2,8 @@ import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import type { StateEvent } from "../../../../lib/metadata/state/types.ts";
 import { LeaseKind } from "../../../../proto/messages/state.ts";
-import { Machine, nodeNamed } from "../../../fixtures/machine.ts";
-import { restore } from "../../../fixtures/restore.ts";
+import { Machine, nodeNamed } from "../../../fixtures/state/machine.ts";
+import { restore } from "../../../fixtures/state/restore.ts";
 
 function withNodes(...ids: readonly number[]): Machine {
   const machine = new Machine();

@@ -1,6 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { Machine, nodeNamed, serviceNamed } from "../../../fixtures/machine.ts";
+import {
+  Machine,
+  nodeNamed,
+  serviceNamed,
+} from "../../../fixtures/state/machine.ts";
 
 Deno.test("Offsets.commit() raises many offsets at once, and names those that are lower than before", () => {
   const machine = new Machine();

@@ -6,7 +6,7 @@ import {
   StageType,
 } from "../../../../proto/messages/router.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { orders } from "../../../fixtures/machine.ts";
+import { orders } from "../../../fixtures/state/machine.ts";
 
 const codec = codecOf<PipelineConfig>(
   schema.lookupType("conveyor.router.PipelineConfig"),

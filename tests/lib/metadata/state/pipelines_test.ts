@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { pipelineBytesMax } from "../../../../lib/metadata/limits.ts";
-import { configOf, Machine } from "../../../fixtures/machine.ts";
+import { configOf, Machine } from "../../../fixtures/state/machine.ts";
 
 const config = new Uint8Array([1, 2, 3]);
 

@@ -12,7 +12,11 @@ import {
   shareOf,
   sourceIdLabel,
 } from "../../../../lib/metadata/state/pull_shares.ts";
-import { Machine, nodeNamed, serviceNamed } from "../../../fixtures/machine.ts";
+import {
+  Machine,
+  nodeNamed,
+  serviceNamed,
+} from "../../../fixtures/state/machine.ts";
 
 function withSource(partitions?: string): Machine {
   const machine = new Machine();

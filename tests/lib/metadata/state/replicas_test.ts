@@ -10,9 +10,9 @@ import { seededRandom } from "../../../../lib/base/random.ts";
 import { decodeAnswer } from "../../../../lib/metadata/state/answer.ts";
 import { State } from "../../../../lib/metadata/state/state.ts";
 import type { StateEvent } from "../../../../lib/metadata/state/types.ts";
-import { bytesOf } from "../../../fixtures/machine.ts";
-import { randomCommand } from "../../../fixtures/random_commands.ts";
-import { restore } from "../../../fixtures/restore.ts";
+import { bytesOf } from "../../../fixtures/state/machine.ts";
+import { randomCommand } from "../../../fixtures/state/random_commands.ts";
+import { restore } from "../../../fixtures/state/restore.ts";
 
 const commands = 3_000;
 

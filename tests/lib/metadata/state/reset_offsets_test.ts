@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { Machine } from "../../../fixtures/machine.ts";
+import { Machine } from "../../../fixtures/state/machine.ts";
 
 function filled(): Machine {
   const machine = new Machine();

@@ -1,10 +1,14 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { State } from "../../../../lib/metadata/state/state.ts";
 import { restoreIdleMs } from "../../../../lib/metadata/limits.ts";
+import { State } from "../../../../lib/metadata/state/state.ts";
 import { LeaseKind } from "../../../../proto/messages/state.ts";
-import { bytesOf, Machine, serviceNamed } from "../../../fixtures/machine.ts";
-import { restore } from "../../../fixtures/restore.ts";
+import {
+  bytesOf,
+  Machine,
+  serviceNamed,
+} from "../../../fixtures/state/machine.ts";
+import { restore } from "../../../fixtures/state/restore.ts";
 
 const restoreId = "r";
 

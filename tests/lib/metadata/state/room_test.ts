@@ -23,7 +23,7 @@ import {
   nodeNamed,
   serviceNamed,
   sidecarNamed,
-} from "../../../fixtures/machine.ts";
+} from "../../../fixtures/state/machine.ts";
 
 /** The error code of a command, or undefined if it succeeds. */
 function refusal(tables: Tables, command: MessageInit<Command>) {

@@ -1,18 +1,18 @@
 import { assertEquals } from "@std/assert";
-import type { MessageInit } from "../../../../proto/codec.ts";
-import { ServiceType } from "../../../../proto/messages/common.ts";
-import type { Service } from "../../../../proto/messages/state.ts";
-import { StageType } from "../../../../proto/messages/router.ts";
 import { pulledSources } from "../../../../lib/metadata/state/selection.ts";
 import type { ServicesView } from "../../../../lib/metadata/state/services.ts";
 import type { RegisteredService } from "../../../../lib/metadata/state/types.ts";
+import type { MessageInit } from "../../../../proto/codec.ts";
+import { ServiceType } from "../../../../proto/messages/common.ts";
+import { StageType } from "../../../../proto/messages/router.ts";
+import type { Service } from "../../../../proto/messages/state.ts";
 import {
   configOf,
   Machine,
   orders,
   serviceNamed,
   type StageInit,
-} from "../../../fixtures/machine.ts";
+} from "../../../fixtures/state/machine.ts";
 
 function add(
   machine: Machine,

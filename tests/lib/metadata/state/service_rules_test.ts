@@ -10,7 +10,7 @@ import { codecOf, type MessageInit } from "../../../../proto/codec.ts";
 import { HealthStatus } from "../../../../proto/messages/common.ts";
 import type { Service } from "../../../../proto/messages/state.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { serviceNamed } from "../../../fixtures/machine.ts";
+import { serviceNamed } from "../../../fixtures/state/machine.ts";
 
 const codec = codecOf<Service>(schema.lookupType("conveyor.state.Service"));
 

@@ -15,7 +15,7 @@ import {
   type LeaseRef,
   type Service,
 } from "../../../../proto/messages/state.ts";
-import { Machine, serviceNamed } from "../../../fixtures/machine.ts";
+import { Machine, serviceNamed } from "../../../fixtures/state/machine.ts";
 
 function lease(id: string): LeaseRef {
   return { kind: LeaseKind.Service, id, registrationId: `${id}-registration` };

@@ -4,7 +4,7 @@ import { checkedSidecar } from "../../../../lib/metadata/state/sidecar_rules.ts"
 import { codecOf, type MessageInit } from "../../../../proto/codec.ts";
 import type { Sidecar } from "../../../../proto/messages/state.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { sidecarNamed } from "../../../fixtures/machine.ts";
+import { sidecarNamed } from "../../../fixtures/state/machine.ts";
 
 const codec = codecOf<Sidecar>(schema.lookupType("conveyor.state.Sidecar"));
 

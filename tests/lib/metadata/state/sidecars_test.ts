@@ -5,7 +5,7 @@ import type { StateEvent } from "../../../../lib/metadata/state/types.ts";
 import { StageType } from "../../../../proto/messages/router.ts";
 import { ServiceType } from "../../../../proto/messages/sidecar.ts";
 import { LeaseKind, type Sidecar } from "../../../../proto/messages/state.ts";
-import { Machine, sidecarNamed } from "../../../fixtures/machine.ts";
+import { Machine, sidecarNamed } from "../../../fixtures/state/machine.ts";
 
 const held = { sidecarId: "s", registrationId: "s-registration" };
 const lease = {

@@ -5,7 +5,7 @@ import { seededRandom } from "../../../../lib/base/random.ts";
 import { SnapshotReader } from "../../../../lib/metadata/state/snapshot_reader.ts";
 import { snapshotChunks } from "../../../../lib/metadata/state/snapshot_writer.ts";
 import type { SnapshotEntries } from "../../../../lib/metadata/state/types.ts";
-import { bytesOf } from "../../../fixtures/machine.ts";
+import { bytesOf } from "../../../fixtures/state/machine.ts";
 
 const pipelines = Array.from({ length: 40 }, (_, i) => ({
   pipeline: {

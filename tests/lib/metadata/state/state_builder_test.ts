@@ -2,7 +2,11 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { StateBuilder } from "../../../../lib/metadata/state/state_builder.ts";
 import { Tables } from "../../../../lib/metadata/state/tables.ts";
-import { bytesOf, Machine, serviceNamed } from "../../../fixtures/machine.ts";
+import {
+  bytesOf,
+  Machine,
+  serviceNamed,
+} from "../../../fixtures/state/machine.ts";
 
 function snapshotOf(services: number): Uint8Array {
   const machine = new Machine();

@@ -3,8 +3,12 @@ import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { decodeAnswer } from "../../../../lib/metadata/state/answer.ts";
 import { snapshotChunks } from "../../../../lib/metadata/state/snapshot_writer.ts";
 import { State } from "../../../../lib/metadata/state/state.ts";
-import { bytesOf, Machine, serviceNamed } from "../../../fixtures/machine.ts";
-import { restore } from "../../../fixtures/restore.ts";
+import {
+  bytesOf,
+  Machine,
+  serviceNamed,
+} from "../../../fixtures/state/machine.ts";
+import { restore } from "../../../fixtures/state/restore.ts";
 
 function filled(): Machine {
   const machine = new Machine();

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Watermark } from "../../../../proto/messages/common.ts";
-import { Machine } from "../../../fixtures/machine.ts";
+import { Machine } from "../../../fixtures/state/machine.ts";
 
 function at(seconds: bigint, nanos = 0) {
   return { timestamp: { seconds, nanos } };

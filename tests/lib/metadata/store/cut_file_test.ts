@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { isCut } from "../../../../lib/metadata/store/cut_file.ts";
-import { copyAsKilled } from "../../../fixtures/damaged_files.ts";
-import { inMemoryDirectory } from "../../../fixtures/memory_directory.ts";
+import { inMemoryDirectory } from "../../../fixtures/process/memory_directory.ts";
+import { copyAsKilled } from "../../../fixtures/store/damaged_files.ts";
 
 /** Writes values that take several pages each. */
 async function fill(kv: Deno.Kv, count: number): Promise<void> {

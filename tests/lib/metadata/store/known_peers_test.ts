@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { inMemoryDirectory } from "../../../fixtures/memory_directory.ts";
 import { KnownPeers } from "../../../../lib/metadata/store/known_peers.ts";
 import { StorageError } from "../../../../lib/metadata/store/storage_error.ts";
+import { inMemoryDirectory } from "../../../fixtures/process/memory_directory.ts";
 
 Deno.test("KnownPeers remembers the stores of other nodes over a restart", async () => {
   await inMemoryDirectory(async (directory) => {

@@ -5,11 +5,11 @@
  * open the store again.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { decodeManifest } from "../../../../lib/metadata/store/manifest.ts";
 import { openStore } from "../../../../lib/metadata/store/open_store.ts";
 import { StorageError } from "../../../../lib/metadata/store/storage_error.ts";
 import type { RaftStore } from "../../../../lib/metadata/store/store.ts";
-import { noPause } from "../../../fixtures/no_pause.ts";
-import { KvDouble } from "../../../fixtures/kv_double.ts";
+import { KvDouble } from "../../../fixtures/store/kv_double.ts";
 import {
   confOf,
   contentOf,
@@ -18,8 +18,8 @@ import {
   receive,
   run,
   save,
-} from "../../../fixtures/store_jobs.ts";
-import { decodeManifest } from "../../../../lib/metadata/store/manifest.ts";
+} from "../../../fixtures/store/store_jobs.ts";
+import { noPause } from "../../../fixtures/time/no_pause.ts";
 
 const identity = { clusterId: "test", nodeId: 1 };
 const first = { confState: confOf(1), chunks: [fill(70_000), fill(10)] };

@@ -4,16 +4,19 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { openKvStore } from "../../../../lib/metadata/store/open_kv_store.ts";
 import { StorageError } from "../../../../lib/metadata/store/storage_error.ts";
-import { Child } from "../../../fixtures/child.ts";
+import { Child } from "../../../fixtures/process/child.ts";
 import {
   entry,
   fill,
   run,
   writtenEntry,
-} from "../../../fixtures/store_jobs.ts";
+} from "../../../fixtures/store/store_jobs.ts";
 
 const identity = { clusterId: "test", nodeId: 1 };
-const writer = new URL("../../../fixtures/store_writer.ts", import.meta.url);
+const writer = new URL(
+  "../../../fixtures/store/store_writer.ts",
+  import.meta.url,
+);
 
 Deno.test("KvStore keeps acknowledged data when its process is killed at any moment", async () => {
   const directory = await Deno.makeTempDir();
@@ -43,7 +46,10 @@ Deno.test("KvStore keeps acknowledged data when its process is killed at any mom
   await Deno.remove(directory, { recursive: true });
 });
 
-const opener = new URL("../../../fixtures/store_opener.ts", import.meta.url);
+const opener = new URL(
+  "../../../fixtures/store/store_opener.ts",
+  import.meta.url,
+);
 
 const imports = {
   "@std/log": import.meta.resolve("../../../../lib/offline/std_log/mod.ts"),

@@ -1,8 +1,8 @@
 /** Runs the store contract against the store in a Deno KV file. */
-import { storeContract } from "../../../contract/store_contract.ts";
-import { memoryDirectory } from "../../../fixtures/memory_directory.ts";
-import { noPause } from "../../../fixtures/no_pause.ts";
 import { openKvStore } from "../../../../lib/metadata/store/open_kv_store.ts";
+import { storeContract } from "../../../contract/store_contract.ts";
+import { memoryDirectory } from "../../../fixtures/process/memory_directory.ts";
+import { noPause } from "../../../fixtures/time/no_pause.ts";
 
 storeContract("KvStore", async () => {
   const directory = await memoryDirectory();

@@ -3,7 +3,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "../../../../lib/base/invariant.ts";
 import { merge, mergeable } from "../../../../lib/metadata/store/merged_job.ts";
 import type { PersistJob } from "../../../../lib/metadata/store/store.ts";
-import { entry, fill, manifestOf } from "../../../fixtures/store_jobs.ts";
+import { entry, fill, manifestOf } from "../../../fixtures/store/store_jobs.ts";
 
 function job(part: Partial<PersistJob>): PersistJob {
   return { hardState: undefined, entries: [], snapshot: undefined, ...part };

@@ -6,32 +6,35 @@ import {
   assertRejects,
 } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { copyAsKilled, walFaults } from "../../../fixtures/damaged_files.ts";
-import { inMemoryDirectory } from "../../../fixtures/memory_directory.ts";
 import { encodeIdentity } from "../../../../lib/metadata/store/identity.ts";
-import { openKvStore } from "../../../../lib/metadata/store/open_kv_store.ts";
-import { openStore } from "../../../../lib/metadata/store/open_store.ts";
-import {
-  StorageError,
-  type StorageFault,
-} from "../../../../lib/metadata/store/storage_error.ts";
-import { KvDouble } from "../../../fixtures/kv_double.ts";
 import {
   identityKey,
   stateKey,
 } from "../../../../lib/metadata/store/kv_keys.ts";
+import { openKvStore } from "../../../../lib/metadata/store/open_kv_store.ts";
+import { openStore } from "../../../../lib/metadata/store/open_store.ts";
 import {
   openRecord,
   recordKind,
   seal,
 } from "../../../../lib/metadata/store/record.ts";
 import {
+  StorageError,
+  type StorageFault,
+} from "../../../../lib/metadata/store/storage_error.ts";
+import { inMemoryDirectory } from "../../../fixtures/process/memory_directory.ts";
+import {
+  copyAsKilled,
+  walFaults,
+} from "../../../fixtures/store/damaged_files.ts";
+import { KvDouble } from "../../../fixtures/store/kv_double.ts";
+import {
   confOf,
   entry,
   fill,
   run,
   save,
-} from "../../../fixtures/store_jobs.ts";
+} from "../../../fixtures/store/store_jobs.ts";
 
 const identity = { clusterId: "test", nodeId: 1 };
 

@@ -4,16 +4,16 @@
  * Method: write a store with every kind of record, then damage one value at a time and open the store.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { memoryDirectory } from "../../../fixtures/memory_directory.ts";
 import { openStore } from "../../../../lib/metadata/store/open_store.ts";
 import { StorageError } from "../../../../lib/metadata/store/storage_error.ts";
+import { memoryDirectory } from "../../../fixtures/process/memory_directory.ts";
 import {
   confOf,
   entry,
   fill,
   run,
   save,
-} from "../../../fixtures/store_jobs.ts";
+} from "../../../fixtures/store/store_jobs.ts";
 
 const identity = { clusterId: "test", nodeId: 1 };
 

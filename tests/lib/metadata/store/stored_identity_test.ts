@@ -1,11 +1,11 @@
 /** Reading the owner of a data directory must not disturb the owner, or leave files behind. */
 import { assertEquals, assertRejects } from "@std/assert";
-import { inMemoryDirectory } from "../../../fixtures/memory_directory.ts";
-import { entry, fill, run } from "../../../fixtures/store_jobs.ts";
 import { identityKey } from "../../../../lib/metadata/store/kv_keys.ts";
 import { openKvStore } from "../../../../lib/metadata/store/open_kv_store.ts";
 import { StorageError } from "../../../../lib/metadata/store/storage_error.ts";
 import { storedIdentity } from "../../../../lib/metadata/store/stored_identity.ts";
+import { inMemoryDirectory } from "../../../fixtures/process/memory_directory.ts";
+import { entry, fill, run } from "../../../fixtures/store/store_jobs.ts";
 
 const identity = { clusterId: "test", nodeId: 7 };
 

@@ -3,8 +3,8 @@ import { Code } from "@conveyor/grpc";
 import { Guard } from "../../../../lib/net/access/guard.ts";
 import { Channel } from "../../../../lib/net/channel.ts";
 import { backupService } from "../../../../lib/router/handlers/backup_handler.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { tokenOf, tokensFor } from "../../../fixtures/role_tokens.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { tokenOf, tokensFor } from "../../../fixtures/net/role_tokens.ts";
 
 Deno.test("CallGate ends an upload when its token is revoked", async () => {
   await using stack = new AsyncDisposableStack();

@@ -1,11 +1,11 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
 import { Guard } from "../../../../lib/net/access/guard.ts";
-import { tokenOf, tokensFor } from "../../../fixtures/role_tokens.ts";
+import { tokenOf, tokensFor } from "../../../fixtures/net/role_tokens.ts";
 
 const text = (name: string): string =>
   Deno.readTextFileSync(
-    new URL(`../../../fixtures/tls/${name}`, import.meta.url),
+    new URL(`../../../fixtures/net/tls/${name}`, import.meta.url),
   );
 const pair = (name: string) => ({
   cert: text(`${name}.pem`),

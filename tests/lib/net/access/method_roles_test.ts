@@ -7,8 +7,8 @@ import {
   rolesPage,
   roleTable,
   roleTablePattern,
-} from "../../../fixtures/role_table.ts";
-import { servedPaths } from "../../../fixtures/role_tokens.ts";
+} from "../../../fixtures/manual/role_table.ts";
+import { servedPaths } from "../../../fixtures/net/role_tokens.ts";
 
 Deno.test("methodRoles has a row for each method of the wire contract, and for no other", () => {
   const rows = Object.entries(methodRoles).flatMap(([service, methods]) =>

@@ -20,7 +20,7 @@ import {
   messagePrefix,
   repeated,
   reset,
-} from "../../../fixtures/http2_frames.ts";
+} from "../../../fixtures/net/http2_frames.ts";
 
 // Set before any server starts, so that the test of a silent peer is short.
 const handshakeMs = 300;
@@ -32,7 +32,7 @@ const { installOwnHttp2 } = await import(
 installOwnHttp2();
 const { Channel } = await import("../../../../lib/net/channel.ts");
 const { identityHandlers, startTransform, transformService } = await import(
-  "../../../fixtures/transform_server.ts"
+  "../../../fixtures/services/transform_server.ts"
 );
 
 const { getCapabilities, processBatch } = transformService.methods;

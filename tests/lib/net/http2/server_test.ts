@@ -3,7 +3,6 @@ import type { EventEmitter } from "node:events";
 import net from "node:net";
 import type { AddressInfo, Server } from "node:net";
 import { assert, assertEquals } from "@std/assert";
-import { streamWindowBytes } from "../../../../lib/net/limits.ts";
 import {
   type ClientSession,
   connect,
@@ -14,19 +13,20 @@ import {
   createServer,
   type ServerOptions,
 } from "../../../../lib/net/http2/server.ts";
-import {
-  answerEnd,
-  answerHeaders,
-  answerMessage,
-} from "../../../fixtures/odd_server.ts";
-import { tlsFile } from "../../../http2/tls_file.ts";
+import { streamWindowBytes } from "../../../../lib/net/limits.ts";
 import {
   callHeaders,
   concat,
   frame,
   frameTypes,
   hello,
-} from "../../../fixtures/http2_frames.ts";
+} from "../../../fixtures/net/http2_frames.ts";
+import {
+  answerEnd,
+  answerHeaders,
+  answerMessage,
+} from "../../../fixtures/net/odd_server.ts";
+import { tlsFile } from "../../../http2/tls_file.ts";
 
 /** A server connection, as its users see it. */
 interface ServedSession {

@@ -2,7 +2,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
 import { dialOf } from "../../../../lib/net/rpc/dial.ts";
 
-const folder = new URL("../../../fixtures/tls/", import.meta.url);
+const folder = new URL("../../../fixtures/net/tls/", import.meta.url);
 const text = (name: string): string =>
   Deno.readTextFileSync(new URL(name, folder));
 const own = { cert: text("server.pem"), key: text("server.key") };

@@ -1,13 +1,13 @@
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { Health } from "../../../../lib/net/rpc/health.ts";
+import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import {
   HealthCheckResponseServingStatus as ServingStatus,
   type HealthMethods,
 } from "../../../../proto/messages/health.ts";
 import { type Service, serviceOf } from "../../../../proto/service.ts";
-import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
 
 const { methods }: Service<HealthMethods> = serviceOf("grpc.health.v1.Health");
 

@@ -1,12 +1,12 @@
 import { assertEquals } from "@std/assert";
 import { Channel } from "../../../../lib/net/channel.ts";
 import type { CallContext } from "../../../../lib/net/rpc/handler.ts";
-import { served } from "../../../fixtures/served.ts";
-import { TcpProxy } from "../../../fixtures/tcp_proxy.ts";
+import { served } from "../../../fixtures/net/served.ts";
+import { TcpProxy } from "../../../fixtures/net/tcp_proxy.ts";
 import {
   identityHandlers,
   transformService,
-} from "../../../fixtures/transform_server.ts";
+} from "../../../fixtures/services/transform_server.ts";
 
 Deno.test("answersPing() distinguishes a connected caller that does not read from one that is gone", async () => {
   const opened = Promise.withResolvers<CallContext>();

@@ -6,7 +6,7 @@ import {
   resolveRpcServerOptions,
   type RpcServerOptions,
 } from "../../../../lib/net/rpc/server_options.ts";
-import { http2 } from "../../../fixtures/guarded_http2.ts";
+import { http2 } from "../../../fixtures/net/guarded_http2.ts";
 
 Deno.test("resolveRpcServerOptions() limits messages, calls and connections by default", () => {
   assertEquals(resolveRpcServerOptions().server, {
@@ -20,7 +20,7 @@ Deno.test("resolveRpcServerOptions() limits messages, calls and connections by d
   });
 });
 
-const folder = new URL("../../../fixtures/tls/", import.meta.url);
+const folder = new URL("../../../fixtures/net/tls/", import.meta.url);
 const cert = Deno.readTextFileSync(new URL("server.pem", folder));
 const key = Deno.readTextFileSync(new URL("server.key", folder));
 

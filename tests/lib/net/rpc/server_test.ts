@@ -1,15 +1,15 @@
 import { assert, assertEquals } from "@std/assert";
-import { Channel } from "../../../../lib/net/channel.ts";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import { Channel } from "../../../../lib/net/channel.ts";
 import type { Handlers } from "../../../../lib/net/rpc/handler.ts";
 import { RpcServer } from "../../../../lib/net/rpc/server.ts";
 import type { TransformServiceMethods } from "../../../../proto/messages/transform.ts";
 import { rawMethod } from "../../../../proto/service.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import {
   identityHandlers,
   transformService,
-} from "../../../fixtures/transform_server.ts";
+} from "../../../fixtures/services/transform_server.ts";
 
 const { processBatch, processStream, getCapabilities } =
   transformService.methods;

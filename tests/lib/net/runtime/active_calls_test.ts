@@ -5,7 +5,7 @@ import {
   identityHandlers,
   startTransform,
   transformService,
-} from "../../../fixtures/transform_server.ts";
+} from "../../../fixtures/services/transform_server.ts";
 
 interface Transport {
   readonly activeCalls: { readonly size: number };

@@ -4,14 +4,14 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { timeoutMsMax } from "../../../../lib/base/limits.ts";
 import { Channel } from "../../../../lib/net/channel.ts";
-import { deadlineTimerDelayMs } from "../../../../lib/net/limits.ts";
 import { createServer } from "../../../../lib/net/http2/server.ts";
+import { deadlineTimerDelayMs } from "../../../../lib/net/limits.ts";
+import { http2 } from "../../../fixtures/net/guarded_http2.ts";
 import {
   identityHandlers,
   startTransform,
   transformService,
-} from "../../../fixtures/transform_server.ts";
-import { http2 } from "../../../fixtures/guarded_http2.ts";
+} from "../../../fixtures/services/transform_server.ts";
 
 /** The status of a call with this grpc-timeout. */
 async function statusWith(url: string, timeout: string): Promise<string> {

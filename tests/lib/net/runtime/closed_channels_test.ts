@@ -1,12 +1,12 @@
 /** The leak checks of the test fail if a closed channel connects again. */
 import { assertRejects } from "@std/assert";
 import { Channel } from "../../../../lib/net/channel.ts";
-import { freePorts } from "../../../fixtures/free_ports.ts";
+import { freePorts } from "../../../fixtures/process/free_ports.ts";
 import {
   identityHandlers,
   startTransform,
   transformService,
-} from "../../../fixtures/transform_server.ts";
+} from "../../../fixtures/services/transform_server.ts";
 
 Deno.test("installClosedChannels() keeps a channel closed if a call was waiting for a connection", async () => {
   await using server = await startTransform(identityHandlers());

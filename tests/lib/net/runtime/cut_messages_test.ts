@@ -14,8 +14,8 @@ import { assertEquals } from "@std/assert";
 import { Channel } from "../../../../lib/net/channel.ts";
 import { RpcServer } from "../../../../lib/net/rpc/server.ts";
 import { rawMethod } from "../../../../proto/service.ts";
-import { transformService } from "../../../fixtures/transform_server.ts";
-import { http2 } from "../../../fixtures/guarded_http2.ts";
+import { http2 } from "../../../fixtures/net/guarded_http2.ts";
+import { transformService } from "../../../fixtures/services/transform_server.ts";
 
 const name = "processStream";
 const method = rawMethod(transformService.methods[name]);

@@ -1,14 +1,14 @@
 /** No leak checks: grpc-js may still be dialling an address that is gone. */
 import { assertEquals } from "@std/assert";
 import { installDialDeadlines } from "../../../../lib/net/runtime/dial_deadlines.ts";
-import { NameServer } from "../../../fixtures/name_server.ts";
-import { until } from "../../../fixtures/until.ts";
+import { NameServer } from "../../../fixtures/net/name_server.ts";
+import { until } from "../../../fixtures/time/until.ts";
 
 // Set before grpc.ts installs the default.
 installDialDeadlines(300);
 const { Channel } = await import("../../../../lib/net/channel.ts");
 const { identityHandlers, startTransform, transformService } = await import(
-  "../../../fixtures/transform_server.ts"
+  "../../../fixtures/services/transform_server.ts"
 );
 const { getCapabilities } = transformService.methods;
 const retry = { maxAttempts: 1_000, initialBackoffMs: 20, maxBackoffMs: 100 };

@@ -1,13 +1,13 @@
 /** No leak checks: grpc-js may still be dialling an address that is gone. */
 import { assertEquals } from "@std/assert";
-import { Channel } from "../../../../lib/net/channel.ts";
 import { Code } from "../../../../lib/base/errors.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+import { Channel } from "../../../../lib/net/channel.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import {
   identityHandlers,
   startTransform,
   transformService,
-} from "../../../fixtures/transform_server.ts";
+} from "../../../fixtures/services/transform_server.ts";
 
 const settings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
 const goaway = [0, 0, 8, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];

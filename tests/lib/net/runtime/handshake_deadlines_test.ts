@@ -2,8 +2,8 @@ import tls from "node:tls";
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { installHandshakeDeadlines } from "../../../../lib/net/runtime/handshake_deadlines.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { http2 } from "../../../fixtures/guarded_http2.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { http2 } from "../../../fixtures/net/guarded_http2.ts";
 
 // Installed before any client or server installs the defaults.
 const ms = 200;
@@ -11,7 +11,7 @@ installHandshakeDeadlines(ms);
 const { Channel } = await import("../../../../lib/net/channel.ts");
 const { grpc } = await import("../../../../lib/net/runtime/grpc.ts");
 const { identityHandlers, startTransform, transformService } = await import(
-  "../../../fixtures/transform_server.ts"
+  "../../../fixtures/services/transform_server.ts"
 );
 
 for (const scheme of ["http", "https"]) {

@@ -10,7 +10,7 @@ import { grpc } from "../../../../lib/net/runtime/grpc.ts";
 import { hookHttp2 } from "../../../../lib/net/runtime/http2_hooks.ts";
 import { clientSessionsEnded } from "../../../../lib/net/runtime/http2_session_guard.ts";
 import { isOwnHttp2Chosen } from "../../../../lib/net/runtime/own_http2.ts";
-import { http2 } from "../../../fixtures/guarded_http2.ts";
+import { http2 } from "../../../fixtures/net/guarded_http2.ts";
 
 /** Hooks see only calls over node:http2. */
 const overNodeHttp2 = { ignore: isOwnHttp2Chosen() };

@@ -13,8 +13,8 @@ import {
 } from "@std/assert";
 import { installHttp2SessionGuard } from "../../../../lib/net/runtime/http2_session_guard.ts";
 import { http2Variable } from "../../../../lib/net/runtime/own_http2.ts";
+import { http2 } from "../../../fixtures/net/guarded_http2.ts";
 import { Child } from "../../../soak/child.ts";
-import { http2 } from "../../../fixtures/guarded_http2.ts";
 
 /** A server process on node:http2. */
 function onNodeHttp2(...args: ConstructorParameters<typeof Child>): Child {

@@ -4,7 +4,7 @@ import type { AddressInfo, Socket } from "node:net";
 import { assert } from "@std/assert";
 import { streamWindowBytes } from "../../../../lib/net/limits.ts";
 import { installHttp2Windows } from "../../../../lib/net/runtime/http2_windows.ts";
-import { http2 } from "../../../fixtures/guarded_http2.ts";
+import { http2 } from "../../../fixtures/net/guarded_http2.ts";
 
 installHttp2Windows();
 

@@ -9,7 +9,7 @@ import type { AddressInfo } from "node:net";
 import { assertEquals, assertInstanceOf } from "@std/assert";
 import { grpc } from "../../../../lib/net/runtime/grpc.ts";
 import { ownConnection } from "../../../../lib/net/runtime/own_connections.ts";
-import { http2 } from "../../../fixtures/guarded_http2.ts";
+import { http2 } from "../../../fixtures/net/guarded_http2.ts";
 
 const path = "/test.Order/Stream";
 const identity = (bytes: Buffer): Buffer => bytes;

@@ -6,7 +6,7 @@ import { promises as dns } from "node:dns";
 import { assertEquals } from "@std/assert";
 import { Channel } from "../../../../lib/net/channel.ts";
 import { nameLookupsMax } from "../../../../lib/net/limits.ts";
-import { until } from "../../../fixtures/until.ts";
+import { until } from "../../../fixtures/time/until.ts";
 
 Deno.test("grpc-js looks up a bounded number of host names at once, and the others after them", async () => {
   const lookup = dns.lookup;

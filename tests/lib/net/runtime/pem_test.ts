@@ -5,7 +5,7 @@ import {
   requireKeyPair,
 } from "../../../../lib/net/runtime/pem.ts";
 
-const folder = new URL("../../../fixtures/tls/", import.meta.url);
+const folder = new URL("../../../fixtures/net/tls/", import.meta.url);
 const pem = (name: string): string =>
   Deno.readTextFileSync(new URL(name, folder));
 

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import { StreamDecoder } from "@grpc/grpc-js/build/src/stream-decoder.js";
 import { installWholeMessages } from "../../../../lib/net/runtime/whole_messages.ts";
-import { grpcMessage } from "../../../fixtures/http2_ends.ts";
+import { grpcMessage } from "../../../fixtures/net/http2_ends.ts";
 
 installWholeMessages();
 const message = (length: number): Buffer => Buffer.from(grpcMessage(length));

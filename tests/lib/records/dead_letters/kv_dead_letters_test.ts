@@ -6,22 +6,25 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import type { Clock } from "../../../../lib/base/clock.ts";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { clockTrustMs } from "../../../../lib/base/limits.ts";
-import { letterSweepMs } from "../../../../lib/records/limits.ts";
+import { StorageError } from "../../../../lib/metadata/store/storage_error.ts";
+import { storedIdentity } from "../../../../lib/metadata/store/stored_identity.ts";
 import type { KvDeadLetters } from "../../../../lib/records/dead_letters/kv_dead_letters.ts";
 import type { OpenKvDeadLettersOptions } from "../../../../lib/records/dead_letters/open_kv_dead_letters.ts";
-import { StorageError } from "../../../../lib/metadata/store/storage_error.ts";
+import { letterSweepMs } from "../../../../lib/records/limits.ts";
 import {
   letter,
   markOf,
   marks,
   openLetters,
   unbounded,
-} from "../../../fixtures/letters.ts";
-import { ManualTime } from "../../../fixtures/manual_time.ts";
-import { memoryDirectory } from "../../../fixtures/memory_directory.ts";
-import { storedIdentity } from "../../../../lib/metadata/store/stored_identity.ts";
-import { unpackReleased } from "../../../fixtures/released_data.ts";
-import { copyAsKilled, walFaults } from "../../../fixtures/damaged_files.ts";
+} from "../../../fixtures/flow/letters.ts";
+import { memoryDirectory } from "../../../fixtures/process/memory_directory.ts";
+import { unpackReleased } from "../../../fixtures/releases/released_data.ts";
+import {
+  copyAsKilled,
+  walFaults,
+} from "../../../fixtures/store/damaged_files.ts";
+import { ManualTime } from "../../../fixtures/time/manual_time.ts";
 
 interface Site {
   readonly directory: string;

@@ -1,10 +1,14 @@
 import { assertEquals } from "@std/assert";
 import { lettersOf } from "../../../../lib/records/dead_letters/letter_search.ts";
 import { letterInlineBytesMax } from "../../../../lib/records/limits.ts";
-import { order } from "../../../fixtures/world_source.ts";
-import { inFolder } from "../../../fixtures/in_folder.ts";
-import { letter, openLetters, unbounded } from "../../../fixtures/letters.ts";
-import { recordMessage } from "../../../fixtures/record_messages.ts";
+import {
+  letter,
+  openLetters,
+  unbounded,
+} from "../../../fixtures/flow/letters.ts";
+import { order } from "../../../fixtures/flow/world_source.ts";
+import { inFolder } from "../../../fixtures/process/in_folder.ts";
+import { recordMessage } from "../../../fixtures/wire/record_messages.ts";
 
 Deno.test("lettersOf() finds small and large dead letters after a restart, and reads other large ones only once", async () => {
   await inFolder(async (folder) => {

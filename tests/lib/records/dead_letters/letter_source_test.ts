@@ -4,7 +4,7 @@ import {
   splitRecords,
 } from "../../../../lib/records/dead_letters/letter_source.ts";
 import { RecordView } from "../../../../proto/record_view.ts";
-import { recordMessage } from "../../../fixtures/record_messages.ts";
+import { recordMessage } from "../../../fixtures/wire/record_messages.ts";
 
 const record = recordMessage.encode({ payload: Uint8Array.of(5, 0, 0) });
 

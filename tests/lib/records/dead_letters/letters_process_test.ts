@@ -1,9 +1,12 @@
 /** Dead letters in processes that are killed at any moment. */
 import { assert, assertEquals } from "@std/assert";
-import { Child } from "../../../fixtures/child.ts";
-import { marks, openLetters } from "../../../fixtures/letters.ts";
+import { marks, openLetters } from "../../../fixtures/flow/letters.ts";
+import { Child } from "../../../fixtures/process/child.ts";
 
-const writer = new URL("../../../fixtures/letter_writer.ts", import.meta.url);
+const writer = new URL(
+  "../../../fixtures/flow/letter_writer.ts",
+  import.meta.url,
+);
 
 Deno.test("KvDeadLetters keeps each acknowledged dead letter once when its process is killed at any moment", async () => {
   const directory = await Deno.makeTempDir();

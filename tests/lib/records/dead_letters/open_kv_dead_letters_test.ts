@@ -4,13 +4,13 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { StorageError } from "../../../../lib/metadata/store/storage_error.ts";
-import { inFolder } from "../../../fixtures/in_folder.ts";
 import {
   letter,
   marks,
   openLetters,
   unbounded,
-} from "../../../fixtures/letters.ts";
+} from "../../../fixtures/flow/letters.ts";
+import { inFolder } from "../../../fixtures/process/in_folder.ts";
 
 const pageBytes = 4_096;
 

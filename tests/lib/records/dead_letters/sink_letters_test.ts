@@ -1,11 +1,11 @@
 /** A sink for dead letters with scripted answers. Dead letters that it has not accepted must be kept. */
 import { assertEquals, assertRejects } from "@std/assert";
+import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import { SinkLetters } from "../../../../lib/records/dead_letters/sink_letters.ts";
 import type {
   FailedRecord,
   ServiceDirectory,
 } from "../../../../lib/records/flow/ports.ts";
-import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { SinkLetters } from "../../../../lib/records/dead_letters/sink_letters.ts";
 import { codecOf, type MessageInit } from "../../../../proto/codec.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import {
@@ -14,7 +14,7 @@ import {
   WriteStatus,
 } from "../../../../proto/messages/sink.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { letter } from "../../../fixtures/letters.ts";
+import { letter } from "../../../fixtures/flow/letters.ts";
 
 const record = codecOf<Record>(schema.lookupType("conveyor.common.Record"));
 const request = codecOf<WriteBatchRequest>(

@@ -5,8 +5,8 @@ import {
   dedupeChunkKeys,
   dedupeFileRetryMs,
 } from "../../../../lib/records/limits.ts";
-import { inFolder } from "../../../fixtures/in_folder.ts";
-import { VirtualTime } from "../../../fixtures/virtual_time.ts";
+import { inFolder } from "../../../fixtures/process/in_folder.ts";
+import { VirtualTime } from "../../../fixtures/time/virtual_time.ts";
 
 const digest = (n: number) => ({ a: n, b: 1, c: 2, d: 3 });
 

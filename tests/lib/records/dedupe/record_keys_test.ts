@@ -1,12 +1,12 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
+import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import {
   identityReader,
   keyReader,
 } from "../../../../lib/records/dedupe/record_keys.ts";
 import { RecordView } from "../../../../proto/record_view.ts";
-import { batchCodec, batchOf } from "../../../fixtures/batches.ts";
-import { validPipeline } from "../../../fixtures/pipelines.ts";
+import { batchCodec, batchOf } from "../../../fixtures/drivers/batches.ts";
+import { validPipeline } from "../../../fixtures/flow/pipelines.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const keyOf = (json: string, names = ["json.a"]) =>

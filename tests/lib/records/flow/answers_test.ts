@@ -1,18 +1,18 @@
 import { assert, assertEquals } from "@std/assert";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import {
+  retries,
+  straight,
+  through,
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import {
   passesOn,
   type SeenRecord,
   type Service,
   writesAll,
-} from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
-import {
-  retries,
-  straight,
-  through,
-} from "../../../fixtures/flow_pipelines.ts";
-import type { Fields } from "../../../fixtures/record_messages.ts";
+} from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
+import type { Fields } from "../../../fixtures/wire/record_messages.ts";
 
 const stranger = { sourceId: "nobody", partition: 7, sequenceNumber: 99n };
 

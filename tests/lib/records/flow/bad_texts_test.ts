@@ -3,17 +3,17 @@ import {
   retries,
   straight,
   through,
-} from "../../../fixtures/flow_pipelines.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { passesOn, writesAll } from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
-import { inLatin1 } from "../../../fixtures/latin1.ts";
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { passesOn, writesAll } from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
+import { inLatin1 } from "../../../fixtures/wire/latin1.ts";
 import {
   type Fields,
   lookupResponseMessage,
   processResponseMessage,
   recordBatchMessage,
-} from "../../../fixtures/record_messages.ts";
+} from "../../../fixtures/wire/record_messages.ts";
 
 const badRecords: Readonly<Record<string, Fields>> = {
   RecordTypeNotText: { recordType: "Zxxe" },

@@ -1,17 +1,21 @@
 import { assert, assertEquals } from "@std/assert";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import {
-  passesOn,
-  type Service,
-  writesAll,
-} from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
-import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
 import {
   batches,
   straight,
   through,
-} from "../../../fixtures/flow_pipelines.ts";
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
+import {
+  passesOn,
+  type Service,
+  writesAll,
+} from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
 
 /** A sink that never answers. */
 const stalled: Service = () => ({ silent: true });

@@ -1,17 +1,17 @@
 /** A dedupe stage in the flow. A record is written as its key and its number: "a1". */
 import { assert, assertEquals } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
+import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import { Code } from "../../../../lib/base/errors.ts";
 import { KeyTable } from "../../../../lib/records/dedupe/key_table.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { validPipeline } from "../../../fixtures/flow/pipelines.ts";
 import {
   passesOn,
   type SeenRecord,
   type Service,
   writesAll,
-} from "../../../fixtures/world_services.ts";
-import { order } from "../../../fixtures/world_source.ts";
-import { validPipeline } from "../../../fixtures/pipelines.ts";
+} from "../../../fixtures/flow/world_services.ts";
+import { order } from "../../../fixtures/flow/world_source.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const keyOf = ({ payload }: SeenRecord) => new TextDecoder().decode(payload);

@@ -1,22 +1,26 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import {
-  passesOn,
-  type SeenRecord,
-  writesAll,
-} from "../../../fixtures/world_services.ts";
-import {
-  order,
-  orders,
-  type WorldSource,
-} from "../../../fixtures/world_source.ts";
 import {
   retries,
   straight,
   through,
-} from "../../../fixtures/flow_pipelines.ts";
-import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
+import {
+  passesOn,
+  type SeenRecord,
+  writesAll,
+} from "../../../fixtures/flow/world_services.ts";
+import {
+  order,
+  orders,
+  type WorldSource,
+} from "../../../fixtures/flow/world_source.ts";
 
 Deno.test("Flow acks a record in flight and its copies from any stream together", () => {
   const world = new FlowWorld();

@@ -1,8 +1,12 @@
 import { assert, assertEquals } from "@std/assert";
-import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { passesOn, writesAll } from "../../../fixtures/world_services.ts";
-import { orders } from "../../../fixtures/world_source.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
+import { passesOn, writesAll } from "../../../fixtures/flow/world_services.ts";
+import { orders } from "../../../fixtures/flow/world_source.ts";
 
 const straight = validPipeline({
   stages: [stage("orders", "source"), stage("archive", "sink")],

@@ -1,18 +1,18 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import {
-  type SeenRecord,
-  writesAll,
-} from "../../../fixtures/world_services.ts";
-import { order } from "../../../fixtures/world_source.ts";
 import {
   batches,
   retries,
   straight,
   through,
-} from "../../../fixtures/flow_pipelines.ts";
-import { recordMessage } from "../../../fixtures/record_messages.ts";
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  type SeenRecord,
+  writesAll,
+} from "../../../fixtures/flow/world_services.ts";
+import { order } from "../../../fixtures/flow/world_source.ts";
+import { recordMessage } from "../../../fixtures/wire/record_messages.ts";
 
 /** The ingestion times that services see, in ms since the epoch. */
 function timesOf(records: readonly unknown[]): readonly number[] {

@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { numbers } from "../../../../lib/monitor/exposition.ts";
 import { flowMetrics } from "../../../../lib/records/flow/flow_metrics.ts";
-import { batches, straight } from "../../../fixtures/flow_pipelines.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { writesAll } from "../../../fixtures/world_services.ts";
-import { orders } from "../../../fixtures/world_source.ts";
-import { edge, stage } from "../../../fixtures/pipelines.ts";
+import { batches, straight } from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { edge, stage } from "../../../fixtures/flow/pipelines.ts";
+import { writesAll } from "../../../fixtures/flow/world_services.ts";
+import { orders } from "../../../fixtures/flow/world_source.ts";
 
 function metric({ flow }: FlowWorld, name: string): number | undefined {
   return numbers([() => flowMetrics(flow)]).get(`conveyor_${name}`);

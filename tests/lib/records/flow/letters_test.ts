@@ -1,27 +1,31 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { letterBytesAtOnce } from "../../../../lib/records/limits.ts";
-import type { FailedRecord } from "../../../../lib/records/flow/ports.ts";
 import type {
   Replay,
   ReplayOutcome,
 } from "../../../../lib/records/flow/admission/replayer.ts";
-import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import {
-  failsWith,
-  passesOn,
-  type Service,
-  writesAll,
-} from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
+import type { FailedRecord } from "../../../../lib/records/flow/ports.ts";
+import { letterBytesAtOnce } from "../../../../lib/records/limits.ts";
 import {
   batches,
   retries,
   straight,
   through,
-} from "../../../fixtures/flow_pipelines.ts";
-import { recordMessage } from "../../../fixtures/record_messages.ts";
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
+import {
+  failsWith,
+  passesOn,
+  type Service,
+  writesAll,
+} from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
+import { recordMessage } from "../../../fixtures/wire/record_messages.ts";
 
 /** A sink that refuses all records for good while `broken` is true. */
 function refusesAll(state: { broken: boolean }): Service {

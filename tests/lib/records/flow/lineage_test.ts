@@ -6,7 +6,7 @@ import {
   sharesKey,
   sourceLineage,
 } from "../../../../lib/records/flow/lineage.ts";
-import { viewOf } from "../../../fixtures/record_buffers.ts";
+import { viewOf } from "../../../fixtures/flow/record_buffers.ts";
 
 Deno.test("childLineage() is the same for a record that is made again", () => {
   const stage = hashOfNames("pipeline", "split");

@@ -1,13 +1,13 @@
 import { assertEquals } from "@std/assert";
 import type { Flow } from "../../../../lib/records/flow/flow.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { passesOn, writesAll } from "../../../fixtures/world_services.ts";
-import { orders } from "../../../fixtures/world_source.ts";
 import {
   batches,
   straight,
   through,
-} from "../../../fixtures/flow_pipelines.ts";
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { passesOn, writesAll } from "../../../fixtures/flow/world_services.ts";
+import { orders } from "../../../fixtures/flow/world_source.ts";
 
 const lingers = { ...batches(1_000, 60_000) };
 

@@ -3,15 +3,18 @@ import { Code } from "../../../../lib/base/errors.ts";
 import { stageQueueBytesMax } from "../../../../lib/records/limits.ts";
 import type { Stage } from "../../../../proto/messages/router.ts";
 import { LookupMissPolicy } from "../../../../proto/messages/router.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { type Service, writesAll } from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
 import {
   batches,
   duration,
   retries,
   through,
-} from "../../../fixtures/flow_pipelines.ts";
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  type Service,
+  writesAll,
+} from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
 
 const encoder = new TextEncoder();
 

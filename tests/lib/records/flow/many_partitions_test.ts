@@ -1,9 +1,9 @@
 /** The flow with more partitions than it has room for. */
 import { assert, assertEquals } from "@std/assert";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { writesAll } from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
-import { straight } from "../../../fixtures/flow_pipelines.ts";
+import { straight } from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { writesAll } from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
 
 Deno.test("Flow tracks 10,000 partitions separately", () => {
   const world = new FlowWorld();

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { MovingSource } from "../../../fixtures/moving_source.ts";
+import { MovingSource } from "../../../fixtures/services/moving_source.ts";
 
 Deno.test("Flow loses no refused record of a source that moves between restarting routers", async () => {
   for (let seed = 1; seed <= 40; seed++) {

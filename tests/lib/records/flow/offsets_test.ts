@@ -1,10 +1,10 @@
 /** When the flow commits an offset, and which records hold it back. */
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { failsWith, writesAll } from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
-import { retries, straight } from "../../../fixtures/flow_pipelines.ts";
+import { retries, straight } from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { failsWith, writesAll } from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
 
 Deno.test("Flow keeps the offset below records that another router refused, until they arrive or an operator skips them", () => {
   const world = new FlowWorld();

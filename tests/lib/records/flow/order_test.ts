@@ -1,20 +1,24 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { seededRandom } from "../../../../lib/base/random.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import {
+  batches,
+  retries,
+  straight,
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
 import {
   passesOn,
   type SeenRecord,
   type Service,
   writesAll,
-} from "../../../fixtures/world_services.ts";
-import { order } from "../../../fixtures/world_source.ts";
-import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
-import {
-  batches,
-  retries,
-  straight,
-} from "../../../fixtures/flow_pipelines.ts";
+} from "../../../fixtures/flow/world_services.ts";
+import { order } from "../../../fixtures/flow/world_source.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

@@ -1,22 +1,26 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { replacedVersionMs } from "../../../../lib/records/limits.ts";
 import { type Random, seededRandom } from "../../../../lib/base/random.ts";
+import { replacedVersionMs } from "../../../../lib/records/limits.ts";
 import type { CompiledPipeline } from "../../../../lib/records/pipeline/types.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import {
+  batches,
+  duration,
+  straight,
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
 import {
   failsWith,
   passesOn,
   type Service,
   writesAll,
-} from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
-import {
-  batches,
-  duration,
-  straight,
-} from "../../../fixtures/flow_pipelines.ts";
-import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
+} from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
 
 /** A pipeline from the source to these sinks. */
 function fan(...sinks: readonly string[]): CompiledPipeline {

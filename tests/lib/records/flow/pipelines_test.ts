@@ -1,19 +1,23 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import {
+  batches,
+  straight,
+  through,
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
 import {
   failsWith,
   passesOn,
   type Service,
   writesAll,
-} from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
-import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
-import {
-  batches,
-  straight,
-  through,
-} from "../../../fixtures/flow_pipelines.ts";
+} from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
 
 /** A transform that adds its name to each record. */
 function marks(mark: string): Service {

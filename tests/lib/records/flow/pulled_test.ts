@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertFalse } from "@std/assert";
-import { straight } from "../../../fixtures/flow_pipelines.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { writesAll } from "../../../fixtures/world_services.ts";
-import { orders } from "../../../fixtures/world_source.ts";
+import { straight } from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { writesAll } from "../../../fixtures/flow/world_services.ts";
+import { orders } from "../../../fixtures/flow/world_source.ts";
 
 const pulled = { sourceId: "orders", batchRecords: 100 };
 

@@ -5,7 +5,7 @@ import {
   recordsOf,
   Releases,
   viewOf,
-} from "../../../fixtures/record_buffers.ts";
+} from "../../../fixtures/flow/record_buffers.ts";
 
 const encoder = new TextEncoder();
 

@@ -6,25 +6,29 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import type { Handover } from "../../../../lib/records/flow/admission/receiver.ts";
+import { placedPipeline } from "../../../../lib/records/pipeline/placed_pipeline.ts";
 import {
   handoverIn,
   receivedMessage,
 } from "../../../../lib/router/handlers/data_plane_messages.ts";
 import { RecordView } from "../../../../proto/record_view.ts";
 import { WireWriter } from "../../../../proto/wire_writer.ts";
-import { placedPipeline } from "../../../../lib/records/pipeline/placed_pipeline.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { batches } from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
 import {
   failsWith,
   passesOn,
   type SeenRecord,
   type Service,
   writesAll,
-} from "../../../fixtures/world_services.ts";
-import { orders } from "../../../fixtures/world_source.ts";
-import { batches } from "../../../fixtures/flow_pipelines.ts";
-import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
-import { Later } from "../../../fixtures/virtual_time.ts";
+} from "../../../fixtures/flow/world_services.ts";
+import { orders } from "../../../fixtures/flow/world_source.ts";
+import { Later } from "../../../fixtures/time/virtual_time.ts";
 
 const pipeline = validPipeline({
   stages: [

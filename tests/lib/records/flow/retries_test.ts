@@ -1,14 +1,17 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { type Service, writesAll } from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
 import {
   batches,
   retries,
   straight,
   through,
-} from "../../../fixtures/flow_pipelines.ts";
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  type Service,
+  writesAll,
+} from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
 
 /** A sink that refuses these sequence numbers as `how` says, and writes the others. */
 function refuses(

@@ -1,22 +1,22 @@
 import { assert, assertEquals } from "@std/assert";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
 import {
-  passesOn,
-  type SeenRecord,
-  writesAll,
-} from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
+  batches,
+  straight,
+  through,
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import {
   edge,
   rule,
   stage,
   validPipeline,
-} from "../../../fixtures/pipelines.ts";
+} from "../../../fixtures/flow/pipelines.ts";
 import {
-  batches,
-  straight,
-  through,
-} from "../../../fixtures/flow_pipelines.ts";
+  passesOn,
+  type SeenRecord,
+  writesAll,
+} from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
 
 const encoder = new TextEncoder();
 const json = (value: unknown): Uint8Array =>

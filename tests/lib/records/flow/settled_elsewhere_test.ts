@@ -1,12 +1,12 @@
 import { assertEquals } from "@std/assert";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { passesOn, writesAll } from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
 import {
   batches,
   straight,
   through,
-} from "../../../fixtures/flow_pipelines.ts";
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { passesOn, writesAll } from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
 
 /** Commits `offset` as another router would. */
 function commitElsewhere(world: FlowWorld, offset: bigint): void {

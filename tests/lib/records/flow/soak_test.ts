@@ -5,7 +5,7 @@
  * at each commit and at the end. Then it replays all dead letters and checks that no record is missing.
  */
 import { assert, assertEquals } from "@std/assert";
-import { Soak } from "../../../fixtures/flow_soak.ts";
+import { Soak } from "../../../fixtures/flow/flow_soak.ts";
 
 async function run(seed: number, steps: number): Promise<void> {
   const soak = new Soak(seed);

@@ -1,14 +1,14 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
+import { retries, through } from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import {
   passesOn,
   type SeenRecord,
   type Service,
   writesAll,
-} from "../../../fixtures/world_services.ts";
-import { orders } from "../../../fixtures/world_source.ts";
-import { retries, through } from "../../../fixtures/flow_pipelines.ts";
+} from "../../../fixtures/flow/world_services.ts";
+import { orders } from "../../../fixtures/flow/world_source.ts";
 
 const isBad = ({ id }: SeenRecord): boolean => id.sequenceNumber === 3n;
 

@@ -1,20 +1,24 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import {
-  failsWith,
-  passesOn,
-  type Service,
-  writesAll,
-} from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
 import {
   batches,
   retries,
   straight,
   through,
-} from "../../../fixtures/flow_pipelines.ts";
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
+import {
+  failsWith,
+  passesOn,
+  type Service,
+  writesAll,
+} from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
 
 const failStage = { block: 0, deadLetter: 1, drop: 2 };
 

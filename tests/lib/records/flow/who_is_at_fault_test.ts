@@ -1,21 +1,21 @@
 import { assert, assertEquals } from "@std/assert";
-import { codeName } from "../../../../lib/records/flow/failure.ts";
 import { Code } from "../../../../lib/base/errors.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import {
-  passesOn,
-  type SeenRecord,
-  type Service,
-  writesAll,
-} from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
+import { codeName } from "../../../../lib/records/flow/failure.ts";
 import {
   batches,
   retries,
   straight,
   through,
-} from "../../../fixtures/flow_pipelines.ts";
-import { liveThrough } from "../../../fixtures/ordinary_days.ts";
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { liveThrough } from "../../../fixtures/flow/ordinary_days.ts";
+import {
+  passesOn,
+  type SeenRecord,
+  type Service,
+  writesAll,
+} from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
 
 const encoder = new TextEncoder();
 

@@ -6,7 +6,7 @@ import {
   rule,
   stage,
   validPipeline,
-} from "../../../fixtures/pipelines.ts";
+} from "../../../fixtures/flow/pipelines.ts";
 
 Deno.test("withBufferStages() moves the edges and rules of each source behind the buffer", () => {
   const paid = { recordType: "paid" };

@@ -13,7 +13,7 @@ import {
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 import { RecordReader } from "../../../../lib/records/pipeline/record_reader.ts";
 import type { Condition as Message } from "../../../../proto/messages/router.ts";
-import { viewOf } from "../../../fixtures/pipelines.ts";
+import { viewOf } from "../../../fixtures/flow/pipelines.ts";
 
 const records = [
   { recordType: "order.created", metadata: { region: "eu-west", tier: "1" } },

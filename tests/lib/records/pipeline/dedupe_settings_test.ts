@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
-import { validPipeline } from "../../../fixtures/pipelines.ts";
+import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { validPipeline } from "../../../fixtures/flow/pipelines.ts";
 
 function compiled(stage: string) {
   const text = `{ id: p, edges: [in -> new -> out], stages: [

@@ -2,7 +2,7 @@
  * Goal: expressions mean what the CEL specification says. Method: expressions over one record, with their
  * values from the specification, or `fails`.
  */
-import { checkExpressions as check } from "../../../fixtures/expressions.ts";
+import { checkExpressions as check } from "../../../fixtures/flow/expressions.ts";
 
 Deno.test("expressions read texts as CEL specifies", () => {
   check(true, [

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { ConditionCompiler } from "../../../../lib/records/pipeline/condition.ts";
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 import { RecordReader } from "../../../../lib/records/pipeline/record_reader.ts";
-import { viewOf } from "../../../fixtures/pipelines.ts";
+import { viewOf } from "../../../fixtures/flow/pipelines.ts";
 
 const records = [
   { metadata: { region: "eu", tier: "1", "": "nameless" } },

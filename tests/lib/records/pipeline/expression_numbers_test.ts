@@ -1,4 +1,4 @@
-import { checkExpressions as check } from "../../../fixtures/expressions.ts";
+import { checkExpressions as check } from "../../../fixtures/flow/expressions.ts";
 
 Deno.test("expressions compare JSON integers exactly, over int64 and uint64", () => {
   check(true, [

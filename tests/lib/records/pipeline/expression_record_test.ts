@@ -2,8 +2,8 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { jsonPayloadBytesMax } from "../../../../lib/records/limits.ts";
 import type { ExpressionRecord } from "../../../../lib/records/pipeline/expression_record.ts";
 import { RecordReader } from "../../../../lib/records/pipeline/record_reader.ts";
-import { viewOf } from "../../../fixtures/pipelines.ts";
-import type { Fields } from "../../../fixtures/record_messages.ts";
+import { viewOf } from "../../../fixtures/flow/pipelines.ts";
+import type { Fields } from "../../../fixtures/wire/record_messages.ts";
 
 function recordOf(fields: Fields): ExpressionRecord {
   const reader = new RecordReader([]);

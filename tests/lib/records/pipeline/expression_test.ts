@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { seededRandom } from "../../../../lib/base/random.ts";
 import {
   expressionCharsMax,
   expressionDepthMax,
@@ -11,8 +12,7 @@ import {
   type Expression,
 } from "../../../../lib/records/pipeline/expression.ts";
 import { RecordReader } from "../../../../lib/records/pipeline/record_reader.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
-import { viewOf } from "../../../fixtures/pipelines.ts";
+import { viewOf } from "../../../fixtures/flow/pipelines.ts";
 
 function compiled(source: string): Expression {
   const result = compileExpression(source);

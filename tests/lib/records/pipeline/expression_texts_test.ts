@@ -1,4 +1,4 @@
-import { checkExpressions as check } from "../../../fixtures/expressions.ts";
+import { checkExpressions as check } from "../../../fixtures/flow/expressions.ts";
 
 Deno.test("expressions count code points, and change the case of ASCII only", () => {
   check(true, [

@@ -6,7 +6,7 @@ import {
   pollSettings,
 } from "../../../../lib/records/pipeline/function_settings.ts";
 import type { FunctionConfig } from "../../../../proto/messages/router.ts";
-import { decodedConfig } from "../../../fixtures/pipelines.ts";
+import { decodedConfig } from "../../../fixtures/flow/pipelines.ts";
 
 function read(given: Partial<FunctionConfig>) {
   const faults = new Faults();

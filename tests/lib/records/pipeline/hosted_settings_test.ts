@@ -3,7 +3,7 @@ import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 import { hostedSelection } from "../../../../lib/records/pipeline/hosted_settings.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import { type Stage, StageType } from "../../../../proto/messages/router.ts";
-import { decodedConfig, stage } from "../../../fixtures/pipelines.ts";
+import { decodedConfig, stage } from "../../../fixtures/flow/pipelines.ts";
 
 function read(init: MessageInit<Stage>) {
   const faults = new Faults();

@@ -1,7 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { longForm } from "../../../../lib/records/pipeline/long_form.ts";
 import { StageType } from "../../../../proto/messages/router.ts";
-import { decodedConfig, edge, stage } from "../../../fixtures/pipelines.ts";
+import {
+  decodedConfig,
+  edge,
+  stage,
+} from "../../../fixtures/flow/pipelines.ts";
 
 Deno.test("longForm() writes out chains and kinds, and leaves the long form as it is", () => {
   const long = decodedConfig({

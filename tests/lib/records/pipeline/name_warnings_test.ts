@@ -5,8 +5,8 @@ import {
   pipelineConfig,
   stage,
   validPipeline,
-} from "../../../fixtures/pipelines.ts";
-import { RouterSetup } from "../../../fixtures/router_setup.ts";
+} from "../../../fixtures/flow/pipelines.ts";
+import { RouterSetup } from "../../../fixtures/routers/router_setup.ts";
 
 Deno.test("nameWarnings() names each invisible character of a pipeline that compiles", () => {
   const parts = {

@@ -1,19 +1,18 @@
 import { assert, assertEquals } from "@std/assert";
+import { seededRandom } from "../../../../lib/base/random.ts";
 import {
   pipelineEdgesMax,
   pipelineFaultsMax,
   pipelineStagesMax,
 } from "../../../../lib/records/limits.ts";
 import { compilePipeline } from "../../../../lib/records/pipeline/pipeline.ts";
+import { Router } from "../../../../lib/records/pipeline/route.ts";
+import { codecOf } from "../../../../proto/codec.ts";
 import type {
   PipelineConfig,
   UnroutedPolicy,
 } from "../../../../proto/messages/router.ts";
-import { Router } from "../../../../lib/records/pipeline/route.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
-import { codecOf } from "../../../../proto/codec.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { mutated } from "../../../fixtures/mutations.ts";
 import {
   edge,
   pipelineConfig,
@@ -21,7 +20,8 @@ import {
   stage,
   validPipeline,
   viewOf,
-} from "../../../fixtures/pipelines.ts";
+} from "../../../fixtures/flow/pipelines.ts";
+import { mutated } from "../../../fixtures/wire/mutations.ts";
 
 /** The faults of a pipeline, in the form "field: description". */
 function faultsOf(parts: Partial<PipelineConfig>): string[] {

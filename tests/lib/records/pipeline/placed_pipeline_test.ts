@@ -1,7 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { relayBatchRecords } from "../../../../lib/records/limits.ts";
 import { placedPipeline } from "../../../../lib/records/pipeline/placed_pipeline.ts";
-import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
 
 const pipeline = validPipeline({
   stages: [

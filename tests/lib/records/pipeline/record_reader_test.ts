@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { RecordReader } from "../../../../lib/records/pipeline/record_reader.ts";
-import { viewOf } from "../../../fixtures/pipelines.ts";
+import { viewOf } from "../../../fixtures/flow/pipelines.ts";
 
 Deno.test("RecordReader reads only the current record", () => {
   const reader = new RecordReader(["region", "level"]);

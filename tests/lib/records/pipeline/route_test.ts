@@ -1,9 +1,9 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
-import type { Condition } from "../../../../proto/messages/router.ts";
+import { seededRandom } from "../../../../lib/base/random.ts";
 import type { Selection } from "../../../../lib/records/pipeline/index_list.ts";
 import { type Routed, Router } from "../../../../lib/records/pipeline/route.ts";
 import type { CompiledPipeline } from "../../../../lib/records/pipeline/types.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import type { Condition } from "../../../../proto/messages/router.ts";
 import {
   edge,
   fanOut,
@@ -11,7 +11,7 @@ import {
   stage,
   validPipeline,
   viewOf,
-} from "../../../fixtures/pipelines.ts";
+} from "../../../fixtures/flow/pipelines.ts";
 
 const view = viewOf(["a", "b", "c", "a", "d"].map((recordType) => ({
   recordType,

@@ -11,7 +11,7 @@ import {
   type LookupConfig,
   LookupMissPolicy,
 } from "../../../../proto/messages/router.ts";
-import { stage } from "../../../fixtures/pipelines.ts";
+import { stage } from "../../../fixtures/flow/pipelines.ts";
 
 function reading<T>(
   read: (reader: SettingReader, faults: Faults) => T,

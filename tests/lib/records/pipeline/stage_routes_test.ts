@@ -5,7 +5,7 @@ import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 import { RouteCompiler } from "../../../../lib/records/pipeline/stage_routes.ts";
 import type { StageRoutes } from "../../../../lib/records/pipeline/types.ts";
 import type { Edge, RoutingRule } from "../../../../proto/messages/router.ts";
-import { edge, rule, stage } from "../../../fixtures/pipelines.ts";
+import { edge, rule, stage } from "../../../fixtures/flow/pipelines.ts";
 
 const never = { or: { conditions: [] } };
 const orders = { recordType: "order" };

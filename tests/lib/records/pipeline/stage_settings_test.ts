@@ -6,7 +6,7 @@ import type {
   Stage,
   UnavailablePolicy,
 } from "../../../../proto/messages/router.ts";
-import { stage } from "../../../fixtures/pipelines.ts";
+import { stage } from "../../../fixtures/flow/pipelines.ts";
 
 function faultsOf(of: Stage): string[] {
   const faults = new Faults();

@@ -5,7 +5,11 @@
 import { assertEquals } from "@std/assert";
 import { compilePipeline } from "../../../../lib/records/pipeline/pipeline.ts";
 import type { Condition } from "../../../../proto/messages/router.ts";
-import { edge, pipelineConfig, stage } from "../../../fixtures/pipelines.ts";
+import {
+  edge,
+  pipelineConfig,
+  stage,
+} from "../../../fixtures/flow/pipelines.ts";
 
 const onEdge = (condition: Condition) => ({
   edges: [edge("in", "out", condition)],

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { timestampDate } from "../../../../lib/records/pipeline/timestamp_date.ts";
-import { timestampMessage } from "../../../fixtures/record_messages.ts";
+import { timestampMessage } from "../../../fixtures/wire/record_messages.ts";
 
 function ms(seconds: bigint, nanos: number): number | undefined {
   return timestampDate(timestampMessage.encode({ seconds, nanos }))?.getTime();

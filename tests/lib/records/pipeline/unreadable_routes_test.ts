@@ -8,7 +8,7 @@ import {
   stage,
   validPipeline,
   viewOf,
-} from "../../../fixtures/pipelines.ts";
+} from "../../../fixtures/flow/pipelines.ts";
 
 const view = viewOf(
   ["a", unreadableType, "b"].map((recordType) => ({ recordType })),

@@ -3,12 +3,12 @@ import { nextTurn } from "../../../../lib/base/pause.ts";
 import { readAheadBytesMax } from "../../../../lib/records/limits.ts";
 import { LocalAttempt } from "../../../../lib/records/pull/local_attempt.ts";
 import type { LocalSource } from "../../../../lib/records/pull/local_source.ts";
-import { straight } from "../../../fixtures/flow_pipelines.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { writesAll } from "../../../fixtures/world_services.ts";
-import { order } from "../../../fixtures/world_source.ts";
-import { recordBatchMessage } from "../../../fixtures/record_messages.ts";
-import { until } from "../../../fixtures/until.ts";
+import { straight } from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { writesAll } from "../../../fixtures/flow/world_services.ts";
+import { order } from "../../../fixtures/flow/world_source.ts";
+import { until } from "../../../fixtures/time/until.ts";
+import { recordBatchMessage } from "../../../fixtures/wire/record_messages.ts";
 
 /** Sends one record. Returns the order in which the source may read on and gets its ack. */
 async function eventsOf(size: number, usefulBytes: number): Promise<string[]> {

@@ -1,10 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
+import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import {
   type InboundBatch,
   Outcome,
 } from "../../../../lib/records/flow/acks/inbound_batch.ts";
 import { Rejection } from "../../../../lib/records/flow/acks/rejection.ts";
-import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { PullAcks } from "../../../../lib/records/pull/pull_acks.ts";
 import { codecOf } from "../../../../proto/codec.ts";
 import {
@@ -12,8 +12,8 @@ import {
   AckStatus,
 } from "../../../../proto/messages/source.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { inboundOf, viewOf } from "../../../fixtures/record_buffers.ts";
-import { VirtualTime } from "../../../fixtures/virtual_time.ts";
+import { inboundOf, viewOf } from "../../../fixtures/flow/record_buffers.ts";
+import { VirtualTime } from "../../../fixtures/time/virtual_time.ts";
 
 const codec = codecOf<AckRequest>(
   schema.lookupType("conveyor.source.AckRequest"),

@@ -8,16 +8,16 @@ import {
   type PullRequest,
 } from "../../../../proto/messages/source.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { straight } from "../../../fixtures/flow_pipelines.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { writesAll } from "../../../fixtures/world_services.ts";
-import { order } from "../../../fixtures/world_source.ts";
-import { inLatin1 } from "../../../fixtures/latin1.ts";
+import { straight } from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { writesAll } from "../../../fixtures/flow/world_services.ts";
+import { order } from "../../../fixtures/flow/world_source.ts";
+import { until } from "../../../fixtures/time/until.ts";
+import { inLatin1 } from "../../../fixtures/wire/latin1.ts";
 import {
   type Fields,
   recordBatchMessage,
-} from "../../../fixtures/record_messages.ts";
-import { until } from "../../../fixtures/until.ts";
+} from "../../../fixtures/wire/record_messages.ts";
 
 const ackRequest = codecOf<AckRequest>(
   schema.lookupType("conveyor.source.AckRequest"),

@@ -6,7 +6,7 @@ import {
 import { RecordJoin } from "../../../../proto/record_join.ts";
 import { RecordRewriter } from "../../../../proto/record_rewriter.ts";
 import { RecordView } from "../../../../proto/record_view.ts";
-import { recordsOf, viewOf } from "../../../fixtures/record_buffers.ts";
+import { recordsOf, viewOf } from "../../../fixtures/flow/record_buffers.ts";
 
 const all = { recordsMax: 1_000, bytesMax: 1_000_000 };
 

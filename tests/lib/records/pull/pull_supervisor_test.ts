@@ -1,16 +1,23 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
 import { leaseSweepMs, nodeLeaseMs } from "../../../../lib/metadata/limits.ts";
-import { PullSupervisor } from "../../../../lib/records/pull/pull_supervisor.ts";
-import { RpcServer } from "../../../../lib/net/rpc/server.ts";
 import { ChannelPool } from "../../../../lib/net/channel_pool.ts";
+import { RpcServer } from "../../../../lib/net/rpc/server.ts";
+import { PullSupervisor } from "../../../../lib/records/pull/pull_supervisor.ts";
+import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
 import { ServiceType } from "../../../../proto/messages/common.ts";
-import { steadyLead, until } from "../../../fixtures/metadata_cluster.ts";
-import { edge, pipelineConfig, stage } from "../../../fixtures/pipelines.ts";
-import { register } from "../../../fixtures/services.ts";
-import { nodeNamed } from "../../../fixtures/machine.ts";
-import { StateCluster } from "../../../fixtures/state_cluster.ts";
+import {
+  steadyLead,
+  until,
+} from "../../../fixtures/consensus/metadata_cluster.ts";
+import {
+  edge,
+  pipelineConfig,
+  stage,
+} from "../../../fixtures/flow/pipelines.ts";
+import { nodeNamed } from "../../../fixtures/state/machine.ts";
+import { register } from "../../../fixtures/state/services.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 /** Runs `work` with a supervisor that pulls the source `ticks`, and a count of its pulls. */
 async function pulling(

@@ -1,12 +1,16 @@
 import { assert, assertEquals } from "@std/assert";
 import { systemClock } from "../../../../lib/base/clock.ts";
+import { systemScheduler } from "../../../../lib/base/scheduler.ts";
+import type { CompiledPipeline } from "../../../../lib/records/pipeline/types.ts";
 import { PulledStages } from "../../../../lib/records/pull/pulled_stages.ts";
 import { StageOutlet } from "../../../../lib/records/pull/stage_outlet.ts";
-import type { CompiledPipeline } from "../../../../lib/records/pipeline/types.ts";
-import { systemScheduler } from "../../../../lib/base/scheduler.ts";
-import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
-import { orders } from "../../../fixtures/world_source.ts";
-import { writeRequestMessage } from "../../../fixtures/record_messages.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
+import { orders } from "../../../fixtures/flow/world_source.ts";
+import { writeRequestMessage } from "../../../fixtures/wire/record_messages.ts";
 
 /** A pipeline with a sink stage "out" that consumers pull from. */
 function pulledFrom(id: string): CompiledPipeline {

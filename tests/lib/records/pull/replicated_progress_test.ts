@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { commitOffsets } from "../../../../lib/metadata/consensus/offset_changes.ts";
 import { replicatedProgress } from "../../../../lib/records/pull/replicated_progress.ts";
-import { StateCluster } from "../../../fixtures/state_cluster.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 Deno.test("replicatedProgress() returns the position after the last commit, up to the highest sequence number", async () => {
   await using cluster = await StateCluster.start(1);

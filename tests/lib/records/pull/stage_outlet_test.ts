@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { systemScheduler } from "../../../../lib/base/scheduler.ts";
 import { PulledIdentity } from "../../../../lib/records/pull/pulled_identity.ts";
 import { StageOutlet } from "../../../../lib/records/pull/stage_outlet.ts";
-import { systemScheduler } from "../../../../lib/base/scheduler.ts";
 import { AckRequestView } from "../../../../proto/ack_request_view.ts";
 import { codecOf } from "../../../../proto/codec.ts";
 import type { Record, RecordBatch } from "../../../../proto/messages/common.ts";
@@ -11,8 +11,8 @@ import {
   type PullRequest,
 } from "../../../../proto/messages/source.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { orders } from "../../../fixtures/world_source.ts";
-import { writeRequestMessage } from "../../../fixtures/record_messages.ts";
+import { orders } from "../../../fixtures/flow/world_source.ts";
+import { writeRequestMessage } from "../../../fixtures/wire/record_messages.ts";
 
 Deno.test("StageOutlet keeps no records of a cancelled call", async () => {
   const outlet = new StageOutlet(

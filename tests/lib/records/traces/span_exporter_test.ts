@@ -1,15 +1,15 @@
-/** The exporter with a receiver that fails or hangs. tests/connectors/traces_test.ts has a real one. */
+/** The exporter with a receiver that fails or hangs. tests/connectors/hosting/traces_test.ts has a real one. */
 import { assert, assertEquals } from "@std/assert";
+import { systemScheduler } from "../../../../lib/base/scheduler.ts";
 import type { Span } from "../../../../lib/records/flow/tracing/tracer.ts";
 import {
   spanCloseMs,
   spanExportAttemptsMax,
   spanExportMs,
 } from "../../../../lib/records/limits.ts";
-import { systemScheduler } from "../../../../lib/base/scheduler.ts";
 import { endpointOf } from "../../../../lib/records/traces/otlp_endpoint.ts";
 import { SpanExporter } from "../../../../lib/records/traces/span_exporter.ts";
-import { until } from "../../../fixtures/until.ts";
+import { until } from "../../../fixtures/time/until.ts";
 
 const span: Span = {
   traceId: "ab".repeat(16),

@@ -4,7 +4,7 @@ import { shownBytes } from "../../../../lib/router/dashboard/cluster_letters.ts"
 import { pageDigest } from "../../../../lib/router/dashboard/generate.ts";
 import { streamsMax } from "../../../../lib/router/dashboard/limits.ts";
 import { pageFilesDigest } from "../../../../lib/router/dashboard/page_files.ts";
-import { inFolder } from "../../../fixtures/in_folder.ts";
+import { inFolder } from "../../../fixtures/process/in_folder.ts";
 
 Deno.test("page_files.ts is current", async () => {
   assertEquals(pageFilesDigest, await pageDigest(), "run: deno task page");

@@ -4,7 +4,7 @@ import { shapeOf } from "../../../../lib/router/dashboard/pipeline_shape.ts";
 import { codecOf, type MessageInit } from "../../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../../proto/messages/router.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { edge, pipelineConfig } from "../../../fixtures/pipelines.ts";
+import { edge, pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 
 const codec = codecOf<PipelineConfig>(
   schema.lookupType("conveyor.router.PipelineConfig"),

@@ -10,8 +10,8 @@ import { ReplicatedGaps } from "../../../../lib/router/hosted/replicated_gaps.ts
 import { codecOf } from "../../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../../proto/messages/router.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { pipelineConfig } from "../../../fixtures/pipelines.ts";
-import { StateCluster } from "../../../fixtures/state_cluster.ts";
+import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 Deno.test("pipelineView() links the offsets of a buffer's reader, and the overview shows its gap", async () => {
   await using cluster = await StateCluster.start(1);

@@ -1,16 +1,19 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
-import { pipelineBytesMax } from "../../../../lib/metadata/limits.ts";
 import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
+import { pipelineBytesMax } from "../../../../lib/metadata/limits.ts";
+import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
 import { ClusterHealth, NodeRole } from "../../../../proto/messages/router.ts";
-import { steadyLead, until } from "../../../fixtures/metadata_cluster.ts";
-import { pipelineConfig, stage } from "../../../fixtures/pipelines.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import {
+  steadyLead,
+  until,
+} from "../../../fixtures/consensus/metadata_cluster.ts";
+import { pipelineConfig, stage } from "../../../fixtures/flow/pipelines.ts";
 import {
   StateCluster,
   type StateNode,
-} from "../../../fixtures/state_cluster.ts";
+} from "../../../fixtures/state/state_cluster.ts";
 
 const { methods } = adminService;
 

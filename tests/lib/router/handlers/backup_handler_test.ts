@@ -1,7 +1,10 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { BackupClient } from "../../../../clients/backup_client.ts";
-import { MemoryBackups } from "../../../fixtures/memory_backups.ts";
 import { Code } from "../../../../lib/base/errors.ts";
+import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
+import { restoreIdleMs } from "../../../../lib/metadata/limits.ts";
+import { State } from "../../../../lib/metadata/state/state.ts";
+import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
 import {
   BackupHandler,
@@ -9,28 +12,29 @@ import {
 } from "../../../../lib/router/handlers/backup_handler.ts";
 import { checkpointService } from "../../../../lib/router/handlers/checkpoint_handler.ts";
 import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
-import { restoreIdleMs } from "../../../../lib/metadata/limits.ts";
-import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
-import { State } from "../../../../lib/metadata/state/state.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import {
   CompressionType,
   type DataChunk,
 } from "../../../../proto/messages/backup.ts";
 import { LeaseKind } from "../../../../proto/messages/state.ts";
-import { allOf, backupBytes, inPieces } from "../../../fixtures/backups.ts";
-import { Feed } from "../../../fixtures/feed.ts";
-import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
-import { bytesOf } from "../../../fixtures/machine.ts";
-import { until } from "../../../fixtures/metadata_cluster.ts";
-import { pipelineConfig } from "../../../fixtures/pipelines.ts";
-import { ServiceWatch } from "../../../fixtures/registry_calls.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { register } from "../../../fixtures/services.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { until } from "../../../fixtures/consensus/metadata_cluster.ts";
+import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
+import { Feed } from "../../../fixtures/net/feed.ts";
+import { bytesOf } from "../../../fixtures/state/machine.ts";
+import { ServiceWatch } from "../../../fixtures/state/registry_calls.ts";
+import { register } from "../../../fixtures/state/services.ts";
 import {
   StateCluster,
   type StateNode,
-} from "../../../fixtures/state_cluster.ts";
+} from "../../../fixtures/state/state_cluster.ts";
+import {
+  allOf,
+  backupBytes,
+  inPieces,
+} from "../../../fixtures/store/backups.ts";
+import { MemoryBackups } from "../../../fixtures/store/memory_backups.ts";
 
 const { methods } = backupService;
 

@@ -1,25 +1,25 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
+import { checkpointBytesMax } from "../../../../lib/metadata/limits.ts";
+import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
 import {
   CheckpointHandler,
   checkpointService,
 } from "../../../../lib/router/handlers/checkpoint_handler.ts";
 import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
-import { checkpointBytesMax } from "../../../../lib/metadata/limits.ts";
 import {
   offsetsPerTurn,
   watermarkIdleMs,
 } from "../../../../lib/router/limits.ts";
-import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
-import { pipelineConfig } from "../../../fixtures/pipelines.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { register } from "../../../fixtures/services.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
+import { register } from "../../../fixtures/state/services.ts";
 import {
   committedFlow,
   StateCluster,
   type StateNode,
-} from "../../../fixtures/state_cluster.ts";
+} from "../../../fixtures/state/state_cluster.ts";
 
 const { methods } = checkpointService;
 

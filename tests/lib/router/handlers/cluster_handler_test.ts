@@ -1,22 +1,25 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code, type ConveyorError } from "../../../../lib/base/errors.ts";
-import { clusterService } from "../../../../lib/router/handlers/cluster_handler.ts";
-import { leaseRenewalsMax } from "../../../../lib/metadata/limits.ts";
 import { leaderKey } from "../../../../lib/base/metadata_keys.ts";
+import { leaseRenewalsMax } from "../../../../lib/metadata/limits.ts";
+import { clusterService } from "../../../../lib/router/handlers/cluster_handler.ts";
 import type { ClusterNode } from "../../../../proto/messages/cluster.ts";
 import {
   LeaseOutcome,
   NodeRole,
   NodeSuffrage,
 } from "../../../../proto/messages/cluster.ts";
-import { offsetCommand } from "../../../fixtures/cluster_server.ts";
-import { steadyLead, until } from "../../../fixtures/metadata_cluster.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { leaseOf, register } from "../../../fixtures/services.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { offsetCommand } from "../../../fixtures/consensus/cluster_server.ts";
+import {
+  steadyLead,
+  until,
+} from "../../../fixtures/consensus/metadata_cluster.ts";
+import { leaseOf, register } from "../../../fixtures/state/services.ts";
 import {
   StateCluster,
   type StateNode,
-} from "../../../fixtures/state_cluster.ts";
+} from "../../../fixtures/state/state_cluster.ts";
 
 const { methods } = clusterService;
 const requestId = new Uint8Array(16).fill(2);

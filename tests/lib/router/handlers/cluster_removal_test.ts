@@ -1,17 +1,20 @@
 import { assert, assertEquals } from "@std/assert";
+import { Code } from "../../../../lib/base/errors.ts";
+import { leaderKey } from "../../../../lib/base/metadata_keys.ts";
 import type { Metadata } from "../../../../lib/metadata/consensus/metadata.ts";
 import { PeerGate } from "../../../../lib/metadata/consensus/peer_gate.ts";
-import { Code } from "../../../../lib/base/errors.ts";
+import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import {
   ClusterHandler,
   type ClusterMetadata,
   clusterService,
 } from "../../../../lib/router/handlers/cluster_handler.ts";
-import { leaderKey } from "../../../../lib/base/metadata_keys.ts";
-import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
-import { steadyLead, until } from "../../../fixtures/metadata_cluster.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { StateCluster } from "../../../fixtures/state_cluster.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import {
+  steadyLead,
+  until,
+} from "../../../fixtures/consensus/metadata_cluster.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 const { methods } = clusterService;
 

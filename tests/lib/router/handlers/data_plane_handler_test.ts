@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
-import { Channel } from "../../../../lib/net/channel.ts";
 import { Code } from "../../../../lib/base/errors.ts";
+import { Channel } from "../../../../lib/net/channel.ts";
 import {
   DataPlaneHandler,
   dataPlaneService,
@@ -15,12 +15,16 @@ import {
   type SidecarDataPlaneMethods,
 } from "../../../../proto/messages/sidecar.ts";
 import { serviceOf } from "../../../../proto/service.ts";
-import { Feed } from "../../../fixtures/feed.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { writesAll } from "../../../fixtures/world_services.ts";
-import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { type Served, served } from "../../../fixtures/served.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
+import { writesAll } from "../../../fixtures/flow/world_services.ts";
+import { Feed } from "../../../fixtures/net/feed.ts";
+import { type Served, served } from "../../../fixtures/net/served.ts";
 
 const { methods } = serviceOf<SidecarDataPlaneMethods>(
   "conveyor.sidecar.SidecarDataPlane",

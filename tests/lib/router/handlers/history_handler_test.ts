@@ -3,10 +3,10 @@ import { AdminClient } from "../../../../clients/admin_client.ts";
 import { BackupClient } from "../../../../clients/backup_client.ts";
 import { HistoryClient } from "../../../../clients/history_client.ts";
 import { Code } from "../../../../lib/base/errors.ts";
-import { bytesOf } from "../../../fixtures/machine.ts";
-import { pipelineConfig } from "../../../fixtures/pipelines.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { StateCluster } from "../../../fixtures/state_cluster.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
+import { bytesOf } from "../../../fixtures/state/machine.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 function clientsOf(cluster: StateCluster, id = 1) {
   const { calls } = cluster.node(id);

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { seededRandom } from "../../../../lib/base/random.ts";
 import { Outcome } from "../../../../lib/records/flow/acks/inbound_batch.ts";
 import {
   Rejection,
@@ -9,14 +10,13 @@ import {
   grantMessage,
   pressureMessage,
 } from "../../../../lib/router/handlers/push_messages.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
 import { codecOf } from "../../../../proto/codec.ts";
 import type { PushResponse } from "../../../../proto/messages/source.ts";
 import { RecordView } from "../../../../proto/record_view.ts";
 import { schema } from "../../../../proto/schema.ts";
-import { inboundOf, viewOf } from "../../../fixtures/record_buffers.ts";
-import { randomBatch } from "../../../fixtures/random_records.ts";
-import { recordBatchMessage } from "../../../fixtures/record_messages.ts";
+import { inboundOf, viewOf } from "../../../fixtures/flow/record_buffers.ts";
+import { randomBatch } from "../../../fixtures/wire/random_records.ts";
+import { recordBatchMessage } from "../../../fixtures/wire/record_messages.ts";
 
 const codec = codecOf<PushResponse>(
   schema.lookupType("conveyor.source.PushResponse"),

@@ -1,18 +1,18 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { Outcome } from "../../../../lib/records/flow/acks/inbound_batch.ts";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import { Outcome } from "../../../../lib/records/flow/acks/inbound_batch.ts";
 import type { SourceSession } from "../../../../lib/records/flow/admission/source_session.ts";
-import { pushAnswersBytesMax } from "../../../../lib/router/limits.ts";
 import {
   PushReceiver,
   type PushWire,
 } from "../../../../lib/router/handlers/push_receiver.ts";
-import { Feed } from "../../../fixtures/feed.ts";
-import { batches, straight } from "../../../fixtures/flow_pipelines.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { writesAll } from "../../../fixtures/world_services.ts";
-import { order, orders } from "../../../fixtures/world_source.ts";
-import { recordBatchMessage } from "../../../fixtures/record_messages.ts";
+import { pushAnswersBytesMax } from "../../../../lib/router/limits.ts";
+import { batches, straight } from "../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { writesAll } from "../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
+import { Feed } from "../../../fixtures/net/feed.ts";
+import { recordBatchMessage } from "../../../fixtures/wire/record_messages.ts";
 
 /** Messages are plain batches. Only the number of answers matters. */
 const wire: PushWire = {

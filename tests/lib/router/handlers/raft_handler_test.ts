@@ -1,4 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
+import { Code } from "../../../../lib/base/errors.ts";
+import { seededRandom } from "../../../../lib/base/random.ts";
 import { PeerGate } from "../../../../lib/metadata/consensus/peer_gate.ts";
 import {
   messagesFrame,
@@ -10,24 +12,22 @@ import {
   chunkFrame,
   headerFrame,
 } from "../../../../lib/metadata/consensus/snapshot_frame.ts";
-import { Code } from "../../../../lib/base/errors.ts";
-import { RaftHandler } from "../../../../lib/router/handlers/raft_handler.ts";
 import type { Message } from "../../../../lib/metadata/raft/types.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
-import { mutated, pick } from "../../../fixtures/mutations.ts";
-import { snapshotOf } from "../../../fixtures/outgoing_snapshot.ts";
+import { RaftHandler } from "../../../../lib/router/handlers/raft_handler.ts";
+import { snapshotOf } from "../../../fixtures/consensus/outgoing_snapshot.ts";
 import {
   append,
   heartbeat,
   randomMessage,
-} from "../../../fixtures/raft_messages.ts";
-import { RaftPeer } from "../../../fixtures/raft_peer.ts";
+} from "../../../fixtures/consensus/raft_messages.ts";
+import { RaftPeer } from "../../../fixtures/consensus/raft_peer.ts";
 import {
   helloOf,
   opening,
   type Outcome,
   streamTo,
-} from "../../../fixtures/raft_stream.ts";
+} from "../../../fixtures/consensus/raft_stream.ts";
+import { mutated, pick } from "../../../fixtures/wire/mutations.ts";
 
 /** The answers of node 2 to frames on a stream of node 1, and the messages that arrived. */
 async function exchange(

@@ -1,22 +1,22 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
-import { checkpointService } from "../../../../lib/router/handlers/checkpoint_handler.ts";
-import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
 import {
   groupPartitions,
   leaseSweepMs,
 } from "../../../../lib/metadata/limits.ts";
+import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
+import { checkpointService } from "../../../../lib/router/handlers/checkpoint_handler.ts";
+import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
 import { EventType } from "../../../../proto/messages/registry.ts";
-import { until } from "../../../fixtures/metadata_cluster.ts";
-import { pipelineConfig, stage } from "../../../fixtures/pipelines.ts";
-import { Heart, ServiceWatch } from "../../../fixtures/registry_calls.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { register } from "../../../fixtures/services.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { until } from "../../../fixtures/consensus/metadata_cluster.ts";
+import { pipelineConfig, stage } from "../../../fixtures/flow/pipelines.ts";
+import { Heart, ServiceWatch } from "../../../fixtures/state/registry_calls.ts";
+import { register } from "../../../fixtures/state/services.ts";
 import {
   StateCluster,
   type StateNode,
-} from "../../../fixtures/state_cluster.ts";
+} from "../../../fixtures/state/state_cluster.ts";
 
 const { methods } = registryService;
 const all = Array.from({ length: groupPartitions }, (_, at) => at);

@@ -1,33 +1,36 @@
 import { assert, assertEquals } from "@std/assert";
 import { onlyItem } from "../../../../clients/only_item.ts";
 import { Code } from "../../../../lib/base/errors.ts";
-import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
+import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
 import {
   leaseRenewalsWaitMs,
   leaseSweepMs,
   serviceLabelsMax,
 } from "../../../../lib/metadata/limits.ts";
-import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
+import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
-import type { Duration } from "../../../../proto/messages/google.ts";
 import {
   HealthStatus,
   ServiceType,
 } from "../../../../proto/messages/common.ts";
+import type { Duration } from "../../../../proto/messages/google.ts";
 import type {
   HeartbeatRequest,
   ListServicesRequest,
   RegisterRequest,
 } from "../../../../proto/messages/registry.ts";
-import { Feed } from "../../../fixtures/feed.ts";
-import { steadyLead, until } from "../../../fixtures/metadata_cluster.ts";
-import { Heart } from "../../../fixtures/registry_calls.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { register, serviceOf } from "../../../fixtures/services.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import {
+  steadyLead,
+  until,
+} from "../../../fixtures/consensus/metadata_cluster.ts";
+import { Feed } from "../../../fixtures/net/feed.ts";
+import { Heart } from "../../../fixtures/state/registry_calls.ts";
+import { register, serviceOf } from "../../../fixtures/state/services.ts";
 import {
   StateCluster,
   type StateNode,
-} from "../../../fixtures/state_cluster.ts";
+} from "../../../fixtures/state/state_cluster.ts";
 
 const { methods } = registryService;
 

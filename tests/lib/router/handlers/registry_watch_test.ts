@@ -1,16 +1,16 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
 import { watchEventsMax } from "../../../../lib/metadata/limits.ts";
+import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
 import { HealthStatus } from "../../../../proto/messages/common.ts";
 import { EventType } from "../../../../proto/messages/registry.ts";
-import { Heart, ServiceWatch } from "../../../fixtures/registry_calls.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { register } from "../../../fixtures/services.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { Heart, ServiceWatch } from "../../../fixtures/state/registry_calls.ts";
+import { register } from "../../../fixtures/state/services.ts";
 import {
   StateCluster,
   type StateNode,
-} from "../../../fixtures/state_cluster.ts";
+} from "../../../fixtures/state/state_cluster.ts";
 
 const { methods } = registryService;
 

@@ -1,10 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import { seededRandom } from "../../../../lib/base/random.ts";
 import { sendParts } from "../../../../lib/router/handlers/restore_parts.ts";
 import { restorePartsInFlightMax } from "../../../../lib/router/limits.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
-import { inPieces } from "../../../fixtures/backups.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { inPieces } from "../../../fixtures/store/backups.ts";
 
 /** Parts of one byte each, which is their number. */
 function numbered(count: number): AsyncIterable<Uint8Array> {

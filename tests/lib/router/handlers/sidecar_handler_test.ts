@@ -1,30 +1,34 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
+import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
+import { leaseSweepMs } from "../../../../lib/metadata/limits.ts";
 import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
 import { sidecarService } from "../../../../lib/router/handlers/sidecar_handler.ts";
-import { leaseSweepMs } from "../../../../lib/metadata/limits.ts";
-import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import {
   EventType,
   type PipelineAssignmentEvent,
   type WatchAssignmentsRequest,
 } from "../../../../proto/messages/sidecar.ts";
-import { Feed } from "../../../fixtures/feed.ts";
-import { until } from "../../../fixtures/metadata_cluster.ts";
-import { edge, pipelineConfig, stage } from "../../../fixtures/pipelines.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { until } from "../../../fixtures/consensus/metadata_cluster.ts";
 import {
-  StateCluster,
-  type StateNode,
-} from "../../../fixtures/state_cluster.ts";
+  edge,
+  pipelineConfig,
+  stage,
+} from "../../../fixtures/flow/pipelines.ts";
+import { Feed } from "../../../fixtures/net/feed.ts";
 import {
   beat,
   beaten,
   create,
   enter,
   inShort,
-} from "../../../fixtures/sidecar_calls.ts";
+} from "../../../fixtures/sidecars/sidecar_calls.ts";
+import {
+  StateCluster,
+  type StateNode,
+} from "../../../fixtures/state/state_cluster.ts";
 
 const { methods } = sidecarService;
 

@@ -1,28 +1,32 @@
 /** The heartbeats of sidecars, and the changes of assignments that they return. */
 import { assert, assertEquals } from "@std/assert";
+import { msOf, timestampOf } from "../../../../lib/base/wire_time.ts";
 import { ReplicatedState } from "../../../../lib/metadata/consensus/replicated_state.ts";
+import { leaseSweepMs } from "../../../../lib/metadata/limits.ts";
+import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
 import {
   SidecarCoordinatorImpl,
   sidecarService,
 } from "../../../../lib/router/handlers/sidecar_handler.ts";
-import { msOf, timestampOf } from "../../../../lib/base/wire_time.ts";
-import { leaseSweepMs } from "../../../../lib/metadata/limits.ts";
 import type { Answer } from "../../../../proto/messages/state.ts";
-import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
-import { until } from "../../../fixtures/metadata_cluster.ts";
-import { edge, pipelineConfig, stage } from "../../../fixtures/pipelines.ts";
+import { until } from "../../../fixtures/consensus/metadata_cluster.ts";
 import {
-  StateCluster,
-  type StateNode,
-} from "../../../fixtures/state_cluster.ts";
+  edge,
+  pipelineConfig,
+  stage,
+} from "../../../fixtures/flow/pipelines.ts";
 import {
   beat,
   beaten,
   create,
   enter,
   inShort,
-} from "../../../fixtures/sidecar_calls.ts";
+} from "../../../fixtures/sidecars/sidecar_calls.ts";
+import {
+  StateCluster,
+  type StateNode,
+} from "../../../fixtures/state/state_cluster.ts";
 
 const { methods } = sidecarService;
 

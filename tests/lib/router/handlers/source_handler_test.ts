@@ -11,11 +11,15 @@ import {
   type SourceRouterMethods,
 } from "../../../../proto/messages/source.ts";
 import { serviceOf } from "../../../../proto/service.ts";
-import { Feed } from "../../../fixtures/feed.ts";
-import { FlowWorld } from "../../../fixtures/flow_world.ts";
-import { writesAll } from "../../../fixtures/world_services.ts";
-import { edge, stage, validPipeline } from "../../../fixtures/pipelines.ts";
-import { served } from "../../../fixtures/served.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
+import { writesAll } from "../../../fixtures/flow/world_services.ts";
+import { Feed } from "../../../fixtures/net/feed.ts";
+import { served } from "../../../fixtures/net/served.ts";
 
 const { methods } = serviceOf<SourceRouterMethods>(
   "conveyor.source.SourceRouter",

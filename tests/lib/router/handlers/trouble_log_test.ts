@@ -1,12 +1,12 @@
 import { assertEquals } from "@std/assert";
+import type { LogFields } from "../../../../lib/base/log.ts";
 import { Histogram } from "../../../../lib/monitor/histogram.ts";
 import type { Failure } from "../../../../lib/records/flow/failure.ts";
 import type { FailedCondition } from "../../../../lib/records/flow/flow_context.ts";
 import type { StageReport } from "../../../../lib/records/flow/flow_report.ts";
-import { troubleLogMs } from "../../../../lib/router/limits.ts";
-import type { LogFields } from "../../../../lib/base/log.ts";
 import { TroubleLog } from "../../../../lib/router/handlers/trouble_log.ts";
-import { VirtualTime } from "../../../fixtures/virtual_time.ts";
+import { troubleLogMs } from "../../../../lib/router/limits.ts";
+import { VirtualTime } from "../../../fixtures/time/virtual_time.ts";
 
 Deno.test("TroubleLog logs once that a stage waits, and once that it has resumed", () => {
   const time = new VirtualTime();

@@ -2,7 +2,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { ConveyorError, messageOf } from "../../../../lib/base/errors.ts";
 import { Grants } from "../../../../lib/router/hosted/grants.ts";
 import { resolveRouterOptions } from "../../../../lib/router/router_options.ts";
-import { inFolder } from "../../../fixtures/in_folder.ts";
+import { inFolder } from "../../../fixtures/process/in_folder.ts";
 
 /** The flag that a refusal names, or "" if there is no refusal. */
 function flagFor(use: () => void): string {

@@ -2,17 +2,17 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { numbers } from "../../../../lib/monitor/exposition.ts";
 import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
-import { sourceAdminService } from "../../../../lib/router/handlers/source_admin_handler.ts";
 import { checkpointService } from "../../../../lib/router/handlers/checkpoint_handler.ts";
+import { sourceAdminService } from "../../../../lib/router/handlers/source_admin_handler.ts";
 import {
   gapKey,
   gapKeysPrefix,
 } from "../../../../lib/router/hosted/gap_checkpoints.ts";
 import { gapMetric } from "../../../../lib/router/hosted/open_gaps.ts";
 import { ReplicatedGaps } from "../../../../lib/router/hosted/replicated_gaps.ts";
-import { pipelineConfig } from "../../../fixtures/pipelines.ts";
-import { rejection } from "../../../fixtures/rejection.ts";
-import { StateCluster } from "../../../fixtures/state_cluster.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 const { methods } = adminService;
 const { acceptGaps } = sourceAdminService.methods;

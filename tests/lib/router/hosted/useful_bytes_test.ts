@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file.ts";
+import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import { runnableConfig } from "../../../../lib/connector/host/hosted_config.ts";
 import {
   usefulBytes,
   usefulRecords,
 } from "../../../../lib/router/hosted/useful_bytes.ts";
-import { validPipeline } from "../../../fixtures/pipelines.ts";
+import { validPipeline } from "../../../fixtures/flow/pipelines.ts";
 
 function pipelineWith(sink: string) {
   const [{ config } = {}] = readPipelines(

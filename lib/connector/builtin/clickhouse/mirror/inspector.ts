@@ -1,7 +1,7 @@
 /** Reads a ClickHouse mirror for `verify`, as `FINAL` shows it. */
+import { inspectionKeys } from "../../../../mirror/limits.ts";
+import { storeInspector } from "../../../../mirror/store_inspector.ts";
 import type { MirrorInspector } from "../../../inspection.ts";
-import { inspectionKeys } from "../../../limits.ts";
-import { storeInspector } from "../../../parts/mirror_store_inspector.ts";
 import type { ClickHouseOptions } from "../definition.ts";
 import { identifier, literal } from "./layout.ts";
 import type { ClickHouseStore } from "./store.ts";

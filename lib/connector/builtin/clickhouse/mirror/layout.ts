@@ -6,9 +6,9 @@ import type {
   SourceColumn,
   SourceTable,
 } from "../../../../data/table_change.ts";
+import { targetName } from "../../../../mirror/options.ts";
+import { booleanText, plainType } from "../../../../mirror/store.ts";
 import type { TableName } from "../../../contract.ts";
-import { targetName } from "../../../parts/mirror_options.ts";
-import { booleanText, plainType } from "../../../parts/mirror_store.ts";
 
 export const versionColumn = "_conveyor_version";
 export const deletedColumn = "_conveyor_deleted";

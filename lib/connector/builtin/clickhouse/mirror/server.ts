@@ -1,13 +1,13 @@
 /** Runs the statements of a ClickHouse mirror. They travel in the body, which has no limit of a URL. */
 import { systemClock } from "../../../../base/clock.ts";
-import { mirrorRequestMs } from "../../../limits.ts";
+import { Code } from "../../../../base/errors.ts";
+import { mirrorRequestMs } from "../../../../mirror/limits.ts";
 import {
   answerError,
   blamelessCode,
   textOf,
-} from "../../../parts/http_answer.ts";
-import { HttpClient } from "../../../parts/http_client.ts";
-import { Code } from "../../../../base/errors.ts";
+} from "../../../http/http_answer.ts";
+import { HttpClient } from "../../../http/http_client.ts";
 import type { ClickHouseOptions } from "../definition.ts";
 import { codeOfError } from "../server.ts";
 

@@ -5,16 +5,16 @@
 import { Code, ConveyorError } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
-import type { SinkDriver, TableName } from "../../../contract.ts";
 import type {
   Claim,
   Key,
   MirrorStore,
   Refusal,
   StoredRow,
-} from "../../../parts/mirror_store.ts";
-import { storeDriver } from "../../../parts/mirror_store_driver.ts";
-import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
+} from "../../../../mirror/store.ts";
+import { storeDriver } from "../../../../mirror/store_driver.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
+import type { SinkDriver, TableName } from "../../../contract.ts";
 import type { ClickHouseOptions } from "../definition.ts";
 import {
   commonType,

@@ -1,9 +1,10 @@
 /** Reads an Elasticsearch mirror for `verify`. Only a scroll lists all ids on each version of the server. */
 import type { SourceTable } from "../../../../data/table_change.ts";
+import { inspectionKeys } from "../../../../mirror/limits.ts";
+import { plainType } from "../../../../mirror/store.ts";
+import { storeInspector } from "../../../../mirror/store_inspector.ts";
 import type { MirrorInspector, RowKey } from "../../../inspection.ts";
-import { inspectionKeys, inspectionScrollMinutes } from "../../../limits.ts";
-import { plainType } from "../../../parts/mirror_store.ts";
-import { storeInspector } from "../../../parts/mirror_store_inspector.ts";
+import { inspectionScrollMinutes } from "../limits.ts";
 import { documentId, fieldOf } from "./layout.ts";
 import type { ElasticsearchStore } from "./store.ts";
 

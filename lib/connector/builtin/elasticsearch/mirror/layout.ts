@@ -3,15 +3,11 @@
  * a field cannot hold a value, such as the date `infinity`, only searches by that field miss it.
  */
 import type { SourceColumn } from "../../../../data/table_change.ts";
+import { targetName } from "../../../../mirror/options.ts";
+import { booleanText, type Key, plainType } from "../../../../mirror/store.ts";
 import type { TableName } from "../../../contract.ts";
-import { documentIdBytesMax } from "../../../limits.ts";
-import { digest } from "../../../parts/digest.ts";
-import { targetName } from "../../../parts/mirror_options.ts";
-import {
-  booleanText,
-  type Key,
-  plainType,
-} from "../../../parts/mirror_store.ts";
+import { digest } from "../../../digest.ts";
+import { documentIdBytesMax } from "../limits.ts";
 
 /** The document's version as 24 hex digits. No column has this field. */
 export const positionField = "_position";

@@ -2,15 +2,15 @@
 import { systemClock } from "../../../../base/clock.ts";
 import { Code, type ConveyorError } from "../../../../base/errors.ts";
 import { mediaTypes } from "../../../../formats/format.ts";
-import { mirrorRequestMs } from "../../../limits.ts";
+import { mirrorRequestMs } from "../../../../mirror/limits.ts";
 import {
   type Answer,
   answerError,
   blamelessCode,
   isTemporary,
   textOf,
-} from "../../../parts/http_answer.ts";
-import { HttpClient, urlBelow } from "../../../parts/http_client.ts";
+} from "../../../http/http_answer.ts";
+import { HttpClient, urlBelow } from "../../../http/http_client.ts";
 import { itemsOf, wordsOf } from "../bulk_answer.ts";
 import type { ElasticsearchOptions } from "../definition.ts";
 

@@ -8,10 +8,6 @@ import {
   type SourceTable,
   versionOf,
 } from "../../../../data/table_change.ts";
-import type { SinkDriver, TableName } from "../../../contract.ts";
-import { mirrorRemovedDocumentsMax } from "../../../limits.ts";
-import { digest } from "../../../parts/digest.ts";
-import { textOf } from "../../../parts/http_answer.ts";
 import type {
   Claim,
   DeleteLog,
@@ -19,10 +15,14 @@ import type {
   MirrorStore,
   Refusal,
   StoredRow,
-} from "../../../parts/mirror_store.ts";
-import { storeDriver } from "../../../parts/mirror_store_driver.ts";
-import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
+} from "../../../../mirror/store.ts";
+import { storeDriver } from "../../../../mirror/store_driver.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
+import type { SinkDriver, TableName } from "../../../contract.ts";
+import { digest } from "../../../digest.ts";
+import { textOf } from "../../../http/http_answer.ts";
 import type { ElasticsearchOptions } from "../definition.ts";
+import { mirrorRemovedDocumentsMax } from "../limits.ts";
 import {
   documentId,
   type FieldMapping,

@@ -10,14 +10,14 @@ import { systemClock } from "../../../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
 import { pause } from "../../../../base/pause.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
+import { mirrorStop } from "../../../../mirror/writer.ts";
+import { brokerFault, silenceOf, wordsOf } from "../broker_errors.ts";
+import { refusals } from "../idempotent_producer.ts";
 import {
   kafkaMirrorChunkBytes,
   kafkaRequestTimeoutMs,
   kafkaRetryMs,
-} from "../../../limits.ts";
-import { mirrorStop } from "../../../parts/mirror_writer.ts";
-import { brokerFault, silenceOf, wordsOf } from "../broker_errors.ts";
-import { refusals } from "../idempotent_producer.ts";
+} from "../limits.ts";
 import { nullSize } from "../outgoing_messages.ts";
 import { type Identity, produce } from "../produce_request.ts";
 import { findCoordinator, initProducerId } from "../requests.ts";

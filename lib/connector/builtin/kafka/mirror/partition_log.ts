@@ -7,15 +7,15 @@ import {
 import { returnBytes } from "../../../../base/byte_pool.ts";
 import { BatchView } from "../../../../data/batch_view.ts";
 import { tombstoneName } from "../../../../data/tombstone.ts";
+import { bufferOf } from "../../../connection/node_buffer.ts";
+import type { SourceOptions } from "../definition.ts";
+import { fetchPartitions } from "../fetch_request.ts";
+import { FetchedRecords } from "../fetched_records.ts";
 import {
   kafkaMirrorHeldBytesMax,
   kafkaMirrorKeyBytesMax,
   kafkaPartitionFetchBytes,
-} from "../../../limits.ts";
-import { bufferOf } from "../../../parts/node_buffer.ts";
-import type { SourceOptions } from "../definition.ts";
-import { fetchPartitions } from "../fetch_request.ts";
-import { FetchedRecords } from "../fetched_records.ts";
+} from "../limits.ts";
 import { murmur2 } from "../outgoing_messages.ts";
 import { listOffsets } from "../requests.ts";
 import type { Leader, TopicClient } from "../topic_client.ts";

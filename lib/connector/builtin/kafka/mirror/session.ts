@@ -9,20 +9,20 @@ import {
   ChangeReader,
   type SourceTable,
 } from "../../../../data/table_change.ts";
-import type { StageContext } from "../../../contract.ts";
-import {
-  kafkaMirrorHeldBytesMax,
-  kafkaMirrorProducerAgeMs,
-} from "../../../limits.ts";
-import { type History, MissedCopy } from "../../../parts/mirror_history.ts";
+import { type History, MissedCopy } from "../../../../mirror/history.ts";
 import {
   type MirrorSession,
   readChange,
   refusedChange,
-} from "../../../parts/mirror_writer.ts";
-import type { ValueWarnings } from "../../../parts/value_warnings.ts";
+} from "../../../../mirror/writer.ts";
+import type { StageContext } from "../../../contract.ts";
+import type { ValueWarnings } from "../../../sink/value_warnings.ts";
 import { brokerFault } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
+import {
+  kafkaMirrorHeldBytesMax,
+  kafkaMirrorProducerAgeMs,
+} from "../limits.ts";
 import { hasId, TopicClient } from "../topic_client.ts";
 import type { AvroMessages } from "./avro_messages.ts";
 import { FencedProducer, RefusedMessage } from "./fenced_producer.ts";

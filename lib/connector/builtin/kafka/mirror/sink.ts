@@ -1,12 +1,9 @@
 /** The driver of `kafka` with `mirror: true`. */
 import { quote } from "../../../../base/errors.ts";
+import { History } from "../../../../mirror/history.ts";
+import { mirrorWriter, missedCopyWarning } from "../../../../mirror/writer.ts";
 import type { SinkDriver, SourceTables, TableName } from "../../../contract.ts";
-import { History } from "../../../parts/mirror_history.ts";
-import {
-  mirrorWriter,
-  missedCopyWarning,
-} from "../../../parts/mirror_writer.ts";
-import { ValueWarnings } from "../../../parts/value_warnings.ts";
+import { ValueWarnings } from "../../../sink/value_warnings.ts";
 import { brokerFault } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
 import { settingsOf } from "../topic_checks.ts";

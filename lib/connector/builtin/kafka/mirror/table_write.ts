@@ -11,15 +11,15 @@ import {
   ChangeReader,
   type SourceTable,
 } from "../../../../data/table_change.ts";
-import { kafkaMirrorHeldBytesMax } from "../../../limits.ts";
 import {
   type Cells,
   MalformedChange,
   type Operation,
-} from "../../../parts/mirror_rows.ts";
-import { refusedChange } from "../../../parts/mirror_writer.ts";
-import type { ValueWarning } from "../../../parts/value_warnings.ts";
+} from "../../../../mirror/rows.ts";
+import { refusedChange } from "../../../../mirror/writer.ts";
+import type { ValueWarning } from "../../../sink/value_warnings.ts";
 import type { SinkOptions } from "../definition.ts";
+import { kafkaMirrorHeldBytesMax } from "../limits.ts";
 import { murmur2 } from "../outgoing_messages.ts";
 import type { AvroMessages, TableEncoders } from "./avro_messages.ts";
 import type { DebeziumOp, Occasion } from "./debezium_envelope.ts";

@@ -4,12 +4,9 @@
  */
 import { systemClock } from "../../../../base/clock.ts";
 import type { Log } from "../../../../base/log.ts";
-import {
-  postgresCatalogCheckMs,
-  postgresTablesCheckShare,
-} from "../../../limits.ts";
 import { databaseIdOf, type Sql } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
+import { postgresCatalogCheckMs, postgresTablesCheckShare } from "../limits.ts";
 import {
   type CatalogTable,
   catalogTables,

@@ -2,15 +2,15 @@
  * Reads the next rows of a table, or single rows by their keys. Only the server orders and compares
  * keys. Each query is a transaction of its own, and its size follows the size of the rows before it.
  */
+import { identifier } from "../../../sql/clauses.ts";
+import type { Settings } from "../database.ts";
+import type { ServerOptions } from "../definition.ts";
 import {
   postgresChunkBytes,
   postgresChunkFirstRows,
   postgresChunkLockTimeoutMs,
   postgresChunkRowsMax,
-} from "../../../limits.ts";
-import { identifier } from "../../../parts/table/clauses.ts";
-import type { Settings } from "../database.ts";
-import type { ServerOptions } from "../definition.ts";
+} from "../limits.ts";
 import type { CatalogTable } from "./catalog_tables.ts";
 import type { Rows } from "./chunk.ts";
 import type { Key, Running } from "./copy_state.ts";

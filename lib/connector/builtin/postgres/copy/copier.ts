@@ -6,12 +6,12 @@
 import postgres from "postgres";
 import { systemClock } from "../../../../base/clock.ts";
 import type { Log } from "../../../../base/log.ts";
+import type { Sql } from "../database.ts";
 import {
   postgresChunkRetryMs,
   postgresStatusMs,
   postgresWriterPollMs,
-} from "../../../limits.ts";
-import type { Sql } from "../database.ts";
+} from "../limits.ts";
 import { columnOf, notSent, type Tuple } from "../pgoutput.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
 import { Chunk, isSameKey, keyOf } from "./chunk.ts";

@@ -7,8 +7,8 @@ import {
   noticePayload,
 } from "../../../../data/table_change.ts";
 import type { StageName } from "../../../contract.ts";
-import { postgresEventBytes, postgresEventRecords } from "../../../limits.ts";
-import { sourceKey } from "../../../parts/source_key.ts";
+import { sourceKey } from "../../../source/source_key.ts";
+import { postgresEventBytes, postgresEventRecords } from "../limits.ts";
 import { constant } from "../pgoutput.ts";
 import { writeRow } from "../row_json.ts";
 import type { Chunk } from "./chunk.ts";

@@ -2,10 +2,10 @@
 import { systemClock } from "../../../../base/clock.ts";
 import { pause } from "../../../../base/pause.ts";
 import type { CopyReport, TableReport } from "../../../contract.ts";
-import { postgresReportMs } from "../../../limits.ts";
-import { LagAge } from "../../../parts/lag_age.ts";
+import { LagAge } from "../../../source/lag_age.ts";
 import type { Sql } from "../database.ts";
 import { slotDistance } from "../lag.ts";
+import { postgresReportMs } from "../limits.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
 import { type CopyState, hasCopy, stateOf } from "./copy_state.ts";
 

@@ -1,7 +1,7 @@
 /** Decides whether a read goes on with the copy of its cursor, or must copy all tables again. */
+import { recopyWayOut } from "../../../../mirror/options.ts";
 import type { ReadGap, StageName } from "../../../contract.ts";
-import { digest } from "../../../parts/digest.ts";
-import { recopyWayOut } from "../../../parts/mirror_options.ts";
+import { digest } from "../../../digest.ts";
 import type { ServerIdentity } from "../cursor_gap.ts";
 import type { Sql } from "../database.ts";
 import { lsnOf } from "../position.ts";

@@ -4,7 +4,7 @@
  * goes on from its last chunk on any router. Each function returns the same object if nothing changes.
  */
 import { crc32c } from "../../../../base/crc32c.ts";
-import { postgresAgainKeysMax } from "../../../limits.ts";
+import { postgresAgainKeysMax } from "../limits.ts";
 
 export interface CopyState {
   /** Names the history in which positions are comparable. */

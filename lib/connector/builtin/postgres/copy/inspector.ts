@@ -5,6 +5,7 @@ import { systemClock } from "../../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../../base/errors.ts";
 import { pause } from "../../../../base/pause.ts";
 import { positionText } from "../../../../data/table_change.ts";
+import { tableLabel } from "../../../../mirror/writer.ts";
 import type { StageContext, TableName } from "../../../contract.ts";
 import type {
   Backlog,
@@ -19,13 +20,6 @@ import type {
   TableKeys,
 } from "../../../inspection.ts";
 import {
-  inspectionLockMs,
-  inspectionPageRows,
-  postgresChunkRetryMs,
-  postgresLockTimeoutMs,
-} from "../../../limits.ts";
-import { tableLabel } from "../../../parts/mirror_writer.ts";
-import {
   connect,
   disconnect,
   serverFault,
@@ -34,6 +28,12 @@ import {
   withDatabase,
 } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
+import {
+  inspectionLockMs,
+  inspectionPageRows,
+  postgresChunkRetryMs,
+  postgresLockTimeoutMs,
+} from "../limits.ts";
 import { columnOf } from "../pgoutput.ts";
 import { inspect } from "../slot.ts";
 import { Catalog, type KnownTable } from "./catalog.ts";

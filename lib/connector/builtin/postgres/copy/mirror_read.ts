@@ -6,19 +6,15 @@ import { abortable } from "../../../../base/abortable.ts";
 import { systemClock } from "../../../../base/clock.ts";
 import { pause } from "../../../../base/pause.ts";
 import type { BatchBuilder } from "../../../../data/batch_builder.ts";
+import { answerOf } from "../../../connection/session_writer.ts";
 import type {
   ReadEvent,
   ReadGap,
   ReadStart,
   StageContext,
 } from "../../../contract.ts";
-import {
-  postgresCopyStepTimeoutMs,
-  postgresLockTimeoutMs,
-  postgresStatusMs,
-} from "../../../limits.ts";
-import { answerOf } from "../../../parts/session_writer.ts";
 import type { ChangeRecords } from "../change_records.ts";
+import { changeType } from "../change_type.ts";
 import {
   connect,
   disconnect,
@@ -26,8 +22,12 @@ import {
   type Settings,
   type Sql,
 } from "../database.ts";
-import { changeType } from "../change_type.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
+import {
+  postgresCopyStepTimeoutMs,
+  postgresLockTimeoutMs,
+  postgresStatusMs,
+} from "../limits.ts";
 import type { Position } from "../position.ts";
 import type { WalStream } from "../wal_stream.ts";
 import { Catalog } from "./catalog.ts";

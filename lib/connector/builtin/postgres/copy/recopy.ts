@@ -2,9 +2,9 @@
 import { Buffer } from "node:buffer";
 import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
 import type { Recopy, StageName } from "../../../contract.ts";
-import { postgresAgainKeysMax } from "../../../limits.ts";
 import { withDatabase } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
+import { postgresAgainKeysMax } from "../limits.ts";
 import { matcherOf } from "../table_patterns.ts";
 import { catalogTables, publishedTables } from "./catalog_tables.ts";
 import { writeMessage } from "./messages.ts";

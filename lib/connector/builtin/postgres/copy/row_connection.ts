@@ -4,9 +4,9 @@
  */
 import { Buffer } from "node:buffer";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
-import { postgresChunkBytesMax } from "../../../limits.ts";
 import { connect, disconnect, type Settings, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
+import { postgresChunkBytesMax } from "../limits.ts";
 import { ReplicationSocket } from "../replication_socket.ts";
 import { errorOf } from "../wal_stream.ts";
 import type { Rows } from "./chunk.ts";

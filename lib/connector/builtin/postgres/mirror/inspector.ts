@@ -5,16 +5,16 @@
 import type { BatchView } from "../../../../data/batch_view.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
+import { ExpectedRows } from "../../../../mirror/expected.ts";
+import { inspectionKeys } from "../../../../mirror/limits.ts";
+import { holds } from "../../../../mirror/types.ts";
+import { mirrorStop } from "../../../../mirror/writer.ts";
 import type {
   Difference,
   KeyPage,
   MirrorInspector,
 } from "../../../inspection.ts";
-import { inspectionKeys, inspectionLockMs } from "../../../limits.ts";
-import { ExpectedRows } from "../../../parts/mirror_expected.ts";
-import { holds } from "../../../parts/mirror_types.ts";
-import { mirrorStop } from "../../../parts/mirror_writer.ts";
-import { identifier } from "../../../parts/table/clauses.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import {
   connect,
   disconnect,
@@ -24,6 +24,7 @@ import {
   textsParameter,
 } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
+import { inspectionLockMs } from "../limits.ts";
 import { writeArray } from "./cell_texts.ts";
 import { sameKey } from "./table_statements.ts";
 import {

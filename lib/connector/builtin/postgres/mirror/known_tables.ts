@@ -4,8 +4,8 @@ import type {
   SourceColumn,
   SourceTable,
 } from "../../../../data/table_change.ts";
-import { refusedChange } from "../../../parts/mirror_writer.ts";
-import { identifier } from "../../../parts/table/clauses.ts";
+import { refusedChange } from "../../../../mirror/writer.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import { oldKeysOf } from "./ledger.ts";
 import { requireKeyIndex, typeSql } from "./migrations.ts";
 import {

@@ -5,8 +5,8 @@
  */
 import { finished } from "node:stream/promises";
 import postgres from "postgres";
-import { postgresLockTimeoutMs } from "../../../limits.ts";
 import { type Sql, textParameter, textsParameter } from "../database.ts";
+import { postgresLockTimeoutMs } from "../limits.ts";
 import { type Copy, free, type Statement } from "./table_statements.ts";
 
 /** A row of `conveyor.mirror_tables`. */

@@ -3,10 +3,10 @@
  * never drop. Names and labels are quoted, and a type must have the form that the server prints.
  */
 import type { SourceTable, SourceType } from "../../../../data/table_change.ts";
+import { columnChanges } from "../../../../mirror/types.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
 import type { TableName } from "../../../contract.ts";
-import { columnChanges } from "../../../parts/mirror_types.ts";
-import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
-import { identifier } from "../../../parts/table/clauses.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import type { Sql } from "../database.ts";
 import {
   keyIndexOf,

@@ -5,9 +5,9 @@
  */
 import postgres from "postgres";
 import type { Notice, SourceTable } from "../../../../data/table_change.ts";
-import { MissedCopy } from "../../../parts/mirror_history.ts";
-import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
-import { identifier } from "../../../parts/table/clauses.ts";
+import { MissedCopy } from "../../../../mirror/history.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import { databaseIdOf, isTemporary, type Sql, wordsOf } from "../database.ts";
 import {
   type Claim,

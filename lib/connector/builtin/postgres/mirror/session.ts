@@ -9,19 +9,15 @@ import {
   ChangeReader,
   type SourceTable,
 } from "../../../../data/table_change.ts";
-import {
-  postgresCopyPauseBatches,
-  postgresCopyRowsMin,
-  postgresKeptBytesMax,
-} from "../../../limits.ts";
-import { MalformedChange } from "../../../parts/mirror_rows.ts";
+import { type History, MissedCopy } from "../../../../mirror/history.ts";
+import { MalformedChange } from "../../../../mirror/rows.ts";
 import {
   type MirrorSession,
   readChange,
   refusedChange,
   tableLabel,
-} from "../../../parts/mirror_writer.ts";
-import { identifier } from "../../../parts/table/clauses.ts";
+} from "../../../../mirror/writer.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import {
   connect,
   disconnect,
@@ -31,9 +27,13 @@ import {
   wordsOf,
 } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
+import {
+  postgresCopyPauseBatches,
+  postgresCopyRowsMin,
+  postgresKeptBytesMax,
+} from "../limits.ts";
 import { KnownTables } from "./known_tables.ts";
 import { Ledger, oldKeysOf, Overtaken } from "./ledger.ts";
-import { type History, MissedCopy } from "../../../parts/mirror_history.ts";
 import { followNotice, type Target } from "./notices.ts";
 import type { Mirror } from "./table_checks.ts";
 import type { TableStatements } from "./table_statements.ts";

@@ -1,17 +1,17 @@
 /** The driver of `postgres` with `mirror: true`. */
+import { History } from "../../../../mirror/history.ts";
+import {
+  mirrorStop,
+  mirrorWriter,
+  missedCopyWarning,
+  tableLabel,
+} from "../../../../mirror/writer.ts";
 import type {
   SinkDriver,
   SourceTables,
   StageName,
   TableName,
 } from "../../../contract.ts";
-import { History } from "../../../parts/mirror_history.ts";
-import {
-  mirrorStop,
-  mirrorWriter,
-  missedCopyWarning,
-  tableLabel,
-} from "../../../parts/mirror_writer.ts";
 import { databaseIdOf, serverOf, type Sql, withDatabase } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { matcherOf } from "../table_patterns.ts";

@@ -1,7 +1,7 @@
 /** The reasons for which a mirror must not write a table. `apply` and the running stage share them. */
+import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
 import type { TableName } from "../../../contract.ts";
-import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
-import { identifier } from "../../../parts/table/clauses.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import type { Sql } from "../database.ts";
 import type { Claim } from "./ledger.ts";
 import { hasRows, sqlNameOf, type TargetTable } from "./target_table.ts";

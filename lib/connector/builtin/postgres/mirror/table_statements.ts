@@ -5,17 +5,10 @@
 import type { BatchView } from "../../../../data/batch_view.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type { SourceColumn } from "../../../../data/table_change.ts";
-import {
-  postgresCopyPieceBytes,
-  postgresKeptBytesMax,
-} from "../../../limits.ts";
-import { NetRows, RowState } from "../../../parts/mirror_net_rows.ts";
-import {
-  omitted,
-  type Operation,
-  RowReader,
-} from "../../../parts/mirror_rows.ts";
-import { identifier } from "../../../parts/table/clauses.ts";
+import { NetRows, RowState } from "../../../../mirror/net_rows.ts";
+import { omitted, type Operation, RowReader } from "../../../../mirror/rows.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import { postgresCopyPieceBytes, postgresKeptBytesMax } from "../limits.ts";
 import { type CellRows, copyPieces, writeArray } from "./cell_texts.ts";
 import {
   alone,

@@ -1,8 +1,8 @@
 /** Names and describes a table of the target. The description has qualified names, quoted for SQL. */
+import { targetName } from "../../../../mirror/options.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
 import type { TableName } from "../../../contract.ts";
-import { targetName } from "../../../parts/mirror_options.ts";
-import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
-import { identifier } from "../../../parts/table/clauses.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import type { Sql } from "../database.ts";
 
 export interface TargetTable {

@@ -1,9 +1,9 @@
 /** Reads a SQLite mirror for `verify`. */
 import type { SourceTable } from "../../../../data/table_change.ts";
+import { inspectionKeys } from "../../../../mirror/limits.ts";
+import { storeInspector } from "../../../../mirror/store_inspector.ts";
 import type { KeyPage, MirrorInspector } from "../../../inspection.ts";
-import { inspectionKeys } from "../../../limits.ts";
-import { storeInspector } from "../../../parts/mirror_store_inspector.ts";
-import { identifier } from "../../../parts/table/clauses.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import { textOf, type Value, valueOf } from "./layout.ts";
 import type { SqliteStore } from "./store.ts";
 

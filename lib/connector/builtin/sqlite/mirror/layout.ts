@@ -1,6 +1,6 @@
 /** The columns of a SQLite mirror. A type without an exact twin in SQLite, such as `numeric`, is text. */
 import type { SourceColumn } from "../../../../data/table_change.ts";
-import { plainType } from "../../../parts/mirror_store.ts";
+import { plainType } from "../../../../mirror/store.ts";
 import type { Affinity } from "../table.ts";
 
 export type Value = string | bigint | number | Uint8Array | null;

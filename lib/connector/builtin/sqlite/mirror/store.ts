@@ -5,8 +5,7 @@
 import { quote } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
-import type { SinkDriver, StageContext, TableName } from "../../../contract.ts";
-import { targetName } from "../../../parts/mirror_options.ts";
+import { targetName } from "../../../../mirror/options.ts";
 import type {
   Claim,
   DeleteLog,
@@ -14,10 +13,11 @@ import type {
   MirrorStore,
   Refusal,
   StoredRow,
-} from "../../../parts/mirror_store.ts";
-import { storeDriver } from "../../../parts/mirror_store_driver.ts";
-import { mirrorStop, tableLabel } from "../../../parts/mirror_writer.ts";
-import { identifier } from "../../../parts/table/clauses.ts";
+} from "../../../../mirror/store.ts";
+import { storeDriver } from "../../../../mirror/store_driver.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
+import type { SinkDriver, StageContext, TableName } from "../../../contract.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import { Database, labelOf, rowFault } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { type Affinity, creationOf, readCatalog } from "../table.ts";

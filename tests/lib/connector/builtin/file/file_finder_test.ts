@@ -1,8 +1,11 @@
 import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { append, Follower } from "../../../../fixtures/file_follower.ts";
-import { inFolder } from "../../../../fixtures/in_folder.ts";
-import { until } from "../../../../fixtures/until.ts";
+import {
+  append,
+  Follower,
+} from "../../../../fixtures/drivers/file_follower.ts";
+import { inFolder } from "../../../../fixtures/process/in_folder.ts";
+import { until } from "../../../../fixtures/time/until.ts";
 
 function copyTruncate(path: string, copy: string): void {
   Deno.copyFileSync(path, copy);

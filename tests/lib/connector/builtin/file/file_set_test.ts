@@ -1,21 +1,24 @@
 import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
-import { FileSet } from "../../../../../lib/connector/builtin/file/file_set.ts";
 import { fileSource } from "../../../../../lib/connector/builtin/file/definition.ts";
+import { FileSet } from "../../../../../lib/connector/builtin/file/file_set.ts";
 import {
   fileQuietMs,
   lastRowOnceQuietMs,
   lastRowQuietMs,
 } from "../../../../../lib/connector/builtin/file/limits.ts";
 import { outputRows } from "../../../../../lib/formats/limits.ts";
+import { recordsOf } from "../../../../fixtures/drivers/batches.ts";
 import {
   optionsOf,
   stageOf,
   textOf,
-} from "../../../../connectors/direct_stage.ts";
-import { recordsOf } from "../../../../fixtures/batches.ts";
-import { append, Follower } from "../../../../fixtures/file_follower.ts";
-import { inFolder } from "../../../../fixtures/in_folder.ts";
+} from "../../../../fixtures/drivers/direct_stage.ts";
+import {
+  append,
+  Follower,
+} from "../../../../fixtures/drivers/file_follower.ts";
+import { inFolder } from "../../../../fixtures/process/in_folder.ts";
 
 Deno.test("FileSet continues from each cursor with the same keys", () =>
   inFolder(async (folder) => {

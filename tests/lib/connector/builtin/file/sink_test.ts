@@ -1,17 +1,17 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../../lib/base/errors.ts";
-import { digest } from "../../../../../lib/connector/parts/digest.ts";
-import { driver } from "../../../../../lib/connector/builtin/file/sink.ts";
 import { fileSink } from "../../../../../lib/connector/builtin/file/definition.ts";
+import { driver } from "../../../../../lib/connector/builtin/file/sink.ts";
+import { digest } from "../../../../../lib/connector/digest.ts";
+import { rejection } from "../../../../fixtures/assertions/rejection.ts";
 import {
   openSink,
   optionsOf,
   stageOf,
   textOf,
-} from "../../../../connectors/direct_stage.ts";
-import { inFolder } from "../../../../fixtures/in_folder.ts";
-import { rejection } from "../../../../fixtures/rejection.ts";
+} from "../../../../fixtures/drivers/direct_stage.ts";
+import { inFolder } from "../../../../fixtures/process/in_folder.ts";
 
 Deno.test("file sink writes a file for each batch, and removes the draft of a crash", () =>
   inFolder(async (folder) => {

@@ -1,4 +1,4 @@
-/** The vendors' libraries are on the other side in tests/connectors/http_signatures_test.ts. */
+/** The vendors' libraries are on the other side in tests/connectors/http/signatures_test.ts. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import {
   httpSink,
@@ -6,7 +6,10 @@ import {
 } from "../../../../../lib/connector/builtin/http/definition.ts";
 import { Signatures } from "../../../../../lib/connector/builtin/http/signatures.ts";
 import { Faults } from "../../../../../lib/records/pipeline/faults.ts";
-import { bytesOf, optionsOf } from "../../../../connectors/direct_stage.ts";
+import {
+  bytesOf,
+  optionsOf,
+} from "../../../../fixtures/drivers/direct_stage.ts";
 
 const listen = "127.0.0.1:1", url = "https://example.com";
 const nowMs = 1_800_000_000_999;

@@ -11,12 +11,12 @@ import { positionAfter } from "../../../../../lib/connector/builtin/kafka/positi
 import type { CursorRecord } from "../../../../../lib/connector/kit/cursor_record.ts";
 import { viewOf } from "../../../../../lib/data/byte_writer.ts";
 import { WireWriter } from "../../../../../proto/wire_writer.ts";
+import { recordsOf } from "../../../../fixtures/drivers/batches.ts";
 import {
   optionsOf,
   stageOf,
   textOf,
-} from "../../../../connectors/direct_stage.ts";
-import { recordsOf } from "../../../../fixtures/batches.ts";
+} from "../../../../fixtures/drivers/direct_stage.ts";
 
 function stored(
   offset: number,

@@ -4,7 +4,10 @@ import { assertEquals } from "@std/assert";
 import { AwsV4Signer } from "aws4fetch";
 import { kafkaSource } from "../../../../../lib/connector/builtin/kafka/definition.ts";
 import { mskTokens } from "../../../../../lib/connector/builtin/kafka/msk_tokens.ts";
-import { optionsOf, stageOf } from "../../../../connectors/direct_stage.ts";
+import {
+  optionsOf,
+  stageOf,
+} from "../../../../fixtures/drivers/direct_stage.ts";
 
 Deno.test("mskTokens() signs the URL that asks MSK to connect", async () => {
   for (const session_token of [undefined, "a+b/c=(d)*"]) {

@@ -13,7 +13,10 @@ import {
 import { requests } from "../../../../../lib/connector/builtin/otlp/messages.ts";
 import { countItems } from "../../../../../lib/connector/builtin/otlp/protocol.ts";
 import { encode } from "../../../../../lib/connector/builtin/otlp/transcoding.ts";
-import { otlpRequest, otlpSamples } from "../../../../fixtures/otlp_samples.ts";
+import {
+  otlpRequest,
+  otlpSamples,
+} from "../../../../fixtures/formats/otlp_samples.ts";
 
 const textOf = (bytes?: Uint8Array) =>
   new TextDecoder("utf-8", { fatal: true }).decode(bytes);

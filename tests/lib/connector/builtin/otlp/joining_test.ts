@@ -15,7 +15,10 @@ import {
   decode,
   encode,
 } from "../../../../../lib/connector/builtin/otlp/transcoding.ts";
-import { otlpRequest, otlpSamples } from "../../../../fixtures/otlp_samples.ts";
+import {
+  otlpRequest,
+  otlpSamples,
+} from "../../../../fixtures/formats/otlp_samples.ts";
 
 function assertReturns(signal: Signal, request: object): void {
   const { records } = itemRecords(signal, encode(requests[signal], request));

@@ -14,7 +14,7 @@ import {
   encode,
 } from "../../../../../lib/connector/builtin/otlp/transcoding.ts";
 import { ByteWriter } from "../../../../../lib/data/byte_writer.ts";
-import { otlpSamples } from "../../../../fixtures/otlp_samples.ts";
+import { otlpSamples } from "../../../../fixtures/formats/otlp_samples.ts";
 
 const read = (message: Message, text: string) =>
   decode(

@@ -1,12 +1,12 @@
 import { assertEquals } from "@std/assert";
-import { textOf } from "../../../../connectors/direct_stage.ts";
+import { textOf } from "../../../../fixtures/drivers/direct_stage.ts";
 
 const root = new URL("../../../../../", import.meta.url);
 
 /** Three stages write more than a pipe holds. The second one times out before anybody reads. */
 const program = `
   import { driver } from "${root}lib/connector/builtin/stdout/sink.ts";
-  import { batchOf } from "${root}tests/fixtures/batches.ts";
+  import { batchOf } from "${root}tests/fixtures/drivers/batches.ts";
   const write = (letter, signal = new AbortController().signal) =>
     driver.open({ format: "text" }, { log: console })
       .write(batchOf([{ payload: Buffer.alloc(1_000_000, letter) }]), { signal });

@@ -4,7 +4,7 @@ import {
   HpackError,
 } from "../../../../../lib/net/http2/hpack/decoder.ts";
 import { HpackEncoder } from "../../../../../lib/net/http2/hpack/encoder.ts";
-import { hexBytes } from "../../../../fixtures/hex.ts";
+import { hexBytes } from "../../../../fixtures/net/hex.ts";
 import { fuzzHeaderBlocks } from "./hpack_fuzz.ts";
 
 const bounds = { tableBytes: 4_096, listBytes: 65_536, fields: 100 };

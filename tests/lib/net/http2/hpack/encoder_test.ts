@@ -1,10 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
+import { seededRandom } from "../../../../../lib/base/random.ts";
 import { HpackDecoder } from "../../../../../lib/net/http2/hpack/decoder.ts";
 import { HpackEncoder } from "../../../../../lib/net/http2/hpack/encoder.ts";
-import { seededRandom } from "../../../../../lib/base/random.ts";
-import { hexBytes } from "../../../../fixtures/hex.ts";
-import { below } from "../../../../fixtures/mutations.ts";
-import { randomHeaders } from "../../../../fixtures/random_headers.ts";
+import { hexBytes } from "../../../../fixtures/net/hex.ts";
+import { randomHeaders } from "../../../../fixtures/net/random_headers.ts";
+import { below } from "../../../../fixtures/wire/mutations.ts";
 
 const bounds = { tableBytes: 4_096, listBytes: 1_000_000, fields: 1_000 };
 

@@ -6,15 +6,15 @@
  * `deno task fuzz:headers --inputs 1000000 --seed 1` runs it at length.
  */
 import { parseArgs } from "@std/cli";
+import { seededRandom, systemRandom } from "../../../../../lib/base/random.ts";
 import {
   type DecodedBlock,
   HpackDecoder,
   HpackError,
 } from "../../../../../lib/net/http2/hpack/decoder.ts";
 import { HpackEncoder } from "../../../../../lib/net/http2/hpack/encoder.ts";
-import { seededRandom, systemRandom } from "../../../../../lib/base/random.ts";
-import { mutated } from "../../../../fixtures/mutations.ts";
-import { randomHeaders } from "../../../../fixtures/random_headers.ts";
+import { randomHeaders } from "../../../../fixtures/net/random_headers.ts";
+import { mutated } from "../../../../fixtures/wire/mutations.ts";
 
 /** The number of inputs, and the seed. */
 export interface HeaderFuzzOptions {

@@ -1,12 +1,12 @@
 import { assertEquals } from "@std/assert";
+import { seededRandom } from "../../../../../lib/base/random.ts";
 import {
   decodeHuffman,
   huffmanBytes,
   writeHuffman,
 } from "../../../../../lib/net/http2/hpack/huffman.ts";
-import { seededRandom } from "../../../../../lib/base/random.ts";
-import { hexBytes } from "../../../../fixtures/hex.ts";
-import { below } from "../../../../fixtures/mutations.ts";
+import { hexBytes } from "../../../../fixtures/net/hex.ts";
+import { below } from "../../../../fixtures/wire/mutations.ts";
 
 function encoded(text: string): Uint8Array {
   const bytes = new Uint8Array(huffmanBytes(text) + 2);

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { TextReader } from "../../../../../lib/net/http2/hpack/text_reader.ts";
-import { hexBytes } from "../../../../fixtures/hex.ts";
+import { hexBytes } from "../../../../fixtures/net/hex.ts";
 
 const encoder = new TextEncoder();
 

@@ -6,24 +6,24 @@
  * `deno task fuzz:frames --inputs 1000000 --seed 1` runs it at length.
  */
 import { parseArgs } from "@std/cli";
-import { assembledMessageBytesMax } from "../../../../../lib/net/limits.ts";
-import {
-  ConnectionError,
-  errorCodes,
-} from "../../../../../lib/net/http2/protocol/codes.ts";
-import { FrameReader } from "../../../../../lib/net/http2/protocol/frame_reader.ts";
-import { requireHead } from "../../../../../lib/net/http2/protocol/frame_rules.ts";
 import {
   type Random,
   seededRandom,
   systemRandom,
 } from "../../../../../lib/base/random.ts";
 import {
+  ConnectionError,
+  errorCodes,
+} from "../../../../../lib/net/http2/protocol/codes.ts";
+import { FrameReader } from "../../../../../lib/net/http2/protocol/frame_reader.ts";
+import { requireHead } from "../../../../../lib/net/http2/protocol/frame_rules.ts";
+import { assembledMessageBytesMax } from "../../../../../lib/net/limits.ts";
+import {
   grpcMessage,
   HeardEnd,
   send,
-} from "../../../../fixtures/http2_ends.ts";
-import { below, mutated } from "../../../../fixtures/mutations.ts";
+} from "../../../../fixtures/net/http2_ends.ts";
+import { below, mutated } from "../../../../fixtures/wire/mutations.ts";
 
 /** The number of inputs, and the seed. */
 export interface FrameFuzzOptions {

@@ -1,5 +1,8 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { fuzzConnections } from "./connection_fuzz.ts";
+import {
+  ConnectionError,
+  errorCodes,
+} from "../../../../../lib/net/http2/protocol/codes.ts";
 import {
   answersWaitingMax,
   connectionWindowBytes,
@@ -7,23 +10,20 @@ import {
   streamWindowBytes,
 } from "../../../../../lib/net/limits.ts";
 import {
-  ConnectionError,
-  errorCodes,
-} from "../../../../../lib/net/http2/protocol/codes.ts";
-import {
   exchange,
   grpcMessage,
   HeardEnd,
   type HeardStream,
   send,
-} from "../../../../fixtures/http2_ends.ts";
+} from "../../../../fixtures/net/http2_ends.ts";
 import {
   callHeaders,
   concat,
   frame,
   frameTypes,
   preface,
-} from "../../../../fixtures/http2_frames.ts";
+} from "../../../../fixtures/net/http2_frames.ts";
+import { fuzzConnections } from "./connection_fuzz.ts";
 
 /** A client and a server that have exchanged settings. */
 function ends(maxConcurrentStreams?: number): [HeardEnd, HeardEnd] {

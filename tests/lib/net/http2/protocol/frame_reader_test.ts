@@ -1,11 +1,15 @@
 import { assertEquals } from "@std/assert";
+import { seededRandom } from "../../../../../lib/base/random.ts";
 import {
   FrameReader,
   type FrameSink,
 } from "../../../../../lib/net/http2/protocol/frame_reader.ts";
-import { seededRandom } from "../../../../../lib/base/random.ts";
-import { below } from "../../../../fixtures/mutations.ts";
-import { concat, frame, preface } from "../../../../fixtures/http2_frames.ts";
+import {
+  concat,
+  frame,
+  preface,
+} from "../../../../fixtures/net/http2_frames.ts";
+import { below } from "../../../../fixtures/wire/mutations.ts";
 
 /** Records frames, with the content of DATA frames joined. */
 class Heard implements FrameSink {

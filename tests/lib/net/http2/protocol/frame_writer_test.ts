@@ -1,7 +1,7 @@
 import { assertEquals, assertStrictEquals } from "@std/assert";
-import { copiedBytesMax } from "../../../../../lib/net/limits.ts";
 import { FrameWriter } from "../../../../../lib/net/http2/protocol/frame_writer.ts";
-import { concat, frame } from "../../../../fixtures/http2_frames.ts";
+import { copiedBytesMax } from "../../../../../lib/net/limits.ts";
+import { concat, frame } from "../../../../fixtures/net/http2_frames.ts";
 
 function written(writer: FrameWriter): number[] {
   const { pieces, size } = writer.take();

@@ -1,11 +1,11 @@
 import type { Buffer } from "node:buffer";
 import { assertEquals } from "@std/assert";
-import { assembledMessageBytesMax } from "../../../../../lib/net/limits.ts";
-import { MessageAssembler } from "../../../../../lib/net/http2/protocol/message_assembler.ts";
 import { seededRandom } from "../../../../../lib/base/random.ts";
-import { grpcMessage } from "../../../../fixtures/http2_ends.ts";
-import { below } from "../../../../fixtures/mutations.ts";
-import { concat } from "../../../../fixtures/http2_frames.ts";
+import { MessageAssembler } from "../../../../../lib/net/http2/protocol/message_assembler.ts";
+import { assembledMessageBytesMax } from "../../../../../lib/net/limits.ts";
+import { grpcMessage } from "../../../../fixtures/net/http2_ends.ts";
+import { concat } from "../../../../fixtures/net/http2_frames.ts";
+import { below } from "../../../../fixtures/wire/mutations.ts";
 
 /** The output for `bytes` in pieces of at most `most`. */
 function assembled(bytes: Uint8Array, most: number): Buffer[] {

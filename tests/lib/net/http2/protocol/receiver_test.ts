@@ -4,7 +4,7 @@ import {
   type ConnectionError,
   errorCodes,
 } from "../../../../../lib/net/http2/protocol/codes.ts";
-import { HeardEnd } from "../../../../fixtures/http2_ends.ts";
+import { HeardEnd } from "../../../../fixtures/net/http2_ends.ts";
 import {
   callHeaders,
   concat,
@@ -15,7 +15,7 @@ import {
   messagePrefix,
   preface,
   reset,
-} from "../../../../fixtures/http2_frames.ts";
+} from "../../../../fixtures/net/http2_frames.ts";
 
 const {
   continuation,

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { socketBytesMax } from "../../../../../lib/net/limits.ts";
 import { Sender } from "../../../../../lib/net/http2/protocol/sender.ts";
 import { StreamState } from "../../../../../lib/net/http2/protocol/stream_state.ts";
-import { HeardEnd, HeardStream } from "../../../../fixtures/http2_ends.ts";
+import { socketBytesMax } from "../../../../../lib/net/limits.ts";
+import { HeardEnd, HeardStream } from "../../../../fixtures/net/http2_ends.ts";
 
 const connection = new HeardEnd(true).connection;
 

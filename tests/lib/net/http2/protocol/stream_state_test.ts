@@ -4,7 +4,7 @@ import {
   grpcMessage,
   HeardEnd,
   HeardStream,
-} from "../../../../fixtures/http2_ends.ts";
+} from "../../../../fixtures/net/http2_ends.ts";
 
 function taken(type: string, length?: string): HeardStream {
   const state = new StreamState(1, 0);

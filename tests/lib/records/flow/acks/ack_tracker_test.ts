@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { seededRandom } from "../../../../../lib/base/random.ts";
 import { AckTracker } from "../../../../../lib/records/flow/acks/ack_tracker.ts";
 import {
   Budget,
@@ -13,12 +14,11 @@ import {
   PartitionWindow,
 } from "../../../../../lib/records/flow/acks/partition_window.ts";
 import { Rejection } from "../../../../../lib/records/flow/acks/rejection.ts";
-import { seededRandom } from "../../../../../lib/base/random.ts";
 import {
   inboundOf,
   recordsOf,
   viewOf,
-} from "../../../../fixtures/record_buffers.ts";
+} from "../../../../fixtures/flow/record_buffers.ts";
 
 /** A tracker with one partition, and the acks that its senders got. */
 class Setup {

@@ -5,7 +5,7 @@ import {
   inboundOf,
   recordsOf,
   viewOf,
-} from "../../../../fixtures/record_buffers.ts";
+} from "../../../../fixtures/flow/record_buffers.ts";
 
 Deno.test("InboundBatch collects outcomes in the order in which they become known", () => {
   const batch = inboundOf(viewOf(recordsOf(1, 2, 3)));

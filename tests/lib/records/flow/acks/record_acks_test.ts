@@ -9,7 +9,7 @@ import { codecOf } from "../../../../../proto/codec.ts";
 import type { AckRequest } from "../../../../../proto/messages/source.ts";
 import { schema } from "../../../../../proto/schema.ts";
 import { WireWriter } from "../../../../../proto/wire_writer.ts";
-import { viewOf } from "../../../../fixtures/record_buffers.ts";
+import { viewOf } from "../../../../fixtures/flow/record_buffers.ts";
 
 const type = schema.lookupType("conveyor.source.AckRequest");
 

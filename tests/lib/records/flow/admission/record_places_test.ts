@@ -3,11 +3,15 @@ import { Code } from "../../../../../lib/base/errors.ts";
 import { msOf } from "../../../../../lib/base/wire_time.ts";
 import { WriteStatus } from "../../../../../proto/messages/sink.ts";
 import { RecordState } from "../../../../../proto/messages/trace.ts";
-import { batches, through } from "../../../../fixtures/flow_pipelines.ts";
-import { FlowWorld } from "../../../../fixtures/flow_world.ts";
-import { passesOn } from "../../../../fixtures/world_services.ts";
-import { orders } from "../../../../fixtures/world_source.ts";
-import { edge, stage, validPipeline } from "../../../../fixtures/pipelines.ts";
+import { batches, through } from "../../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../../fixtures/flow/pipelines.ts";
+import { passesOn } from "../../../../fixtures/flow/world_services.ts";
+import { orders } from "../../../../fixtures/flow/world_source.ts";
 
 const pipeline = validPipeline({
   stages: [

@@ -1,8 +1,12 @@
 import { assert, assertEquals } from "@std/assert";
-import { FlowWorld } from "../../../../fixtures/flow_world.ts";
-import { writesAll } from "../../../../fixtures/world_services.ts";
-import { orders, WorldSource } from "../../../../fixtures/world_source.ts";
-import { edge, stage, validPipeline } from "../../../../fixtures/pipelines.ts";
+import { FlowWorld } from "../../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../../fixtures/flow/pipelines.ts";
+import { writesAll } from "../../../../fixtures/flow/world_services.ts";
+import { orders, WorldSource } from "../../../../fixtures/flow/world_source.ts";
 
 const pipeline = validPipeline({
   stages: [stage("orders", "source"), stage("archive", "sink")],

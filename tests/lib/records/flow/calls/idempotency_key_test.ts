@@ -5,7 +5,7 @@ import {
   sourceLineage,
 } from "../../../../../lib/records/flow/lineage.ts";
 import type { RecordView } from "../../../../../proto/record_view.ts";
-import { viewOf } from "../../../../fixtures/record_buffers.ts";
+import { viewOf } from "../../../../fixtures/flow/record_buffers.ts";
 
 /** The key that a sink gets. */
 function keyOf(view: RecordView, i: number, lineage: number): string {

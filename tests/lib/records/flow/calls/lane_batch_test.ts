@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { seededRandom } from "../../../../../lib/base/random.ts";
 import {
   firstPositions,
   LaneBatch,
@@ -8,14 +9,13 @@ import type {
   RecordBuffer,
   Records,
 } from "../../../../../lib/records/flow/record_buffer.ts";
-import { seededRandom } from "../../../../../lib/base/random.ts";
 import { RecordJoin } from "../../../../../proto/record_join.ts";
 import { RecordView } from "../../../../../proto/record_view.ts";
 import {
   bufferOf,
   recordsOf,
   Releases,
-} from "../../../../fixtures/record_buffers.ts";
+} from "../../../../fixtures/flow/record_buffers.ts";
 
 /** Sequence numbers of the records in a joined batch. */
 function sequencesOf(join: RecordJoin): number[] {

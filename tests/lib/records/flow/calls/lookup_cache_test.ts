@@ -7,7 +7,7 @@ import {
   lookupCacheAnswerBytesMax,
   lookupCacheBytesMax,
 } from "../../../../../lib/records/limits.ts";
-import { viewOf } from "../../../../fixtures/record_buffers.ts";
+import { viewOf } from "../../../../fixtures/flow/record_buffers.ts";
 
 const answer = Uint8Array.of(1, 2);
 

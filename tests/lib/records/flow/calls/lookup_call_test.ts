@@ -11,13 +11,16 @@ import type {
   LookupStage,
 } from "../../../../../lib/records/pipeline/types.ts";
 import { LookupStatus } from "../../../../../proto/messages/lookup.ts";
-import { through } from "../../../../fixtures/flow_pipelines.ts";
-import { batchOf, recordsOf } from "../../../../fixtures/record_buffers.ts";
+import { through } from "../../../../fixtures/flow/flow_pipelines.ts";
+import {
+  batchOf,
+  recordsOf,
+} from "../../../../fixtures/flow/record_buffers.ts";
 import {
   type Fields,
   lookupRequestMessage,
   lookupResponseMessage,
-} from "../../../../fixtures/record_messages.ts";
+} from "../../../../fixtures/wire/record_messages.ts";
 
 const stage = through("lookup").stages[1] as LookupStage;
 const records: readonly Fields[] = recordsOf(1, 2, 3).map((record, i) => ({

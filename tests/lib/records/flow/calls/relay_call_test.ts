@@ -3,8 +3,8 @@ import {
   type LaneBatch,
   RecordStatus,
 } from "../../../../../lib/records/flow/calls/lane_batch.ts";
-import type { ReplayHistory } from "../../../../../lib/records/flow/flow_context.ts";
 import { RelayCall } from "../../../../../lib/records/flow/calls/relay_call.ts";
+import type { ReplayHistory } from "../../../../../lib/records/flow/flow_context.ts";
 import { Views } from "../../../../../lib/records/flow/views.ts";
 import { handoverIn } from "../../../../../lib/router/handlers/data_plane_messages.ts";
 import { codecOf } from "../../../../../proto/codec.ts";
@@ -13,7 +13,10 @@ import {
   type ReceiveRecordsResponse,
 } from "../../../../../proto/messages/sidecar.ts";
 import { schema } from "../../../../../proto/schema.ts";
-import { batchOf, recordsOf } from "../../../../fixtures/record_buffers.ts";
+import {
+  batchOf,
+  recordsOf,
+} from "../../../../fixtures/flow/record_buffers.ts";
 
 const response = codecOf<ReceiveRecordsResponse>(
   schema.lookupType("conveyor.sidecar.ReceiveRecordsResponse"),

@@ -1,29 +1,29 @@
 import { assert, assertEquals } from "@std/assert";
-import {
-  areIdsOf,
-  ResultMatch,
-} from "../../../../../lib/records/flow/calls/result_match.ts";
+import { seededRandom } from "../../../../../lib/base/random.ts";
 import {
   firstPositions,
   LaneBatch,
 } from "../../../../../lib/records/flow/calls/lane_batch.ts";
-import { seededRandom } from "../../../../../lib/base/random.ts";
+import {
+  areIdsOf,
+  ResultMatch,
+} from "../../../../../lib/records/flow/calls/result_match.ts";
 import { TransformStatus } from "../../../../../proto/messages/transform.ts";
 import type { RecordIds } from "../../../../../proto/record_ids.ts";
 import { TransformResultView } from "../../../../../proto/transform_result_view.ts";
 import { WireError } from "../../../../../proto/wire.ts";
 import { WriteResultView } from "../../../../../proto/write_result_view.ts";
-import { order } from "../../../../fixtures/world_source.ts";
 import {
   bufferOf,
   recordsOf,
   viewOf,
-} from "../../../../fixtures/record_buffers.ts";
+} from "../../../../fixtures/flow/record_buffers.ts";
+import { order } from "../../../../fixtures/flow/world_source.ts";
 import {
   type Fields,
   processResponseMessage,
   writeResponseMessage,
-} from "../../../../fixtures/record_messages.ts";
+} from "../../../../fixtures/wire/record_messages.ts";
 
 function batchOf(...sequences: readonly (number | bigint)[]): LaneBatch {
   const batch = new LaneBatch();

@@ -7,13 +7,16 @@ import { SinkCall } from "../../../../../lib/records/flow/calls/sink_call.ts";
 import { Views } from "../../../../../lib/records/flow/views.ts";
 import type { SinkStage } from "../../../../../lib/records/pipeline/types.ts";
 import { WriteStatus } from "../../../../../proto/messages/sink.ts";
-import { straight } from "../../../../fixtures/flow_pipelines.ts";
-import { batchOf, recordsOf } from "../../../../fixtures/record_buffers.ts";
+import { straight } from "../../../../fixtures/flow/flow_pipelines.ts";
+import {
+  batchOf,
+  recordsOf,
+} from "../../../../fixtures/flow/record_buffers.ts";
 import {
   type Fields,
   writeRequestMessage,
   writeResponseMessage,
-} from "../../../../fixtures/record_messages.ts";
+} from "../../../../fixtures/wire/record_messages.ts";
 
 const settings = straight().stages[1] as SinkStage;
 const records = recordsOf(1, 2, 3, 4);

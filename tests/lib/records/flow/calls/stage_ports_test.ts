@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
-import type { CallLimits } from "../../../../../lib/records/flow/ports.ts";
 import { Code, ConveyorError } from "../../../../../lib/base/errors.ts";
 import { portOf } from "../../../../../lib/records/flow/calls/stage_ports.ts";
-import { rejection } from "../../../../fixtures/rejection.ts";
+import type { CallLimits } from "../../../../../lib/records/flow/ports.ts";
+import { rejection } from "../../../../fixtures/assertions/rejection.ts";
 
 const bytes = 100_000;
 const limits: CallLimits = {

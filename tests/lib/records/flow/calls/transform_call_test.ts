@@ -8,13 +8,16 @@ import { TransformCall } from "../../../../../lib/records/flow/calls/transform_c
 import { Views } from "../../../../../lib/records/flow/views.ts";
 import type { TransformStage } from "../../../../../lib/records/pipeline/types.ts";
 import { TransformStatus } from "../../../../../proto/messages/transform.ts";
-import { through } from "../../../../fixtures/flow_pipelines.ts";
-import { batchOf, recordsOf } from "../../../../fixtures/record_buffers.ts";
+import { through } from "../../../../fixtures/flow/flow_pipelines.ts";
+import {
+  batchOf,
+  recordsOf,
+} from "../../../../fixtures/flow/record_buffers.ts";
 import {
   type Fields,
   processRequestMessage,
   processResponseMessage,
-} from "../../../../fixtures/record_messages.ts";
+} from "../../../../fixtures/wire/record_messages.ts";
 
 const settings = through("transform").stages[1] as TransformStage;
 const records = recordsOf(1, 2, 3, 4);

@@ -1,4 +1,9 @@
 import { assertEquals } from "@std/assert";
+import {
+  firstPositions,
+  LaneBatch,
+  RecordStatus,
+} from "../../../../../lib/records/flow/calls/lane_batch.ts";
 import { CallQueue } from "../../../../../lib/records/flow/stages/call_queue.ts";
 import {
   type FailedCall,
@@ -6,11 +11,9 @@ import {
   sortAnswer,
 } from "../../../../../lib/records/flow/stages/inquiry.ts";
 import {
-  firstPositions,
-  LaneBatch,
-  RecordStatus,
-} from "../../../../../lib/records/flow/calls/lane_batch.ts";
-import { bufferOf, recordsOf } from "../../../../fixtures/record_buffers.ts";
+  bufferOf,
+  recordsOf,
+} from "../../../../fixtures/flow/record_buffers.ts";
 
 const encoder = new TextEncoder();
 

@@ -1,15 +1,15 @@
 import { assert, assertEquals } from "@std/assert";
+import { seededRandom } from "../../../../../lib/base/random.ts";
+import { LaneBatch } from "../../../../../lib/records/flow/calls/lane_batch.ts";
 import {
   byLane,
   LaneQueue,
 } from "../../../../../lib/records/flow/stages/lane_queue.ts";
-import { LaneBatch } from "../../../../../lib/records/flow/calls/lane_batch.ts";
-import { seededRandom } from "../../../../../lib/base/random.ts";
 import {
   bufferOf,
   recordsOf,
   Releases,
-} from "../../../../fixtures/record_buffers.ts";
+} from "../../../../fixtures/flow/record_buffers.ts";
 
 const encoder = new TextEncoder();
 const bounds = { recordsMax: 3, recordsDue: 3, bytesMax: 1_000, lingerMs: 5 };

@@ -2,15 +2,19 @@ import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../../lib/base/errors.ts";
 import type { Span } from "../../../../../lib/records/flow/tracing/tracer.ts";
 import { recordSpansMax } from "../../../../../lib/records/limits.ts";
-import { FlowWorld } from "../../../../fixtures/flow_world.ts";
+import { FlowWorld } from "../../../../fixtures/flow/flow_world.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../../fixtures/flow/pipelines.ts";
 import {
   failsWith,
   passesOn,
   type Service,
   writesAll,
-} from "../../../../fixtures/world_services.ts";
-import { order } from "../../../../fixtures/world_source.ts";
-import { edge, stage, validPipeline } from "../../../../fixtures/pipelines.ts";
+} from "../../../../fixtures/flow/world_services.ts";
+import { order } from "../../../../fixtures/flow/world_source.ts";
 
 const traceId = "ab".repeat(16);
 const metadata = {

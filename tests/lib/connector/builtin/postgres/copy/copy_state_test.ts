@@ -10,7 +10,7 @@ import {
   streamCursorOf,
   type TableMarks,
 } from "../../../../../../lib/connector/builtin/postgres/copy/copy_state.ts";
-import { postgresAgainKeysMax } from "../../../../../../lib/connector/limits.ts";
+import { postgresAgainKeysMax } from "../../../../../../lib/connector/builtin/postgres/limits.ts";
 
 const marks: TableMarks = {
   id: 7,

@@ -4,7 +4,7 @@ import {
   writeArray,
 } from "../../../../../../lib/connector/builtin/postgres/mirror/cell_texts.ts";
 import { ByteWriter } from "../../../../../../lib/data/byte_writer.ts";
-import { rowsOf } from "../../../../../fixtures/table_rows.ts";
+import { rowsOf } from "../../../../../fixtures/drivers/table_rows.ts";
 
 Deno.test("writeArray() and copyPieces() escape a value as the server reads it", () => {
   for (

@@ -1,0 +1,93 @@
+/** The commands for the services and nodes of a cluster. */
+import { routerUrl } from "../../../lib/base/address_forms.ts";
+import { invalidArgument } from "../../../lib/base/errors.ts";
+import { schema } from "../../../proto/schema.ts";
+import { type Form, writeForm } from "../../forms/write_form.ts";
+import type { Call } from "../command.ts";
+import { type Column, fieldAt, rowsOf } from "../output.ts";
+
+const serviceType = schema.lookupType("conveyor.registry.RegisteredService");
+const clusterType = schema.lookupType(
+  "conveyor.router.GetClusterStatusResponse",
+);
+
+const serviceColumns: readonly Column[] = [
+  ["ID", "identity.service_id"],
+  ["NAME", "identity.name"],
+  ["TYPE", "identity.service_type"],
+  [
+    "ADDRESS",
+    (form) =>
+      `${fieldAt(form, "endpoint.host")}:${fieldAt(form, "endpoint.port")}`,
+  ],
+  ["HEALTH", "health.status"],
+  ["GROUP", "identity.group_id"],
+  ["PARTITIONS", "assigned_partitions"],
+  ["LAST HEARTBEAT", "last_heartbeat"],
+];
+const nodeColumns: readonly Column[] = [
+  ["NODE", "node_id"],
+  ["ADDRESS", "address"],
+  ["ROLE", "role"],
+  ["HEALTHY", "healthy"],
+  ["MATCH", "match_index"],
+];
+export async function services({ session, show }: Call): Promise<void> {
+  await using registry = await session.registry();
+  const found = await registry.listServices({ includeUnhealthy: true });
+  const forms = found.map((each) => writeForm(serviceType, each, true));
+  show({ forms, table: () => rowsOf(serviceColumns, forms) });
+}
+
+export async function nodes({ session, show }: Call): Promise<void> {
+  await using admin = await session.admin();
+  const form = writeForm(clusterType, await admin.clusterStatus(), true);
+  show({
+    forms: form,
+    table: () => rowsOf(nodeColumns, fieldAt(form, "nodes") as Form[]),
+  });
+}
+
+/** A new node gets no vote yet: it would count as a voter before it has the log. */
+export async function addNode({ session, say, words }: Call): Promise<void> {
+  const nodeId = nodeIdOf(words[0]!);
+  const address = routerUrl("ADDRESS", words[1]!, "http");
+  await using cluster = await session.cluster();
+  await cluster.addNode({ nodeId, address, learner: true });
+  say(`node ${nodeId} added without a vote; give it one with "nodes promote"`);
+}
+
+export async function promoteNode(
+  { session, say, words }: Call,
+): Promise<void> {
+  const nodeId = nodeIdOf(words[0]!);
+  await using cluster = await session.cluster();
+  await cluster.promoteLearner(nodeId);
+  say(`node ${nodeId} has a vote`);
+}
+
+export async function removeNode({ session, say, words }: Call): Promise<void> {
+  const nodeId = nodeIdOf(words[0]!);
+  await using cluster = await session.cluster();
+  await cluster.removeNode(nodeId);
+  say(`node ${nodeId} removed`);
+}
+
+export async function transferLead(
+  { session, say, words }: Call,
+): Promise<void> {
+  const nodeId = words[0] === undefined ? 0n : nodeIdOf(words[0]);
+  await using cluster = await session.cluster();
+  await cluster.transferLeadership(nodeId);
+  const { leader } = await cluster.listNodes();
+  say(
+    leader
+      ? `node ${leader.nodeId} is the leader`
+      : "the cluster has no leader yet",
+  );
+}
+
+function nodeIdOf(text: string): bigint {
+  if (/^[1-9]\d{0,15}$/.test(text)) return BigInt(text);
+  throw invalidArgument("NODE", "must be a node number", text);
+}

@@ -1,0 +1,54 @@
+/** The command that creates a token. It works on the tokens file, and needs no router. */
+import { existsSync } from "node:fs";
+import { invalidArgument } from "../../../lib/base/errors.ts";
+import { type Role, roles } from "../../../lib/net/access/roles.ts";
+import {
+  newToken,
+  parseTokensFile,
+  tokenLine,
+} from "../../../lib/net/access/tokens_file.ts";
+import type { Call, Command } from "../command.ts";
+import { appendText } from "../files.ts";
+import { requirePermissions } from "../require_permissions.ts";
+
+export const createToken: Command = {
+  name: "token create",
+  words: ["NAME"],
+  help: "print a new token, and add its hash to a tokens file",
+  flags: [{
+    name: "role",
+    value: "ROLE",
+    required: true,
+    choices: roles,
+    help: roles.join(", "),
+  }, {
+    name: "tokens-file",
+    value: "FILE",
+    required: true,
+    help: "the file that routers read; created if it is missing",
+  }],
+  run: create,
+};
+
+async function create(
+  { words: [name = ""], flags, read, say, note }: Call,
+): Promise<void> {
+  if (!/^[\p{L}\p{N}_.@/:-]{1,80}$/u.test(name)) {
+    const rule = "must have 1 to 80 letters, digits, or any of _.@/:-";
+    throw invalidArgument("NAME", rule, name);
+  }
+  const role = flags.text("role") as Role;
+  const path = flags.text("tokens-file")!;
+  if (path === "-") {
+    throw invalidArgument("--tokens-file", "must be a file", path);
+  }
+  requirePermissions({ read: [path], write: [path] });
+  const before = existsSync(path) ? await read(path) : "";
+  // A mistyped path must not damage another file.
+  parseTokensFile("--tokens-file", before);
+  const token = newToken();
+  const gap = before === "" || before.endsWith("\n") ? "" : "\n";
+  await appendText(path, gap + tokenLine(token, { role, name }));
+  note(`Added ${role} "${name}" to ${path}. The token is shown only once.`);
+  say(token);
+}

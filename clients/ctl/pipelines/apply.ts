@@ -1,0 +1,137 @@
+/** `apply`: creates or updates the pipelines in files and folders. */
+import process from "node:process";
+import {
+  asConveyorError,
+  Code,
+  notAccepted,
+} from "../../../lib/base/errors.ts";
+import { denoVersion } from "../../../lib/base/platform.ts";
+import { hasDeno, runInDeno } from "../../../lib/cli/deno_launcher.ts";
+import { keyWarnings } from "../../../lib/connector/host/key_collisions.ts";
+import { hostedCount } from "../../../lib/metadata/state/pipeline_outline.ts";
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import type { AdminClient, ChangePipelineOptions } from "../../admin_client.ts";
+import type { Call, Command } from "../command.ts";
+import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
+import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
+import { dryRun } from "./dry_run.ts";
+import { noteMissingServices } from "./missing_services.ts";
+import { isUnchanged, pipelineDiff } from "./pipeline_diff.ts";
+import { changeOptions } from "./pipelines.ts";
+import { confirmPrune, listPruned, prune } from "./prune.ts";
+
+export const applyCommand: Command = {
+  name: "apply",
+  words: ["[FILE…]"],
+  help: "create or update pipelines from files (YAML or JSON) and folders",
+  flags: [
+    {
+      name: "file",
+      short: "f",
+      value: "FILE",
+      repeated: true,
+      required: true,
+      help: "file or folder with pipelines; - for standard input",
+    },
+    {
+      name: "dry-run",
+      help: "only check the files and load their functions; needs no router",
+    },
+    { name: "diff", help: "only show what would change" },
+    { name: "prune", help: "remove all pipelines that are not in the files" },
+    { name: "yes", help: "prune without asking" },
+  ],
+  run: apply,
+};
+
+/** If any pipeline of any file is invalid, none is applied. */
+export async function apply(call: Call): Promise<void> {
+  const { flags, words } = call;
+  const [isDry, isDiff, isPrune] = ["dry-run", "diff", "prune"].map(
+    flags.isSet,
+  );
+  if (flags.isSet("yes") && !isPrune) {
+    throw notAccepted("--yes", "it needs --prune");
+  }
+  // Only Deno can load a function. Standard input can be read once, so the files are not read here.
+  if (isDry && denoVersion === undefined && hasDeno()) {
+    process.exit(await runInDeno());
+  }
+  const paths = [...flags.texts("file"), ...words as readonly string[]];
+  const pipelines = await pipelinesIn(paths, call.read);
+  if (isDry) await dryRun(call, pipelines);
+  if (isDry && !isDiff && !isPrune) return;
+
+  await using admin = await call.session.admin();
+  const configs = pipelines.map(({ config }) => config);
+  if (isDiff) await showDiff(call, admin, configs);
+  const pruned = isPrune ? await listPruned(call, admin, configs) : [];
+  if (isDry || isDiff) return;
+  if (pruned.length > 0) await confirmPrune(call);
+  const accepted = await applyAll(call, admin, pipelines);
+  if (accepted.length === pipelines.length) await prune(call, admin, pruned);
+  else if (pruned.length > 0) {
+    call.note("Nothing was removed, because a pipeline was refused");
+  }
+  await noteMissingServices(call, accepted);
+}
+
+async function showDiff(
+  { say }: Call,
+  admin: AdminClient,
+  configs: readonly PipelineConfig[],
+): Promise<void> {
+  for (const config of configs) {
+    const stored = (await admin.getPipeline(config.id))?.config;
+    const lines = pipelineDiff(stored, config);
+    const outcome = lines.length === 0
+      ? "unchanged"
+      : `would be ${stored ? "updated" : "created"}`;
+    say([`pipeline "${config.id}" ${outcome}`, ...lines].join("\n"));
+  }
+}
+
+/** Returns the pipelines that the router has accepted. */
+async function applyAll(
+  call: Call,
+  admin: AdminClient,
+  pipelines: readonly FilePipeline[],
+): Promise<readonly PipelineConfig[]> {
+  const accepted: PipelineConfig[] = [];
+  for (const { config, refusal } of pipelines) {
+    const { id, enabled } = config;
+    try {
+      const outcome = await applied(admin, config, changeOptions(call));
+      call.say(
+        `pipeline "${id}" ${outcome}${enabled ? "" : ", and is disabled"}`,
+      );
+      accepted.push(config);
+    } catch (thrown) {
+      const error = asConveyorError(thrown);
+      // Without a router, the other pipelines would fail in the same way.
+      if (error.code === Code.Unavailable) throw error;
+      const told = error.code === Code.InvalidArgument &&
+        error.details.length > 0;
+      call.fail(told ? refusal(error.details) : error);
+    }
+  }
+  return accepted;
+}
+
+export async function applied(
+  admin: AdminClient,
+  config: PipelineConfig,
+  options: ChangePipelineOptions,
+): Promise<"created" | "updated" | "unchanged"> {
+  const stored = (await admin.getPipeline(config.id))?.config;
+  if (stored && isUnchanged(stored, config)) {
+    const all = hostedCount(stored) > 0 ? await admin.listPipelines(true) : [];
+    for (const warning of keyWarnings(stored, all)) {
+      options.onWarning?.(warning);
+    }
+    return "unchanged";
+  }
+  return await admin.putPipeline(config, options) === 1n
+    ? "created"
+    : "updated";
+}

@@ -1,0 +1,55 @@
+/** `apply --dry-run`: checks pipelines and loads their functions, without a router. */
+import {
+  asConveyorError,
+  Code,
+  type FieldViolation,
+} from "../../../lib/base/errors.ts";
+import { denoVersion } from "../../../lib/base/platform.ts";
+import { connectorWarnings } from "../../../lib/connector/host/hosted_config.ts";
+import { hostedName } from "../../../lib/metadata/state/pipeline_outline.ts";
+import { Faults } from "../../../lib/records/pipeline/faults.ts";
+import { functionSettings } from "../../../lib/records/pipeline/function_settings.ts";
+import type { FunctionConfig } from "../../../proto/messages/router.ts";
+import type { Call } from "../command.ts";
+import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
+
+export async function dryRun(
+  { say, note, fail }: Call,
+  pipelines: readonly FilePipeline[],
+): Promise<void> {
+  for (const { config, refusal } of pipelines) {
+    const warnings = [...connectorWarnings(config)];
+    const faults: FieldViolation[] = [];
+    for (const [at, { id, function: written }] of config.stages.entries()) {
+      if (written === undefined) continue;
+      try {
+        await load(hostedName(config.id, id), written);
+      } catch (error) {
+        const { code, message } = asConveyorError(error);
+        if (code === Code.InvalidArgument) {
+          const description = `cannot work: ${message}`;
+          faults.push({ field: `stages[${at}].function`, description });
+        } else warnings.push(`Stage "${id}": not checked. ${message}`);
+      }
+    }
+    for (const warning of warnings) note(`Warning: ${warning}`);
+    if (faults.length > 0) fail(refusal(faults));
+    else say(`pipeline "${config.id}" is valid`);
+  }
+}
+
+async function load(name: string, written: FunctionConfig): Promise<void> {
+  if (denoVersion === undefined) {
+    throw new Error('A function needs Deno: "npm install -g deno" installs it');
+  }
+  const { HostedFunction } = await import(
+    "../../../lib/function/hosted_function.ts"
+  );
+  // With stand-ins, a function that has `hosts` gets no network.
+  const settings = {
+    ...functionSettings(written, "", new Faults()),
+    standIns: [],
+  };
+  await using hosted = new HostedFunction(name, settings);
+  await hosted.check();
+}

@@ -1,0 +1,70 @@
+/** `history` and `rollback`: who changed a pipeline, and the way back to an earlier version. */
+import { invalidArgument } from "../../../lib/base/errors.ts";
+import { print } from "../../../lib/base/platform.ts";
+import { changeText } from "../../../lib/metadata/state/history.ts";
+import { schema } from "../../../proto/schema.ts";
+import { writeTimestamp } from "../../../proto/time_text.ts";
+import { writeForm } from "../../forms/write_form.ts";
+import type { Call, Command } from "../command.ts";
+import { render } from "../output.ts";
+import { pipelineType } from "../pipeline_file/pipeline_file.ts";
+import { changeOptions } from "./pipelines.ts";
+
+const lineType = schema.lookupType("conveyor.history.HistoryLine");
+
+export const historyCommands: readonly Command[] = [{
+  name: "history",
+  words: ["ID", "[VERSION]"],
+  help: "list who changed a pipeline and when, or print one version",
+  run: (call) => call.words[1] === undefined ? list(call) : printVersion(call),
+}, {
+  name: "rollback",
+  words: ["ID", "[VERSION]"],
+  help: "apply an earlier version of a pipeline (default: the previous one)",
+  run: rollback,
+}];
+
+async function list({ session, words: [id], show }: Call): Promise<void> {
+  await using history = await session.history();
+  const changes = await history.changes(id!);
+  show({
+    forms: changes.map((change) => writeForm(lineType, change, true)),
+    table: () => [
+      ["VERSION", "TIME", "BY", "CHANGE"],
+      ...changes.map((change) => [
+        `${change.version}`,
+        writeTimestamp({ seconds: change.time!.seconds, nanos: 0 }),
+        change.author,
+        changeText(change),
+      ]),
+    ],
+  });
+}
+
+async function printVersion({ session, words, flags }: Call): Promise<void> {
+  const version = versionOf(words[1]);
+  await using history = await session.history();
+  const { config } = await history.version(words[0]!, version);
+  const output = flags.text("output") === "json" ? "json" : "yaml";
+  const forms = writeForm(pipelineType, config!);
+  print("stdout", render(output, { forms, table: () => [] }));
+}
+
+async function rollback(call: Call): Promise<void> {
+  const id = call.words[0]!;
+  const version = versionOf(call.words[1]);
+  await using history = await call.session.history();
+  const earlier = await history.version(id, version);
+  const now = await history.restore(id, earlier, changeOptions(call));
+  call.say(
+    `pipeline "${id}" rolled back to version ${earlier.version}, as version ${now}${
+      earlier.config!.enabled ? "" : ", and is disabled"
+    }`,
+  );
+}
+
+function versionOf(word: string | undefined): bigint {
+  if (word === undefined) return 0n;
+  if (/^[1-9]\d{0,14}$/.test(word)) return BigInt(word);
+  throw invalidArgument("VERSION", 'must be a number from "history"', word);
+}

@@ -1,0 +1,29 @@
+/** Compares the pipeline of a file with the stored one, in the form that `get` prints. */
+import { withKeysOf } from "../../../lib/connector/host/key_collisions.ts";
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import { writeForm } from "../../forms/write_form.ts";
+import { render } from "../output.ts";
+import { pipelineType } from "../pipeline_file/pipeline_file.ts";
+import { lineDiff } from "./line_diff.ts";
+
+/** True if applying `config` would store the same pipeline again. */
+export function isUnchanged(
+  stored: PipelineConfig,
+  config: PipelineConfig,
+): boolean {
+  return textOf(stored) === textOf(withKeysOf(stored, config));
+}
+
+/** The lines that applying `config` would change. */
+export function pipelineDiff(
+  stored: PipelineConfig | undefined,
+  config: PipelineConfig,
+): string[] {
+  const before = stored ? textOf(stored) : "";
+  return lineDiff(before, textOf(withKeysOf(stored, config)));
+}
+
+function textOf(config: PipelineConfig): string {
+  const forms = writeForm(pipelineType, config);
+  return render("yaml", { forms, table: () => [] });
+}

@@ -1,0 +1,358 @@
+/** Reads the records of `push` and `run` from a file or from standard input. */
+import { Buffer } from "node:buffer";
+import {
+  Code,
+  ConveyorError,
+  invalidArgument,
+  messageOf,
+} from "../../../lib/base/errors.ts";
+import {
+  denoVersion,
+  requireDeno,
+  standardInput,
+} from "../../../lib/base/platform.ts";
+import { unreadableType } from "../../../lib/base/unreadable_type.ts";
+import type { Flag, Flags } from "../../../lib/cli/flags.ts";
+import { BatchBuilder } from "../../../lib/data/batch_builder.ts";
+import { BatchView } from "../../../lib/data/batch_view.ts";
+import { fieldNamed, fieldText } from "../../../lib/data/field.ts";
+import {
+  binaryFormat,
+  type BinaryName,
+  binaryNameOf,
+  binaryNames,
+} from "../../../lib/formats/binary_format.ts";
+import { compressionOf } from "../../../lib/formats/compression.ts";
+import {
+  type InputFormat,
+  inputFormat,
+  isEncoding,
+  isMemberPath,
+  type ReadFormat,
+  readFormats,
+  type ReadOptions,
+} from "../../../lib/formats/format.ts";
+import { RowList } from "../../../lib/formats/row_list.ts";
+import { RowReader } from "../../../lib/formats/row_reader.ts";
+import { readWholeFile } from "../../../lib/formats/whole_file.ts";
+import { messageBytesMax } from "../../../lib/net/limits.ts";
+import type { Record } from "../../../proto/messages/common.ts";
+import { pushBatchRecords } from "../../limits.ts";
+import { isRegularFile, openSeekable, readBytes } from "../files.ts";
+import { integerFlag } from "../integer_flag.ts";
+import { shownFormat, type SourceReading } from "./source_reading.ts";
+
+export const inputFlags: readonly Flag[] = [
+  {
+    name: "format",
+    value: "FORMAT",
+    help: "json, jsonl, csv, tsv, text, avro, parquet or whole",
+  },
+  { name: "encoding", value: "NAME", help: "encoding, if not UTF-8 or UTF-16" },
+  {
+    name: "delimiter",
+    value: "CHAR",
+    help: "delimiter of csv (default: by the header)",
+  },
+  { name: "skip-lines", value: "N", help: "ignore the first N lines" },
+  {
+    name: "columns",
+    value: "A,B",
+    help: "names for csv or tsv without a header",
+  },
+  {
+    name: "records-at",
+    value: "PATH",
+    help: "array of records inside a JSON document",
+  },
+  { name: "type", value: "TYPE", help: "type of the records" },
+  {
+    name: "key",
+    value: "FIELD",
+    help: "key of each record: json.PATH or text",
+  },
+  {
+    name: "metadata",
+    value: "NAME=VALUE",
+    repeated: true,
+    help: "metadata of the records",
+  },
+];
+
+export interface InputRecord {
+  readonly line: number;
+  /** It has no id. */
+  readonly record: Record;
+  /** Why the line is unreadable, if it is. */
+  readonly error?: string;
+}
+
+const none = new Uint8Array(0);
+
+interface InputRow {
+  readonly end: { readonly line: number };
+  readonly payload: Uint8Array;
+  readonly fault?: string | undefined;
+  readonly time?:
+    | { readonly seconds: number; readonly nanos: number }
+    | undefined;
+}
+
+/**
+ * Checks the flags at once, and yields records as their bytes arrive. At a line that cannot be
+ * read, it yields all records before that line, and then throws InvalidArgument. For a source of
+ * files it yields an unreadable record instead, as that source does. Flags override its options.
+ */
+export function readRecords(
+  path: string,
+  flags: Flags,
+  source?: SourceReading,
+): AsyncGenerator<readonly InputRecord[]> {
+  const named = shownFormat(path);
+  const ofSource = source?.format ?? source?.namedFormat;
+  // A file with sample records can have another format than the files of the source.
+  const isSample = !!named && !!ofSource &&
+    named.startsWith("json") !== ofSource.startsWith("json");
+  const format = flags.text("format") ??
+    (isSample ? named : source?.format ?? named ?? ofSource ?? "text");
+  if (![...readFormats, ...binaryNames, "whole"].includes(format)) {
+    throw invalidArgument(
+      "--format",
+      "must be text, json, jsonl, csv, tsv, avro, parquet or whole",
+      format,
+    );
+  }
+  const options = readOptions(
+    flags,
+    format === (ofSource ?? format) ? source?.options : undefined,
+  );
+  const isSet = format === (flags.text("format") ?? source?.format);
+  const known = format as ReadFormat;
+  const chunks = path === "-" ? standardInput() : readBytes(path);
+  const hasFinishedRecords = flags.text("format") !== undefined ||
+    named !== undefined && named !== source?.namedFormat;
+  return recordsOf(
+    format === "whole" ? oneRow(chunks) : rowsOf(
+      path,
+      chunks,
+      flags.text("format"),
+      isSet ? known : inputFormat(known),
+      options,
+      hasFinishedRecords ? undefined : source?.events,
+    ),
+    recordMaker(flags, path, source),
+    path === "-" ? "standard input" : `"${path}"`,
+    source?.readsFiles ? path : undefined,
+  );
+}
+
+/** True under Node.js for a file in zstd, Avro or Parquet. Only Deno has their codecs. */
+export async function needsDeno(path: string, flags: Flags): Promise<boolean> {
+  if (denoVersion !== undefined || !isRegularFile(path)) return false;
+  for await (const first of readBytes(path)) {
+    return compressionOf(first) === "zstd" ||
+      binaryNameOf(first, path, { format: flags.text("format") }) !== undefined;
+  }
+  return false;
+}
+
+async function* recordsOf(
+  batches: AsyncIterable<readonly InputRow[]>,
+  make: (row: InputRow) => Record,
+  name: string,
+  file: string | undefined,
+): AsyncGenerator<readonly InputRecord[]> {
+  const records: InputRecord[] = [];
+  try {
+    for await (const rows of batches) {
+      for (const row of rows) {
+        const { end: { line }, payload } = row;
+        if (row.fault !== undefined) {
+          const fault = withFlagNames(row.fault);
+          if (file === undefined) throw new Error(fault);
+          const error = `Cannot read ${name}: ${fault}`;
+          const metadata = { file, line: `${line}`, error };
+          const record = {
+            recordType: unreadableType,
+            key: none,
+            payload,
+            metadata,
+          };
+          records.push({ line, record, error });
+        } else if (payload.length > 0) {
+          records.push({ line, record: make(row) });
+        }
+        if (records.length === pushBatchRecords) yield records.splice(0);
+      }
+      if (records.length > 0) yield records.splice(0);
+    }
+  } catch (cause) {
+    if (records.length > 0) yield records;
+    if (cause instanceof ConveyorError) throw cause;
+    throw new ConveyorError(
+      Code.InvalidArgument,
+      `Cannot read ${name}: ${messageOf(cause)}`,
+      { cause },
+    );
+  }
+}
+
+/** Errors of the readers name the options of a connector, but `ctl` has flags. */
+function withFlagNames(fault: string): string {
+  return fault.replaceAll(
+    /"(encoding|delimiter|skip_lines|columns|records_at)"/g,
+    (_, name: string) => `--${name.replace("_", "-")}`,
+  );
+}
+
+/** Without the flag `--format`, the first bytes show a binary format. */
+async function* rowsOf(
+  path: string,
+  chunks: AsyncIterable<Uint8Array>,
+  flag: string | undefined,
+  format: InputFormat,
+  options: ReadOptions,
+  events: SourceReading["events"],
+): AsyncGenerator<readonly InputRow[]> {
+  const iterator = chunks[Symbol.asyncIterator]();
+  const next = async () => (await iterator.next()).value ?? none;
+  const first = await next(), unread = [first], rows = new RowList();
+  const binary = binaryNameOf(first, path, { format: flag });
+  if (binary) {
+    await iterator.return?.();
+    return yield* binaryRows(path, binary);
+  }
+  if (compressionOf(first) === "zstd") {
+    requireDeno("read zstd from a pipe", "conveyor push --file");
+  }
+  const readAt = () => unread.pop() ?? next();
+  if (events) {
+    const { eventRows } = await import(
+      "../../../lib/connector/builtin/file/event_rows.ts"
+    );
+    return yield* eventRows(path, events, options, readAt);
+  }
+  const steps = readWholeFile(new RowReader(format, options, rows), readAt);
+  for await (const _ of steps) yield rows.take();
+}
+
+async function* binaryRows(
+  path: string,
+  name: BinaryName,
+): AsyncGenerator<readonly InputRow[]> {
+  await using file = await openSeekable(path, name);
+  const rows = new RowList(), format = await binaryFormat(name);
+  try {
+    for await (const _ of format.read(file, rows, 0)) yield rows.take();
+  } catch (error) {
+    yield rows.take();
+    throw error;
+  }
+  yield rows.take();
+}
+
+async function* oneRow(
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<readonly InputRow[]> {
+  const parts: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    if (bytes > messageBytesMax) {
+      throw new Error(`a record must have at most ${messageBytesMax} bytes`);
+    }
+    parts.push(chunk);
+  }
+  yield [{ end: { line: 1 }, payload: Buffer.concat(parts) }];
+}
+
+function readOptions(flags: Flags, base: ReadOptions | undefined): ReadOptions {
+  const encoding = flags.text("encoding");
+  if (encoding !== undefined && !isEncoding(encoding)) {
+    throw invalidArgument(
+      "--encoding",
+      'must be an encoding such as "windows-1252"',
+      encoding,
+    );
+  }
+  const delimiter = flags.text("delimiter");
+  if (delimiter !== undefined && !/^[^"\r\n]$/.test(delimiter)) {
+    throw invalidArgument(
+      "--delimiter",
+      "must be one character other than a quote",
+      delimiter,
+    );
+  }
+  const path = flags.text("records-at");
+  if (path !== undefined && !isMemberPath(path)) {
+    throw invalidArgument(
+      "--records-at",
+      'must be names with dots between them, such as "data.items"',
+      path,
+    );
+  }
+  return {
+    encoding: encoding ?? base?.encoding,
+    delimiter: delimiter ?? base?.delimiter,
+    skip_lines: integerFlag(flags, "skip-lines", 0) ?? base?.skip_lines ?? 0,
+    columns: flags.text("columns")?.split(",") ?? base?.columns,
+    records_at: path ?? base?.records_at,
+  };
+}
+
+function recordMaker(
+  flags: Flags,
+  file: string,
+  source: SourceReading | undefined,
+): (row: InputRow) => Record {
+  const recordType = flags.text("type") ?? source?.recordType ?? "";
+  const metadata = Object.fromEntries(
+    flags.texts("metadata").map((entry) => {
+      const at = entry.indexOf("=");
+      if (at < 1) {
+        throw invalidArgument("--metadata", "must be NAME=VALUE", entry);
+      }
+      return [entry.slice(0, at), entry.slice(at + 1)];
+    }),
+  );
+  const keyName = flags.text("key");
+  if (keyName !== undefined && !/^(json\..+|text)$/.test(keyName)) {
+    throw invalidArgument("--key", "must be json.PATH or text", keyName);
+  }
+  const keyOf = keyName && fieldNamed(keyName);
+  return ({ payload, end, time }) => {
+    const record = {
+      recordType,
+      key: none,
+      payload,
+      metadata,
+      ...time && { eventTime: { ...time, seconds: BigInt(time.seconds) } },
+    };
+    if (source?.readsFiles) {
+      record.metadata = { file, line: `${end.line}`, ...metadata };
+    }
+    if (!keyOf) return record;
+    try {
+      const key = fieldText(keyOf(batchWith(payload), 0));
+      if (key === undefined) throw new Error(`${keyName} is missing`);
+      return { ...record, key: Buffer.from(key) };
+    } catch (cause) {
+      throw new Error(`line ${end.line} has no --key: ${messageOf(cause)}`, {
+        cause,
+      });
+    }
+  };
+}
+
+/** Fields are read from batches. */
+function batchWith(payload: Uint8Array): BatchView {
+  const batch = new BatchBuilder();
+  batch.add({ payload });
+  const bytes = batch.serialize({
+    sourceId: "",
+    partition: 0,
+    sequenceNumber: 0n,
+  });
+  batch.release();
+  return new BatchView(bytes);
+}

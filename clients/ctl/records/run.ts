@@ -1,0 +1,121 @@
+/** `run`: tries the functions and conditions of a pipeline on a file, without a router. */
+import process from "node:process";
+import {
+  Code,
+  ConveyorError,
+  invalidArgument,
+} from "../../../lib/base/errors.ts";
+import { invariant } from "../../../lib/base/invariant.ts";
+import { denoVersion, print } from "../../../lib/base/platform.ts";
+import { runInDeno } from "../../../lib/cli/deno_launcher.ts";
+import { compilePipeline } from "../../../lib/records/pipeline/pipeline.ts";
+import type { Call, Command } from "../command.ts";
+import {
+  chosen,
+  chosenPipeline,
+  pipelineFlag,
+} from "../pipeline_file/chosen_pipeline.ts";
+import { inputFlags, readRecords } from "./record_input.ts";
+import { jsonFlag, recordLine } from "./record_line.ts";
+import { sourceReading } from "./source_reading.ts";
+
+export const runCommand: Command = {
+  name: "run",
+  words: ["FILE"],
+  help: "try a pipeline's functions and conditions; opens no connector",
+  flags: [
+    {
+      name: "input",
+      short: "i",
+      value: "FILE",
+      help: "file with records (default: standard input)",
+    },
+    ...inputFlags,
+    pipelineFlag,
+    {
+      name: "source",
+      value: "STAGE",
+      help: "the source stage, if there are several",
+    },
+    jsonFlag,
+  ],
+  run,
+};
+
+/** Prints the records that arrive at sinks. The sequence number of a record is its line. */
+async function run(call: Call): Promise<void> {
+  if (denoVersion === undefined) process.exit(await runInDeno());
+  const { words: [file], flags, note } = call;
+  const path = flags.text("input") ?? "-";
+  if (file === "-" && path === "-") {
+    throw invalidArgument(
+      "--input",
+      "must be a file if the pipeline is on standard input",
+      path,
+    );
+  }
+  const lineOf = recordLine(flags);
+  const { config } = await chosenPipeline(call);
+  const compiled = compilePipeline(config);
+  invariant(compiled.kind !== "invalid", "a checked pipeline does not compile");
+  const { pipeline } = compiled;
+  const source = chosen(flags, "source", pipeline.sources);
+  const { hosted } = source.selector;
+  const input = readRecords(
+    path,
+    flags,
+    hosted?.kind === "connector" ? sourceReading(hosted) : undefined,
+  );
+  const sourceId = source.selector.serviceName || source.id;
+  const { PipelineTrial } = await import(
+    "../../../lib/function/pipeline_trial.ts"
+  );
+  const { functionSecrets } = await import(
+    "../../../lib/router/hosted/secrets.ts"
+  );
+  const { Grants } = await import("../../../lib/router/hosted/grants.ts");
+  await using trial = await PipelineTrial.start(pipeline, {
+    readSecrets: (written) => functionSecrets(written, new Grants(true)),
+  });
+  if (config.stages.some(({ connector }) => connector)) {
+    const from = path === "-" ? "standard input" : `"${path}"`;
+    note(
+      `This is a trial: it reads ${from}, and opens no connector. "conveyor once ${file}" does the real job`,
+    );
+  }
+  for (const id of trial.skippedStages) {
+    note(
+      `Stage "${id}" needs a service or a database, so records pass it unchanged`,
+    );
+  }
+  const counts = { read: 0, arrived: 0, filtered: 0, failed: 0, undecided: 0 };
+  let hasUnreadable = false;
+  for await (const chunk of input) {
+    hasUnreadable ||= chunk.some(({ error }) => error);
+    counts.read += chunk.length;
+    const records = chunk.map(({ line, record }) => ({
+      ...record,
+      id: { sourceId, sequenceNumber: BigInt(line) },
+    }));
+    for await (const event of trial.run(source, records)) {
+      counts[event.kind]++;
+      if (event.kind === "arrived") {
+        if (!print("stdout", lineOf(event.stage, event.record))) return;
+      } else if (event.kind === "failed") {
+        note(
+          `Line ${event.id.sequenceNumber} failed at "${event.stage}": ${event.reason}`,
+        );
+      } else if (event.kind === "undecided") {
+        note(
+          `A condition behind "${event.stage}" failed and counts as false: ${event.reason}`,
+        );
+      }
+    }
+  }
+  const { read, arrived, filtered, failed } = counts;
+  const summary =
+    `${read} read, ${arrived} at sinks, ${filtered} filtered, ${failed} failed`;
+  const code = hasUnreadable ? Code.InvalidArgument : Code.Aborted;
+  if (failed > 0) throw new ConveyorError(code, summary);
+  note(summary);
+}

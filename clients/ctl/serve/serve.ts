@@ -1,0 +1,58 @@
+/** The router as a command. With a file or a folder, it applies its pipelines at the start and on SIGHUP. */
+import { statSync } from "node:fs";
+import { invalidArgument } from "../../../lib/base/errors.ts";
+import { joinNeeds } from "../../../lib/base/permissions.ts";
+import type { Command } from "../../../lib/cli/command.ts";
+import {
+  routerNeeds,
+  serverSettings,
+  toRouterOptions,
+} from "../../../lib/cli/server_settings.ts";
+import type { RouterServerOptions } from "../../../lib/router/router_options.ts";
+
+interface ServeOptions {
+  readonly router: RouterServerOptions;
+  readonly path: string | undefined;
+}
+
+const pathKey = "pipelines.path";
+
+export const routerCommand: Command<ServeOptions> = {
+  name: "router",
+  usage: "server.ts [FILE_OR_FOLDER] [flags]",
+  settings: serverSettings,
+  optionsOf: async (config, read) => {
+    const path = config.text(pathKey);
+    if (path !== undefined && !statSync(path, { throwIfNoEntry: false })) {
+      const rule = "must name a file or a folder that exists";
+      throw invalidArgument(config.placeOf(pathKey), rule, path);
+    }
+    return { router: await toRouterOptions(config, read), path };
+  },
+  needsOf: (config) => {
+    const path = config.text(pathKey);
+    return joinNeeds(routerNeeds(config), { read: path ? [path] : [] });
+  },
+  make: async ({ router: options, path }) => {
+    const { RouterServer } = await import(
+      "../../../lib/router/router_server.ts"
+    );
+    const router = new RouterServer(options);
+    const files = path === undefined
+      ? undefined
+      : new (await import("./served_files.ts")).ServedFiles(path, router);
+    return {
+      start: async () => {
+        const { grpc, raft, http } = await router.start();
+        await files?.start();
+        return { grpc, ...(raft ? { raft } : {}), ...(http ? { http } : {}) };
+      },
+      run: () => router.run(),
+      renew: (renewal) => router.renew(renewal),
+      close: async () => {
+        files?.close();
+        await router.close();
+      },
+    };
+  },
+};

@@ -1,0 +1,149 @@
+/**
+ * Applies the files of `serve` to its router. A wrong file changes nothing, and does not stop a router
+ * that has pipelines: after a crash they must run again, whatever the folder has by then.
+ */
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+} from "../../../lib/base/errors.ts";
+import { log } from "../../../lib/base/log.ts";
+import type { CallContext } from "../../../lib/net/rpc/handler.ts";
+import { configOf } from "../../../lib/router/handlers/admin_handler.ts";
+import {
+  type RouterParts,
+  routerParts,
+} from "../../../lib/router/router_parts.ts";
+import type { RouterServer } from "../../../lib/router/router_server.ts";
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import { serveAttempts } from "../../limits.ts";
+import { readText } from "../files.ts";
+import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
+import { isUnchanged } from "../pipelines/pipeline_diff.ts";
+
+const hasHangup = Deno.build.os !== "windows";
+
+export class ServedFiles {
+  readonly #path: string;
+  readonly #router: RouterServer;
+  readonly #closed = new AbortController();
+  readonly #context: CallContext;
+  readonly #started = Promise.withResolvers<void>();
+  /** Resolves when the latest pass has ended. */
+  #last: Promise<void> = this.#started.promise;
+  #isQueued = false;
+
+  /** From now on, no SIGHUP is missed. */
+  constructor(path: string, router: RouterServer) {
+    this.#path = path;
+    this.#router = router;
+    const { signal } = this.#closed;
+    this.#context = { signal, metadata: {}, peer: "", caller: `serve ${path}` };
+    if (hasHangup) Deno.addSignalListener("SIGHUP", this.#onHangup);
+  }
+
+  /** Applies the files to the started router. Rejects if that fails and leaves it without a pipeline. */
+  async start(): Promise<void> {
+    const errors = await this.#pass();
+    const { replicated } = routerParts.get(this.#router)!;
+    if (errors.length > 0 && replicated.state.pipelines.size === 0) {
+      const text = errors.map(({ message }) => message).join("\n");
+      throw new ConveyorError(errors[0]!.code, text);
+    }
+    this.#report(errors);
+    this.#started.resolve();
+  }
+
+  /** Idempotent. */
+  close(): void {
+    if (this.#closed.signal.aborted) return;
+    this.#closed.abort();
+    if (hasHangup) Deno.removeSignalListener("SIGHUP", this.#onHangup);
+  }
+
+  readonly #onHangup = (): void => {
+    if (this.#isQueued) return;
+    this.#isQueued = true;
+    this.#last = this.#last.then(async () => {
+      this.#isQueued = false;
+      this.#report(await this.#pass());
+    });
+  };
+
+  #report(errors: readonly ConveyorError[]): void {
+    if (this.#closed.signal.aborted) return;
+    const path = this.#path;
+    if (errors.length === 0) log.info("Pipeline files applied", { path });
+    for (const { message } of errors) {
+      log.error("Pipeline file not applied: the stored version stays", {
+        path,
+        reason: message.replace(/\n\s*/g, " "),
+      });
+    }
+  }
+
+  /** Never rejects. */
+  async #pass(): Promise<readonly ConveyorError[]> {
+    const errors: ConveyorError[] = [];
+    try {
+      const parts = routerParts.get(this.#router)!;
+      const pipelines = await pipelinesIn(
+        [this.#path],
+        readText,
+        (each) => parts.grants.requireReference(each),
+      );
+      for (const { config, refusal } of pipelines) {
+        await this.#store(parts, config).catch((thrown) => {
+          const error = asConveyorError(thrown);
+          const hasPlaces = error.code === Code.InvalidArgument &&
+            error.details.length > 0;
+          errors.push(hasPlaces ? refusal(error.details) : error);
+        });
+      }
+      const ids = new Set(pipelines.map(({ config }) => config.id));
+      const others = parts.replicated.state.pipelines.list()
+        .map(({ pipelineId }) => pipelineId).filter((id) => !ids.has(id));
+      if (others.length > 0) {
+        log.warn(
+          'Pipelines without a file stay: "apply --prune" removes them',
+          {
+            pipelines: others.join(),
+          },
+        );
+      }
+    } catch (error) {
+      errors.push(asConveyorError(error));
+    }
+    return errors;
+  }
+
+  /** All routers of a cluster can get SIGHUP at once. The expected version lets only one of them write. */
+  async #store(
+    { admin, replicated }: RouterParts,
+    config: PipelineConfig,
+  ): Promise<void> {
+    const [context, pipelineId] = [this.#context, config.id];
+    const request = { pipelineId, config, restoredVersion: 0n };
+    for (let attempt = 1;; attempt++) {
+      const { pipelines } = await replicated.upToDate(context.signal);
+      const stored = pipelines.get(pipelineId);
+      if (stored && isUnchanged(configOf(stored), config)) return;
+      const { success, error = "", warnings = [] } = stored
+        ? await admin.updatePipeline(
+          { ...request, expectedVersion: BigInt(stored.version) },
+          context,
+        )
+        : await admin.createPipeline(request, context);
+      for (const warning of warnings) {
+        log.warn("Pipeline applied with a warning", {
+          pipeline: pipelineId,
+          warning,
+        });
+      }
+      if (success) return;
+      if (attempt === serveAttempts) {
+        throw new ConveyorError(Code.FailedPrecondition, error);
+      }
+    }
+  }
+}

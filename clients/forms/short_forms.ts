@@ -1,0 +1,119 @@
+/** Converts the short forms of a pipeline file to the fields of their messages, and back. */
+import type { Type } from "protobufjs";
+import { messageOf } from "../../lib/base/errors.ts";
+import type { Faults } from "../../lib/records/pipeline/faults.ts";
+import type {
+  ConnectorConfig,
+  FunctionConfig,
+} from "../../proto/messages/router.ts";
+import type { Form } from "./write_form.ts";
+
+/** Reads a file that a pipeline file names. */
+export type ReadBeside = (path: string) => string;
+
+/** The fields for the value at `path`. Undefined if a fault was added. */
+export function fieldsOf(
+  type: Type,
+  form: unknown,
+  path: string,
+  faults: Faults,
+  read: ReadBeside,
+): unknown {
+  switch (type.name) {
+    case "Edge":
+      if (typeof form !== "string") return form;
+      if (form.includes("->")) return { from_stage: form };
+      return faults.add(
+        path,
+        'must be a mapping, or stages such as "a -> b"',
+        form,
+      );
+    case "Stage": {
+      if (!isMapping(form) || typeof form.lookup !== "string") return form;
+      const { lookup, ...rest } = form;
+      return { ...rest, lookup_service: lookup };
+    }
+    case "ConnectorConfig":
+      return connectorFields(form, path, faults);
+    case "DedupeConfig":
+      return isMapping(form) && typeof form.key === "string"
+        ? { ...form, key: [form.key] }
+        : form;
+    case "FunctionConfig":
+      return functionFields(form, path, faults, read);
+    default:
+      return form;
+  }
+}
+
+function connectorFields(form: unknown, path: string, faults: Faults): unknown {
+  if (typeof form === "string") return { name: form };
+  const [entry, ...others] = isMapping(form) ? Object.entries(form) : [];
+  if (entry === undefined || others.length > 0) {
+    const rule =
+      "must be one name with its options, such as { kafka: { topic: orders } }";
+    return faults.add(path, rule, entry ? Object.keys(form!).join(", ") : form);
+  }
+  return { name: entry[0], options: optionsText(entry[1] ?? {}) };
+}
+
+/** The options of a connector as its message has them. */
+export function optionsText(form: unknown): string {
+  const options = JSON.stringify(
+    form,
+    (_name, value) => typeof value === "bigint" ? Number(value) : value,
+  );
+  return options === "{}" ? "" : options;
+}
+
+function functionFields(
+  form: unknown,
+  path: string,
+  faults: Faults,
+  read: ReadBeside,
+): unknown {
+  if (typeof form === "string") {
+    return /^\S+\.m?[jt]s$/.test(form)
+      ? faults.add(path, `must be code, or { file: ${form} }`, form)
+      : { code: form };
+  }
+  if (!isMapping(form) || !Object.hasOwn(form, "file")) return form;
+  const { file, ...rest } = form;
+  if (typeof file !== "string" || Object.hasOwn(rest, "code")) {
+    return faults.add(
+      `${path}.file`,
+      'must be a path, in place of "code"',
+      file,
+    );
+  }
+  try {
+    return { ...rest, code: read(file) };
+  } catch (error) {
+    return faults.addDescription(
+      `${path}.file`,
+      `must be readable: ${messageOf(error)}`,
+    );
+  }
+}
+
+/** The short form of a message. Undefined if the message is written field by field. */
+export function shortFormOf(type: Type, message: object): Form | undefined {
+  if (type.name === "ConnectorConfig") {
+    const { name, options } = message as ConnectorConfig;
+    return { [name]: JSON.parse(options || "{}") };
+  }
+  if (type.name !== "FunctionConfig") return undefined;
+  const { code, ...settings } = message as FunctionConfig;
+  const isSet = (value: unknown): boolean =>
+    isMapping(value) || Array.isArray(value)
+      ? Object.keys(value).length > 0
+      : Boolean(value);
+  return Object.values(settings).some(isSet) ? undefined : code;
+}
+
+export function isMapping(
+  value: unknown,
+): value is { [name: string]: unknown } {
+  return typeof value === "object" && value !== null && !Array.isArray(value) &&
+    !(value instanceof Uint8Array);
+}

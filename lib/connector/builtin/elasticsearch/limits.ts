@@ -1,0 +1,8 @@
+/** The limits of the connector `elasticsearch`. Each comment says what happens at the limit. */
+
+/** Old documents that a mirror finds and deletes with one request. More need another one. */
+export const mirrorRemovedDocumentsMax = 10_000;
+/** Bytes of a document's id in Elasticsearch. A record with a longer one becomes a dead letter. */
+export const documentIdBytesMax = 512;
+/** Time that Elasticsearch keeps a list of ids between two pages. Then `verify` fails. */
+export const inspectionScrollMinutes = 30;

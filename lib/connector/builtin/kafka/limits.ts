@@ -1,0 +1,62 @@
+/** The limits of the connector `kafka`. Each comment says what happens at the limit. */
+
+/** Time for a Kafka broker to accept a connection. Then the next broker is tried. */
+export const kafkaConnectTimeoutMs = 5_000;
+/** Time for a Kafka broker to answer a request. Then the connection is closed. */
+export const kafkaRequestTimeoutMs = 10_000;
+/** Silence after which TCP probes a connection to Kafka, so that firewalls keep it. */
+export const kafkaKeepAliveMs = 60_000;
+/** Time that a broker holds a fetch of idle partitions, and of the others. Then the next one starts. */
+export const kafkaLongPollMs = 2_000;
+export const kafkaShortPollMs = 20;
+/** Least time between two fetches of a connection. It grows with their partitions, as the work does. */
+export const kafkaPollMsPerPartition = 0.02;
+/** A partition that gets messages twice in this time, for each of its broker's partitions, is busy. */
+export const kafkaBusyMsPerPartition = 0.5;
+/** Pause between two fetches after which a read of a topic without an id checks that it is the same topic. */
+export const kafkaUnwatchedMs = 500;
+/** Least time between two requests of a source for leaders or offsets. Questions wait for the next. */
+export const kafkaLookupMs = 200;
+/** Stored bytes of one fetch from all brokers, and from one partition. A larger batch comes alone. */
+export const kafkaFetchBytes = 2 * 1024 * 1024;
+export const kafkaPartitionFetchBytes = 1024 * 1024;
+/** Bytes that a source has fetched and not decoded. Above them, no fetch starts. */
+export const kafkaFetchedBytesMax = 4 * 1024 * 1024;
+/** Bytes that a source has decoded and not sent. Above them, its partitions wait in turn. */
+export const kafkaDecodedBytesMax = 4 * 1024 * 1024;
+/** Records and bytes of one event of a read. More go into the next event. With their ids they fit one batch. */
+export const kafkaEventRecords = 2_000;
+export const kafkaEventBytes = 896 * 1024;
+/** Headers of a message among which a source looks for a repeated name. It then logs a warning. */
+export const kafkaComparedHeadersMax = 16;
+/** Topics that the patterns of a source may match. The cursor of a partition has an entry for each. */
+export const kafkaPatternTopicsMax = 1_000;
+/** Least time between two listings of all topics, for each partition of the cluster. */
+export const kafkaListingMsPerPartition = 1;
+/** Pause before a source with patterns reads a topic again after an error. */
+export const kafkaTopicRetryMs = 1_000;
+/** Time between two commits of a source to its group, and the time for the last commit when it stops. */
+export const kafkaCommitMs = 1_000;
+export const kafkaLastCommitMs = 1_000;
+/** Age at which a source commits an offset again. Kafka forgets it after 7 days by default. */
+export const kafkaCommitAgeMs = 600_000;
+/** The part of a token's session after which a new connection takes the requests. */
+export const kafkaSessionShare = 0.8;
+/** Age of the list of partitions that a sink uses. Then the next write asks for a new list. */
+export const kafkaTopicAgeMs = 3_000;
+/** Age of a message from which a sink asks for the retention of its topic. */
+export const kafkaFreshMs = 60_000;
+/** Memory that a producer keeps for its next batch. More is freed. */
+export const kafkaSpareBytesMax = 4 * 1024 * 1024;
+/** Times in a row that a broker closes the connection at a request. Then the batch is halved. */
+export const kafkaCutsMax = 3;
+/** Pause before the sink sends messages again that a broker has not confirmed. */
+export const kafkaRetryMs = 200;
+/** Bytes that a mirror sends to a Kafka partition in one request. A larger message goes alone. */
+export const kafkaMirrorChunkBytes = 1_000_000;
+/** Bytes of a mirror's messages that wait for Kafka, or that it has read back. Then it sends or drops them. */
+export const kafkaMirrorHeldBytesMax = 8 * 1024 * 1024;
+/** Bytes of old keys that a mirror holds while it reads a partition. With more, it reads it several times. */
+export const kafkaMirrorKeyBytesMax = 32 * 1024 * 1024;
+/** Age at which a mirror renews its producer. Kafka forgets an unused transactional id after 7 days. */
+export const kafkaMirrorProducerAgeMs = 3_600_000;

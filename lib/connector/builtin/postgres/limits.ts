@@ -1,0 +1,84 @@
+/** The limits of the connector `postgres`. Each comment says what happens at the limit. */
+
+/** Copied rows of a table from which a mirror uses COPY. Fewer are inserted. */
+export const postgresCopyRowsMin = 200;
+/** A mirror sends the data of COPY in pieces of this size, so the server works while it encodes. */
+export const postgresCopyPieceBytes = 64 * 1024;
+/** Batches that a mirror inserts after a COPY has met an existing row. Then it tries COPY again. */
+export const postgresCopyPauseBatches = 32;
+/** Time for PostgreSQL to accept a connection. Then it counts as unavailable. */
+export const postgresConnectTimeoutMs = 5_000;
+/** Time for PostgreSQL to describe tables, or to create or drop a slot. Then the step fails. */
+export const postgresSetupTimeoutMs = 20_000;
+/**
+ * After this many rows without a conflict, a sink omits ON CONFLICT DO NOTHING for batches of at least
+ * this size. If such a batch fails, it is written again with the clause, and the first number doubles.
+ */
+export const postgresNewRowsMin = 20_000;
+export const postgresPlainInsertRowsMin = 100;
+/** Bytes of parameters whose memory a sink keeps for its next batch. More are freed. */
+export const postgresKeptBytesMax = 2 * 1024 * 1024;
+/** Bytes of a name in PostgreSQL. `create` makes no column for a longer field. */
+export const postgresNameBytesMax = 63;
+/** Time between status messages to a slot. A cursor without records moves at most this often. */
+export const postgresStatusMs = 1_000;
+/** Silence on a replication connection. Then both sides close it, and the source reconnects. */
+export const postgresSilenceMs = 30_000;
+/** Time for one statement that prepares a source. Then the server cancels it, and it is tried again. */
+export const postgresStatementTimeoutMs = 15_000;
+/** Time for which a source waits for the lock of a table. Then it tries again later. */
+export const postgresLockTimeoutMs = 2_000;
+/** Time after a warning of text that is not UTF-8. Until then, more such text gets no warning. */
+export const postgresTextWarningMs = 600_000;
+/** Pause between two checks of a source's tables. A new table misses the changes of this time. */
+export const postgresTablesCheckMs = 5_000;
+/** The share of time that these checks may take. With slower checks, the pause is longer. */
+export const postgresTablesCheckShare = 0.2;
+/** The stored list of a publication's tables, which must fit a checkpoint. A longer one is not stored, with a warning. */
+export const postgresNoteCharsMax = 300_000;
+/** Pause between two looks of `apply` for the slot of a new source. */
+export const postgresKeptLookMs = 50;
+/** Warnings about the tables of a source. More are only counted. */
+export const postgresWarningsMax = 20;
+/** Changes that are received and not yet read. With more, the source stops reading its socket. */
+export const postgresReadAheadBytes = 384 * 1024;
+/** Bytes of one read from a replication connection. More come with the next read. */
+export const postgresReadBytes = 128 * 1024;
+/** Records and payload bytes that a source yields at a time. More go into its next event. */
+export const postgresEventRecords = 2_500;
+export const postgresEventBytes = 1024 * 1024;
+/** Pause between two looks at the catalog. A new column or table is noticed within this time. */
+export const postgresCatalogCheckMs = 2_000;
+/** The size that a chunk of a copy aims at, and the size at which it is cut. One row can be larger. */
+export const postgresChunkBytes = 2 * 1024 * 1024;
+export const postgresChunkBytesMax = 6 * 1024 * 1024;
+/** Rows of a table's first chunk, and of any chunk. More go into the next. */
+export const postgresChunkFirstRows = 1_000;
+export const postgresChunkRowsMax = 50_000;
+/** Time for which a chunk waits for a lock, and the changes with it. Then it is tried again. */
+export const postgresChunkLockTimeoutMs = 100;
+/** Pause after a chunk has failed. Changes flow meanwhile. */
+export const postgresChunkRetryMs = 500;
+/** Pause between two looks at the transactions that a copy waits for. */
+export const postgresWriterPollMs = 20;
+/** Time for a chunk or a look at the catalog. Then the source reconnects. */
+export const postgresCopyStepTimeoutMs = 120_000;
+/** Pause between two reports of a mirror's source for the status. */
+export const postgresReportMs = 2_000;
+/** Keys that a cursor names to be read again. With more, their table is copied again. */
+export const postgresAgainKeysMax = 1_000;
+/** With this many changes in about this time, a source is busy. Below it, no change waits. */
+export const postgresBusyChanges = 250;
+export const postgresBusyWindowMs = 100;
+/** Time for which a busy source collects changes. Then it yields them. */
+export const postgresGatherMs = 25;
+/** A busy source pauses after a read below this size, so that packets collect in the kernel. */
+export const postgresSmallReadBytes = 32 * 1024;
+export const postgresReadPauseMs = 10;
+/** With this many changes in `postgresBusyWindowMs`, the pause is a short sleep of the whole thread. */
+export const postgresFloodChanges = 800;
+export const postgresThreadSleepMs = 2;
+/** Rows of a source that `verify` compares at once. A page also has the size of a chunk at most. */
+export const inspectionPageRows = 5_000;
+/** Time that `verify` waits for the lock of a table. Then it fails. */
+export const inspectionLockMs = 60_000;

@@ -1,0 +1,21 @@
+/** The limits of the connector `redis`. Each comment says what happens at the limit. */
+
+/** Time without an answer from Redis after which the connection is replaced. */
+export const redisSilenceMs = 10_000;
+/** Entries, expected bytes and waiting time of one read from Redis. More follow in the next one. */
+export const redisReadEntries = 500;
+export const redisReadBytes = 1024 * 1024;
+export const redisBlockMs = 1_000;
+/** Nodes of a Redis Cluster that one command tries, and the pause after the second. Then it fails. */
+export const redisHopsMax = 16;
+export const redisHopPauseMs = 50;
+/** Time for the replicas of Redis to confirm a batch. Then its records wait. */
+export const redisReplicaMs = 1_000;
+/** Fields of an entry that a sink adds to Redis. A record with more becomes a dead letter. */
+export const redisEntryFieldsMax = 1_000;
+/** A batch above this size and above half of Redis's memory is halved if Redis is out of memory. */
+export const redisLargeBatchBytes = 256 * 1024;
+/** Idempotency keys that a sink keeps in Redis. The oldest are removed first. */
+export const redisRememberedKeys = 200_000;
+/** Estimated memory of one such key. If all need more than half of Redis's memory, `apply` warns. */
+export const redisKeyBytes = 160;

@@ -1,0 +1,81 @@
+/** A sink that gives each batch one of its `Sessions`, and a time for the answer. */
+import { abortable } from "../../base/abortable.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
+import { inTime } from "../../base/pause.ts";
+import type { BatchView } from "../../data/batch_view.ts";
+import type { Failure, Writer } from "../contract.ts";
+import { failureAt } from "../sink/write_encoded.ts";
+import { Sessions } from "./sessions.ts";
+
+export interface Session {
+  /**
+   * Resolves when each record is durable or refused. Throws if the server is at fault. Records that
+   * are not settled by then are sent again.
+   */
+  write(batch: BatchView, call: SessionCall): Promise<void>;
+  /** Cuts the connection, which also ends a write. */
+  close(): void | Promise<void>;
+}
+
+export interface SessionCall {
+  /** The session is closed if the write takes longer. */
+  readonly timeoutMs: number;
+  /** Reports that these records are durable already. The list must not change afterwards. */
+  written(indexes: readonly number[]): void;
+  /** Reports that record `i` can never be written. */
+  refuse(i: number, refusal: Error): void;
+}
+
+/**
+ * `server` names the server in errors. `lateCode` is the code for records that took too long.
+ * With DeadlineExceeded, the stage sends them again in halves.
+ */
+export function sessionWriter(
+  server: string,
+  open: () => Session,
+  lateCode: Code = Code.Unavailable,
+): Writer {
+  const sessions = new Sessions(open);
+  return {
+    write: async (batch, { timeoutMs, signal }) => {
+      const settled: (readonly number[])[] = [];
+      const refusals: Failure[] = [];
+      const call: SessionCall = {
+        timeoutMs,
+        written: (indexes) => void settled.push(indexes),
+        refuse: (i, refusal) => {
+          settled.push([i]);
+          refusals.push(failureAt(i, refusal));
+        },
+      };
+      try {
+        await sessions.use((session) => {
+          const writing = abortable(session.write(batch, call), signal);
+          return answerOf(server, timeoutMs, writing, lateCode);
+        });
+        return refusals;
+      } catch (error) {
+        const done = new Set(settled.flat());
+        if (done.size === 0) throw error;
+        const rest = [...Array(batch.count).keys()].filter((i) => !done.has(i));
+        return refusals.concat(rest.map((i) => failureAt(i)));
+      }
+    },
+    close: () => sessions.close(),
+  };
+}
+
+/** Resolves with the result of `work`. Rejects with `code` if that takes longer than `ms`. */
+export async function answerOf<T>(
+  server: string,
+  ms: number,
+  work: Promise<T>,
+  code: Code = Code.Unavailable,
+): Promise<T> {
+  const answer = await inTime(ms, work.then((value) => ({ value })));
+  if (answer) return answer.value;
+  throw new ConveyorError(
+    code,
+    `${server} did not answer within ${ms} ms`,
+  );
+}

@@ -1,0 +1,164 @@
+/** Makes batches of the rows of one file or object, and logs the rows that are unreadable. */
+import { unreadableType } from "../../base/unreadable_type.ts";
+import {
+  BatchBuilder,
+  NumberedFields,
+  sharedFields,
+} from "../../data/batch_builder.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import type { DataType } from "../../formats/data_type.ts";
+import { outputBytes, outputRows } from "../../formats/limits.ts";
+import type { Position, RowEnd, RowOutput } from "../../formats/row.ts";
+import type { ReadRecords, StageContext } from "../contract.ts";
+import { sourceKey } from "../source/source_key.ts";
+
+/** The key of a row is `NAME:START`, or `NAME:START:CHECKSUM`. A cursor also names other files. */
+export interface RowKeys {
+  readonly name: string;
+  readonly checksumOf?: (end: RowEnd) => number;
+}
+
+/** All that a cursor needs of a row. `start` and `length` describe its last line. */
+export interface RowMark extends Position {
+  readonly start: number;
+  readonly length: number;
+  readonly checksum: number;
+}
+
+const markNumbers = 5;
+
+export class FileRecords implements RowOutput {
+  readonly #file: string;
+  readonly #stage: StageContext;
+  readonly #keyStart: ByteWriter;
+  readonly #checksumOf: RowKeys["checksumOf"];
+  readonly #fields: NumberedFields;
+  /** An idle file has no batch. */
+  #batch: BatchBuilder | undefined;
+  /** The numbers of a RowMark for each record of the batch. Later batches reuse the array. */
+  #marks: number[] = [];
+  #lastTaken: RowMark | undefined;
+  #faults = 0;
+
+  constructor(
+    file: string,
+    recordType: string,
+    { name, checksumOf }: RowKeys,
+    stage: StageContext,
+  ) {
+    this.#file = file;
+    this.#stage = stage;
+    this.#keyStart = new ByteWriter().raw(sourceKey(stage, `${name}:`));
+    this.#checksumOf = checksumOf;
+    this.#fields = new NumberedFields(
+      { recordType, metadata: { file } },
+      "line",
+    );
+  }
+
+  get payload(): ByteWriter {
+    return (this.#batch ??= new BatchBuilder()).payload;
+  }
+
+  get isFull(): boolean {
+    const batch = this.#batch;
+    return batch !== undefined &&
+      (batch.count >= outputRows || batch.payload.length >= outputBytes);
+  }
+
+  /** The last row so far. */
+  get last(): RowMark | undefined {
+    const count = this.#batch?.count;
+    return count ? markAt(this.#marks, count - 1) : this.#lastTaken;
+  }
+
+  endRow(end: RowEnd, fault?: string): void {
+    const batch = this.#batch ??= new BatchBuilder();
+    const { line, start } = end;
+    const { idempotencyKey: key, fields } = batch;
+    const checksum = this.#checksumOf?.(end) ?? 0;
+    key.range(this.#keyStart.view, 0, this.#keyStart.length).decimal(start);
+    if (this.#checksumOf) key.byte(0x3a).decimal(checksum);
+    if (fault === undefined) this.#fields.write(fields, line);
+    else fields.raw(this.#unreadable(fault, line));
+    this.#mark(batch, end, checksum);
+  }
+
+  /** Ends a record of several lines. `seen` is the last line that was read, which can be a later one. */
+  endEvent(
+    seen: RowEnd,
+    key: string,
+    line: number,
+    time: { readonly seconds: number; readonly nanos: number } | undefined,
+  ): void {
+    const batch = this.#batch ??= new BatchBuilder();
+    batch.idempotencyKey.raw(this.#keyStart.written).text(key);
+    this.#fields.write(batch.fields, line);
+    if (time) batch.eventTime(time.seconds, time.nanos);
+    this.#mark(batch, seen, this.#checksumOf?.(seen) ?? 0);
+  }
+
+  #mark(batch: BatchBuilder, end: RowEnd, checksum: number): void {
+    const { byte, line, start, raw } = end;
+    const marks = this.#marks, at = batch.count * markNumbers;
+    marks[at] = byte;
+    marks[at + 1] = line;
+    marks[at + 2] = start;
+    marks[at + 3] = raw.end - raw.start;
+    marks[at + 4] = checksum | 0;
+    batch.end();
+  }
+
+  describe(type: DataType): Promise<void> | undefined {
+    return this.#stage.types?.announce(type);
+  }
+
+  /** Removes the records so far, and returns them as one event or none. */
+  take(cursorAt: (mark: RowMark, i: number) => string): readonly ReadRecords[] {
+    const batch = this.#batch;
+    const marks = this.#marks.slice(0, (batch?.count ?? 0) * markNumbers);
+    this.#lastTaken = this.last;
+    // A file that is at its end must not keep memory.
+    if (!this.isFull) this.#marks = [];
+    this.#batch = undefined;
+    const cursorAfter = (i: number): string => cursorAt(markAt(marks, i), i);
+    return batch?.count ? [{ kind: "records", batch, cursorAfter }] : [];
+  }
+
+  /** One unreadable record that stands for the rest of the file. */
+  damaged(fault: string, key: string, cursor: string): ReadRecords {
+    const batch = new BatchBuilder();
+    batch.idempotencyKey.raw(sourceKey(this.#stage, key));
+    batch.fields.raw(this.#unreadable(fault));
+    batch.end();
+    return { kind: "records", batch, cursorAfter: () => cursor };
+  }
+
+  /** Returns the fields of the record. */
+  #unreadable(fault: string, line?: number): Uint8Array {
+    const file = this.#file;
+    const error = `Cannot read ${JSON.stringify(file)}: ${fault}`;
+    // A wrong option makes every line unreadable, so only the 1st, 10th, 100th, … is logged.
+    if (Number.isInteger(Math.log10(++this.#faults))) {
+      this.#stage.log.warn("Input is unreadable", {
+        error,
+        count: this.#faults,
+      });
+    }
+    return sharedFields({
+      recordType: unreadableType,
+      metadata: { file, ...line !== undefined && { line: `${line}` }, error },
+    });
+  }
+}
+
+function markAt(marks: readonly number[], i: number): RowMark {
+  const at = i * markNumbers;
+  return {
+    byte: marks[at]!,
+    line: marks[at + 1]!,
+    start: marks[at + 2]!,
+    length: marks[at + 3]!,
+    checksum: marks[at + 4]! >>> 0,
+  };
+}

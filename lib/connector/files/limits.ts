@@ -1,0 +1,32 @@
+/** The limits of `lib/connector/files/`. Each comment says what happens at the limit. */
+
+/** Bytes of small Parquet files at which they are merged: the default, and the upper bound of the option. */
+export const mergedBytes = 64 * 1024 * 1024;
+export const mergedBytesMax = 1024 * 1024 * 1024;
+/** They are also merged at this number, which S3 deletes in one request, and at this size of their footers. */
+export const mergedFilesMax = 1_000;
+export const mergedFooterBytes = 16 * 1024 * 1024;
+/** Files of all partitions that collect for a merge. Then the files of the oldest partition are merged. */
+export const mergeCollectedFilesMax = 100_000;
+/** The same, together with the files of merges that wait for their turn. A further file stays as it is. */
+export const mergeWaitingFilesMax = 200_000;
+/** Small files that a merge reads at the same time, and their bytes. A larger file is read alone. */
+export const mergeReadFilesMax = 16;
+export const mergeReadBytesMax = 8 * 1024 * 1024;
+/** Attempts of a merge. Then its files stay as they are. */
+export const mergeAttemptsMax = 5;
+/** The pause after a failed attempt. It doubles with each failure in a row. */
+export const mergeRetryMs = 1_000;
+export const mergeRetryMsMax = 30_000;
+/** The longest pause while `once` waits for the last merges. */
+export const mergeLastRetryMsMax = 4_000;
+/** Time for the last merges of a sink that closes. It leaves time to delete before the router stops waiting. */
+export const mergeCloseMs = 1_200;
+/** Bytes of the name of a partition's folder, as disks allow it. A record with a longer one is refused. */
+export const partitionNameBytesMax = 255;
+/** Links that are followed in one path. With more, the system refuses the path too. */
+export const linksInPathMax = 64;
+/** Spans of time in which a cursor has older files or objects. With more, two small ones are joined. */
+export const readSpansMax = 256;
+/** Files or objects of a new span. A later time starts the next span. */
+export const readSpanEntries = 16;

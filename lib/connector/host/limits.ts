@@ -1,0 +1,26 @@
+/** The limits of `lib/connector/host/`. Each comment says what happens at the limit. */
+
+/**
+ * The share of a stage's timeout that a write to a server may take. Then the server counts as
+ * unavailable, and the status names it.
+ */
+export const writeTimeoutShare = 0.8;
+/** Bytes of a row that a connector finds for a lookup. With a larger row, the record fails. */
+export const lookupRowBytesMax = 64 * 1024;
+/**
+ * The young generation of a Worker's heap. When it is full, V8 collects it and frees the buffers of
+ * sockets and libraries. By itself V8 lets it grow to 64 MiB.
+ */
+export const workerYoungMib = 3;
+/** The heap of a Worker. Above it, the Worker restarts. With this limit V8 also keeps less garbage. */
+export const workerHeapMibMax = 1_024;
+/** A larger batch moves to another thread without a copy. A smaller one can share its buffer. */
+export const movedBytesMin = 16 * 1024;
+/** Unsettled records and bytes of a source with a port. Above them, senders must try again. */
+export const deliveredRecordsMax = 100_000;
+export const deliveredBytesMax = 64 * 1024 * 1024;
+/** With this many unsettled records, a port collects requests for this time. Each batch costs the router CPU time. */
+export const busyDeliveryRecords = 16;
+export const busyDeliveryMs = 1;
+/** Bytes of the JSON that describes the records of a source. Sinks do not learn of further fields. */
+export const sourceTypeBytesMax = 256 * 1024;

@@ -1,0 +1,167 @@
+/**
+ * Sends requests to one server. It follows no redirect, bounds the time and the size of each answer,
+ * and sends nothing during a pause that the server has asked for.
+ */
+import { Buffer } from "node:buffer";
+import { systemClock } from "../../base/clock.ts";
+import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import { retryAfterMs } from "../../base/retry_after.ts";
+import { compressed } from "../../formats/compression.ts";
+import type { Compression } from "../../formats/format.ts";
+import { joined } from "../connection/node_buffer.ts";
+import { type Answer, answerError, isTemporary } from "./http_answer.ts";
+import type { ClientOptions } from "./http_options.ts";
+import { httpAnswerBytesMax, httpRequestMs } from "./limits.ts";
+
+export interface HttpRequest {
+  readonly method?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: Uint8Array;
+  /** If true, a 2xx answer counts even if its body is cut. */
+  readonly needsOnlyStatus?: boolean;
+  /** The answer is cut once it has this size. @default 32 MiB */
+  readonly answerBytesMax?: number;
+  readonly signal?: AbortSignal;
+  /** On the monotonic clock. @default 30 s from now */
+  readonly deadlineMs?: number;
+}
+
+export class HttpClient implements Disposable {
+  readonly #tls: Deno.CreateHttpClientOptions;
+  readonly #headers: Map<string, string>;
+  readonly #compression: Compression | undefined;
+  #pool: Deno.HttpClient | undefined;
+  #pause = { untilMs: 0, reason: "" };
+
+  constructor(options: Partial<ClientOptions>, compression?: Compression) {
+    this.#compression = compression;
+    const { tls, headers, username, password = "" } = options;
+    this.#tls = {
+      ...tls?.ca && { caCerts: [tls.ca] },
+      ...tls?.cert && { cert: tls.cert, key: tls.key },
+    };
+    this.#headers = new Map(headers);
+    if (username === undefined) return;
+    const login = Buffer.from(`${username}:${password}`).toString("base64");
+    this.#headers.set("authorization", `Basic ${login}`);
+  }
+
+  /**
+   * Rejects with Unavailable if the server cannot be reached or asks for a pause, and with
+   * DeadlineExceeded if it does not answer in time.
+   */
+  async send(url: URL, request: HttpRequest = {}): Promise<Answer> {
+    this.#refuseDuringPause();
+    const coding = this.#compression;
+    if (coding && request.body?.length) {
+      const headers = { ...request.headers, "content-encoding": coding };
+      const body = await compressed(request.body, coding);
+      request = { ...request, headers, body };
+    }
+    const answer = await this.#exchange(url, request);
+    if (isTemporary(answer.status)) {
+      const asked = answer.headers.get("retry-after");
+      const untilMs = systemClock.monotonicMs() +
+        retryAfterMs(asked, systemClock.nowMs());
+      if (untilMs > this.#pause.untilMs) {
+        this.#pause = { untilMs, reason: answerError(answer).message };
+      }
+      this.#refuseDuringPause();
+    }
+    return answer;
+  }
+
+  /** Closes the connections once their requests have ended. A later request opens new ones. */
+  close(): void {
+    this.#pool?.close();
+    this.#pool = undefined;
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  #refuseDuringPause(): void {
+    const { untilMs, reason } = this.#pause;
+    const retryDelayMs = Math.ceil(untilMs - systemClock.monotonicMs());
+    if (retryDelayMs <= 0) return;
+    throw new ConveyorError(Code.Unavailable, reason, { retryDelayMs });
+  }
+
+  async #exchange(url: URL, request: HttpRequest): Promise<Answer> {
+    const nowMs = systemClock.monotonicMs();
+    const { signal, deadlineMs = nowMs + httpRequestMs } = request;
+    const { origin } = url;
+    const client = this.#pool ??= newPool(this.#tls);
+    const sent = new Headers(request.headers);
+    for (const [name, value] of this.#headers) sent.set(name, value);
+    const over = new AbortController();
+    const abort = (): void => over.abort(new Error("no answer in time"));
+    const timer = setTimeout(abort, Math.max(0, deadlineMs - nowMs));
+    signal?.addEventListener("abort", abort);
+    try {
+      signal?.throwIfAborted();
+      const { ok, status, headers, body } = await fetch(url, {
+        method: request.method ?? "GET",
+        headers: sent,
+        body: request.body as Uint8Array<ArrayBuffer> | undefined ?? null,
+        redirect: "manual",
+        signal: over.signal,
+        client,
+      });
+      const bytes = await firstBytes(body, request.answerBytesMax).catch(
+        (error) => {
+          if (ok && request.needsOnlyStatus) return new Uint8Array(0);
+          throw error;
+        },
+      );
+      return { origin, ok, status, headers, body: bytes };
+    } catch (error) {
+      // A half-open HTTP/2 connection would stay in the pool.
+      if (client === this.#pool) this.close();
+      const reason = messageOf(Object(error).cause ?? error)
+        .replaceAll(url.href, origin).replace(
+          /^error sending request.*?: /,
+          "",
+        );
+      throw new ConveyorError(
+        over.signal.aborted ? Code.DeadlineExceeded : Code.Unavailable,
+        `Cannot reach ${origin}: ${reason}`,
+      );
+    } finally {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", abort);
+    }
+  }
+}
+
+/** Appends a path to a URL, which can have a path of its own behind a proxy. */
+export function urlBelow(base: string, path: string): URL {
+  const url = new URL(base);
+  url.pathname = `${url.pathname.replace(/\/$/, "")}/${path}`;
+  return url;
+}
+
+function newPool(tls: Deno.CreateHttpClientOptions): Deno.HttpClient {
+  try {
+    return Deno.createHttpClient(tls);
+  } catch (error) {
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      `Cannot use "tls": ${messageOf(error)}`,
+    );
+  }
+}
+
+async function firstBytes(
+  body: Response["body"],
+  bytesMax = httpAnswerBytesMax,
+): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of body ?? []) {
+    chunks.push(chunk);
+    if ((length += chunk.length) >= bytesMax) break;
+  }
+  return joined(chunks);
+}

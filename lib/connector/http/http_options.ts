@@ -1,0 +1,127 @@
+/** The options that all HTTP connectors share. */
+import type { Compression } from "../../formats/format.ts";
+import { loginConflict, loginFields } from "../login/login_option.ts";
+import { pem, tls } from "../login/tls_option.ts";
+import {
+  address,
+  checked,
+  choice,
+  type Field,
+  group,
+  integer,
+  mapping,
+  optional,
+  required,
+  secret,
+  text,
+  type ValuesOf,
+} from "../option.ts";
+import { requestBytes, requestBytesMax } from "./limits.ts";
+
+export const httpUrl = text(
+  "must be a URL that begins with http:// or https:// and has no user or password",
+  (text) => /^https?:\/\/[^/@?]+([/?]|$)/.test(text) && URL.canParse(text),
+);
+
+export const headerName = text(
+  "must be the name of a header",
+  (name) => /^[\w.-]+$/.test(name),
+);
+
+export const headerValue = text(
+  "must be one line of ASCII text",
+  (value) => /^[ -~]+$/.test(value),
+);
+
+const headers = checked(mapping(headerValue), (found, path, faults) => {
+  for (const name of found.keys()) headerName.read(name, path, faults);
+});
+
+export function headersField(help: string): ClientFields["headers"] {
+  return optional(headers, help, { readAs: new Map() });
+}
+
+export function compressionField<const Name extends Compression>(
+  ...names: readonly [Name, ...Name[]]
+): Field<Name | undefined> {
+  return optional(
+    choice<Name>(...names),
+    "Compresses the body of each request, and sets `Content-Encoding`.",
+  );
+}
+
+export const httpsField = optional(
+  tls,
+  "Certificates for a URL with `https://`.",
+);
+
+/** The options of a client, with the help that differs between connectors. */
+export function clientFields(
+  help: { readonly url: string; readonly headers: string },
+): ClientFields {
+  return {
+    url: required(httpUrl, help.url),
+    headers: headersField(help.headers),
+    tls: httpsField,
+  };
+}
+
+type ClientFields = {
+  readonly url: Field<string>;
+  readonly headers: Field<ReadonlyMap<string, string>>;
+  readonly tls: typeof httpsField;
+};
+
+export const basicLoginFields = {
+  ...loginFields,
+  username: {
+    ...loginFields.username,
+    help: "The user for basic authentication.",
+  },
+};
+
+export type ClientOptions = ValuesOf<ClientFields & typeof loginFields>;
+
+export function clientConflict(options: ClientOptions): string | undefined {
+  return loginConflict(options) ?? tlsConflict(options.url, options.tls);
+}
+
+/** As for all other connectors, `tls` means that nothing is sent in plain text. */
+export function tlsConflict(
+  url: string | undefined,
+  tls: object | undefined,
+): string | undefined {
+  return tls && url?.startsWith("http://")
+    ? 'has "tls", which needs a URL that begins with https://, found http://'
+    : undefined;
+}
+
+export function portCannotGoBack(): string {
+  return "a port keeps no records, so ask their senders to send them again";
+}
+
+export function portIsEndless(): string {
+  return "it listens on a port, and can only wait";
+}
+
+export const listenFields = {
+  listen: required(
+    address,
+    "The `host:port`. Each router of a cluster listens on it.",
+  ),
+  token: secret(
+    optional(headerValue, "Requests need `Authorization: Bearer TOKEN`."),
+  ),
+  tls: optional(
+    group({
+      cert: required(pem, "The server's certificate, as PEM text."),
+      key: secret(required(pem, "The key of `cert`, as PEM text.")),
+    }),
+    "Turns TLS on.",
+  ),
+  max_bytes: optional(
+    integer(1, requestBytesMax),
+    "The largest request body, compressed and decompressed.",
+    { default: requestBytes },
+  ),
+};

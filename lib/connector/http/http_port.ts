@@ -1,0 +1,64 @@
+/** The port of a source that takes HTTP requests. When it closes, open requests get time for their answers. */
+import { bareHost } from "../../base/address_forms.ts";
+import { bindError } from "../../base/bind_error.ts";
+import { inTime, pause } from "../../base/pause.ts";
+import type { ValuesOf } from "../option.ts";
+import type { listenFields } from "./http_options.ts";
+import { answerSendMs, lastAnswersMs } from "./limits.ts";
+import { RequestBodies } from "./request_bodies.ts";
+
+type PortOptions = ValuesOf<typeof listenFields>;
+
+export class HttpPort {
+  readonly bodies: RequestBodies;
+  readonly #options: PortOptions;
+  #server: Deno.HttpServer | undefined;
+  readonly #cut = new AbortController();
+  #openRequests = 0;
+  /** During `close`, resolves when no request is open. */
+  #answered: PromiseWithResolvers<void> | undefined;
+
+  constructor(options: PortOptions) {
+    this.#options = options;
+    this.bodies = new RequestBodies(options.max_bytes);
+  }
+
+  /** `answer` must call `finish` once for each request. */
+  listen(answer: (request: Request) => Promise<Response>): void {
+    const { listen, tls } = this.#options;
+    const { hostname, port } = new URL(`tcp://${listen}`);
+    try {
+      this.#server = Deno.serve({
+        hostname: bareHost(hostname),
+        port: Number(port),
+        ...tls,
+        signal: this.#cut.signal,
+        onListen: () => {},
+      }, (request) => {
+        this.#openRequests++;
+        return answer(request);
+      });
+    } catch (error) {
+      throw bindError("listen", listen, error);
+    }
+  }
+
+  /** Ends a request, and releases its body if that was read. */
+  finish(body: Uint8Array | undefined): void {
+    if (body) this.bodies.release(body);
+    if (--this.#openRequests === 0) this.#answered?.resolve();
+  }
+
+  /** The runtime's `shutdown` waits for silent peers, and an abort after it throws. */
+  async close(): Promise<void> {
+    this.bodies.close();
+    if (this.#server === undefined) return;
+    if (this.#openRequests > 0) {
+      this.#answered ??= Promise.withResolvers();
+      await inTime(lastAnswersMs, this.#answered.promise);
+    }
+    await pause(answerSendMs);
+    this.#cut.abort();
+    await inTime(lastAnswersMs, this.#server.finished);
+  }
+}

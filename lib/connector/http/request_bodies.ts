@@ -1,0 +1,148 @@
+/** Reads the bodies of requests within their limits. All requests share one timer. */
+import { type Clock, systemClock } from "../../base/clock.ts";
+import { type Scheduler, systemScheduler } from "../../base/scheduler.ts";
+import { joined } from "../connection/node_buffer.ts";
+import {
+  openRequestBytesMax,
+  requestBodyMs,
+  smallBodyBytesMax,
+} from "./limits.ts";
+import { decompressor, RefusedRequest, tooLarge } from "./refused_request.ts";
+
+/** A body that has not arrived yet. */
+interface Upload {
+  readonly deadlineMs: number;
+  readonly reject: (refusal: RefusedRequest) => void;
+  reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
+  reservedBytes: number;
+}
+
+export class RequestBodies {
+  readonly #bytesMax: number;
+  readonly #time: Clock & Scheduler;
+  /** In the order of their deadlines. */
+  readonly #uploads: Set<Upload> = new Set();
+  /** The size after decompression of each open body that was compressed. */
+  readonly #plainBytes = new Map<Uint8Array, number>();
+  #openBytes = 0;
+  #cancelTimer: (() => void) | undefined;
+  #isClosed = false;
+
+  constructor(
+    bytesMax: number,
+    time: Clock & Scheduler = { ...systemClock, ...systemScheduler },
+  ) {
+    this.#bytesMax = bytesMax;
+    this.#time = time;
+  }
+
+  /** Rejects with a RefusedRequest. The body counts as open until `release`. */
+  read(request: Request): Promise<Uint8Array> {
+    return new Promise((resolve, reject) => {
+      if (this.#isClosed) throw stopping();
+      const deadlineMs = this.#time.monotonicMs() + requestBodyMs;
+      const upload = {
+        deadlineMs,
+        reject,
+        reader: undefined,
+        reservedBytes: 0,
+      };
+      this.#bytesOf(request, upload).then((body) => {
+        if (!this.#uploads.delete(upload)) return;
+        this.#openBytes += body.length - upload.reservedBytes;
+        resolve(body);
+      }, (error) => {
+        this.#refuse(upload, error instanceof RefusedRequest ? error : late());
+      });
+      this.#uploads.add(upload);
+      if (!this.#cancelTimer) this.#expire();
+    });
+  }
+
+  /** Rejects with a RefusedRequest. The result also counts as open, until the `release` of `body`. */
+  async decompress(body: Uint8Array, coding: string): Promise<Uint8Array> {
+    const plain = (await decompressor(coding, this.#bytesMax))(body);
+    if (plain === body) return body;
+    this.#open(plain.length);
+    this.#plainBytes.set(body, plain.length);
+    return plain;
+  }
+
+  release(body: Uint8Array): void {
+    this.#openBytes -= body.length;
+    if (this.#plainBytes.size === 0) return;
+    this.#openBytes -= this.#plainBytes.get(body) ?? 0;
+    this.#plainBytes.delete(body);
+  }
+
+  /** Refuses the bodies that have not arrived, and all later ones. */
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelTimer?.();
+    for (const upload of this.#uploads) this.#refuse(upload, stopping());
+  }
+
+  #bytesOf(request: Request, upload: Upload): Promise<Uint8Array> {
+    const { headers } = request;
+    const length = Number(headers.get("content-length"));
+    const isSmall = length > 0 && length <= smallBodyBytesMax &&
+      length <= this.#bytesMax && headers.get("transfer-encoding") === null;
+    if (!isSmall) return this.#stream(request, upload);
+    this.#reserve(upload, length);
+    return request.bytes();
+  }
+
+  async #stream({ body }: Request, upload: Upload): Promise<Uint8Array> {
+    if (body === null) return new Uint8Array(0);
+    const reader = upload.reader = body.getReader();
+    for (const chunks: Uint8Array[] = [];;) {
+      const { done, value } = await reader.read();
+      if (done || !this.#uploads.has(upload)) return joined(chunks);
+      this.#reserve(upload, value.length);
+      chunks.push(value);
+    }
+  }
+
+  #reserve(upload: Upload, bytes: number): void {
+    const bytesMax = this.#bytesMax;
+    if (upload.reservedBytes + bytes > bytesMax) throw tooLarge(bytesMax);
+    this.#open(bytes);
+    upload.reservedBytes += bytes;
+  }
+
+  #open(bytes: number): void {
+    if (this.#openBytes + bytes > openRequestBytesMax) {
+      throw new RefusedRequest(429, "Too many requests are open");
+    }
+    this.#openBytes += bytes;
+  }
+
+  #refuse(upload: Upload, refusal: RefusedRequest): void {
+    if (!this.#uploads.delete(upload)) return;
+    this.#openBytes -= upload.reservedBytes;
+    // Releasing the lock rejects the open read.
+    upload.reader?.releaseLock();
+    upload.reject(refusal);
+  }
+
+  /** Refuses the late bodies, and sets the timer for the next deadline, if there is one. */
+  #expire(): void {
+    this.#cancelTimer = undefined;
+    for (const upload of this.#uploads) {
+      const leftMs = upload.deadlineMs - this.#time.monotonicMs();
+      if (leftMs > 0) {
+        this.#cancelTimer = this.#time.after(leftMs, () => this.#expire());
+        return;
+      }
+      this.#refuse(upload, late());
+    }
+  }
+}
+
+function late(): RefusedRequest {
+  return new RefusedRequest(408, "The body did not arrive in time");
+}
+
+function stopping(): RefusedRequest {
+  return new RefusedRequest(503, "The source is stopping");
+}

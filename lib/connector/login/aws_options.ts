@@ -1,0 +1,93 @@
+/**
+ * The options that log in to AWS: keys, or a role. A role names its token file and its endpoint, so the
+ * operator grants it like any other file and host. No variable, profile or metadata service is a default.
+ */
+import type { Uses } from "../definition.ts";
+import { headerValue, httpUrl } from "../http/http_options.ts";
+import {
+  group,
+  hostOf,
+  optional,
+  required,
+  secret,
+  text,
+  type ValuesOf,
+} from "../option.ts";
+
+export const awsRegion = text(
+  'must be a region such as "eu-west-1"',
+  (name) => /^[\w-]+$/.test(name),
+);
+
+export const awsLoginFields = {
+  access_key_id: optional(headerValue, "The id of the access key."),
+  secret_access_key: secret(optional(text(), "The secret of the access key.")),
+  session_token: secret(
+    optional(headerValue, "For temporary keys, which are not renewed."),
+  ),
+  web_identity: optional(
+    group({
+      role_arn: required(text(), "The role to assume."),
+      token_file: required(text(), "The file with the identity token."),
+      sts_url: optional(httpUrl, "The URL of the token service.", {
+        unset: "Amazon's, by `region`",
+      }),
+    }),
+    "In place of keys: a role for an OpenID Connect token.",
+  ),
+  container_credentials: optional(
+    group(
+      {
+        url: required(httpUrl, "The endpoint that has the credentials."),
+        token: secret(optional(headerValue, "The header `Authorization`.")),
+        token_file: optional(text(), "A file with `token`."),
+      },
+      ({ token, token_file }) =>
+        token !== undefined && token_file !== undefined
+          ? 'must have "token" or "token_file", not both'
+          : undefined,
+    ),
+    "In place of keys: the role of an ECS task or an EKS pod.",
+  ),
+};
+
+export type AwsLogin = ValuesOf<typeof awsLoginFields> & {
+  readonly region: string;
+  /** These authorities also verify the endpoint of a role. */
+  readonly tls?: { readonly ca: string | undefined } | undefined;
+};
+
+export function awsLoginConflict(
+  login: ValuesOf<typeof awsLoginFields>,
+): string | undefined {
+  const has = (name: keyof typeof login) => login[name] !== undefined;
+  const ways =
+    (["access_key_id", "web_identity", "container_credentials"] as const)
+      .filter(has);
+  if (ways.length !== 1) {
+    return `must have one of "access_key_id", "web_identity" and "container_credentials", found ${
+      ways.map((name) => `"${name}"`).join(" and ") || "none"
+    }`;
+  }
+  if (has("access_key_id")) {
+    return has("secret_access_key")
+      ? undefined
+      : 'has "access_key_id", which needs "secret_access_key"';
+  }
+  const extra = (["secret_access_key", "session_token"] as const).find(has);
+  return extra && `has "${extra}", which needs "access_key_id"`;
+}
+
+/** The URL that gives the credentials of the role. Undefined for keys. */
+export function roleUrl(login: AwsLogin): string | undefined {
+  const { web_identity: identity, container_credentials, region } = login;
+  return identity
+    ? identity.sts_url ?? `https://sts.${region}.amazonaws.com`
+    : container_credentials?.url;
+}
+
+export function awsUses(login: AwsLogin): Required<Uses> {
+  const url = roleUrl(login);
+  const path = (login.web_identity ?? login.container_credentials)?.token_file;
+  return { hosts: url ? [hostOf(url)] : [], paths: path ? [path] : [] };
+}

@@ -1,0 +1,32 @@
+/** A failed write for which the driver cannot tell whether a record or the server is at fault. */
+import { Code, ConveyorError } from "../../base/errors.ts";
+import type { Writer } from "../contract.ts";
+import { unchangedRetriesMax } from "./limits.ts";
+
+/**
+ * With this code the stage halves the batch, and tests other records. A record becomes a dead letter
+ * only if another record passes. So a server that fails for all records makes none.
+ */
+export const unknownFault = Code.Aborted;
+
+/**
+ * For a server that knows a repeated batch, but not its halves. A batch that failed or timed out may
+ * be stored. So the stage first sends it again unchanged, and halves it only if that fails too.
+ */
+export function repeatingBeforeHalving(
+  write: Writer["write"],
+): Writer["write"] {
+  let failuresInARow = 0;
+  return async (batch, call) => {
+    try {
+      const failures = await write(batch, call);
+      failuresInARow = 0;
+      return failures;
+    } catch (error) {
+      const isHalved = batch.count > 1 && error instanceof ConveyorError &&
+        (error.code === unknownFault || error.code === Code.DeadlineExceeded);
+      if (!isHalved || ++failuresInARow > unchangedRetriesMax) throw error;
+      throw new ConveyorError(Code.Unavailable, error.message);
+    }
+  };
+}

@@ -1,0 +1,83 @@
+/**
+ * Gives columns of bytes the bytes that a source has sent as Base64. Any word can look like Base64, so only
+ * the schema of a source decides. The value becomes hex text with `\x`, which each table sink reads.
+ */
+import { fieldJson } from "../../data/field.ts";
+import { typeAt } from "../../formats/data_type.ts";
+import { base64Bytes } from "../../formats/typed_values.ts";
+import type { PipelineTypes } from "../contract.ts";
+import { char } from "./cells.ts";
+import type { Rows } from "./rows.ts";
+import type { Column } from "./table.ts";
+
+export class BinaryValues {
+  readonly #types: PipelineTypes | undefined;
+  /** The columns that are known to get bytes. For the others, each batch with Base64 asks the cluster. */
+  readonly #known = new WeakSet<Column>();
+
+  constructor(types: PipelineTypes | undefined) {
+    this.#types = types;
+  }
+
+  async convert(rows: Rows): Promise<void> {
+    for (const column of rows.table.columns) {
+      if (!column.isBytes) continue;
+      const found = convertedIn(rows, column);
+      if (found.size === 0 || !await this.#getsBytes(column)) continue;
+      for (const [i, json] of found) rows.cells.setJson(column, i, json);
+      rows.doubts.delete(column);
+    }
+  }
+
+  async #getsBytes(column: Column): Promise<boolean> {
+    if (this.#known.has(column)) return true;
+    if (!this.#types || !column.jsonPath) return false;
+    const { atSource } = await this.#types.load();
+    // Without the option `columns`, a field can differ from its column in case.
+    const [name, ...rest] = column.jsonPath;
+    const twin = !column.field && atSource.kind === "object" &&
+      atSource.fields.find(([each]) =>
+        each.toLowerCase() === name!.toLowerCase()
+      )?.[0];
+    let type = typeAt(atSource, column.jsonPath);
+    if (twin && type.kind === "null") type = typeAt(atSource, [twin, ...rest]);
+    while (type.kind === "list") type = type.item;
+    const isBase64 = type.kind === "bytes" && !type.isHex;
+    if (isBase64) this.#known.add(column);
+    return isBase64;
+  }
+}
+
+/** The JSON with hex text, for each row whose value is Base64. */
+function convertedIn(
+  { cells, accepted }: Rows,
+  column: Column,
+): Map<number, string> {
+  const found = new Map<number, string>();
+  for (const i of accepted) {
+    const first = cells.firstByte(column, i);
+    if (first !== (column.isArray ? char.array : char.quote)) continue;
+    const cell = cells.cell(column, i);
+    const start = cells.ranges[cell]!, end = cells.ranges[cell + 1]!;
+    const source = end < 0 ? cells.made : cells.batch;
+    // Hex text begins with a backslash, which JSON doubles.
+    const { bytes } = source, { backslash } = char;
+    if (bytes[start + 1] === backslash && bytes[start + 2] === backslash) {
+      continue;
+    }
+    const hex = hexOf(fieldJson(source, start, Math.abs(end)));
+    if (hex !== undefined) found.set(i, JSON.stringify(hex));
+  }
+  return found;
+}
+
+/** Undefined unless all texts in the value are Base64. */
+function hexOf(value: unknown): unknown {
+  if (value === null) return null;
+  if (Array.isArray(value)) {
+    const items = value.map(hexOf);
+    return items.includes(undefined) ? undefined : items;
+  }
+  const bytes = typeof value === "string" ? base64Bytes(value) : undefined;
+  return bytes && `\\x${bytes.toHex()}`;
+}

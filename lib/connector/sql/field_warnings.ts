@@ -1,0 +1,61 @@
+/** Warns of the values of written rows that are not stored as the records have them. */
+import type { StageContext } from "../contract.ts";
+import {
+  emptyColumn,
+  rounded,
+  unknownField,
+  ValueWarnings,
+} from "../sink/value_warnings.ts";
+import type { Rows } from "./rows.ts";
+import type { Column } from "./table.ts";
+
+export class FieldWarnings {
+  readonly #stage: StageContext;
+  readonly #warnings: ValueWarnings;
+  #version = "";
+  /** The columns for which a record has had a value. */
+  readonly #filled = new Set<string>();
+
+  constructor(stage: StageContext) {
+    this.#stage = stage;
+    this.#warnings = new ValueWarnings(stage);
+  }
+
+  /** Counts a batch that was written. */
+  add(rows: Rows): void {
+    const { name: table, version, columns } = rows.table;
+    const warnings = this.#warnings;
+    if (version !== this.#version) warnings.clear();
+    this.#version = version;
+    for (const [name, records] of rows.unknownFields) {
+      warnings.add(unknownField, name, records, { table });
+    }
+    for (const [{ name }, { warning: text, records }] of rows.doubts) {
+      warnings.add({ kind: "changed", text }, name, records, { table });
+    }
+    for (const [{ name }, records] of rows.rounded) {
+      warnings.add(rounded, name, records, { table });
+    }
+    for (const column of columns) {
+      if (!column.field && !column.isAlwaysIdentity) continue;
+      if (!this.#filled.has(column.name)) this.#watch(column, rows);
+    }
+  }
+
+  #watch(column: Column, { accepted, cells, table }: Rows): void {
+    const { name, field } = column;
+    if (accepted.some((i) => cells.has(column, i))) {
+      this.#filled.add(name);
+      if (!column.isAlwaysIdentity) return;
+      return this.#stage.log.warn(
+        "Identity column gets the ids of the records, and its sequence does not advance. Call setval before others insert rows",
+        { table: table.name, column: name },
+      );
+    }
+    if (!field || table.unknownFields === "ignore") return;
+    this.#warnings.add(emptyColumn, name, accepted.length, {
+      table: table.name,
+      ...field.jsonPath && { path: `json.${field.jsonPath.join(".")}` },
+    });
+  }
+}

@@ -1,0 +1,98 @@
+/** The options of the sinks that write records as rows of an SQL table, and the rules between them. */
+import type { RecordField } from "../../data/field.ts";
+import { mirrorConflict, type MirrorOptions } from "../../mirror/options.ts";
+import { hasIdempotencyKey, recordFields } from "../field_option.ts";
+import { choice, type Field, flag, list, optional, text } from "../option.ts";
+
+export interface RowOptions {
+  readonly create: boolean;
+  readonly columns: ReadonlyMap<string, RecordField> | undefined;
+  readonly on_conflict: "error" | "nothing" | "update";
+  readonly key: readonly string[] | undefined;
+  readonly version: string | undefined;
+  readonly tombstones: "dead_letter" | "delete";
+  readonly unknown_fields: "warn" | "ignore" | "dead_letter";
+}
+
+export interface TableOptions extends RowOptions {
+  readonly table: string;
+}
+
+export const rowFields: {
+  readonly [Name in keyof RowOptions]: Field<RowOptions[Name]>;
+} = {
+  create: optional(
+    flag,
+    "Creates a missing table, and adds a column for each new field.",
+    { default: false },
+  ),
+  columns: optional(recordFields, "The value of each column.", {
+    unset: "the payload's fields, by name",
+  }),
+  on_conflict: optional(
+    choice("error", "nothing", "update"),
+    "If the row exists, `nothing` keeps it, `update` changes it, and `error` makes a dead letter.",
+    { default: "error" },
+  ),
+  key: optional(
+    list(text()),
+    "The columns of the unique key for `on_conflict`, and the primary key for `create`.",
+    { unset: "by the table's unique keys" },
+  ),
+  version: optional(
+    text(),
+    "A column whose value grows with each change. `update` then keeps a row that is newer than the record.",
+  ),
+  tombstones: optional(
+    choice("dead_letter", "delete"),
+    "With `delete`, a tombstone of Kafka deletes the row with its key. It needs `on_conflict: update`.",
+    { default: "dead_letter" },
+  ),
+  unknown_fields: optional(
+    choice("warn", "ignore", "dead_letter"),
+    "What happens to a field without a column.",
+    { default: "warn" },
+  ),
+};
+
+/** Describes options that do not fit together. */
+export function tableConflict(
+  options: TableOptions & MirrorOptions,
+): string | undefined {
+  const { table, create, columns, key, on_conflict, version } = options;
+  const conflict = mirrorConflict(options, ["table", table], {
+    create,
+    columns,
+    key,
+    version,
+    on_conflict: on_conflict !== "error",
+    tombstones: options.tombstones === "delete",
+    unknown_fields: options.unknown_fields !== "warn",
+  });
+  if (conflict || options.mirror) return conflict;
+  return table === ""
+    ? 'must have "table", or mirror: true'
+    : key && on_conflict === "error" && !create
+    ? 'has "key", which needs on_conflict: nothing or update'
+    : version && on_conflict !== "update"
+    ? 'has "version", which needs on_conflict: update'
+    : options.tombstones === "delete" && on_conflict !== "update"
+    ? "has tombstones: delete, which needs on_conflict: update"
+    : undefined;
+}
+
+export function replayWarning(
+  { on_conflict, version }: RowOptions,
+): string | undefined {
+  return on_conflict === "update" && !version
+    ? 'has on_conflict: update without "version", so a replayed record may overwrite a newer row'
+    : undefined;
+}
+
+/** `place` names the table. Undefined if no column takes the idempotency key. */
+export function keyScopeOf(
+  { columns }: RowOptions,
+  place: string,
+): string | undefined {
+  return hasIdempotencyKey(columns) ? place : undefined;
+}

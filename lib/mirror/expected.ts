@@ -1,0 +1,56 @@
+// Pure: no I/O, no clock, no randomness.
+/** The rows that a mirror must have and must not have, as its inspector gets them. */
+import type { Difference } from "../connector/inspection.ts";
+import type { BatchView } from "../data/batch_view.ts";
+import { ChangeReader, type SourceTable } from "../data/table_change.ts";
+import { type Cells, RowReader } from "./rows.ts";
+
+/** The cells of record `i` start at entry `i * width`. A delete has only those of its key. */
+export class ExpectedRows {
+  /** Also has a column of text for each field that a function has added. */
+  readonly table: SourceTable;
+  readonly reader: RowReader;
+  readonly cells: Cells;
+  readonly width: number;
+  readonly isAbsent: boolean[] = [];
+
+  /** The batch has at least one record, and all have the same table. */
+  constructor(batch: BatchView) {
+    const changes = new ChangeReader(batch);
+    changes.read(0);
+    const { key } = changes.table, columns = [...changes.table.columns];
+    let reader = new RowReader(batch, columns, key);
+    let cells = new Int32Array(2 * batch.count * columns.length);
+    for (let i = 0; i < batch.count; i++) {
+      const isAbsent = this.isAbsent[i] = reader.read(i) === "delete";
+      cells.set(
+        isAbsent ? reader.before : reader.after,
+        2 * i * columns.length,
+      );
+      if (reader.unknownField === undefined) continue;
+      // All rows are read again, with one more column.
+      columns.push([reader.unknownField, "text"]);
+      reader = new RowReader(batch, columns, key);
+      cells = new Int32Array(2 * batch.count * columns.length);
+      i = -1;
+    }
+    this.table = { ...changes.table, columns };
+    this.reader = reader;
+    this.cells = cells;
+    this.width = 2 * columns.length;
+  }
+
+  /** Compares record `index` with the target's row, whose `columns` have other values. */
+  differences(
+    index: number,
+    found?: Pick<Difference, "version" | "columns">,
+  ): Difference[] {
+    if (this.isAbsent[index]) {
+      return found ? [{ ...found, index, kind: "extra", columns: [] }] : [];
+    }
+    if (!found) return [{ index, kind: "missing", columns: [], version: "" }];
+    return found.columns.length > 0
+      ? [{ ...found, index, kind: "different" }]
+      : [];
+  }
+}

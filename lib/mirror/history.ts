@@ -1,0 +1,157 @@
+/**
+ * What a mirror has written, as the cluster remembers it. The target cannot tell that it was restored
+ * from a backup, but it then lacks a position or a mark that is kept here.
+ */
+import { inTime, pause } from "../base/pause.ts";
+import type {
+  SinkMemory,
+  StageContext,
+  TableName,
+} from "../connector/contract.ts";
+import { digest } from "../connector/digest.ts";
+import {
+  mirrorGapWaitMs,
+  mirrorMarksMax,
+  mirrorMarksPerSave,
+  mirrorRememberMs,
+} from "./limits.ts";
+import { mirrorStop, tableLabel } from "./writer.ts";
+
+/** The target lacks rows of the table, and only a new copy can bring them. */
+export class MissedCopy extends Error {
+  readonly source: TableName;
+
+  /** `what` is a sentence without a full stop. */
+  constructor(source: TableName, what: string) {
+    super(what);
+    this.source = source;
+  }
+}
+
+/** The stored form. Later versions must read it. */
+interface Written {
+  readonly origin: string;
+  /** The positions of the last write, and of the start of the last copy. */
+  position: string;
+  since: string;
+  /** For a target without a position of its own: the mark of each table, by a digest of its name. */
+  marks?: Record<string, string>;
+}
+
+export class History {
+  readonly #memory: SinkMemory | undefined;
+  readonly #pipelineId: string;
+  readonly #closing = new AbortController();
+  #written: Written = { origin: "", position: "", since: "" };
+  /** The text that the cluster is known to have, and the text of the last save that has begun. */
+  #saved = "";
+  #sent = "";
+  #saving: Promise<void> | undefined;
+
+  constructor({ memory, pipelineId }: StageContext) {
+    this.#memory = memory;
+    this.#pipelineId = pipelineId;
+  }
+
+  /** The last position that any router is known to have written. */
+  async load(origin: string): Promise<string> {
+    const own = [this.#saved, this.#sent];
+    const text = await this.#memory?.load();
+    const isNew = this.#written.origin !== origin;
+    if (isNew) this.#written = { origin, position: "", since: "" };
+    // The stage may have been a source with a cursor of its own.
+    if (text?.startsWith(`{"origin":${JSON.stringify(origin)},"position":`)) {
+      const { position, since, marks }: Written = JSON.parse(text);
+      this.#raise("position", position);
+      this.#raise("since", since);
+      if (isNew || !own.includes(text) && text !== this.#sent) {
+        if (marks) this.#written.marks = marks;
+        this.#saved = text;
+      }
+    }
+    return this.#written.position;
+  }
+
+  /** Stores a committed position soon, so that no write waits for the cluster. */
+  wrote(position: string): void {
+    if (this.#raise("position", position)) this.#saving ??= this.#keepSaving();
+  }
+
+  markOf(table: TableName): string | undefined {
+    return this.#written.marks?.[idOf(table)];
+  }
+
+  /** Stores soon what the target of the table must have from now on. Undefined forgets the mark. */
+  mark(table: TableName, mark: string | undefined): void {
+    const marks = this.#written.marks ??= {}, id = idOf(table);
+    if (marks[id] === mark) return;
+    if (mark === undefined) delete marks[id];
+    else if (id in marks || this.#markCount < mirrorMarksMax) marks[id] = mark;
+    this.#saving ??= this.#keepSaving();
+  }
+
+  beganCopy(position: string): Promise<void> {
+    this.#raise("since", position);
+    return this.#save();
+  }
+
+  /**
+   * Reports a gap, and throws unless an operator has accepted it, which asks for a new copy of all tables.
+   * That request is behind the table's records, so the mirror must then skip them. The acceptance holds
+   * for each table until a copy begins, so a later loss is a new gap.
+   */
+  async requireAccepted({ source, message: what }: MissedCopy): Promise<void> {
+    const memory = this.#memory;
+    if (memory) {
+      await this.load(this.#written.origin);
+      const { origin, since } = this.#written, waiting = new AbortController();
+      await memory.keepGap({ kind: "gap", id: `${origin}/${since}`, what });
+      const passing = memory.passGaps(waiting.signal).then(() => true);
+      if (
+        await inTime(mirrorGapWaitMs, passing).finally(() => waiting.abort())
+      ) return;
+    }
+    throw mirrorStop(
+      `The mirror stops at table ${
+        tableLabel(source)
+      }. ${what}. Run: conveyor recopy ${this.#pipelineId}`,
+    );
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await this.#saving;
+  }
+
+  get #markCount(): number {
+    return Object.keys(this.#written.marks ?? {}).length;
+  }
+
+  #raise(field: "position" | "since", value: string): boolean {
+    if (value <= this.#written[field]) return false;
+    this.#written[field] = value;
+    return true;
+  }
+
+  async #keepSaving(): Promise<void> {
+    const { signal } = this.#closing;
+    do {
+      await pause(
+        mirrorRememberMs * Math.max(1, this.#markCount / mirrorMarksPerSave),
+        signal,
+      );
+      await this.#save().catch(() => {});
+    } while (!signal.aborted && this.#saved !== JSON.stringify(this.#written));
+    this.#saving = undefined;
+  }
+
+  async #save(): Promise<void> {
+    const text = this.#sent = JSON.stringify(this.#written);
+    await this.#memory?.save(text);
+    this.#saved = text;
+  }
+}
+
+function idOf({ schema, name }: TableName): string {
+  return digest([schema, name]).slice(0, 12);
+}

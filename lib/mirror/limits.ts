@@ -1,0 +1,26 @@
+/** The limits of `lib/mirror/`. Each comment says what happens at the limit. */
+
+/** Records and bytes of a batch for a mirror. More go into the next batch. */
+export const mirrorBatchRecords = 10_000;
+export const mirrorBatchBytes = 8 * 1024 * 1024;
+/** A mirror reads at most these keys and bytes of its target at once. It splits a batch that needs more. */
+export const mirrorReadKeysMax = 2_000;
+export const mirrorReadBytesMax = 8 * 1024 * 1024;
+/** After this time, a mirror checks again that a target is its own and has all columns. */
+export const mirrorTargetAgeMs = 10_000;
+/** Ends a request of a mirror whose time grows with a table. The stage's timeout ends the others. */
+export const mirrorRequestMs = 3_600_000;
+/** The versions of a new origin start this much WAL above the old ones, so that a late write loses. */
+export const mirrorOriginGapBytes = 2 ** 38;
+/** A mirror stores its position in the cluster this long after a write. A restore that loses less can pass unseen. */
+export const mirrorRememberMs = 500;
+/** With more tables than this, that time grows in proportion. */
+export const mirrorMarksPerSave = 100;
+/** Tables of a mirror whose last write the cluster remembers. The restore of a further one passes unseen. */
+export const mirrorMarksMax = 10_000;
+/** After this time without a write to a table, a mirror checks that the target still has the last one. */
+export const mirrorIdleMs = 1_000;
+/** A write of a mirror waits this long for the acceptance of its gap. Then the stage stops, and tries again. */
+export const mirrorGapWaitMs = 500;
+/** Keys of a target that `verify` looks up at the source at once. */
+export const inspectionKeys = 1_000;

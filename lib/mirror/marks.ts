@@ -1,0 +1,62 @@
+/** Notices that a `MirrorStore` has lost writes, by the mark of each table's last write. */
+import { systemClock } from "../base/clock.ts";
+import type { TableName } from "../connector/contract.ts";
+import { type History, MissedCopy } from "./history.ts";
+import { mirrorIdleMs } from "./limits.ts";
+import type { MirrorStore } from "./store.ts";
+
+/** Belongs to one session, which ends at an error. */
+export class Marks {
+  readonly #store: MirrorStore;
+  readonly #history: History;
+  /** When each target was last known to have all its writes. */
+  readonly #intactMs = new Map<string, number>();
+  /** The marks of the present batch. A transaction can still take its writes back. */
+  readonly #written = new Map<string, readonly [TableName, bigint]>();
+
+  constructor(store: MirrorStore, history: History) {
+    this.#store = store;
+    this.#history = history;
+  }
+
+  /** A restore makes a write fail, or falls into a pause. A copied row may be the repair of a lost one. */
+  async requireIntact(table: TableName, isCopied: boolean): Promise<void> {
+    const store = this.#store, target = store.targetOf(table);
+    const nowMs = systemClock.monotonicMs(),
+      intactMs = this.#intactMs.get(target);
+    const isDue = intactMs === undefined ||
+      !isCopied && nowMs - intactMs > mirrorIdleMs;
+    const mark = isDue && this.#history.markOf(table);
+    if (mark && !await store.hasMark(target, BigInt(mark))) {
+      this.#intactMs.delete(target);
+      throw new MissedCopy(
+        table,
+        `The ${store.noun} ${
+          JSON.stringify(target)
+        } has lost changes, as after a restore`,
+      );
+    }
+    this.#intactMs.set(target, nowMs);
+  }
+
+  wrote(table: TableName, mark: bigint): void {
+    const target = this.#store.targetOf(table);
+    const highest = this.#written.get(target)?.[1] ??
+      BigInt(this.#history.markOf(table) ?? 0);
+    if (mark > highest) this.#written.set(target, [table, mark]);
+  }
+
+  /** All rows of the table follow, so its target may have lost any. */
+  forget(table: TableName): void {
+    this.#written.delete(this.#store.targetOf(table));
+    this.#history.mark(table, undefined);
+  }
+
+  /** The batch is durable. */
+  keep(): void {
+    for (const [table, mark] of this.#written.values()) {
+      this.#history.mark(table, `${mark}`);
+    }
+    this.#written.clear();
+  }
+}

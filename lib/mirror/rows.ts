@@ -1,0 +1,276 @@
+// Pure: no I/O, no clock, no randomness.
+/**
+ * Finds the values of a change in its payload, without making an object or a string. A function may
+ * have rewritten the payload, so any order and spacing of its members is read.
+ */
+import { textIn } from "../../proto/text_cache.ts";
+import type { BatchView } from "../data/batch_view.ts";
+import { viewOf } from "../data/byte_writer.ts";
+import { JsonFlag, JsonParts, scanJson } from "../data/json_scan.ts";
+import type { SourceColumn } from "../data/table_change.ts";
+
+/**
+ * For column `n`, entry `2 * n` is the start of its JSON text in the batch, and the next entry is the
+ * end. These two starts are no positions.
+ */
+export type Cells = Int32Array;
+export const sqlNull = 0;
+/** An update did not change this large value, and left it out. */
+export const omitted = -1;
+
+export type Operation = "insert" | "update" | "delete" | "truncate";
+
+/** The payload is no change of its table. The message says why. */
+export class MalformedChange extends Error {}
+
+const operations: readonly unknown[] = [
+  "insert",
+  "update",
+  "delete",
+  "truncate",
+];
+const encoder = new TextEncoder();
+const outerNames = ["op", "before", "after", "unchanged", "json_nulls"]
+  .map(labelOf);
+const outer = new JsonParts();
+const members = new JsonParts();
+const nullWord = 0x6e756c6c;
+
+/** Reads the changes of one table in one batch. Each `read` overwrites the results of the last. */
+export class RowReader {
+  readonly names: readonly string[];
+  /** True for a column whose value is the JSON text itself. Other columns have their text in a string. */
+  readonly isJson: readonly boolean[];
+  /** The indexes of the key's columns. */
+  readonly key: readonly number[];
+  /** The new row. A column that a function has removed is NULL. */
+  readonly after: Cells;
+  /** Has the old key, after a delete and if `hasNewKey`. */
+  readonly before: Cells;
+  /** True if `before` has the old row of an update, or a part of it. */
+  hasBefore = false;
+  hasOmitted = false;
+  hasNewKey = false;
+  /** A field of the new row that is no column. A function has added it. */
+  unknownField: string | undefined;
+  readonly #batch: BatchView;
+  readonly #labels: readonly DataView[];
+  /** The start of a payload up to its new row, which was its last member. Most payloads start alike. */
+  #head: { readonly bytes: DataView; readonly op: Operation } | undefined;
+
+  constructor(
+    batch: BatchView,
+    columns: readonly SourceColumn[],
+    key: readonly string[],
+  ) {
+    this.#batch = batch;
+    this.names = columns.map(([name]) => name);
+    this.isJson = columns.map(([, type]) =>
+      type === "json" || type === "jsonb"
+    );
+    this.key = key.map((name) => this.names.indexOf(name));
+    this.#labels = this.names.map(labelOf);
+    this.after = new Int32Array(2 * columns.length);
+    this.before = new Int32Array(2 * columns.length);
+  }
+
+  /** Reads record `i`, which is no notice. Throws MalformedChange. */
+  read(i: number): Operation {
+    const { view, payloads } = this.#batch;
+    const start = payloads.starts[i]!, end = payloads.ends[i]!;
+    const head = this.#head;
+    this.hasBefore = this.hasOmitted = this.hasNewKey = false;
+    this.unknownField = undefined;
+    if (head && view.getUint8(end - 1) === 0x7d) {
+      const rowAt = start + head.bytes.byteLength;
+      if (
+        rowAt < end && isText(view, start, rowAt, head.bytes) &&
+        this.#readRow(rowAt, end - 1, this.after)
+      ) {
+        this.#requireKey(this.after);
+        return head.op;
+      }
+    }
+    return this.#readWhole(start, end);
+  }
+
+  #readWhole(start: number, end: number): Operation {
+    const { view } = this.#batch;
+    const { after, before } = this;
+    if (!(scanJson(view, start, end, outer) & JsonFlag.Object)) {
+      throw new MalformedChange("its payload is not a JSON object in UTF-8");
+    }
+    const [opAt, beforeAt, afterAt, unchangedAt, nullsAt] = outerNames.map(
+      (label) => memberNamed(view, label),
+    ) as [number, number, number, number, number];
+    const op = this.#valueAt(opAt) as Operation;
+    if (!operations.includes(op)) {
+      throw new MalformedChange(
+        `its "op" must be one of ${operations.join(", ")}`,
+      );
+    }
+    if (op === "truncate") return op;
+    const hasBefore = this.hasBefore = this.#readMember(beforeAt, before);
+    this.unknownField = undefined;
+    if (op === "delete") {
+      // A function can turn an update into a delete.
+      if (!hasBefore) this.#readMember(afterAt, before);
+      this.unknownField = undefined;
+      this.#requireKey(before);
+      return op;
+    }
+    if (!this.#readMember(afterAt, after)) {
+      throw new MalformedChange('its "after" must be an object');
+    }
+    for (const n of this.#columnsAt(unchangedAt)) {
+      if (after[2 * n + 1] !== 0) continue;
+      after[2 * n] = omitted;
+      this.hasOmitted = true;
+    }
+    for (const n of this.#columnsAt(nullsAt)) {
+      const nullEnd = after[2 * n + 1]!;
+      if (after[2 * n] !== sqlNull || nullEnd === 0) continue;
+      after[2 * n] = nullEnd - 4;
+      this.#addSpaces(after, n);
+    }
+    this.#requireKey(after);
+    this.hasNewKey = hasBefore && this.key.every((n) => before[2 * n]! > 0) &&
+      !hasSameKey(view, this.key, before, 0, after, 0);
+    if (
+      !hasBefore && afterAt === outer.count - 1 && unchangedAt + nullsAt < -1
+    ) {
+      const size = outer.valueStarts[afterAt]! - start;
+      const bytes = new DataView(view.buffer, view.byteOffset + start, size);
+      this.#head = { bytes, op };
+    }
+    return op;
+  }
+
+  #readMember(at: number, cells: Cells): boolean {
+    if (at >= 0) {
+      return this.#readRow(outer.valueStarts[at]!, outer.valueEnds[at]!, cells);
+    }
+    cells.fill(sqlNull);
+    return false;
+  }
+
+  /** A `null` keeps its end, so that it differs from a missing field. */
+  #readRow(start: number, end: number, cells: Cells): boolean {
+    const { view } = this.#batch;
+    const labels = this.#labels;
+    for (let at = 0; at < cells.length; at++) cells[at] = sqlNull;
+    if (!(scanJson(view, start, end, members) & JsonFlag.Object)) return false;
+    for (let m = 0, n = 0; m < members.count; m++, n++) {
+      const from = members.nameStarts[m]!, to = members.nameEnds[m]!;
+      if (n >= labels.length || !isText(view, from, to, labels[n]!)) {
+        n = this.#columnNamed(from, to);
+        if (n < 0) continue;
+      }
+      const valueStart = members.valueStarts[m]!;
+      const valueEnd = cells[2 * n + 1] = members.valueEnds[m]!;
+      const isNull = valueEnd - valueStart === 4 &&
+        view.getInt32(valueStart) === nullWord;
+      cells[2 * n] = isNull ? sqlNull : valueStart;
+      if (!isNull && this.isJson[n]) this.#addSpaces(cells, n);
+    }
+    return true;
+  }
+
+  #columnNamed(from: number, to: number): number {
+    const { bytes, view } = this.#batch;
+    const labels = this.#labels;
+    for (let n = 0; n < labels.length; n++) {
+      if (isText(view, from, to, labels[n]!)) return n;
+    }
+    const name = JSON.parse(textIn(bytes, from - 1, to + 1));
+    const n = this.names.indexOf(name);
+    if (n < 0) this.unknownField = name;
+    return n;
+  }
+
+  /** The white space around a value of the type `json` belongs to it. */
+  #addSpaces(cells: Cells, n: number): void {
+    const { bytes } = this.#batch;
+    while (bytes[cells[2 * n]! - 1]! <= 0x20) cells[2 * n]!--;
+    while (bytes[cells[2 * n + 1]!]! <= 0x20) cells[2 * n + 1]!++;
+  }
+
+  #valueAt(at: number): unknown {
+    if (at < 0) return undefined;
+    const { valueStarts, valueEnds } = outer;
+    return JSON.parse(
+      textIn(this.#batch.bytes, valueStarts[at]!, valueEnds[at]!),
+    );
+  }
+
+  #columnsAt(at: number): readonly number[] {
+    const names = this.#valueAt(at);
+    return Array.isArray(names)
+      ? names.map((name) => this.names.indexOf(name)).filter((n) => n >= 0)
+      : [];
+  }
+
+  #requireKey(cells: Cells): void {
+    for (let k = 0; k < this.key.length; k++) {
+      const n = this.key[k]!;
+      if (cells[2 * n]! > 0) continue;
+      throw new MalformedChange(
+        `it has no value for the key column ${JSON.stringify(this.names[n])}`,
+      );
+    }
+  }
+}
+
+/** True if the rows that start at these entries have the same texts in their keys. */
+export function hasSameKey(
+  view: DataView,
+  key: readonly number[],
+  a: Cells,
+  aAt: number,
+  b: Cells,
+  bAt: number,
+): boolean {
+  for (let k = 0; k < key.length; k++) {
+    const n = 2 * key[k]!;
+    const aStart = a[aAt + n]!, bStart = b[bAt + n]!;
+    const size = a[aAt + n + 1]! - aStart;
+    if (size !== b[bAt + n + 1]! - bStart) return false;
+    for (let i = 0; i < size; i++) {
+      if (view.getUint8(aStart + i) !== view.getUint8(bStart + i)) return false;
+    }
+  }
+  return true;
+}
+
+/** A name as JSON has it, without its quotes. */
+function labelOf(name: string): DataView {
+  return viewOf(encoder.encode(JSON.stringify(name).slice(1, -1)));
+}
+
+function memberNamed(view: DataView, label: DataView): number {
+  let at = outer.count - 1;
+  while (
+    at >= 0 && !isText(view, outer.nameStarts[at]!, outer.nameEnds[at]!, label)
+  ) at--;
+  return at;
+}
+
+function isText(
+  view: DataView,
+  start: number,
+  end: number,
+  text: DataView,
+): boolean {
+  const size = end - start;
+  if (size !== text.byteLength) return false;
+  let i = 0;
+  for (; i + 8 <= size; i += 8) {
+    if (view.getBigInt64(start + i, true) !== text.getBigInt64(i, true)) {
+      return false;
+    }
+  }
+  for (; i < size; i++) {
+    if (view.getUint8(start + i) !== text.getUint8(i)) return false;
+  }
+  return true;
+}

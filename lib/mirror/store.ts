@@ -1,0 +1,102 @@
+/**
+ * What a mirror needs from a target that keeps no position of its own. Each row there has a version, and the higher
+ * version wins. So a repeat or a late write changes nothing.
+ */
+import type { TableName } from "../connector/contract.ts";
+import type { SourceColumn, SourceTable } from "../data/table_change.ts";
+
+export interface MirrorStore extends Disposable {
+  /** The word for a target, which is also the option with the template of its name. */
+  readonly noun: "table" | "index";
+  /** Only for a target that forgets the versions of deleted rows. */
+  readonly deletes?: DeleteLog;
+  /** Only for a target with transactions. It runs all steps of a batch as one. */
+  atomically?(work: () => Promise<void>): Promise<void>;
+  /** Only for a target that a late write can harm. */
+  readonly timeoutWarning?: string;
+  targetOf(table: TableName): string;
+  /** The text that the target gives back for the source's text of a value. */
+  storedText(column: SourceColumn, text: string): string;
+  /** Throws if the server or the login cannot work. */
+  check(): Promise<void>;
+  /** Undefined if the target is missing, or belongs to no mirror. */
+  claimOf(target: string): Promise<Claim | undefined>;
+  /** Undefined if the target is missing or empty. A row without a version counts as 0. */
+  highestVersion(target: string): Promise<bigint | undefined>;
+  /**
+   * Creates the target, or adds and widens its columns, and stores the claim. Returns the columns that
+   * only the target has.
+   */
+  fit(target: string, source: SourceTable, claim: Claim): Promise<string[]>;
+  /** The rows that have these keys, in any order. Undefined if they have more than `bytesMax`. */
+  read(
+    target: string,
+    source: SourceTable,
+    columns: readonly string[],
+    keys: readonly Key[],
+    bytesMax: number,
+  ): Promise<readonly StoredRow[] | undefined>;
+  /**
+   * Each row has another key. Returns the mark of the write. After a refusal or an error, any of the
+   * rows may be stored.
+   */
+  write(
+    target: string,
+    source: SourceTable,
+    columns: readonly string[],
+    rows: readonly StoredRow[],
+  ): Promise<bigint | Refusal>;
+  /** Deletes each row with a lower version. The deletes get this version. Returns a mark. */
+  removeBelow(
+    target: string,
+    source: SourceTable,
+    version: bigint,
+  ): Promise<bigint>;
+  /** False if the target has lost that write. Marks grow with later writes, and 0 stands for none. */
+  hasMark(target: string, mark: bigint): Promise<boolean>;
+}
+
+/** Keeps a position up to which a mirror has written everything, its last delete included. */
+export interface DeleteLog {
+  /** Empty if the mirror has deleted nothing. */
+  position(mirror: string, origin: string): Promise<string>;
+  advance(mirror: string, origin: string, position: string): Promise<void>;
+}
+
+/** Says which mirror writes a target. The target stores it as JSON, so its form never changes. */
+export interface Claim {
+  /** `pipeline/stage`. It stays if the pipeline is deleted and applied again. */
+  readonly mirror: string;
+  readonly source: readonly [schema: string, name: string];
+  readonly origin: string;
+  /** A version is a position plus this decimal number, so it is above those of earlier origins. */
+  readonly offset: string;
+  /** True once a copy has begun in this origin. */
+  readonly hasCopy: boolean;
+  /** The fields that a function has added. Unlike a dropped column, a missing one is NULL. */
+  readonly fields?: readonly string[] | undefined;
+}
+
+export type Key = readonly string[];
+
+export interface StoredRow {
+  readonly key: Key;
+  readonly version: bigint;
+  /** The stored text of each column. Undefined for a delete. */
+  readonly values: readonly (string | null)[] | undefined;
+}
+
+export interface Refusal {
+  readonly row: StoredRow;
+  readonly reason: string;
+}
+
+/** The built-in type of a column's values, without its size: `numeric`, `timestamp with time zone`. */
+export function plainType([, type, base = type]: SourceColumn): string {
+  return base.includes("(") ? base.replace(/\(.*\)/, "") : base;
+}
+
+/** A domain over `boolean` has the server's letters. */
+export function booleanText(text: string): string {
+  return text === "t" ? "true" : text === "f" ? "false" : text;
+}

@@ -1,0 +1,110 @@
+/** Reads a `MirrorStore` for `verify`, and compares its texts with those that the mirror would write. */
+import { textIn } from "../../proto/text_cache.ts";
+import type {
+  Difference,
+  KeyPage,
+  MirrorInspector,
+} from "../connector/inspection.ts";
+import type { BatchView } from "../data/batch_view.ts";
+import type { SourceColumn, SourceTable } from "../data/table_change.ts";
+import { ExpectedRows } from "./expected.ts";
+import { mirrorReadBytesMax, mirrorReadKeysMax } from "./limits.ts";
+import { type MirrorStore, plainType, type StoredRow } from "./store.ts";
+
+/** What only `verify` needs of a store. */
+export interface StoreListing {
+  /** Those of the columns that can be read. Undefined if the target is missing. */
+  readable(
+    target: string,
+    columns: readonly string[],
+  ): Promise<readonly string[] | undefined>;
+  keys(target: string, table: SourceTable, after?: string): Promise<KeyPage>;
+  close?(): Promise<void>;
+}
+
+export function storeInspector(
+  store: MirrorStore,
+  listing: StoreListing,
+): MirrorInspector {
+  return {
+    compare: (batch) => compare(store, listing, batch),
+    keys: async ({ table, after }) => {
+      const target = store.targetOf(table);
+      return after || await listing.readable(target, [])
+        ? await listing.keys(target, table, after)
+        : { keys: [], strays: [] };
+    },
+    close: async () => {
+      await listing.close?.();
+      store[Symbol.dispose]();
+    },
+  };
+}
+
+async function compare(
+  store: MirrorStore,
+  listing: StoreListing,
+  batch: BatchView,
+): Promise<readonly Difference[]> {
+  const rows = new ExpectedRows(batch), { table, reader, cells, width } = rows;
+  const target = store.targetOf(table);
+  const names = await listing.readable(target, reader.names);
+  const textAt = (i: number, n: number): string | null => {
+    const at = i * width + 2 * n;
+    if (cells[at]! <= 0) return null;
+    const text = textIn(batch.bytes, cells[at]!, cells[at + 1]!);
+    const isString = text[0] === '"' && !reader.isJson[n];
+    return store.storedText(
+      table.columns[n]!,
+      isString ? JSON.parse(text) : text,
+    );
+  };
+  const keys = rows.isAbsent.map((_, i) =>
+    reader.key.map((n) => textAt(i, n)!)
+  );
+  const stored = new Map<string, StoredRow>();
+  for (let at = 0, count = mirrorReadKeysMax; names && at < keys.length;) {
+    const some = keys.slice(at, at + count);
+    const bytesMax = some.length > 1 ? mirrorReadBytesMax : Infinity;
+    const found = await store.read(target, table, names, some, bytesMax);
+    if (found) at += some.length;
+    else count = Math.ceil(some.length / 4);
+    for (const row of found ?? []) stored.set(JSON.stringify(row.key), row);
+  }
+  const places = reader.names.map((name) => names?.indexOf(name) ?? -1);
+  return keys.flatMap((key, i) => {
+    const row = stored.get(JSON.stringify(key));
+    return rows.differences(
+      i,
+      row && {
+        version: `${row.version}`,
+        columns: reader.names.filter((_, n) =>
+          !isSame(table.columns[n]!, textAt(i, n), row.values![places[n]!])
+        ),
+      },
+    );
+  });
+}
+
+/** A float can have other digits for the same number. */
+function isSame(
+  column: SourceColumn,
+  wanted: string | null,
+  found: unknown,
+): boolean {
+  if (wanted === found) return true;
+  const type = plainType(column);
+  if (type !== "real" && type !== "double precision") return false;
+  const [a, b] = [wanted, found].map(floatOf);
+  if (a === undefined || b === undefined) return false;
+  return type === "real"
+    ? Object.is(Math.fround(a), Math.fround(b))
+    : Object.is(a, b);
+}
+
+function floatOf(text: unknown): number | undefined {
+  return typeof text === "string" &&
+      /^(-?(\d[\d.e+-]*|inf(inity)?)|nan)$/i.test(text)
+    ? Number(text.replace(/inf$/, "Infinity"))
+    : undefined;
+}

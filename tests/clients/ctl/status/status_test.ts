@@ -1,0 +1,170 @@
+import { assertEquals } from "@std/assert";
+import type { Call } from "../../../../clients/ctl/command.ts";
+import type { Findings } from "../../../../clients/ctl/output.ts";
+import { status } from "../../../../clients/ctl/status/status.ts";
+import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
+
+const stage = {
+  recordsProcessed: 0n,
+  recordsBuffered: 0n,
+  errors: 0n,
+  avgLatencyMs: 0,
+  trouble: "",
+  conditionFailures: 0n,
+  conditionFailure: "",
+  recordsFiltered: 0n,
+  recordsDeadLettered: 0n,
+};
+
+/** The table that `status` prints for a pipeline. */
+async function tableOf(description: unknown): Promise<readonly string[][]> {
+  const shown: Findings[] = [];
+  const call = {
+    words: ["orders"],
+    flags: { isSet: () => false },
+    session: {
+      routers: ["http://router:1"],
+      admin: () => ({
+        getPipeline: () => Promise.resolve(description),
+        [Symbol.asyncDispose]: () => Promise.resolve(),
+      }),
+    },
+    show: (found: Findings) => shown.push(found),
+    fail: (error: unknown) => {
+      throw error;
+    },
+  };
+  await status(call as unknown as Call);
+  return shown[0]!.table() as readonly string[][];
+}
+
+Deno.test("status shows the number of a stage type that only a newer router knows", async () => {
+  const config = pipelineConfig({ id: "orders" });
+  const table = await tableOf({
+    config: { ...config, stages: [{ ...config.stages![0], stageType: 99 }] },
+    status: {
+      enabled: true,
+      stageStatuses: {},
+      sidecarStatuses: {},
+      mirrors: {},
+      lags: {},
+      lagWarnings: [],
+      deadLetters: {},
+      gaps: {},
+    },
+  });
+  assertEquals(table[1]!.slice(0, 3), ["orders", "in", "99"]);
+});
+
+Deno.test("status shows a condition that fails on records", async () => {
+  const config = pipelineConfig({ id: "orders" });
+  const failed = {
+    ...stage,
+    recordsProcessed: 20n,
+    conditionFailures: 20n,
+    conditionFailure: '"record.payload.name / 60 > 5" failed: no such overload',
+  };
+  const table = await tableOf({
+    config,
+    status: {
+      enabled: true,
+      stageStatuses: { in: failed },
+      sidecarStatuses: {},
+      mirrors: {},
+      lags: {},
+      lagWarnings: [],
+      deadLetters: {},
+      gaps: {},
+    },
+  });
+  assertEquals(
+    table[1]!.at(-1),
+    'condition counted as false 20 times: "record.payload.name / 60 > 5" failed: no such overload',
+  );
+});
+
+Deno.test("status counts filtered records and dead letters separately from forwarded ones", async () => {
+  const config = pipelineConfig({ id: "orders" });
+  const table = await tableOf({
+    config,
+    status: {
+      enabled: true,
+      stageStatuses: {
+        in: {
+          ...stage,
+          recordsProcessed: 20n,
+          recordsFiltered: 5n,
+          recordsDeadLettered: 2n,
+        },
+      },
+      sidecarStatuses: {},
+      mirrors: {},
+      lags: {},
+      lagWarnings: [],
+      deadLetters: { in: 1n },
+      gaps: {},
+    },
+  });
+  const columns = ["DONE", "FILTERED", "FAILED", "DEAD LETTERS"].map((name) =>
+    table[0]!.indexOf(name)
+  );
+  assertEquals(columns.map((at) => table[1]![at]), ["13", "5", "2", "1"]);
+});
+
+Deno.test("status shows the gaps of a disabled pipeline, and of a source that was removed", async () => {
+  const gaps = { count: 1n, waits: false, summary: "Gap: A", latest: [] };
+  const table = await tableOf({
+    config: pipelineConfig({ id: "orders" }),
+    status: {
+      enabled: false,
+      stageStatuses: {},
+      sidecarStatuses: {},
+      mirrors: {},
+      lags: {},
+      lagWarnings: [],
+      deadLetters: {},
+      gaps: { in: gaps, old: gaps },
+    },
+  });
+  assertEquals(table.slice(1).map((row) => `${row[1]}: ${row.at(-1)}`), [
+    "in: the pipeline is disabled; Gap: A",
+    "out: the pipeline is disabled",
+    "old: the pipeline is disabled; Gap: A",
+  ]);
+});
+
+Deno.test("status shows the lag of a source, the age of the oldest records, and the dead letters of a removed stage", async () => {
+  const rowsWith = async (lag: object) => {
+    const [head, ...rows] = await tableOf({
+      config: pipelineConfig({ id: "orders" }),
+      status: {
+        enabled: true,
+        stageStatuses: {
+          out: { ...stage, recordsBuffered: 9n, oldestMs: 185_000n },
+        },
+        sidecarStatuses: {},
+        mirrors: {},
+        gaps: {},
+        lags: { in: { amount: 0n, unit: "", ageMs: 0n, error: "", ...lag } },
+        lagWarnings: [],
+        deadLetters: { old: 4n },
+      },
+    });
+    const names = ["STAGE", "LAG", "OLDEST", "DEAD LETTERS", "TROUBLE"];
+    return rows.map((row) =>
+      names.map((name) => row[head!.indexOf(name)]).join("|")
+    );
+  };
+  assertEquals(
+    await rowsWith({ amount: 3n << 20n, unit: "bytes", ageMs: 61_900n }),
+    ["in|3.0 MiB|61 s|0|-", "out|-|3 min|0|-", "old|-|-|4|-"],
+  );
+  assertEquals(
+    (await rowsWith({ error: "no server" }))[0],
+    "in|unknown|-|0|cannot measure the lag: no server",
+  );
+  assertEquals(
+    (await rowsWith({ amount: 5n, unit: "messages", error: "no leader" }))[0],
+    "in|at least 5 messages|-|0|cannot measure the lag: no leader",
+  );
+});

@@ -1,0 +1,313 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../../lib/base/errors.ts";
+import { clickHouseSink } from "../../../lib/connector/builtin/clickhouse/definition.ts";
+import { driver } from "../../../lib/connector/builtin/clickhouse/sink.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import {
+  openSink,
+  optionsOf,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { pageExample } from "../recipes/page_example.ts";
+import { pythonMissing, PythonServer } from "../servers/python_server.ts";
+
+testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
+  await using server = new PythonServer("clickhouse_server.py");
+  await server.restart();
+  const { url } = server;
+  const sql = async (body: string): Promise<string> =>
+    (await (await fetch(url, { method: "POST", body })).text()).trim();
+  const options = (table: string, given = {}) =>
+    optionsOf(clickHouseSink, { url, table, ...given });
+  await sql(
+    "CREATE TABLE `it's; odd` (id String, n UInt64) ENGINE ReplacingMergeTree ORDER BY id",
+  );
+  await sql(
+    `CREATE TABLE plain (n UInt64, at DateTime, kind Enum('a'), u UUID, d Decimal(4, 2),
+    list Array(Int8), ip IPv4, yes Bool, f FixedString(1), m Map(String, Int8), CONSTRAINT small CHECK n < 9)
+    ENGINE MergeTree ORDER BY n SETTINGS non_replicated_deduplication_window = 10`,
+  );
+
+  await step(
+    "the documented pipeline runs, and one refused row is one dead letter",
+    async () => {
+      await sql(pageExample("clickhouse", {}, "sql"));
+      await sql("ALTER TABLE ticks ADD CONSTRAINT lucky CHECK n != 13");
+      await using router = await HostedRouter.start();
+      await router.apply(pageExample("clickhouse", { 8123: server.port }));
+      await until(async () => await sql("SELECT count() FROM ticks") === "19");
+      await until(async () =>
+        (await router.ctl("letters", "list")).stdout.includes("lucky")
+      );
+    },
+  );
+
+  await step(
+    "check tells a missing table or column, and an engine that keeps repeats",
+    async () => {
+      const check = (table: string, given = {}) =>
+        driver.check!(options(table, given), stageOf());
+      assertEquals(await check("it's; odd", { id_column: "id" }), []);
+      assertMatch(
+        (await check("it's; odd", { id_column: "n" }))[0]!,
+        /ORDER BY/,
+      );
+      assertMatch((await check("plain"))[0]!, /ReplacingMergeTree/);
+      await sql("CREATE TABLE pairs (p Tuple(Int8, String)) ENGINE Memory");
+      assertMatch((await check("pairs")).join(), /the Tuple "p"/);
+      await rejection(check("none"), Code.FailedPrecondition);
+      await rejection(
+        check("plain", { settings: { nonsense: 1 } }),
+        Code.FailedPrecondition,
+      );
+      await rejection(
+        check("plain", { settings: { max_block_size: "x" } }),
+        Code.FailedPrecondition,
+      );
+      const { message } = await rejection(
+        check("plain", { columns: { kinds: "type" } }),
+        Code.FailedPrecondition,
+      );
+      assertMatch(message, /did you mean "kind"/);
+    },
+  );
+
+  await step("sink leaves one row for each id, with all digits", async () => {
+    await using sink = await openSink(
+      driver,
+      options("it's; odd", { id_column: "id", columns: { n: "json.a" } }),
+    );
+    await sink.write(['{"a":1}']);
+    await sink.write(['{"a":1}', '{"a":18446744073709551615}']);
+    assertEquals(
+      await sql("SELECT n FROM `it's; odd` FINAL ORDER BY n"),
+      "1\n18446744073709551615",
+    );
+  });
+
+  await step("sink adds the id to payloads of any spelling", async () => {
+    await sql(
+      "CREATE TABLE spelt (id String, n UInt64, s String) ENGINE MergeTree ORDER BY id",
+    );
+    await using sink = await openSink(
+      driver,
+      options("spelt", { id_column: "id" }),
+    );
+    const rows = [
+      ["{}", "0,"],
+      [' { "n" : 7.0 ,\n"s": "é😀" }', "7,é😀"],
+      ['{"n":18446744073709551615,"s":"\\u00e9"}', "18446744073709551615,é"],
+      ['{"n":1,"n":2}', "2,"],
+      ['{"n":1,"n":3}', "3,"],
+      ['{"id":"own","n":4}', "4,"],
+      ['{"\\u0069d":"own"}', "0,"],
+      ['{"s":{ "a":\n[1] }}', '0,{"a":[1]}'],
+    ] as const;
+    const results = await sink.write([
+      ...rows.map(([payload]) => payload),
+      "[]",
+    ]);
+    assertMatch(results.join(), /^(ok,){8}.*must be a JSON object/);
+    assertEquals(
+      await sql(
+        "SELECT concat(unhex(id), ',', toString(n), ',', s) FROM spelt ORDER BY id",
+      ),
+      rows.map(([, stored], at) => `${at},${stored}`).join("\n"),
+    );
+  });
+
+  await step("sink blames a row that the server refuses", async () => {
+    await using sink = await openSink(driver, options("plain"));
+    const names = [
+      "n",
+      "at",
+      "kind",
+      "u",
+      "d",
+      "list",
+      "ip",
+      "yes",
+      "f",
+      "m",
+      "unknown",
+    ];
+    const values = ["(READONLY)", { a: "b" }, [[1]]];
+    const bad = names.flatMap((name) =>
+      values.map((value) => ({ [name]: value }))
+    );
+    for (
+      const row of [...bad, { n: 9 }, { n: -1 }, { n: 1.5 }, { d: 1e9 }, {
+        kind: 7,
+      }]
+    ) {
+      const text = JSON.stringify(row);
+      assertMatch(
+        (await sink.write([text]))[0]!,
+        /DB::Exception|column "n" must be 0 to|has no column/,
+        text,
+      );
+    }
+    await rejection(sink.write(['{"n":1}', '{"n":9}']), Code.InvalidArgument);
+    const good = ['{"n":1,"at":"2026-01-02T03:04:05.678Z"}'];
+    assertEquals([await sink.write(good), await sink.write(good)], [["ok"], [
+      "ok",
+    ]]);
+    assertEquals(await sql("SELECT count() FROM plain"), "1");
+  });
+
+  await step("sink stores a value as it is, or refuses it", async () => {
+    const time = "2024-06-10 06:13:20";
+    // Each type has values with their stored forms, and then values that are refused.
+    const types: [string, [unknown, string][], unknown[]][] = [
+      ["Int32", [[2147483647, "2147483647"], [-2147483648, "-2147483648"]], [
+        2147483648,
+        -2147483649,
+        "3000000000",
+      ]],
+      ["Nullable(UInt8)", [[255, "255"], ["7", "7"], [null, "\\N"], [
+        "",
+        "\\N",
+      ]], [256, -1]],
+      ["Array(Array(Int8))", [[[[1], []], "[[1],[]]"]], [[[1], [128]]]],
+      ["Map(String, UInt8)", [[{ a: 1 }, "{'a':1}"]], [{ a: 300 }]],
+      ["Float32", [[1.5, "1.5"]], [1e39]],
+      ["Date", [["2000-02-29", "2000-02-29"], ["20240610", "2024-06-10"]], [
+        "1965-05-01",
+        "2100-02-29",
+        "2023-13-01",
+        1718000000,
+      ]],
+      ["Date32", [["1965-05-01", "1965-05-01"], [19000, "2022-01-08"]], [
+        1718000000,
+      ]],
+      ["DateTime('UTC')", [[1718000000, time], ["1718000000123", time], [
+        "Mon, 10 Jun 2024 06:13:20 GMT",
+        time,
+      ], ["10.06.2024 06:13:20", time]], [
+        1718000000123,
+        -1,
+        "06/10/2024",
+        "06:13:20",
+        "1 May 1965",
+      ]],
+      ["DateTime64(3, 'UTC')", [[1718000000, `${time}.000`], [
+        "1718000000.123",
+        `${time}.123`,
+      ], ["0001-01-01T02:00:00+02:00", "0001-01-01 00:00:00.000"]], [
+        1718000000123,
+      ]],
+    ];
+    for (const [type, good, bad] of types) {
+      for (
+        const given of [{}, { id_column: "id" }, {
+          columns: { n: "json.n", v: "json.v" },
+        }]
+      ) {
+        await sql(
+          `CREATE OR REPLACE TABLE typed (id String, n UInt8, v ${type}) ENGINE Memory`,
+        );
+        await using sink = await openSink(driver, options("typed", given));
+        const values = [...good.map(([value]) => value), ...bad];
+        const results = await sink.write(
+          values.map((v, n) => JSON.stringify({ n, v })),
+        );
+        assertEquals(
+          await sql("SELECT v FROM typed ORDER BY n"),
+          good.map(([, stored]) => stored).join("\n"),
+        );
+        for (const result of results.slice(good.length)) {
+          assertMatch(result, /column "v" must/);
+        }
+      }
+    }
+  });
+
+  await step(
+    "sink follows a server that reads an integer as ticks",
+    async () => {
+      await sql("CREATE TABLE ticked (v DateTime64(3, 'UTC')) ENGINE Memory");
+      const settings = { input_format_read_datetime_number_as_raw_value: 1 };
+      await using sink = await openSink(
+        driver,
+        options("ticked", { settings }),
+      );
+      assertMatch(
+        (await sink.write(['{"v":1718000000123}', '{"v":1718000000}'])).join(),
+        /^ok,.*must count 1.1000 seconds/,
+      );
+      assertEquals(
+        await sql("SELECT v FROM ticked"),
+        "2024-06-10 06:13:20.123",
+      );
+      await sql("SET input_format_read_datetime_number_as_raw_value = 0");
+    },
+  );
+
+  await step("sink notices a column that has become wider", async () => {
+    await sql("CREATE TABLE grown (n Int8) ENGINE MergeTree ORDER BY ()");
+    await using sink = await openSink(driver, options("grown"));
+    await sql("ALTER TABLE grown MODIFY COLUMN n Int32");
+    assertEquals(await sink.write(['{"n":300}']), ["not tried"]);
+    assertEquals(await sink.write(['{"n":300}']), ["ok"]);
+    assertEquals(await sql("SELECT n FROM grown"), "300");
+  });
+
+  await step("sink counts the values that the server changes", async () => {
+    await sql(
+      "CREATE TABLE coarse (f Array(Float32), at DateTime, n Int8, own Int8 DEFAULT 1) ENGINE Memory",
+    );
+    const stage = stageOf();
+    await using sink = await openSink(driver, options("coarse"), stage);
+    await sink.write([
+      '{"f":[0.1],"at":"2026-01-31T13:45:00.000Z","own":null}',
+    ]);
+    assertEquals(stage.logged, []);
+    await sink.write([
+      '{"f":[1,16777217],"at":"2026-01-31T13:45:00.5Z","n":null}',
+      '{"n":""}',
+    ]);
+    assertMatch(
+      stage.logged.join(),
+      /precision.*"f".*precision.*"at".*not Nullable.*"n",\s+records: 2/s,
+    );
+  });
+
+  await step(
+    "sink asks for halves of a batch with too many partitions",
+    async () => {
+      await sql(
+        "CREATE TABLE parts (n UInt8) ENGINE MergeTree PARTITION BY n ORDER BY n",
+      );
+      await using sink = await openSink(driver, options("parts"));
+      const rows = Array.from({ length: 101 }, (_, n) => `{"n":${n}}`);
+      await rejection(sink.write(rows), Code.InvalidArgument);
+    },
+  );
+
+  await step(
+    "sink blames no row for a dropped table or an outage",
+    async () => {
+      await using sink = await openSink(driver, options("plain"));
+      await sql("DROP TABLE plain");
+      await rejection(sink.write(["{}"]), Code.FailedPrecondition);
+      await server.kill();
+      await rejection(sink.write(["{}"]), Code.Unavailable);
+    },
+  );
+});
+
+Deno.test("clickhouse check refuses wrong credentials", async () => {
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    () =>
+      new Response("Code: 516. DB::Exception: (AUTHENTICATION_FAILED)", {
+        status: 516,
+      }),
+  );
+  const url = `http://127.0.0.1:${server.addr.port}`;
+  const options = optionsOf(clickHouseSink, { url, table: "a" });
+  await rejection(driver.check!(options, stageOf()), Code.FailedPrecondition);
+});

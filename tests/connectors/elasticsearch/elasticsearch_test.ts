@@ -1,0 +1,242 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../../lib/base/errors.ts";
+import { elasticsearchSink } from "../../../lib/connector/builtin/elasticsearch/definition.ts";
+import { driver } from "../../../lib/connector/builtin/elasticsearch/sink.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { pageExample } from "../recipes/page_example.ts";
+import { OpenSearch, openSearchMissing } from "../servers/opensearch.ts";
+import { tombstone } from "../sql/table_tombstones.ts";
+
+testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
+  await using server = new OpenSearch();
+  await server.ready();
+  const options = (index: string, given = {}) =>
+    optionsOf(elasticsearchSink, { url: server.url, index, ...given });
+
+  await step("the documented pipeline runs under both names", async () => {
+    await using router = await HostedRouter.start();
+    const file = pageExample("elasticsearch", { 9200: server.port });
+    await router.apply(file);
+    await until(async () => (await server.documents("orders")).length === 20);
+    await router.apply(
+      file.replace("opensearch", "elasticsearch").replace(
+        "count: 20",
+        "count: 30",
+      ),
+    );
+    await until(async () => (await server.documents("orders")).length === 30);
+  });
+
+  await step("sink deletes the document of a tombstone", async () => {
+    const given = options("gone", { id: "json.id", tombstones: "delete" });
+    await using sink = await openSink(driver, given);
+    assertEquals(await sink.write([tombstone("1")]), ["ok"]);
+    const results = await sink.write([
+      ...["1", "2", '"1.1"', '"1.10"'].map((id) => `{"id":${id}}`),
+      tombstone("1"),
+      tombstone('{"id":2}'),
+      '{"id":2,"v":"new"}',
+      tombstone("1.10"),
+      tombstone("404"),
+      tombstone('{"other":3}'),
+    ]);
+    assertMatch(results.join(), /^(ok,){9}.*must have a value for/);
+    assertEquals((await server.documents("gone")).toSorted(), [
+      '{"id":"1.1"}',
+      '{"id":2,"v":"new"}',
+    ]);
+  });
+
+  await step("sink sends gzip", async () => {
+    const given = options("packed", { compression: "gzip" });
+    await using sink = await openSink(driver, given);
+    await sink.write(['{"n":1}']);
+    assertEquals(await server.documents("packed"), ['{"n":1}']);
+  });
+
+  await step(
+    "sink stores a repeat once, and refuses single documents",
+    async () => {
+      const check = () => driver.check!(options("a"), stageOf());
+      assertMatch((await check())[0]!, /"a" does not exist/);
+      await using sink = await openSink(driver, options("a"));
+      await sink.write(['{"n":1}']);
+      assertMatch(
+        (await sink.write([
+          '{"n":1}',
+          "[]",
+          '{"n":"x"}',
+          '{"n":1,"n":2}',
+          '{\n"n":2}',
+        ])).join(),
+        /^ok,.*JSON object.*mapper_parsing_exception.*Duplicate field.*,ok$/,
+      );
+      assertEquals(await server.documents("a"), ['{"n":1}', '{"n":2}']);
+      assertEquals(await check(), []);
+    },
+  );
+
+  await step(
+    "sink replaces by the user's id, in the index of the day",
+    async () => {
+      const dated = options("b-{{date}}", { id: "json.id" });
+      assertEquals(await driver.check!(dated, stageOf()), []);
+      await using sink = await openSink(driver, dated);
+      const eventTime = { seconds: 86_400n, nanos: 0 };
+      const results = await sink.write(
+        [{ id: '"\n', n: 1 }, {}, { id: "é".repeat(257) }, { id: '"\n', n: 2 }]
+          .map((json) => ({
+            eventTime,
+            payload: bytesOf(JSON.stringify(json)),
+          })),
+      );
+      assertMatch(results.join(), /^ok,.*512 bytes.*512 bytes.*,ok$/);
+      assertEquals(await server.documents("b-1970-01-02"), [
+        '{"id":"\\"\\n","n":2}',
+      ]);
+    },
+  );
+
+  await step("sink warns if a repeat can reach a second index", async () => {
+    await server.ask("PUT", "rolls-1", {
+      aliases: { rolls: { is_write_index: true } },
+    });
+    for (
+      const [index, warning] of [["rolls", /^[^\n]*rollover.*rolls-1/s], [
+        "f-{{date}}",
+        /ingestion/,
+      ], ["rolls-1", /^$/]] as const
+    ) {
+      const stage = stageOf();
+      await using sink = await openSink(driver, options(index), stage);
+      await sink.write(["{}"]);
+      assertMatch(stage.logged.splice(0).join(), warning);
+      await sink.write(["{}"]);
+      assertEquals(stage.logged, []);
+    }
+  });
+
+  await step("sink takes the id out of a document that has `_id`", async () => {
+    await using sink = await openSink(driver, options("d", { id: "json._id" }));
+    await sink.write([
+      '{"_id":"k","n":1}',
+      '{"n":\n2.5, "_id" : "k","_idé":{"a":"_id"}}',
+    ]);
+    assertEquals(await server.documents("d"), [
+      '{"n":2.5,"_idé":{"a":"_id"}}',
+    ]);
+  });
+
+  await step(
+    "sink names the cause of each of thousands of refusals",
+    async () => {
+      await server.ask("PUT", "e", {
+        settings: { "index.mapping.total_fields.limit": 2 },
+        mappings: {
+          properties: { n: { type: "long" }, term: { type: "keyword" } },
+        },
+      });
+      await using sink = await openSink(driver, options("e"));
+      const results = await sink.write([
+        '{"third":1}',
+        JSON.stringify({ term: "x".repeat(40_000) }),
+        ...Array.from({ length: 2_000 }, (_, n) => `{"n":"x${n}"}`),
+        '{"n":1}',
+      ]);
+      assertMatch(results[0]!, /Limit of total fields/);
+      assertMatch(results[1]!, /immense term/);
+      assertMatch(results.at(-2)!, /x1999/);
+      assertEquals(await server.documents("e"), ['{"n":1}']);
+    },
+  );
+
+  await step("sink blames no document for the state of the index", async () => {
+    await using piped = await openSink(
+      driver,
+      options("a", { pipeline: "none" }),
+    );
+    await rejection(piped.write(["{}"]), Code.Aborted);
+    await using sink = await openSink(driver, options("a"));
+    const full = "index.blocks.read_only_allow_delete";
+    await server.ask("PUT", "a/_settings", { [full]: true });
+    await rejection(sink.write(["{}"]), Code.Unavailable);
+    await server.ask("PUT", "a/_settings", { [full]: null });
+    await server.ask("POST", "a/_close");
+    await rejection(sink.write(["{}"]), Code.Aborted);
+  });
+
+  await step("sink keeps the results beside a read-only index", async () => {
+    await server.ask("PUT", "c-1970-01-01", {
+      settings: { "index.blocks.write": true },
+    });
+    await using sink = await openSink(driver, options("c-{{date}}"));
+    const results = await sink.write([0n, 86_400n].map((seconds) => ({
+      eventTime: { seconds, nanos: 0 },
+      payload: bytesOf(`{"n":${seconds}}`),
+    })));
+    assertMatch(results.join(), /403: cluster_block_exception.*,ok$/);
+    assertEquals(await server.documents("c-1970-01-02"), ['{"n":86400}']);
+  });
+});
+
+Deno.test("elasticsearch check refuses wrong credentials", async () => {
+  await using server = Deno.serve({
+    hostname: "127.0.0.1",
+    port: 0,
+    onListen: () => {},
+  }, () => new Response("Unauthorized", { status: 401 }));
+  const url = `http://127.0.0.1:${server.addr.port}`;
+  const options = optionsOf(elasticsearchSink, { url, index: "a" });
+  await rejection(driver.check!(options, stageOf()), Code.FailedPrecondition);
+});
+
+Deno.test("elasticsearch sink repeats only rejected documents and their later versions", async () => {
+  const items = [201, 429, 201, 200].map((status) => ({ index: { status } }));
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    () => Response.json({ items }),
+  );
+  const url = `http://127.0.0.1:${server.addr.port}`;
+  await using sink = await openSink(
+    driver,
+    optionsOf(elasticsearchSink, { url, index: "a", id: "json.id" }),
+  );
+  assertEquals(
+    await sink.write([1, 2, 3, 2].map((id) => `{"id":${id}}`)),
+    ["ok", "not tried", "ok", "not tried"],
+  );
+});
+
+Deno.test("elasticsearch sink takes a conflict for a repeat only if the id exists", async () => {
+  const items = [
+    "[1]: version conflict, document already exists (current version [1])",
+    "[other]: version conflict, document already exists (current version [1])",
+    "[3]: version conflict, current version [2] is higher",
+  ].map((reason) => ({
+    create: { status: 409, error: { type: "conflict", reason } },
+  }));
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    () => Response.json({ items }),
+  );
+  const url = `http://127.0.0.1:${server.addr.port}`, stage = stageOf();
+  const given = { url, index: "a", id: "json.id", on_conflict: "nothing" };
+  await using sink = await openSink(
+    driver,
+    optionsOf(elasticsearchSink, given),
+    stage,
+  );
+  const results = await sink.write([1, 2, 3].map((id) => `{"id":${id}}`));
+  assertMatch(results.join(), /^ok,ok,.*409.*is higher$/);
+  assertEquals(stage.logged.length, 1);
+  assertMatch(stage.logged[0]!, /not stored.*other/s);
+});

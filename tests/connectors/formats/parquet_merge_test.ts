@@ -1,0 +1,319 @@
+/** The option `merge` with real stores: the files that it makes, and what it does after a crash. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { stringify } from "yaml";
+import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
+import { driver } from "../../../lib/connector/builtin/file/sink.ts";
+import { Bucket } from "../../../lib/connector/builtin/s3/bucket.ts";
+import { s3Sink } from "../../../lib/connector/builtin/s3/definition.ts";
+import { uploadPartBytesMin } from "../../../lib/connector/builtin/s3/limits.ts";
+import { objectStore } from "../../../lib/connector/builtin/s3/merge_store.ts";
+import { driver as s3Driver } from "../../../lib/connector/builtin/s3/sink.ts";
+import { digest } from "../../../lib/connector/digest.ts";
+import { FileMerger } from "../../../lib/connector/files/file_merger.ts";
+import { mergeAttemptsMax } from "../../../lib/connector/files/limits.ts";
+import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
+import { ByteWriter } from "../../../lib/data/byte_writer.ts";
+import { parquetGroupBytes } from "../../../lib/formats/limits.ts";
+import { format } from "../../../lib/formats/parquet/format.ts";
+import { batchOf } from "../../fixtures/drivers/batches.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  stageOf,
+  textOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";
+import { inFolder } from "../../fixtures/process/in_folder.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { ManualTime } from "../../fixtures/time/manual_time.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { minioMissing, MinioServer } from "../servers/minio.ts";
+import { peers, peersMissing } from "../servers/parquet_peers.ts";
+
+const namesIn = (folder: string) =>
+  Array.from(Deno.readDirSync(folder), ({ name }) => name).sort();
+
+/** A text whose page has at least about this size. */
+function noise(bytes: number): string {
+  const part = () => crypto.getRandomValues(new Uint8Array(1 << 16)).toBase64();
+  return Array.from({ length: bytes >> 16 }, part).join("");
+}
+
+async function fileOf(json: string): Promise<Uint8Array> {
+  const writer = format.writer(undefined), row = new ByteWriter();
+  writer.row(batchOf([{ payload: bytesOf(json) }]), 0, row);
+  return await writer.file([row.written]);
+}
+
+testOrSkip(
+  peersMissing,
+  "a merged file has large row groups, whose statistics cover all their rows",
+  () =>
+    inFolder(async (folder) => {
+      const options = { folder, format: "parquet", merge: {} };
+      const value_schema = {
+        text: JSON.stringify({
+          type: "record",
+          name: "Row",
+          fields: [
+            { name: "n", type: ["null", "long"] },
+            { name: "text", type: ["null", "string"] },
+          ],
+        }),
+      };
+      await using sink = await openSink(
+        driver,
+        optionsOf(fileSink, { ...options, value_schema }),
+      );
+      const text = noise(0.6 * parquetGroupBytes);
+      const numbers = [null, 5, -(2 ** 40), 2 ** 40, null, 7, 8, -1];
+      for (const [at, n] of numbers.entries()) {
+        await sink.write([
+          JSON.stringify({ n, ...(at === 4 || at === 5) && { text } }),
+        ]);
+      }
+      await sink.finish();
+      assertEquals(namesIn(folder).length, 1);
+      const name = namesIn(folder)[0]!;
+      assertEquals(JSON.parse(await peers(folder, "groups", name)), [
+        [6, -(2 ** 40), 2 ** 40, 2],
+        [2, -1, 8, 0],
+      ]);
+      assertEquals(
+        JSON.parse(await peers(folder, "query", `select n from '${name}'`)),
+        numbers.map((n) => [n]),
+      );
+    }),
+);
+
+Deno.test("once merges the files of all partitions before it ends", async () => {
+  const lines = Array.from(
+    { length: 1_200 },
+    (_, n) => `{"n":${n},"c":${n % 40}}`,
+  );
+  const file = {
+    folder: "out",
+    format: "parquet",
+    partition_by: ["json.c"],
+    merge: {},
+  };
+  using folder = new OnceFolder().write("in.jsonl", `${lines.join("\n")}\n`)
+    .pipeline({
+      read: { connector: { file: { path: "in.jsonl" } } },
+      write: { connector: { file }, batch: { max_records: 400 } },
+    });
+  const { written, dead_letters } = await folder.once();
+  assertEquals([written, dead_letters], [lines.length, 0]);
+  const found: unknown[] = [];
+  for (const below of folder.names("out")) {
+    const [name, other] = folder.names(`out/${below}`);
+    assertEquals(other, undefined);
+    const bytes = Deno.readFileSync(`${folder.path}/out/${below}/${name}`);
+    found.push(...(await binaryRowsOf("parquet", bytes)).flat());
+  }
+  assertEquals(found.sort(), lines.sort());
+});
+
+Deno.test("once waits for the server of a merge as long as --wait says", async () => {
+  let requests = 0;
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    ({ url }) => {
+      if (url.includes("list-type")) return new Response("</ListBucketResult>");
+      requests++;
+      return new Response(null, { status: 503 });
+    },
+  );
+  const s3 = {
+    endpoint: `http://127.0.0.1:${server.addr.port}`,
+    bucket: "lake",
+    access_key_id: "a",
+    secret_access_key: "b",
+    format: "parquet",
+    merge: {},
+  };
+  using folder = new OnceFolder().write("in.jsonl", "").pipeline({
+    r: { connector: { file: { path: "in.jsonl" } } },
+    w: { connector: { s3 } },
+  });
+  const { error } = await folder.once("--wait 0s", 69);
+  assertMatch(`${error}`, /^Stage "w" .* cannot merge .*answered 503/);
+  assert(requests < mergeAttemptsMax, `${requests} requests`);
+});
+
+Deno.test("a router finishes the merge of a crashed run, although no record comes", async () => {
+  const small = ["1.parquet", "2.parquet"];
+  const large = `1-${digest(small).slice(0, 16)}.parquet`;
+  const crash = (folder: string): string => {
+    Deno.mkdirSync(`${folder}/out`);
+    Deno.writeTextFileSync(`${folder}/in.jsonl`, "");
+    for (const name of [large, ...small, `.merge-${digest(["p", "w", "1"])}`]) {
+      const plan = JSON.stringify([large, ...small]);
+      Deno.writeTextFileSync(`${folder}/out/${name}`, plan);
+    }
+    return `${folder}/out`;
+  };
+  const r = { connector: { file: { path: "in.jsonl" } } };
+  const w = {
+    connector: { file: { folder: "out", format: "parquet", merge: {} } },
+  };
+  using folder = new OnceFolder().pipeline({ r, w });
+  crash(folder.path);
+  await folder.once();
+  assertEquals(folder.names("out"), [large]);
+
+  await using router = await HostedRouter.start();
+  const out = crash(router.folder);
+  await router.apply(stringify({
+    id: "p",
+    enabled: true,
+    stages: [{ id: "r", ...r }, { id: "w", ...w }],
+    edges: ["r -> w"],
+  }));
+  await until(() => `${namesIn(out)}` === large);
+});
+
+testOrSkip(minioMissing, "merge with MinIO", async ({ step }) => {
+  await using minio = await MinioServer.start();
+  /** Returns the status that replaces the answer of the server. */
+  type Fault = (method: string, target: string) => number | false;
+  const healthy: Fault = () => false;
+  const keysIn = async (bucket: string): Promise<string[]> =>
+    (await minio.ask("GET", `${bucket}?list-type=2`))
+      .match(/(?<=<Key>)[^<]*/g) ?? [];
+
+  /** One run of a sink that writes these rows as two files. It has no time for a second attempt. */
+  async function run(name: string, fault: Fault, rows: readonly string[] = []) {
+    const options = optionsOf(s3Sink, {
+      endpoint: minio.url,
+      bucket: name,
+      ...minio.keys,
+      part_bytes: uploadPartBytesMin,
+    });
+    const stage = stageOf();
+    using bucket = new Bucket(options, new AwsCredentials(options, stage));
+    const send = bucket.send.bind(bucket), ask = bucket.ask.bind(bucket);
+    const faulty = (method = "GET", target: string) => {
+      const status = fault(method, target);
+      const body = new Uint8Array(0), headers = new Headers();
+      return status &&
+        Promise.resolve({
+          origin: "",
+          ok: status < 300,
+          status,
+          headers,
+          body,
+        });
+    };
+    bucket.send = (key, request, query = {}) =>
+      faulty(request.method, `${key}?${Object.keys(query)}`) ||
+      send(key, request, query);
+    bucket.ask = (query, request) =>
+      faulty(request.method, `?${Object.keys(query)}`) || ask(query, request);
+    const store = objectStore(bucket, options), files = [];
+    for (const [n, row] of rows.entries()) {
+      files.push(await fileOf(row));
+      await store.write(
+        `${n}.parquet`,
+        [files[n]!],
+        new AbortController().signal,
+      );
+    }
+    const merge = { bytes: 1e9, after: 1_000 };
+    const merger = new FileMerger(store, merge, stage, new ManualTime());
+    for (const [n, file] of files.entries()) {
+      merger.add(`${n}.parquet`, file, "");
+    }
+    await merger.close();
+    const uploads = await ask({
+      uploads: "",
+      prefix: `0-${digest(["0.parquet", "1.parquet"]).slice(0, 16)}.parquet`,
+    }, {});
+    return {
+      log: stage.logged.join(),
+      uploads: textOf(uploads.body).split("<Upload>").length - 1,
+    };
+  }
+  const isMerged = async (name: string) =>
+    assertMatch(`${await keysIn(name)}`, /^0-\w+\.parquet$/);
+
+  await step("joins no objects whose names have different dates", async () => {
+    await minio.ask("PUT", "dated");
+    await using sink = await openSink(
+      s3Driver,
+      optionsOf(s3Sink, {
+        endpoint: minio.url,
+        bucket: "dated",
+        ...minio.keys,
+        prefix: "logs/{{date}}_",
+        format: "parquet",
+        merge: {},
+      }),
+    );
+    for (const n of [1, 2]) {
+      const payload = bytesOf(`{"n":${n}}`);
+      await sink.write([0n, 90_000n].map((seconds) => (
+        { payload, eventTime: { seconds, nanos: 0 } }
+      )));
+    }
+    await sink.finish();
+    assertEquals(
+      (await keysIn("dated")).map((key) => key.split("_")[0]),
+      ["logs/1970-01-01", "logs/1970-01-02"],
+    );
+  });
+
+  await step("takes no refusal for a missing object", async () => {
+    await minio.ask("PUT", "refused");
+    let deletes = 0;
+    await run(
+      "refused",
+      (_, target) => target === "?delete" && ++deletes > 2 && 500,
+      ['{"a":1}', '{"a":2}'],
+    );
+    const doubled = await keysIn("refused");
+    assertEquals(doubled.length, 4);
+    for (const status of [200, 400, 403, 404, 500]) {
+      for (const start of [".merge-", "0-"]) {
+        const { log } = await run(
+          "refused",
+          (_, target) => target.startsWith(start) && status,
+        );
+        assertMatch(log, new RegExp(`Cannot read.*answered ${status}`, "s"));
+        assertEquals(await keysIn("refused"), doubled);
+      }
+    }
+    assertEquals((await run("refused", healthy)).log, "");
+    await isMerged("refused");
+  });
+
+  await step("works if a missing object has status 403", async () => {
+    await minio.ask("PUT", "hidden");
+    const { log } = await run(
+      "hidden",
+      (method, target) =>
+        (method === "HEAD" || method === "GET" && target[0] === ".") && 403,
+      ['{"a":1}', '{"a":2}'],
+    );
+    assertEquals(log, "");
+    await isMerged("hidden");
+  });
+
+  await step("aborts the upload of a crashed run", async () => {
+    await minio.ask("PUT", "parts");
+    const row = `{"text":"${noise(0.6 * uploadPartBytesMin)}"}`;
+    let isDead = false;
+    const crashed = await run(
+      "parts",
+      (_, target) => (isDead ||= target.endsWith("?uploadId")) && 503,
+      [row, row],
+    );
+    assert(isDead);
+    assertEquals(crashed.uploads, 1);
+    assertEquals(await run("parts", healthy), { log: "", uploads: 0 });
+    assertEquals(await keysIn("parts"), ["0.parquet", "1.parquet"]);
+  });
+});

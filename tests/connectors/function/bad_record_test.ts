@@ -1,0 +1,105 @@
+/** Goal: a record at which a function's server always fails stops no other, and an outage costs no record. */
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { DeadLetterClient, SourceClient } from "@conveyor/grpc";
+import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+const echo = ({ pathname }: URL) => new Response(pathname.slice(1));
+const answering = (status: number) => () => new Response(null, { status });
+
+Deno.test("a function with hosts tells a bad record from an outage", async (t) => {
+  await using api = new LoopbackApi(echo);
+  await using router = await HostedRouter.start();
+  // A record with "-" passes without a request, so it proves nothing. The request for "silent" has little time.
+  // A record with "+" uses node:http.
+  await router.apply(`
+id: p
+enabled: true
+stages:
+  - { id: in, source: in }
+  - id: ask
+    retry: { max_attempts: 2, initial_backoff: 1ms, max_backoff: 2ms }
+    function:
+      hosts: ["${api.host}"]
+      concurrency: 4
+      code: |
+        import http from "node:http";
+        const byNode = (url) => new Promise((done, fail) =>
+          http.get(url, (answer) => {
+            const { statusCode: status } = answer.resume();
+            if (status === 200) done();
+            else fail(Object.assign(new Error("answered " + status), { status }));
+          }).on("error", fail));
+        export default async (r) => {
+          if (r.text[0] === "-") return r;
+          if (r.text[0] === "+") return await byNode("${api.url}/" + r.text.slice(1)).then(() => r);
+          const signal = r.text === "silent" ? AbortSignal.timeout(20) : null;
+          return { text: await (await fetch("${api.url}/" + r.text, { signal })).text() };
+        };
+  - { id: out, connector: log }
+edges: [in -> ask -> out]`);
+  await using source = await SourceClient.connect(router.url, "in");
+  await using letters = await DeadLetterClient.connect(router.url);
+  const push = (texts: readonly string[], hasKeys = false) =>
+    source.push(texts.map((text) => ({
+      key: bytes(hasKeys ? text : ""),
+      payload: bytes(text),
+    })));
+  let seen = 0;
+  const assertEnd = async (written: readonly string[], reason?: string) => {
+    await until(() => router.logged.length >= seen + written.length);
+    assertEquals(router.logged.slice(seen), written);
+    seen += written.length;
+    const found = await Array.fromAsync(letters.list({ pipelineId: "p" }));
+    assertEquals(found.length, reason ? 1 : 0);
+    if (reason) assertStringIncludes(found[0]!.errorMessage, reason);
+    await letters.discard({ pipelineId: "p" });
+  };
+
+  for (
+    const [status, hasKeys, via] of [[500, true, ""], [502, false, ""], [
+      503,
+      true,
+      "",
+    ], [504, false, "+"]] as const
+  ) {
+    await t.step(`${status} for all records, and then for one`, async () => {
+      api.requests.length = 0;
+      api.answer = answering(status);
+      const good = ["-1", "-2", `${via}a`, `${via}b`];
+      const pushed = push([`${via}bad`, ...good], hasKeys);
+      await until(() => api.requests.length > 80);
+      assertEquals((await letters.stats()).count, 0n);
+      api.answer = (url) =>
+        url.pathname === "/bad" ? answering(status)() : echo(url);
+      await pushed;
+      await assertEnd(good, `answered ${status}`);
+    });
+  }
+
+  await t.step("no answer for one record", async () => {
+    const end = Promise.withResolvers<void>();
+    api.answer = async (url) => {
+      if (url.pathname === "/silent") await end.promise;
+      return echo(url);
+    };
+    await push(["a", "silent", "b"]).finally(end.resolve);
+    await assertEnd(["a", "b"], "Cannot reach");
+  });
+
+  for (const [status, times] of [[503, 5], [429, 30]] as const) {
+    await t.step(`${status} for each record ${times} times`, async () => {
+      api.requests.length = 0;
+      api.answer = (url) =>
+        url.pathname[1] === "x" &&
+          api.requests.filter((path) => path === url.pathname).length <= times
+          ? answering(status)()
+          : echo(url);
+      const texts = [..."12345678"].flatMap((n) => [`x${n}`, n, n, n]);
+      await push(texts);
+      await assertEnd(texts);
+    });
+  }
+});

@@ -1,0 +1,371 @@
+/** The host of connectors, with a real router and pipeline files. */
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertStringIncludes,
+} from "@std/assert";
+import { globSync } from "node:fs";
+import config from "../../../deno.json" with { type: "json" };
+import { pause } from "../../../lib/base/pause.ts";
+import { serveSink } from "../../../lib/connector/kit/serve_sink.ts";
+import { serveSource } from "../../../lib/connector/kit/serve_source.ts";
+import { ctl } from "../../fixtures/process/ctl.ts";
+import { freePorts } from "../../fixtures/process/free_ports.ts";
+import { inFolder } from "../../fixtures/process/in_folder.ts";
+import {
+  HostedRouter,
+  onLoopback,
+} from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { pageExample } from "../recipes/page_example.ts";
+
+function ticks(options: string): string {
+  return `id: ticks
+enabled: true
+stages:
+  - { id: clock, connector: { generate: { ${options} } } }
+  - { id: out, connector: log }
+edges: [clock -> out]
+`;
+}
+
+function upTo(count: number): string[] {
+  return Array.from({ length: count }, (_, at) => `${at + 1}`);
+}
+
+Deno.test("a hosted source continues at its cursor after an update and a restart, and starts again after a reset", async () => {
+  const counting = (count: number) =>
+    ticks(`rate: 1000, count: ${count}, template: "{{n}}"`);
+  await using router = await HostedRouter.start();
+  assertEquals(await router.apply(counting(3)), "");
+  await until(() => router.logged.length === 3);
+  await router.apply(counting(5));
+  await until(() => router.logged.includes("5"));
+  assertEquals(router.logged, upTo(5));
+
+  await router.restart("SIGTERM");
+  assertMatch(
+    (await router.ctl("offsets", "ticks/clock")).stdout,
+    /^PARTITION +NEXT +HELD BACK BY +WATERMARK +RESUMES\n0 +\d+ +- +- +after record 5\n$/,
+  );
+  await router.apply(counting(6));
+  await until(() => router.logged.includes("6"));
+  assertEquals(router.logged, ["6"]);
+
+  const { stdout } = await router.ctl("get", "ticks");
+  assertStringIncludes((await router.tryApply(stdout)).stdout, "unchanged");
+  const refused = await router.ctl(
+    "offsets",
+    "reset",
+    "ticks/clock",
+    "--yes",
+    "--to",
+    "2",
+  );
+  assertStringIncludes(refused.stderr, "can only start again at its beginning");
+  assertEquals(
+    (await router.ctl(
+      "offsets",
+      "reset",
+      "ticks/clock",
+      "--yes",
+      "--to=earliest",
+    )).stderr,
+    "",
+  );
+  await until(() => router.logged.length === 7);
+  assertEquals(router.logged, ["6", ...upTo(6)]);
+});
+
+Deno.test("a connector gets only the secrets that the operator has granted, and none is shown", async () => {
+  await using router = await HostedRouter.start({
+    args: ["--connector-env", "SHOP_*", "--connector-dirs", "secrets"],
+    env: { SHOP_WORD: "sesame", OTHER: "x" },
+  });
+  const refusal = async (template: string) =>
+    (await router.tryApply(ticks(`template: "${template}"`))).stderr;
+  assertStringIncludes(
+    await refusal("${env:OTHER}"),
+    'pipeline.yaml:4: stages[0].connector cannot work: Connectors may not use "OTHER": start the router with --connector-env=OTHER',
+  );
+  assertStringIncludes(
+    await refusal("${file:secrets/../pipeline.yaml}"),
+    "--connector-dirs",
+  );
+  assertStringIncludes(
+    await refusal("${env:SHOP_NONE}"),
+    "the variable is not set",
+  );
+  await Deno.mkdir(`${router.folder}/secrets`);
+  await Deno.writeTextFile(`${router.folder}/secrets/word`, "{{hidden}}\n");
+  const invalid = await refusal("${file:secrets/word}");
+  assertStringIncludes(
+    invalid,
+    "template must be a text whose placeholders are",
+  );
+  assert(!invalid.includes("hidden"), invalid);
+
+  await Deno.writeTextFile(`${router.folder}/secrets/word`, "open\r\n");
+  await router.apply(
+    ticks('count: 1, template: "${file:secrets/word} ${env:SHOP_WORD}"'),
+  );
+  await until(() => router.logged.length > 0);
+  assertEquals(router.logged, ["open sesame"]);
+  assertStringIncludes(
+    (await router.ctl("get", "ticks")).stdout,
+    "${env:SHOP_WORD}",
+  );
+});
+
+async function withCrashingSink(folder: string): Promise<HostedRouter> {
+  const driver = import.meta.resolve(
+    "../../../lib/connector/builtin/log/sink.ts",
+  );
+  const imports = {
+    ...config.imports,
+    [driver]: import.meta.resolve("../../fixtures/drivers/crashing_sink.ts"),
+  };
+  await Deno.writeTextFile(`${folder}/map.json`, JSON.stringify({ imports }));
+  return await HostedRouter.start({
+    deno: [...onLoopback, "--frozen", `--import-map=${folder}/map.json`],
+  });
+}
+
+Deno.test("a connector that fills its heap loses no record", () =>
+  inFolder(async (folder) => {
+    await using router = await withCrashingSink(folder);
+    await Deno.writeTextFile(`${router.folder}/fill`, "");
+    await router.apply(
+      ticks('count: 2, rate: 1000, template: "{{n}}"')
+        .replace("log", "log, retry: { attempt_timeout: 5s }"),
+    );
+    await until(() => router.logged.includes("2"));
+    assertEquals([...new Set(router.logged)], upTo(2));
+  }));
+
+Deno.test("a connector that crashes or blocks shows in the status, restarts without a loss, and leaves the Worker of the others", () =>
+  inFolder(async (folder) => {
+    await using router = await withCrashingSink(folder);
+    const others = ["a", "b", "c"];
+    await router.apply(
+      others.map((id) =>
+        ticks(`rate: 20, template: "${id}{{n}}"`).replace("ticks", id)
+      ).join("---\n"),
+    );
+    const arrived = (
+      id: string,
+    ) => [
+      ...new Set(
+        router.logged.flatMap((text) =>
+          new RegExp(`^${id}(\\d+)$`).exec(text)?.[1] ?? []
+        ),
+      ),
+    ];
+    await until(() => others.every((id) => arrived(id).length > 0));
+    await Deno.writeTextFile(`${router.folder}/crash`, "");
+    await router.apply(
+      ticks('rate: 1000, count: 2, template: "{{n}}"').replace(
+        "log",
+        "log, retry: { attempt_timeout: 5s }",
+      ),
+    );
+    await until(() =>
+      router.process.lines.filter((line) =>
+        line.includes("Connector restarts stage=ticks/")
+      )
+        .length >= 5
+    );
+    assertStringIncludes(
+      (await router.ctl("status", "ticks")).stdout,
+      "Connector log crashed: a bug in a library",
+    );
+    await Deno.rename(`${router.folder}/crash`, `${router.folder}/block`);
+    const before = router.process.lines.length;
+    await router.process.line("its thread was blocked");
+    await Deno.remove(`${router.folder}/block`);
+    await until(() => arrived("").length === 2);
+    assertEquals(arrived(""), upTo(2));
+    for (const id of others) {
+      await until(() => arrived(id).length >= 200);
+      assertEquals(arrived(id), upTo(arrived(id).length));
+    }
+    assertEquals(
+      router.process.lines.slice(before).filter((line) =>
+        /Connector restarts stage=[abc]/.test(line)
+      ),
+      [],
+    );
+  }));
+
+Deno.test("a router fetches the library of a connector only when a pipeline names it", () =>
+  inFolder(async (cache) => {
+    const libraries = (): string[] =>
+      globSync(`${cache}/npm/*/{*,@*/*}/[0-9]*`).map((path) =>
+        path.split("/").at(-2)!
+      )
+        .filter((name) =>
+          /kafka|postgres|^pg|jetstream|redis|aws4|vega/.test(name)
+        );
+    // The environment can have a proxy or a registry of its own.
+    await using router = await HostedRouter.start({
+      env: { ...Deno.env.toObject(), DENO_DIR: cache },
+    });
+    await router.apply(ticks("count: 1"));
+    await until(() => router.logged.length === 1);
+    assertEquals(libraries(), []);
+    const [port] = freePorts(1);
+    const postgres =
+      `{ postgres: { url: "postgres://127.0.0.1:${port}/a", table: a } }`;
+    assertStringIncludes(
+      await router.apply(ticks("").replace("log", postgres)),
+      'Stage "out": not checked',
+    );
+    await until(() => libraries().length > 0);
+    assertEquals(libraries(), ["postgres"]);
+  }));
+
+Deno.test("a service with cursors continues after its last settled record", async () => {
+  await using router = await HostedRouter.start();
+  await router.apply(
+    ticks("").replace(/connector: \{ generate.*\} \}(?= \})/, "source: pages"),
+  );
+  for (const count of [3, 5]) {
+    let stored = "";
+    await using _source = await serveSource({
+      async *read({ cursor = "page 0" }) {
+        for (const n of upTo(count).slice(Number(cursor.slice(5)))) {
+          yield { cursor: `page ${n}`, payload: new TextEncoder().encode(n) };
+        }
+      },
+      stored: (_partition, cursor) => void (stored = cursor),
+    }, {
+      address: "127.0.0.1:0",
+      sourceId: "pages",
+      register: {
+        router: router.url,
+        service: { serviceId: `pages-${count}`, name: "pages" },
+      },
+    });
+    await until(() =>
+      stored === `page ${count}` && router.logged.length >= count
+    );
+    assertEquals(router.logged, upTo(count));
+  }
+});
+
+Deno.test("another router continues a hosted source when its router is killed", async () => {
+  const addresses = freePorts(3).map((port) => `127.0.0.1:${port}`);
+  const peers = addresses.map((address, at) => `${at + 1}=${address}`).join();
+  await using stack = new AsyncDisposableStack();
+  const routers = await Promise.all(
+    addresses.map(async (address, at) =>
+      stack.use(
+        await HostedRouter.start({
+          args: [
+            `--node-id=${at + 1}`,
+            `--raft-addr=${address}`,
+            `--peers=${peers}`,
+          ],
+        }),
+      )
+    ),
+  );
+  await routers[0]!.apply(ticks('rate: 1000, count: 4000, template: "{{n}}"'));
+  const owner = () => routers.find(({ logged }) => logged.includes("2000"));
+  await until(() => owner() !== undefined);
+  owner()!.process.signal("SIGKILL");
+  const all = () => routers.flatMap(({ logged }) => logged);
+  await until(() => all().includes("4000"));
+  assertEquals(new Set(all()), new Set(upTo(4_000)));
+  assert(all().length < 6_000, "the next router must start at the cursor");
+});
+
+Deno.test("a router with scoped permissions names the one that connectors need, and then runs them", async () => {
+  const deno = [
+    "--allow-net=127.0.0.1",
+    "--allow-read=data",
+    "--allow-write=data",
+    "--ignore-env",
+  ];
+  await using router = await HostedRouter.start({
+    deno,
+    args: ["--connector-hosts=127.0.0.1"],
+  });
+  const { stderr } = await router.tryApply(ticks("count: 1"));
+  deno.push(/--allow-read=\S+/.exec(stderr)![0]);
+  await router.restart();
+  assertEquals(await router.apply(ticks("count: 1")), "");
+  await until(() => router.logged.length === 1);
+});
+
+Deno.test("the file with generate and log in the manual runs as it stands", async () => {
+  await using router = await HostedRouter.start();
+  await router.apply(pageExample("../connectors"));
+  await until(() => router.logged.length === 3);
+  assertEquals(router.logged, ["tick 1", "tick 2", "tick 3"]);
+});
+
+Deno.test("an update of a hosted source does not repeat the records in flight", async () => {
+  const file = (count: number) =>
+    ticks(`rate: 1000, count: ${count}, template: "{{n}}"`).replace(
+      "connector: log",
+      "sink: slow",
+    );
+  await using router = await HostedRouter.start();
+  const written: string[] = [];
+  let delayMs = 100;
+  await using _sink = await serveSink(async ({ payload }) => {
+    await pause(delayMs);
+    written.push(new TextDecoder().decode(payload));
+  }, {
+    address: "127.0.0.1:0",
+    concurrency: 1,
+    register: {
+      router: router.url,
+      service: { serviceId: "slow-1", name: "slow" },
+    },
+  });
+  await router.apply(file(200));
+  await until(() => written.length > 0);
+  await router.apply(file(201));
+  // The sink stays slow until the new connector is ready.
+  const slowCount = Math.min(200, written.length + 20);
+  await until(() => written.length >= slowCount);
+  delayMs = 0;
+  await until(() => written.includes("201"));
+  assertEquals(written, upTo(201));
+});
+
+Deno.test("apply --dry-run warns of a password in a URL", async () => {
+  const path = await Deno.makeTempFile({ suffix: ".yaml" });
+  await Deno.writeTextFile(
+    path,
+    `{ id: a, edges: [in -> out], stages: [{ id: in, connector: generate },
+      { id: out, connector: { redis: { url: "redis://:lovelace@127.0.0.1:1", stream: a } } }] }`,
+  );
+  const { stderr } = await ctl(["apply", "--dry-run", "-f", path]);
+  await Deno.remove(path);
+  assertStringIncludes(stderr, "has a password in a URL");
+});
+
+Deno.test("a reset is refused for a source that cannot go back", async () => {
+  await using router = await HostedRouter.start();
+  await router.apply(JSON.stringify({
+    id: "hooks",
+    stages: [
+      { id: "in", connector: { http: { listen: "127.0.0.1:1" } } },
+      { id: "out", connector: "log" },
+    ],
+    edges: ["in -> out"],
+  }));
+  const { code, stderr } = await router.ctl(
+    "offsets",
+    "reset",
+    "hooks/in",
+    "--yes",
+    "--to=earliest",
+  );
+  assertEquals(code === 0, false);
+  assertStringIncludes(stderr, "a port keeps no records");
+});

@@ -1,0 +1,212 @@
+/** A mirror that lacks changes must stop, and `recopy` alone must mend it. */
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { natsMissing, NatsServer } from "../servers/nats.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { Trial } from "./trial.ts";
+
+testOrSkip(postgresMissing, "a mirror that lacks rows", async (t) => {
+  await using server = await PostgresServer.start();
+  await using router = await HostedRouter.start();
+  const start = (id: string) => Trial.start(server, router, id);
+  const items = `create table items (id int primary key, name text);
+    insert into items select n, 'name ' || n from generate_series(1, 5) n`;
+  const others = items.replaceAll("items", "others");
+
+  await t.step(
+    "says that a new target has missed the copy, and recopy mends it",
+    async () => {
+      await using trial = await start("late");
+      const { source, target } = trial;
+      await source.unsafe(`${items}; ${others}`);
+      await trial.apply({ sink: { table: "first.{{table}}" } });
+      await until(async () =>
+        (await router.ctl("status")).stdout.includes("2 of 2 tables copied")
+      );
+      assertStringIncludes(
+        await trial.apply(),
+        "The target has none of the tables",
+      );
+      await source`delete from items where id = 1`;
+      await trial.stopped("copy", "Run: conveyor recopy late");
+      await source`delete from others where id = 1`;
+      await router.ctl("recopy", "late", "items");
+      await source`delete from others where id = 2`;
+      await trial.equal();
+      assertEquals((await target`table first.items`).length, 5);
+
+      // The earlier acceptance must not hide a second loss.
+      await target`drop table others`;
+      await source`delete from others where id = 3`;
+      await trial.stopped("copy", "Run: conveyor recopy late");
+      await router.ctl("gaps", "accept", "late");
+      await trial.equal();
+      assertEquals((await router.ctl("gaps", "-o", "json")).stdout, "[]\n");
+
+      // These tables have missed the changes since the first recopy.
+      await trial.apply({ sink: { table: "first.{{table}}" } });
+      await source`delete from items where id = 2`;
+      await trial.stopped("copy", "Run: conveyor recopy late");
+    },
+  );
+
+  await t.step(
+    "notices a target that was restored while no router ran",
+    async () => {
+      await using trial = await start("restored");
+      const { source, target } = trial;
+      await source.unsafe(`${items}; ${others}`);
+      await trial.apply();
+      await trial.equal();
+      await target`create table conveyor.backup as table conveyor.mirrors`;
+      await source`delete from items where id = 1`;
+      await trial.equal();
+      await router.ctl("disable", "restored");
+      await router.restart("SIGTERM");
+      await target.unsafe(`insert into items values (1, 'name 1');
+      truncate conveyor.mirrors; insert into conveyor.mirrors table conveyor.backup`);
+      await router.ctl("enable", "restored");
+      await trial.stopped("copy", "has lost changes");
+      await source`delete from others where id = 1`;
+      await router.ctl("recopy", "restored");
+      await trial.equal();
+    },
+  );
+
+  await t.step(
+    "reports the changes that it has missed while it was no mirror",
+    async () => {
+      await using trial = await start("back");
+      await trial.source.unsafe(items);
+      await trial.apply();
+      await trial.equal();
+      await trial.target`create table ops (op text)`;
+      await trial.apply({ sink: { mirror: false, table: "ops" } });
+      await trial.source`delete from items where id = 1`;
+      await until(async () =>
+        (await trial.target`select from ops where op = 'delete'`).length > 0
+      );
+      await trial.apply();
+      assertStringIncludes(
+        (await router.ctl("status")).stdout,
+        "lacks its earlier changes",
+      );
+      await router.ctl("recopy", "back");
+      await trial.equal();
+      assertEquals((await router.ctl("gaps", "-o", "json")).stdout, "[]\n");
+    },
+  );
+
+  await t.step("shows a statement that replaces the primary key", async () => {
+    await using trial = await start("rekeyed");
+    await trial.source.unsafe(items);
+    await trial.apply();
+    for (
+      const [migration, column] of [
+        [
+          `alter table items add part int default 1, drop constraint items_pkey, add primary key (id, part);
+        insert into items values (1, 'again', 2)`,
+          "part",
+        ],
+        ["alter table items drop id, add primary key (name)", "name"],
+      ]
+    ) {
+      await trial.equal();
+      await trial.source.unsafe(migration!);
+      const reason = await trial.stopped("copy", `"${column}" is null`);
+      await trial.target.unsafe(reason.split("Run there: ")[1]!);
+    }
+    await trial.source`insert into items values ('new', 1)`;
+    await trial.equal();
+  });
+
+  await t.step(
+    "sees no gap in a table that is renamed between writes",
+    async () => {
+      await using trial = await start("renamed");
+      const { source } = trial;
+      await source.unsafe(`${items}; ${others}`);
+      await trial.apply();
+      await trial.equal();
+      await source.unsafe(
+        "alter table items rename to a; delete from a where id = 1",
+      );
+      await trial.equal();
+      await source.unsafe(
+        `alter table a rename to b; delete from b where id = 2;
+      alter table b rename to a`,
+      );
+      await trial.equal();
+      await router.ctl("disable", "renamed");
+      await source.unsafe(
+        `alter table a rename to c; delete from c where id = 3;
+      alter table others rename to d; delete from d where id = 1; drop table d`,
+      );
+      await router.ctl("enable", "renamed");
+      await trial.equal();
+    },
+  );
+});
+
+testOrSkip(
+  postgresMissing ?? natsMissing,
+  "a mirror stops at a gap of its buffer until recopy",
+  async () => {
+    await using server = await PostgresServer.start();
+    await using nats = await NatsServer.start();
+    await using router = await HostedRouter.start();
+    await using trial = await Trial.start(server, router, "purged");
+    const { source, target } = trial;
+    const servers = [nats.address];
+    await source`create table items as select generate_series(1, 5) id`;
+    await source`alter table items add primary key (id)`;
+    await trial.apply({
+      buffer: { jetstream: { servers, stream: "purged", partitions: 1 } },
+    });
+    await trial.equal();
+    await target`alter table items add constraint small check (id < 6)`;
+    await source`insert into items values (6)`;
+    await trial.stopped("copy", "small");
+    await router.ctl("disable", "purged");
+    await router.restart();
+    await nats.use(({ manager }) => manager.streams.purge("purged"));
+    await target`alter table items drop constraint small`;
+    await router.ctl("enable", "purged");
+    await until(async () =>
+      (await router.ctl("status", "purged")).stdout
+        .includes("conveyor recopy purged. The source waits")
+    );
+    await router.ctl("recopy", "purged");
+    await trial.equal();
+  },
+);
+
+testOrSkip(
+  postgresMissing,
+  "a mirror takes no dead letter of an earlier version of its pipeline",
+  async () => {
+    await using server = await PostgresServer.start();
+    await using router = await HostedRouter.start();
+    await using trial = await Trial.start(server, router, "letters");
+    const table = "create table items (id int primary key)";
+    await trial.source.unsafe(table);
+    await trial.target.unsafe(table);
+    // The payload of a change has no field "id".
+    await trial.apply({
+      source: { existing_rows: false, tables: ["items"] },
+      sink: { mirror: false, table: "items" },
+    });
+    await trial.source`insert into items values (1)`;
+    await until(async () =>
+      (await router.ctl("letters", "list")).stdout.includes("copy")
+    );
+    await trial.apply();
+    const { stdout, stderr } = await router.ctl("letters", "replay", "--all");
+    assertStringIncludes(stdout + stderr, "would reach a mirror");
+    await router.ctl("letters", "discard", "--pipeline", "letters");
+    await trial.source`insert into items values (2)`;
+    await trial.equal();
+  },
+);

@@ -1,0 +1,298 @@
+/** The PostgreSQL mirror with records that the test makes, for repeats and races that a source rarely shows. */
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
+import { driver } from "../../../lib/connector/builtin/postgres/mirror/sink.ts";
+import {
+  openSink,
+  optionsOf,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { Changes } from "./changes.ts";
+
+testOrSkip(postgresMissing, "postgres mirror", async (t) => {
+  await using server = await PostgresServer.start();
+  const { sql, url } = server;
+  const open = (name: string, more: object = {}) =>
+    openSink(
+      driver,
+      optionsOf(postgresSink, { url, mirror: true, ...more }),
+      stageOf(name),
+    );
+  const rows = async (table: string): Promise<string[]> =>
+    (await sql.unsafe(`select t::text from ${table} t order by id`)).map((
+      { t },
+    ) => t);
+  const stop = async (writing: Promise<unknown>): Promise<string> =>
+    (await assertRejects(() => writing, Error)).message;
+  const withEmails = (name: string) =>
+    sql.unsafe(
+      `create table ${name} (id int primary key, email text unique, big text)`,
+    );
+
+  await t.step(
+    "skips what it has, also if another router wrote it",
+    async () => {
+      await withEmails("repeats");
+      const c = new Changes("repeats");
+      await using one = await open("repeats");
+      await using other = await open("repeats");
+      const first = [...c.start(), c.end(), c.put({ id: 1, email: "a" })];
+      const second = [
+        c.put({ id: 1, email: "b" }),
+        c.put({ id: 2, email: "a" }),
+      ];
+      const third = [
+        c.put({ id: 2, email: "c" }),
+        c.put({ id: 1, email: "a" }),
+      ];
+      await one.write(first);
+      await other.write([...first, ...second, ...first, ...third]);
+      await one.write(second);
+      assertEquals(await rows("repeats"), ["(1,a,)", "(2,c,)"]);
+    },
+  );
+
+  await t.step(
+    "applies a swap of unique values, and the parts of a split record",
+    async () => {
+      await withEmails("swaps");
+      const c = new Changes("swaps");
+      await using sink = await open("swaps");
+      await sink.write([
+        ...c.start(),
+        c.put({ id: 1, email: "a" }),
+        c.put({ id: 2, email: "b" }),
+      ]);
+      const swap = [[1, "x"], [2, "a"], [1, "b"]].map(([id, email]) =>
+        c.put({ id, email })
+      );
+      await sink.write(swap);
+      await sink.write([{ ...c.put({ id: 3 }), metadata: swap[2]!.metadata! }]);
+      assertEquals(await rows("swaps"), ["(1,b,)", "(2,a,)", "(3,,)"]);
+    },
+  );
+
+  await t.step(
+    "keeps omitted values, also in a repeated change of the key",
+    async () => {
+      const c = new Changes("large");
+      const unchanged = ["big"];
+      await using sink = await open("large");
+      await sink.write([...c.start(), c.put({ id: 1, big: "kept" })]);
+      const move = c.put({ id: 2, email: "b" }, {
+        before: { id: 1 },
+        unchanged,
+      });
+      await sink.write([move]);
+      await sink.write([move]);
+      await sink.write(
+        [2, 9].map((id) => c.put({ id, email: "c" }, { unchanged })),
+      );
+      assertEquals(await rows("large"), ["(2,c,kept)"]);
+    },
+  );
+
+  await t.step(
+    "copies over rows that changes have written, and a new copy removes old rows",
+    async () => {
+      await withEmails("again");
+      let c = new Changes("again");
+      await using sink = await open("again");
+      const chunk = (from: number) =>
+        Array.from({ length: 300 }, (_, n) => c.copied({ id: from + n }));
+      await sink.write([
+        ...c.start(),
+        ...chunk(0),
+        c.put({ id: 400, email: "a" }),
+      ]);
+      await sink.write([...chunk(300), c.end(), c.put({ id: 1, email: "a" })]);
+      assertEquals(await server.count("again"), 600);
+      c = new Changes("again", "second");
+      const start = c.start();
+      await sink.write([...start, c.put({ id: 700 })]);
+      await sink.write([...start, c.copied({ id: 2, email: "a" }), c.end()]);
+      assertEquals(await rows("again"), ["(2,a,)", "(700,,)"]);
+    },
+  );
+
+  await t.step(
+    "replaces a very large row, and keeps the values that only the target has",
+    async () => {
+      const c = new Changes("huge");
+      await using sink = await open("huge");
+      const put = (text: string) =>
+        c.put({ id: 1, email: text, big: text.repeat(3e6) });
+      const found = () =>
+        sql`select to_jsonb(huge) - 'big' as row, length(big) from huge`
+          .values();
+      await sink.write([...c.start(), put("a")]);
+      await sink.write([...c.start(), put("\n"), c.end()]);
+      assertEquals([...await found()], [[{ id: 1, email: "\n" }, 3e6]]);
+      await sql`alter table huge add own int; update huge set own = 1`.simple();
+      await sink.write([put("b")]);
+      assertEquals([...await found()], [[{ id: 1, email: "b", own: 1 }, 3e6]]);
+    },
+  );
+
+  await t.step(
+    "stops at a refused change, and goes on when the target is mended",
+    async () => {
+      await sql`create table picky (id int primary key, email varchar(3), big text not null)`;
+      const c = new Changes("picky");
+      c.table = {
+        ...c.table,
+        columns: [["id", "integer"], ["email", "character varying(3)"]],
+      };
+      await using sink = await open("picky");
+      const batch = [
+        ...c.start(),
+        c.put({ id: 1, email: "a", big: "added" }),
+        c.put({ id: 2, email: "b" }),
+        c.put({ id: 3, email: "long" }),
+        c.put({ id: 4, more: "added" }),
+      ];
+      const mend = async (said: string, statement?: string) => {
+        const message = await stop(sink.write(batch));
+        assertStringIncludes(message, said);
+        await sql.unsafe(statement ?? /alter table .*/.exec(message)![0]);
+      };
+      await mend('table "public.picky" with the key {"id":2}: null value');
+      assertEquals(await rows("picky"), ["(1,a,added)"]);
+      await mend(
+        '{"id":3}: value too long',
+        "alter table picky alter email type text",
+      );
+      await mend('{"id":4}: the field "more" has no column');
+      await sink.write(batch);
+      assertEquals((await rows("picky")).slice(2), [
+        "(3,long,,)",
+        "(4,,,added)",
+      ]);
+    },
+  );
+
+  await t.step(
+    "stops if the target lacks a copy or has lost changes",
+    async () => {
+      const c = new Changes("lost");
+      await using sink = await open("lost");
+      const startOver = "Run: conveyor recopy lost";
+      for (const record of [c.announce({ hasCopy: true }), c.put({ id: 1 })]) {
+        assertStringIncludes(await stop(sink.write([record])), startOver);
+      }
+      assertStringIncludes(await stop(sink.write(["{}"])), "keep the metadata");
+      await sink.write([...c.start(), c.put({ id: 1 })]);
+      await sql`update conveyor.mirrors set position = '', writes = 0 where mirror = 'lost/stage'`;
+      assertStringIncludes(
+        await stop(sink.write([c.put({ id: 2 })])),
+        "has lost changes",
+      );
+      await using restarted = await open("lost");
+      assertStringIncludes(
+        await stop(restarted.write([c.put({ id: 2 })])),
+        startOver,
+      );
+      await restarted.write([...c.start(), c.copied({ id: 3 }), c.end()]);
+      assertEquals(await rows("lost"), ["(3,,)"]);
+
+      // A new session finds the loss again between the two notices that start a copy.
+      await sql`update conveyor.mirrors set position = '', writes = 0 where mirror = 'lost/stage'`;
+      const [announced, begun] = c.start();
+      await restarted.write([announced!]);
+      await stop(restarted.write(["{}"]));
+      await restarted.write([begun!, c.copied({ id: 4 }), c.end()]);
+      assertEquals(await rows("lost"), ["(4,,)"]);
+    },
+  );
+
+  await t.step(
+    "takes no table that has rows or another owner, unless the options say so",
+    async () => {
+      await sql`create table theirs as select 1 as id`;
+      const c = new Changes("theirs");
+      const batch = [...c.start(), c.copied({ id: 2 }), c.end()];
+      await using careful = await open("theirs");
+      assertStringIncludes(
+        await stop(careful.write(batch)),
+        "replace_rows: true",
+      );
+      await using sink = await open("theirs", { replace_rows: true });
+      await sql.unsafe(
+        /Run there: (.*)/.exec(await stop(sink.write(batch)))![1]!,
+      );
+      await sink.write(batch);
+      assertEquals(await rows("theirs"), ["(2,,)"]);
+      await using rival = await open("rival", { replace_rows: true });
+      assertStringIncludes(
+        await stop(rival.write(batch)),
+        "stage theirs/stage keeps",
+      );
+    },
+  );
+
+  await t.step(
+    "lets a migration outlive the timeout of its batch",
+    async () => {
+      await sql.unsafe(
+        `create table slow (id int primary key, email text, big text);
+      create function waits(bigint) returns boolean language sql
+        as 'select pg_advisory_xact_lock_shared(1) is not null';
+      alter table slow add check (waits(id))`,
+      );
+      const c = new Changes("slow");
+      await using sink = await open("slow");
+      await sink.write([...c.start(), c.put({ id: 1 })]);
+      using holder = await sql.reserve();
+      await holder`select pg_advisory_lock(1)`;
+      c.table = { ...c.table, columns: [["id", "bigint"]] };
+      const batch = [c.announce(), c.put({ id: 2 ** 40 })];
+      assertStringIncludes(
+        await stop(sink.write(batch, 300)),
+        "is still migrating",
+      );
+      await until(async () =>
+        (await sql`select from pg_locks where not granted`).length > 0
+      );
+      await holder`select pg_advisory_unlock(1)`;
+      await sink.write(batch);
+      assertEquals(await server.count("slow"), 2);
+    },
+  );
+
+  await t.step(
+    "stops at a new foreign key if it may not switch triggers off",
+    async () => {
+      await sql.unsafe(`create role plain login password 'secret';
+      grant all on schema conveyor, public to plain;
+      grant all on all tables in schema conveyor to plain`);
+      const c = new Changes("parents");
+      await using sink = await open("parents", {
+        url: url.replace("postgres:elephant", "plain:secret"),
+      });
+      await sink.write([...c.start(), c.put({ id: 1 })]);
+      await sql.unsafe(
+        `create table children (id int references parents on delete cascade);
+      insert into children values (1)`,
+      );
+      const move = c.put({ id: 2 }, { before: { id: 1 } });
+      assertStringIncludes(
+        await stop(sink.write([move])),
+        "grant set on parameter",
+      );
+      assertEquals(await rows("children"), ["(1)"]);
+    },
+  );
+
+  await t.step("runs no text of a record as SQL", async () => {
+    const c = new Changes("odd");
+    c.table = { ...c.table, columns: [["id", "integer, other text"]] };
+    await using sink = await open("odd");
+    assertStringIncludes(
+      await stop(sink.write(c.start())),
+      "no name of a type",
+    );
+  });
+});

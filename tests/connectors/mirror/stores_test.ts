@@ -1,0 +1,238 @@
+/**
+ * The mirrors in ClickHouse, OpenSearch and SQLite. The first steps make their own records, for repeats and races
+ * that a source rarely shows. The last ones run a pipeline from PostgreSQL.
+ */
+import { assertEquals, assertMatch } from "@std/assert";
+import { clickHouseSink } from "../../../lib/connector/builtin/clickhouse/definition.ts";
+import { elasticsearchSink } from "../../../lib/connector/builtin/elasticsearch/definition.ts";
+import { driver as elasticsearchMirror } from "../../../lib/connector/builtin/elasticsearch/mirror/store.ts";
+import { sqliteSink } from "../../../lib/connector/builtin/sqlite/definition.ts";
+import {
+  openSink,
+  optionsOf,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { openSearchMissing } from "../servers/opensearch.ts";
+import { postgresMissing } from "../servers/postgres.ts";
+import { pythonMissing } from "../servers/python_server.ts";
+import { Changes } from "./changes.ts";
+import {
+  foreignStep,
+  pipelineSteps,
+  remove,
+  sharedSteps,
+  stop,
+  trialOf,
+  unchanged,
+} from "./store_steps.ts";
+import { clickHouseTarget, openSearchTarget, sqliteTarget } from "./stores.ts";
+
+testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
+  await using target = sqliteTarget();
+  const trial = await trialOf(sqliteSink, target), { file } = target;
+  const { open, rows } = trial;
+  await sharedSteps(t, trial);
+  await foreignStep(t, trial, () =>
+    Promise.resolve(file.exec(
+      "create table public_foreign (id integer primary key); insert into public_foreign values (9)",
+    )));
+
+  await t.step("writes nothing of a refused batch, and goes on", async () => {
+    const c = new Changes("refused");
+    await using sink = await open("refused");
+    await sink.write(c.start());
+    file.exec("create unique index one on public_refused (email)");
+    const records = [1, 2].map((id) => c.put({ id, email: "a" }));
+    assertMatch(
+      await stop(sink.write(records)),
+      /"public.refused" with the key {"id":2}.*UNIQUE/,
+    );
+    assertEquals(await rows("refused"), []);
+    file.exec("drop index one");
+    await sink.write(records);
+    assertEquals(await rows("refused", ["id"]), ["1", "2"]);
+  });
+
+  await t.step("keeps the 007 of a function, or stops for a key", async () => {
+    const c = new Changes("zeros");
+    c.table = { ...c.table, columns: [["id", "bigint"], ["n", "integer"]] };
+    await using sink = await open("zeros");
+    await sink.write(
+      [...c.start(), c.put({ id: 1, n: 7 }), c.put({ id: 2, n: "007" })],
+    );
+    assertEquals(await rows("zeros", ["id", "n"]), ["1,7", "2,007"]);
+    assertMatch(await stop(sink.write([c.put({ id: "07" })])), /cannot hold/);
+  });
+
+  await pipelineSteps(
+    t,
+    target,
+    undefined,
+    () => Promise.resolve(file.exec("drop table public_keys")),
+  );
+});
+
+testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
+  await using target = await clickHouseTarget();
+  const trial = await trialOf(clickHouseSink, target), { sql } = target;
+  const { open, check, rows } = trial;
+  await sharedSteps(t, trial);
+  await foreignStep(t, trial, async () => {
+    await sql(
+      `CREATE TABLE public_foreign (id Int32, _conveyor_version UInt128, _conveyor_deleted UInt8)
+      ENGINE ReplacingMergeTree(_conveyor_version, _conveyor_deleted) ORDER BY id`,
+    );
+    await sql("INSERT INTO public_foreign VALUES (9, 1000000000000000, 0)");
+  });
+
+  await t.step("stops at a refused change, and goes on", async () => {
+    const c = new Changes("refused");
+    await using sink = await open("refused");
+    await sink.write(c.start());
+    await sql("ALTER TABLE public_refused ADD CONSTRAINT lucky CHECK id != 13");
+    const records = [12, 13, 14].map((id) => c.put({ id }));
+    assertMatch(
+      await stop(sink.write(records)),
+      /"public.refused" with the key {"id":13}.*lucky/,
+    );
+    await sql("ALTER TABLE public_refused DROP CONSTRAINT lucky");
+    await sink.write(records);
+    assertEquals(await rows("refused", ["id"]), ["12", "13", "14"]);
+  });
+
+  await t.step("does not store the text key 07 as the number 7", async () => {
+    const c = new Changes("zeros");
+    await using sink = await open("zeros");
+    await sink.write(c.start());
+    c.table = { ...c.table, columns: [["id", "text"]] };
+    assertMatch(
+      await stop(sink.write([...c.start(), c.copied({ id: "07" })])),
+      /cannot hold this key/,
+    );
+  });
+
+  await t.step("refuses a table that cannot be a copy", async () => {
+    await sql(
+      "CREATE TABLE public_plain (id Int64) ENGINE MergeTree ORDER BY id",
+    );
+    await using sink = await open("plain");
+    assertMatch(
+      await stop(sink.write(new Changes("plain").start())),
+      /another key, engine or version.*CREATE TABLE/,
+    );
+    assertMatch(
+      await stop(check("a", [], { database: "no" })),
+      /CREATE DATABASE/,
+    );
+    assertMatch(
+      await stop(check("a", ["a", "b"], { table: "c" })),
+      /both have/,
+    );
+  });
+
+  const hasTypes = async (types: string): Promise<void> =>
+    assertEquals(
+      (await sql(
+        "SELECT type FROM system.columns WHERE table LIKE 'public_It%' ORDER BY position FORMAT TSVRaw",
+      )).replace(/Nullable\((.*)\)/g, "$1").replaceAll("\n", " "),
+      types,
+    );
+  await pipelineSteps(t, target, () =>
+    hasTypes(
+      "String String Decimal(5, 2) Float32 Float64 DateTime64(6, 'UTC') Date32 Int32 UInt128 UInt8",
+    ), () => sql("RENAME TABLE public_keys TO old_keys"));
+  await t.step("only the columns that need it become text", () =>
+    hasTypes(
+      "String String String Float64 Float64 String String String UInt128 UInt8 Float64",
+    ));
+});
+
+testOrSkip(
+  openSearchMissing ?? postgresMissing,
+  "opensearch mirror",
+  async (t) => {
+    await using target = await openSearchTarget();
+    const trial = await trialOf(elasticsearchSink, target), { server } = target;
+    const { open, rows } = trial;
+    await sharedSteps(t, trial);
+    await foreignStep(
+      t,
+      trial,
+      () => server.ask("PUT", "public.foreign/_doc/9", { id: 9 }),
+    );
+
+    await t.step("a refused move keeps the old key's values", async () => {
+      const c = new Changes("refused");
+      await server.ask("PUT", "public.refused", {
+        mappings: { properties: { email: { type: "ip" } } },
+      });
+      await using sink = await open("refused");
+      await sink.write([...c.start(), c.put({ id: 1, big: "kept" })]);
+      const records = [
+        c.put({ id: 2, email: "a" }, { before: { id: 1 }, unchanged }),
+      ];
+      assertMatch(
+        await stop(sink.write(records)),
+        /"public.refused" with the key {"id":2}.*not an IP/,
+      );
+      await server.ask("PUT", "public.refused/_mapping", {
+        properties: { email: { type: "ip", ignore_malformed: true } },
+      });
+      await sink.write(records);
+      assertEquals(await rows("refused"), ["2,a,kept"]);
+    });
+
+    await t.step(
+      "a delete holds after the server has forgotten it",
+      async () => {
+        const c = new Changes("forgets");
+        await server.ask("PUT", "public.forgets", {
+          settings: { gc_deletes: "0s" },
+        });
+        await using sink = await open("forgets");
+        const old = [...c.start(), c.put({ id: 1 })];
+        await sink.write(old);
+        await sink.write([remove(c, 1)]);
+        await server.restart();
+        await using other = await open("forgets");
+        await other.write(old);
+        assertEquals(await rows("forgets"), []);
+      },
+    );
+
+    await pipelineSteps(t, target);
+    await t.step(
+      "numbers, times and a changed type can be searched",
+      async () => {
+        const count = async (query: object) =>
+          JSON.parse(await server.ask("POST", "public.it*/_count", { query }))
+            .count;
+        assertEquals(await count({ range: { at: { gt: "2000-01-01" } } }), 190);
+        assertEquals(
+          await count({ range: { "%5Fid": { lt: "2026-01-03" } } }),
+          2,
+        );
+        assertEquals(await count({ match: { "n.text": "7x" } }), 1);
+      },
+    );
+  },
+);
+
+Deno.test("elasticsearch mirror warns of a write that the server may run late", async () => {
+  const answer = Promise.withResolvers<Response>(), stage = stageOf();
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    () => answer.promise,
+  );
+  const url = `http://127.0.0.1:${server.addr.port}`;
+  await using sink = await openSink(
+    elasticsearchMirror,
+    optionsOf(elasticsearchSink, { url, mirror: true }),
+    stage,
+  );
+  const reason = await stop(sink.write(new Changes("late").start(), 20));
+  answer.resolve(new Response());
+  assertMatch(reason, /did not answer/);
+  assertMatch(stage.logged.join(), /gc_deletes.*verify --repair/);
+});

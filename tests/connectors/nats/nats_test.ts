@@ -1,0 +1,389 @@
+import type { StreamConfig } from "@nats-io/jetstream";
+import { assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../../lib/base/errors.ts";
+import {
+  natsSink,
+  natsSource,
+} from "../../../lib/connector/builtin/nats/definition.ts";
+import { driver as sinkDriver } from "../../../lib/connector/builtin/nats/sink.ts";
+import { driver as sourceDriver } from "../../../lib/connector/builtin/nats/source.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  Reading,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import {
+  numbers,
+  openReader,
+  payloadsOf,
+  readAfter,
+} from "../../fixtures/drivers/open_reader.ts";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { leaderOf, natsMissing, NatsServer } from "../servers/nats.ts";
+import { tlsFolder } from "../servers/server_program.ts";
+
+const sinkOptions = ({ address }: NatsServer, more = {}) =>
+  optionsOf(natsSink, { servers: [address], subject: "orders.new", ...more });
+const sourceOptions = ({ address }: NatsServer, more = {}) =>
+  optionsOf(natsSource, { servers: [address], stream: "orders", ...more });
+
+async function addStream(
+  server: NatsServer,
+  config: Partial<StreamConfig> = {},
+): Promise<void> {
+  await server.use(({ manager }) =>
+    manager.streams.add({ name: "orders", subjects: ["orders.>"], ...config })
+  );
+}
+
+async function publish(
+  server: NatsServer,
+  texts: readonly string[],
+  subject = "orders.new",
+): Promise<void> {
+  await server.use(({ client }) =>
+    Promise.all(texts.map((text) => client.publish(subject, text)))
+  );
+}
+
+function test(name: string, body: (server: NatsServer) => Promise<void>): void {
+  testOrSkip(natsMissing, name, async () => {
+    await using server = await NatsServer.start("", "2m");
+    await body(server);
+  });
+}
+
+test("nats carries an empty message, and messages near max_payload", async (server) => {
+  await addStream(server);
+  await using sink = await openSink(sinkDriver, sinkOptions(server));
+  const texts = ["", ...numbers(5).map((n) => n.repeat(900_000))];
+  await sink.write(texts);
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  assertEquals(payloadsOf(await readAfter(reader, undefined, 6)), texts);
+});
+
+test("nats sink refuses only the bad records, and sends no commands in headers", async (server) => {
+  await addStream(server, { max_msg_size: 1_000, allow_rollup_hdrs: true });
+  const stage = stageOf();
+  await using sink = await openSink(
+    sinkDriver,
+    sinkOptions(server, { subject_suffix: "type" }),
+    stage,
+  );
+  const results = await sink.write([
+    { recordType: "a", metadata: { city: "Zürich" } },
+    { recordType: "a", payload: new Uint8Array(2_000) },
+    { recordType: "a", payload: new Uint8Array(2_000_000) },
+    { recordType: "two words" },
+    { recordType: "a", metadata: { note: "two\r\nlines" } },
+    { recordType: "b", metadata: { "Nats-Rollup": "all" } },
+  ]);
+  [
+    /^ok/,
+    /size exceeds maximum/,
+    /max_payload/,
+    /subject_suffix/,
+    /header/,
+    /^ok/,
+  ]
+    .forEach((pattern, at) => assertMatch(results[at]!, pattern));
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  const records = await readAfter(reader, undefined, 2);
+  assertEquals(records.map((each) => each.recordType), [
+    "orders.new.a",
+    "orders.new.b",
+  ]);
+  assertEquals(records[0]!.metadata!.city, "Zürich");
+  assertMatch(stage.logged.join(), /Metadata dropped.*Nats-Rollup/s);
+});
+
+test("nats sink refuses a subject outside its stream, but waits for a missing stream", async (server) => {
+  await using sink = await openSink(
+    sinkDriver,
+    sinkOptions(server, { subject_suffix: "text" }),
+  );
+  await rejection(sink.write(["a"]), Code.FailedPrecondition);
+  await addStream(server, { subjects: ["orders.new.*"] });
+  assertMatch(
+    `${await sink.write(["a.b"])}`,
+    /no stream has the subject "orders.new.a.b"/,
+  );
+  assertEquals(await sink.write(["a"]), ["ok"]);
+});
+
+test("nats reports a dead or silent server as unavailable, and recovers", async (server) => {
+  await addStream(server);
+  await using proxy = new TcpProxy(server.port);
+  const servers = [`127.0.0.1:${proxy.port}`];
+  await using sink = await openSink(
+    sinkDriver,
+    sinkOptions(server, { servers }),
+  );
+  await using reader = await openReader(
+    sourceDriver,
+    sourceOptions(server, { servers }),
+  );
+  await server.kill();
+  await rejection(sink.write(["a"]), Code.Unavailable);
+  await server.restart();
+  assertEquals(await sink.write(["a"]), ["ok"]);
+  await using reading = new Reading(reader);
+  const [first] = await reading.take(1);
+  proxy.freeze();
+  // These records are larger than the buffers of the socket.
+  const large = numbers(20).map(() => "b".repeat(1_000_000));
+  await Promise.all([
+    rejection(sink.write(large), Code.Unavailable),
+    rejection(reading.next(), Code.Unavailable),
+  ]);
+  assertEquals(await sink.write(["a", "b"]), ["ok", "ok"]);
+  assertEquals(payloadsOf(await readAfter(reader, first, 1)), ["b"]);
+});
+
+test("nats check names a missing stream and a retention that loses messages", async (server) => {
+  const refusal = async (check: Promise<unknown>) =>
+    (await rejection(check, Code.FailedPrecondition)).message;
+  const checkSource = () =>
+    sourceDriver.check!(sourceOptions(server), stageOf());
+  const checkSink = () => sinkDriver.check!(sinkOptions(server), stageOf());
+  assertMatch(await refusal(checkSource()), /"orders": it does not exist/);
+  assertMatch(await refusal(checkSink()), /no stream has this subject/);
+  await addStream(server, { retention: "interest" });
+  assertMatch(await refusal(checkSource()), /found "interest"/);
+  assertEquals(await checkSink(), []);
+  assertMatch(
+    await refusal(
+      sinkDriver.check!(sinkOptions(server, { tls: {} }), stageOf()),
+    ),
+    /tls/,
+  );
+});
+
+testOrSkip(natsMissing, "nats verifies the server and logs in", async () => {
+  await using server = await NatsServer.start(`
+    authorization { user: ada, password: lovelace }
+    tls { cert_file: "${tlsFolder}/server.pem", key_file: "${tlsFolder}/server.key" }`);
+  const refusal = async (more: object): Promise<string> => {
+    const options = sourceOptions(server, {
+      servers: [`localhost:${server.port}`],
+      username: "ada",
+      password: "lovelace",
+      tls: { ca: await Deno.readTextFile(`${tlsFolder}/ca.pem`) },
+      ...more,
+    });
+    return (await rejection(
+      sourceDriver.check!(options, stageOf()),
+      Code.FailedPrecondition,
+    )).message;
+  };
+  assertMatch(await refusal({}), /it does not exist/);
+  assertMatch(await refusal({ password: "wrong" }), /Authorization Violation/);
+  assertMatch(await refusal({ tls: {} }), /certificate/);
+  assertMatch(await refusal({ servers: [server.address] }), /certificate/);
+});
+
+testOrSkip(
+  natsMissing,
+  "nats source continues at its cursor after the leader of the stream was killed",
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const cluster = await NatsServer.cluster(stack);
+    const first = cluster[0]!;
+    // The new cluster places replicas only after each server has reported its resources.
+    await until(() =>
+      addStream(first, { num_replicas: 3 }).then(() => true, () => false)
+    );
+    await publish(first, ["a", "b"]);
+    const servers = cluster.map(({ address }) => address);
+    await using reader = await openReader(
+      sourceDriver,
+      sourceOptions(first, { servers }),
+    );
+    const [a, b] = await readAfter(reader, undefined, 2);
+    await (await leaderOf(cluster, "orders")).kill();
+    let next: unknown;
+    await until(async () =>
+      Boolean(next = await readAfter(reader, a, 1).catch(() => undefined))
+    );
+    assertEquals(next, [b]);
+  },
+);
+
+test("nats source shows that it works while it is idle", async (server) => {
+  await addStream(server);
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  await using reading = new Reading(reader);
+  await reading.next();
+  await reading.idle();
+});
+
+test("nats source gives its records the type of the option", async (server) => {
+  await addStream(server);
+  await publish(server, ["a"]);
+  await using reader = await openReader(
+    sourceDriver,
+    sourceOptions(server, { record_type: "order" }),
+  );
+  assertEquals((await readAfter(reader, undefined, 1))[0]!.recordType, "order");
+});
+
+test("nats sink leaves a limit of one subject to the stage's inquiry, and waits for a full stream", async (server) => {
+  await addStream(server, {
+    discard: "new",
+    max_msgs: 3,
+    max_msgs_per_subject: 1,
+    discard_new_per_subject: true,
+  });
+  const stage = stageOf();
+  await using sink = await openSink(
+    sinkDriver,
+    sinkOptions(server, { subject_suffix: "text" }),
+    stage,
+  );
+  assertEquals(await sink.write(["a", "a", "b"]), ["ok", "not tried", "ok"]);
+  assertMatch(stage.logged.join(), /out of order/);
+  await rejection(sink.write(["b"]), Code.Aborted);
+  await sink.write([{ payload: bytesOf("c"), metadata: { note: " padded" } }]);
+  assertMatch(stage.logged.at(-1)!, /drops the spaces.*note/);
+  await rejection(sink.write(["d"]), Code.Unavailable);
+});
+
+testOrSkip(
+  natsMissing,
+  "nats source keeps within the limits of the server and the stream",
+  async () => {
+    await using server = await NatsServer.start(
+      "",
+      "2m",
+      "limits { max_request_batch: 7 }",
+    );
+    await addStream(server, {
+      max_consumers: 1,
+      consumer_limits: { inactive_threshold: 60e9 },
+    });
+    await publish(server, numbers(30));
+    await using reader = await openReader(sourceDriver, sourceOptions(server));
+    await using reading = new Reading(reader);
+    assertEquals(payloadsOf(await reading.take(30)), numbers(30));
+    assertMatch(
+      `${await sourceDriver.check!(sourceOptions(server), stageOf())}`,
+      /"max_consumers" of 1/,
+    );
+  },
+);
+
+test("nats check names a subject that the stream lacks, a loop, and a stream without acks", async (server) => {
+  await addStream(server);
+  const check = (subject: string, ...sinks: object[]) =>
+    sourceDriver.check!(
+      sourceOptions(server, { subject }),
+      stageOf(),
+      undefined,
+      sinks,
+    );
+  assertMatch(
+    `${await check("order.paid")}`,
+    /no subject "order.paid".*"orders.>"/,
+  );
+  assertEquals(await check("*.paid", sinkOptions(server)), []);
+  assertEquals(await check(">", sinkOptions(server, { subject: "bills" })), []);
+  assertMatch(
+    (await rejection(check(">", sinkOptions(server)), Code.FailedPrecondition))
+      .message,
+    /without end/,
+  );
+  await server.use(({ manager }) =>
+    manager.streams.update("orders", { no_ack: true })
+  );
+  assertMatch(
+    (await rejection(
+      sinkDriver.check!(sinkOptions(server), stageOf()),
+      Code.FailedPrecondition,
+    )).message,
+    /no_ack/,
+  );
+});
+
+testOrSkip(
+  natsMissing,
+  "nats names a missing right at apply and while it runs",
+  async () => {
+    await using server = await NatsServer.start(
+      `no_auth_user: guest
+    authorization { users: [
+      { user: guest }
+      { user: ada, password: x, permissions: { publish: { deny: ["orders.new", "$JS.API.CONSUMER.MSG.NEXT.>"] } } }
+      { user: bob, password: x, permissions: { publish: ["$JS.API.>", "orders.new.a"] } }
+    ] }`,
+      "2m",
+    );
+    await addStream(server);
+    const [ada, bob] = ["ada", "bob"].map((username) => ({
+      username,
+      password: "x",
+    }));
+    const refusal = async (work: Promise<unknown>) =>
+      (await rejection(work, Code.FailedPrecondition)).message;
+    assertMatch(
+      await refusal(sinkDriver.check!(sinkOptions(server, ada), stageOf())),
+      /may not publish to "orders.new"/,
+    );
+    const pull = /may not publish to "\$JS.API.CONSUMER.MSG.NEXT.orders.\*"/;
+    assertMatch(
+      await refusal(sourceDriver.check!(sourceOptions(server, ada), stageOf())),
+      pull,
+    );
+    await using reader = await openReader(
+      sourceDriver,
+      sourceOptions(server, ada),
+    );
+    assertMatch(await refusal(readAfter(reader, undefined, 1)), pull);
+
+    assertEquals(
+      await sourceDriver.check!(sourceOptions(server, bob), stageOf()),
+      [],
+    );
+    const options = sinkOptions(server, { ...bob, subject_suffix: "text" });
+    assertMatch(
+      `${await sinkDriver.check!(options, stageOf())}`,
+      /Cannot check the right/,
+    );
+    await using sink = await openSink(sinkDriver, options);
+    assertEquals(await sink.write(["a", "b"]), ["ok", "not tried"]);
+    await rejection(sink.write(["b"]), Code.Aborted);
+  },
+);
+
+test("nats sink takes no answer of another subscriber for an ack", async (server) => {
+  await using sink = await openSink(sinkDriver, sinkOptions(server));
+  for (const answer of ["{}", "+ACK"]) {
+    await server.use(async ({ core }) => {
+      core.subscribe("orders.>", {
+        callback: (_, message) => void message.respond(answer),
+      });
+      await core.flush();
+      assertMatch(
+        (await rejection(sink.write(["a"]), Code.Unavailable)).message,
+        /another program answers/,
+      );
+    });
+  }
+});
+
+Deno.test("nats closes its socket if the server never greets", async () => {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const servers = [`127.0.0.1:${listener.addr.port}`];
+  await using sink = await openSink(
+    sinkDriver,
+    optionsOf(natsSink, { servers, subject: "a" }),
+  );
+  const refused = rejection(sink.write(["a"]), Code.Unavailable);
+  using socket = await listener.accept();
+  await refused;
+  assertEquals(await socket.read(new Uint8Array(1)), null);
+});

@@ -1,0 +1,319 @@
+/** `otlp` over HTTP, with compression and with `split`, against the Collector, the Python SDK and a mock. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { Code, ConveyorError } from "../../../lib/base/errors.ts";
+import {
+  otlpSink,
+  type Signal,
+  signals,
+} from "../../../lib/connector/builtin/otlp/definition.ts";
+import { requests } from "../../../lib/connector/builtin/otlp/messages.ts";
+import { driver } from "../../../lib/connector/builtin/otlp/sink.ts";
+import {
+  decode,
+  encode,
+} from "../../../lib/connector/builtin/otlp/transcoding.ts";
+import { compressed } from "../../../lib/formats/compression.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  stageOf,
+  textOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import {
+  otlpRequest,
+  otlpSamples,
+} from "../../fixtures/formats/otlp_samples.ts";
+import { freePorts } from "../../fixtures/process/free_ports.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { pageExample } from "../recipes/page_example.ts";
+import { Collector, collectorMissing } from "../servers/collector.ts";
+import { pythonMissing } from "../servers/python_server.ts";
+import { listening, sdkExport } from "./peers.ts";
+
+const protocols = ["grpc", "http/protobuf", "http/json"] as const;
+const compressions = [undefined, "gzip", "zstd"] as const;
+const json = { "content-type": "application/json; charset=utf-8" };
+
+const recordOf = (signal: Signal) => ({
+  recordType: `otlp.${signal}`,
+  payload: encode(requests[signal], otlpSamples[signal]),
+});
+
+testOrSkip(
+  collectorMissing,
+  "otlp and the Collector exchange every field in each encoding and compression",
+  async () => {
+    const arrived: unknown[] = [];
+    await using source = await listening({ protocol: "http" }, ([record]) => {
+      const signal = record!.recordType!.slice("otlp.".length) as Signal;
+      arrived.push(decode(requests[signal], record!.payload!));
+      return Promise.resolve([]);
+    });
+    await using collector = new Collector([
+      { endpoint: source.url, encoding: "json", compression: "zstd" },
+      { endpoint: source.url, encoding: "proto", compression: "gzip" },
+    ]);
+    await collector.start();
+    for (const protocol of protocols) {
+      const url = collector.urls[protocol === "grpc" ? "grpc" : protocols[1]];
+      for (const compression of compressions) {
+        const options = optionsOf(otlpSink, { url, protocol, compression });
+        assertEquals(await driver.check!(options, stageOf()), []);
+        await using sink = await openSink(driver, options);
+        for (const signal of signals) {
+          assertEquals(await sink.write([recordOf(signal)]), ["ok"]);
+          const sample = otlpSamples[signal];
+          assertEquals(arrived.splice(0), [sample, sample]);
+        }
+      }
+    }
+  },
+);
+
+testOrSkip(
+  pythonMissing,
+  "otlp splits the SDK's requests of each protocol in the documented pipeline",
+  async () => {
+    await using router = await HostedRouter.start();
+    const [grpc, http] = freePorts(2);
+    await router.apply(pageExample("otlp", { 4317: grpc!, 4318: http! }));
+    for (const port of [grpc!, http!]) {
+      await until(() =>
+        Deno.connect({ hostname: "127.0.0.1", port })
+          .then((connection) => (connection.close(), true), () => false)
+      );
+    }
+    await sdkExport(
+      `proto_grpc=${grpc}`,
+      `proto_http=${http}`,
+      `json_http=${http}`,
+    );
+    const lines = () =>
+      Deno.readTextFileSync(`${router.folder}/telemetry.jsonl`).trim()
+        .split("\n");
+    const written = lines();
+    assertEquals(written.length, 3 * 6);
+    const items = written.map((line) => JSON.parse(line));
+    const each = [
+      "span pay",
+      "log paid",
+      "sum orders 9007199254740993",
+      "gauge queue 0.5",
+      "histogram delay 2",
+      "exponential_histogram size 1",
+    ];
+    assertEquals(
+      items.map(({ service, type, name, body, count }, at) =>
+        `${service}: ` +
+        (type
+          ? `${type} ${name} ${
+            count ?? /"value":([\d.]+)/.exec(written[at]!)![1]
+          }`
+          : body
+          ? `log ${body}`
+          : `span ${name}`)
+      ),
+      ["proto_grpc", "proto_http", "json_http"].flatMap((service) =>
+        each.map((item) => `${service}: ${item}`)
+      ),
+    );
+    for (let at = 0; at < items.length; at += 6) {
+      const [span, log] = items.slice(at);
+      assertMatch(span.trace_id + span.span_id, /^[\da-f]{48}$/);
+      assertEquals(
+        [log.trace_id, log.span_id, log.time, span.scope.name],
+        [span.trace_id, span.span_id, "2026-01-01T00:00:00.123456789Z", "cart"],
+      );
+      assertMatch(
+        written[at + 1]!,
+        /"id":9007199254740993,"raw":{"bytes_value":"AP8="}/,
+      );
+    }
+
+    // The request is larger than the source's budget of records in flight.
+    const logRecords = Array(25_000).fill({});
+    const answer = await fetch(`http://127.0.0.1:${http}/v1/logs`, {
+      method: "POST",
+      headers: json,
+      body: JSON.stringify({ resourceLogs: [{ scopeLogs: [{ logRecords }] }] }),
+    });
+    assertEquals([answer.status, await answer.text()], [200, "{}"]);
+    assertEquals(lines().length, 3 * 6 + 25_000);
+  },
+);
+
+Deno.test("otlp source answers over HTTP as the specification says", async () => {
+  let outcome = (): Promise<readonly string[]> => Promise.resolve([]);
+  await using source = await listening(
+    { protocol: "http", split: true, token: "t", max_bytes: 2_000 },
+    () => outcome(),
+  );
+  const body = JSON.stringify(otlpRequest("Logs", { logRecords: [{}, {}] }));
+  const post = async (
+    given: { path?: string; method?: string; body?: string | Uint8Array },
+    headers: object = {},
+  ) => {
+    const answer = await fetch(source.url + (given.path ?? "/v1/logs"), {
+      method: "POST",
+      body,
+      ...given,
+      headers: { authorization: "Bearer t", ...json, ...headers },
+    } as RequestInit);
+    const type = answer.headers.get("content-type")!.split("/")[1];
+    return `${answer.status} ${type} ${await answer.text()}`;
+  };
+  const protobuf = { "content-type": "application/x-protobuf" };
+  assertEquals(await post({}), "200 json {}");
+  assertEquals(await post({ body: "{}" }), "200 json {}");
+  assertEquals(await post({ body: "" }, protobuf), "200 x-protobuf ");
+  assertMatch(await post({}, { authorization: "Bearer u" }), /^401 json/);
+  assertMatch(await post({ path: "/" }), /^404 json.*\/v1\/logs/);
+  assertMatch(await post({ path: "/v1/traces" }), /^400 json.*\/v1\/logs/);
+  assertMatch(await post({ method: "PUT" }), /^405 json/);
+  assertMatch(await post({}, { "content-type": "text/plain" }), /^415 json/);
+  assertMatch(await post({}, { "content-encoding": "br" }), /^415 json/);
+  assertMatch(await post({ body: body.slice(0, -1) }), /^400 json {"message"/);
+  assertMatch(await post({ body: "no" }, protobuf), /^400 x-protobuf.*Cannot/s);
+  for (const coding of ["gzip", "zstd"] as const) {
+    const packed = await compressed(bytesOf(body), coding);
+    const large = await compressed(bytesOf(body.padEnd(2_001)), coding);
+    const headers = { "content-encoding": coding };
+    assertEquals(await post({ body: packed }, headers), "200 json {}");
+    assertMatch(await post({ body: packed.slice(0, -5) }, headers), /^400/);
+    assertMatch(await post({ body: large }, headers), /^413.*max_bytes/);
+  }
+  outcome = () => Promise.resolve(["too large"]);
+  assertEquals(
+    await post({}),
+    '200 json {"partialSuccess":{"rejectedLogRecords":"1","errorMessage":"too large"}}',
+  );
+  outcome = () =>
+    Promise.reject(new ConveyorError(Code.ResourceExhausted, "full"));
+  assertEquals(await post({}), '503 json {"message":"full"}');
+});
+
+Deno.test("otlp source without a token refuses a web page", async () => {
+  await using source = await listening(
+    { protocol: "http" },
+    () => Promise.resolve([]),
+  );
+  const answer = await fetch(`${source.url}/v1/logs`, {
+    method: "POST",
+    headers: { ...json, origin: "http://localhost" },
+    body: "{}",
+  });
+  assertMatch(`${answer.status} ${await answer.text()}`, /^403 .*token/);
+});
+
+Deno.test("otlp reads a partial success in each protocol, and gRPC has a limit after decompression", async () => {
+  for (const protocol of protocols) {
+    await using source = await listening(
+      { protocol: protocol.split("/")[0], split: true, max_bytes: 5_000 },
+      () => Promise.resolve(["never", "never"]),
+    );
+    const given = { url: source.url, protocol, compression: "zstd" };
+    await using sink = await openSink(driver, optionsOf(otlpSink, given));
+    const large = otlpRequest("Logs", { schemaUrl: "x".repeat(5_000) });
+    const [partial, refused] = await sink.write([recordOf("metrics"), {
+      recordType: "otlp.logs",
+      payload: encode(requests.logs, large),
+    }]);
+    assertMatch(partial!, /rejected 2 of 5 items: never$/);
+    assertMatch(refused!, /: The body must have at most 5000 bytes/);
+  }
+});
+
+Deno.test(
+  "otlp sink blames no record for plain text at a port with TLS, or for an unknown compression",
+  async () => {
+    let words = "";
+    await using server = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+      (request) =>
+        request.headers.has("content-encoding")
+          ? new Response(words, { status: 400 })
+          : new Response(),
+    );
+    const options = optionsOf(otlpSink, {
+      url: `http://127.0.0.1:${server.addr.port}`,
+      protocol: "http/protobuf",
+      compression: "zstd",
+    });
+    await using sink = await openSink(driver, options);
+    for (
+      words of [
+        "Client sent an HTTP request to an HTTPS server.",
+        "The plain HTTP request was sent to HTTPS port",
+        "unsupported Content-Encoding: zstd",
+      ]
+    ) {
+      await rejection(
+        driver.check!(options, stageOf()),
+        Code.FailedPrecondition,
+      );
+      await rejection(sink.write([recordOf("logs")]), Code.Aborted);
+    }
+  },
+);
+
+Deno.test("otlp sink decides by the HTTP status who is at fault", async () => {
+  let answer = (_path: string) => new Response("OK");
+  const seen: string[] = [];
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    async (request) => {
+      const { pathname, search } = new URL(request.url);
+      seen.push(`${pathname}${search} ${textOf(await request.bytes())}`);
+      return answer(pathname);
+    },
+  );
+  const given = {
+    url: `http://127.0.0.1:${server.addr.port}/otlp/v1/traces?team=a`,
+    protocol: "http/json",
+  };
+  await using sink = await openSink(
+    driver,
+    optionsOf(otlpSink, { ...given, signal: "logs" }),
+  );
+  const request = '{"resourceLogs":[{"schemaUrl":"r"}]}';
+  const [sent, other] = await sink.write([request, '{"body":"split"}']);
+  assertEquals([sent, seen], ["ok", [`/otlp/v1/logs?team=a ${request}`]]);
+  assertMatch(other!, /it has no "resourceLogs"/);
+
+  const failing = (status: number, headers = {}) => () =>
+    Response.json({ code: 3, message: "why" }, { status, headers });
+  answer = failing(400);
+  assertMatch((await sink.write([request]))[0]!, /answered 400: why$/);
+  for (
+    const [code, ...statuses] of [
+      [Code.Unavailable, 429, 503],
+      [Code.DeadlineExceeded, 502, 504],
+      [Code.FailedPrecondition, 401],
+      [Code.Aborted, 403, 404, 500],
+    ] as const
+  ) {
+    for (const status of statuses) {
+      answer = failing(status);
+      await rejection(sink.write([request]), code);
+    }
+  }
+  answer = () => new Response("<html>");
+  await rejection(sink.write([request]), Code.FailedPrecondition);
+
+  const check = () => driver.check!(optionsOf(otlpSink, given), stageOf());
+  answer = failing(404);
+  await rejection(check(), Code.FailedPrecondition);
+  answer = (path) => path.endsWith("logs") ? new Response() : failing(404)();
+  assertEquals(await check(), []);
+
+  answer = failing(429, { "retry-after": "3600" });
+  const { retryDelayMs } = await rejection(
+    sink.write([request]),
+    Code.Unavailable,
+  );
+  assert(retryDelayMs! > 0);
+});

@@ -1,0 +1,82 @@
+/** The `postgres` source after edits of its options, its publication and its server. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { postgresSource } from "../../../lib/connector/builtin/postgres/definition.ts";
+import { driver } from "../../../lib/connector/builtin/postgres/source.ts";
+import {
+  optionsOf,
+  stageOf,
+  textOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { postgres18Missing, PostgresServer } from "../servers/postgres.ts";
+import { openSource } from "./slot.ts";
+
+testOrSkip(postgres18Missing, "postgres source after edits", async (t) => {
+  await using server = await PostgresServer.start(18);
+  const { sql, url } = server;
+  const stage = stageOf();
+  const open = (given: object) => openSource(server, stage, given);
+  await sql`create table plain (id int primary key)`;
+
+  await t.step("another slot begins with a gap", async () => {
+    await using old = await open({ tables: ["plain"], slot: "old" });
+    await sql`insert into plain values (1), (2)`;
+    const [read] = await old.take(1);
+    await using source = await open({ tables: ["plain"], slot: "new" });
+    await using reading = await source.read(read!.cursor);
+    await reading.until(/changed from "old" to "new"/);
+  });
+
+  await t.step("a table that was briefly unpublished is a gap", async () => {
+    await using source = await open({ tables: ["plain"], slot: "brief" });
+    await using reading = await source.read();
+    await reading.next();
+    await sql`alter publication brief drop table plain`;
+    await sql`insert into plain values (3)`;
+    await sql`alter publication brief add table plain`;
+    await reading.until(/came back: changes of plain/);
+  });
+
+  await t.step(
+    "reads a part of a table, and names omitted changes",
+    async () => {
+      await sql.unsafe(
+        `create table "Odd ""Name" (id int primary key, hidden text, at timestamptz, n numeric);
+      create publication part for table "Odd ""Name" (id, at, n) with (publish = 'insert, truncate')`,
+      );
+      const given = { publication: "part" };
+      assertMatch(
+        `${await driver.check!(
+          optionsOf(postgresSource, { url, ...given }),
+          stage,
+        )}`,
+        /does not send update, delete/,
+      );
+      await using source = await open(given);
+      await sql`insert into "Odd ""Name" values (1, 'x', '-infinity', 'NaN')`;
+      const [record] = await source.take(1);
+      const { table, after } = JSON.parse(textOf(record!.payload));
+      assertEquals(table, 'public.Odd "Name');
+      assertEquals(after, { id: 1, at: "-infinity", n: "NaN" });
+    },
+  );
+
+  await t.step(
+    "a standby that holds changes back is logged, and is no gap",
+    async () => {
+      await sql`select pg_create_physical_replication_slot('down')`;
+      await using source = await open({ tables: ["plain"] });
+      await server.restart("synchronized_standby_slots=down");
+      await sql`insert into plain values (4)`;
+      await using reading = await source.read();
+      const taken = reading.take(1);
+      await until(() => /PostgreSQL warns: .*"down"/.test(stage.logged.join()));
+      await sql`select pg_drop_replication_slot('down')`;
+      await sql`select pg_create_physical_replication_slot('down', true)`;
+      await sql`select pg_replication_slot_advance('down', pg_current_wal_flush_lsn())`;
+      await taken;
+      assertEquals(reading.gaps, []);
+    },
+  );
+});

@@ -1,0 +1,109 @@
+/**
+ * Goal: each recipe of `docs/recipes.md` works as written, for a new user. Method: the tarball is
+ * packed and installed once. Each recipe runs in an empty folder with an empty HOME, and a file of
+ * `recipes/` checks what arrived. This needs npm's registry.
+ *
+ * After `--`, a heading chooses one recipe, and `checkout` runs the sources instead of the tarball.
+ */
+import { assertEquals } from "@std/assert";
+import { checkout } from "../../../lib/pack/package_files.ts";
+import {
+  Recipe,
+  type RecipeChecks,
+  sectionsOf,
+} from "../../fixtures/manual/recipe.ts";
+import { freePorts } from "../../fixtures/process/free_ports.ts";
+import { inFolder } from "../../fixtures/process/in_folder.ts";
+import { Shell } from "../../fixtures/process/shell.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+
+const developer = new Shell(checkout);
+const sections = sectionsOf(
+  Deno.readTextFileSync(`${checkout}/docs/recipes.md`),
+);
+const checks: RecipeChecks = {};
+for (const { name } of Deno.readDirSync(`${import.meta.dirname}/checks`)) {
+  Object.assign(checks, (await import(`./checks/${name}`)).checks);
+}
+const chosen = Deno.args.filter((word) => sections.has(word));
+
+Deno.test("each recipe of the manual has a check", () => {
+  assertEquals(Object.keys(checks).sort(), [...sections.keys()].sort());
+});
+
+const npmMissing = await developer.lacks("npm");
+let installed: Promise<Record<string, string>> | undefined;
+
+// Each recipe is a test of its own, so that it has its own time limit.
+for (const heading of chosen.length > 0 ? chosen : sections.keys()) {
+  const entry = checks[heading];
+  if (entry === undefined) continue;
+  const { missing, check } = typeof entry === "function"
+    ? { missing: undefined, check: entry }
+    : entry;
+  testOrSkip(
+    npmMissing ?? missing,
+    `recipe: ${heading}`,
+    () =>
+      inFolder(async (folder) => {
+        await using recipe = newUser(
+          heading,
+          folder,
+          await (installed ??= install()),
+        );
+        await check(recipe);
+      }),
+  );
+}
+
+/** Installs the command into a folder that lasts until all tests have ended, and returns the variables that a shell needs for it. */
+async function install(): Promise<Record<string, string>> {
+  const prefix = Deno.makeTempDirSync();
+  addEventListener(
+    "unload",
+    () => Deno.removeSync(prefix, { recursive: true }),
+  );
+  const [registry, cache] = (await developer.output(
+    "npm config get registry; npm config get cache",
+  )).split("\n");
+  const env = {
+    PATH: `${prefix}/bin:${Deno.env.get("PATH")}`,
+    NO_COLOR: "1",
+    NPM_CONFIG_PREFIX: prefix,
+    NPM_CONFIG_REGISTRY: registry!,
+    NPM_CONFIG_CACHE: cache!,
+    NPM_CONFIG_PREFER_OFFLINE: "true",
+    NPM_CONFIG_AUDIT: "false",
+  };
+  const installer = new Shell(prefix, env);
+  if (Deno.args.includes("checkout")) {
+    const { denoDir } = JSON.parse(await developer.output("deno info --json"));
+    await installer.output(`mkdir bin; cat > bin/conveyor <<'END'
+#!/bin/sh
+DENO_DIR=${denoDir} exec ${Deno.execPath()} run -A --config ${checkout}/deno.json ${checkout}/clients/ctl/conveyor.ts "$@"
+END
+      chmod +x bin/conveyor`);
+  } else {
+    const tarball = await developer.output(`deno task pack ${prefix}`);
+    await installer.output(`npm install -g ./${tarball}`);
+  }
+  return env;
+}
+
+function newUser(
+  heading: string,
+  folder: string,
+  env: Record<string, string>,
+): Recipe {
+  const [grpc, http] = freePorts(2);
+  Deno.mkdirSync(`${folder}/home`);
+  Deno.mkdirSync(`${folder}/work`);
+  return new Recipe(sections.get(heading)!, `${folder}/work`, {
+    ...env,
+    HOME: `${folder}/home`,
+    DENO_DIR: `${folder}/home/.cache/deno`,
+    CONVEYOR_LISTEN_ADDR: `127.0.0.1:${grpc}`,
+    CONVEYOR_HTTP_ADDR: `127.0.0.1:${http}`,
+    CONVEYOR_ROUTER: `http://127.0.0.1:${grpc}`,
+  });
+}

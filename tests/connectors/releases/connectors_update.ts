@@ -1,0 +1,274 @@
+// deno-lint-ignore-file no-console -- it reports on the console
+/**
+ * `deno task connectors:update`: three routers of the second release are updated one by one, while
+ * numbers flow through connectors, functions and a buffer. Each number must reach each target. In the
+ * tables only the idempotency key drops repeats, so a changed key shows as a second row. New options
+ * are refused until the last router is updated, and work then.
+ */
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { globSync } from "node:fs";
+import { freePorts } from "../../fixtures/process/free_ports.ts";
+import type { ServerProcessOptions } from "../../fixtures/process/server_process.ts";
+import {
+  secondRelease,
+  unpackReleased,
+} from "../../fixtures/releases/released_source.ts";
+import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
+import {
+  RouterCluster,
+  type RouterNode,
+} from "../../fixtures/routers/router_cluster.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
+import { natsMissing, NatsServer } from "../servers/nats.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+
+/** The numbers that are sent at a time, and those that must pass before and after each update. */
+const roundNumbers = 250;
+const stepNumbers = 5_000;
+/** The load waits while the slowest table is this far behind. */
+const lagNumbersMax = 5_000;
+/** The rows that a number becomes, by table. */
+const rowsEach = { from_kafka: 2, from_changes: 1, from_hooks: 2 };
+const note = "Zoë 🦊";
+
+const missing = kafkaMissing ?? postgresMissing ?? natsMissing;
+if (missing) throw new Error(missing);
+await using stack = new AsyncDisposableStack();
+const folder = stack.adopt(
+  await Deno.makeTempDir(),
+  (path) => Deno.remove(path, { recursive: true }),
+);
+await unpackReleased(folder, secondRelease);
+await using kafka = await KafkaServer.start();
+await using database = await PostgresServer.start();
+await using nats = await NatsServer.start();
+const { sql, url } = database;
+const hooks = freePorts(3).map((port) => `127.0.0.1:${port}`);
+const released = { package: `${folder}/`, deno: onLoopback };
+await using routers = await RouterCluster.start(3, released);
+let sent = 0;
+let isLoading = true;
+
+try {
+  // Each router needs its own port for webhooks.
+  await Promise.all(routers.nodes.map((node) => restart(node, released)));
+  await applyPipelines();
+  await Promise.all([load(), update()]);
+  await verify();
+  await useNewOptions();
+  console.log(
+    `Updated 3 routers from ${secondRelease}: each of ${sent} numbers is at each target`,
+  );
+} catch (error) {
+  isLoading = false;
+  for (const { runs, process } of routers.nodes) {
+    if (runs) console.error(process.lines.join("\n"));
+  }
+  console.error((await routers.ctl("status")).stdout);
+  throw error;
+}
+
+function restart(
+  node: RouterNode,
+  version: ServerProcessOptions,
+): Promise<void> {
+  return routers.restart([node], {
+    ...version,
+    env: { HOOKS: hooks[node.id - 1]! },
+  });
+}
+
+async function applyPipelines(): Promise<void> {
+  for (const topic of ["numbers", "changes"]) await kafka.createTopic(topic, 6);
+  await sql`create table numbers (n int primary key, note text)`;
+  for (const table of Object.keys(rowsEach)) {
+    await sql`create table ${
+      sql(table)
+    } (once text primary key, n int, note text)`;
+  }
+  const topic = (topic: string, more = {}) => ({
+    connector: { kafka: { brokers: [kafka.address], topic, ...more } },
+  });
+  const store = (table: string, once = "idempotency_key", row = "json") => ({
+    connector: {
+      postgres: {
+        url,
+        table,
+        on_conflict: "nothing",
+        columns: { once, n: `${row}.n`, note: `${row}.note` },
+      },
+    },
+  });
+  const split = {
+    function: "export default (r) => [r, { json: { ...r.json, copy: true } }];",
+  };
+  await applyLine("kafka", [topic("numbers"), split, store("from_kafka")]);
+  await applyLine("changes", [
+    { connector: { postgres: { url, tables: ["numbers"] } } },
+    topic("changes", { idempotency_header: "once" }),
+  ]);
+  await applyLine("audit", [
+    topic("changes"),
+    store("from_changes", "metadata.once", "json.after"),
+  ]);
+  await applyLine("hooks", [
+    { connector: { http: { listen: "${env:HOOKS}", format: "jsonl" } } },
+    split,
+    store("from_hooks"),
+  ], { jetstream: { servers: [nats.address], stream: "hooks" } });
+  await applyLine("files", [
+    { connector: { file: { path: `${folder}/*.jsonl`, follow: true } } },
+    { connector: { file: { folder: `${folder}/copies` } } },
+  ]);
+  await until(async () =>
+    (await sql`select from pg_stat_replication where state = 'streaming'`)
+      .length > 0
+  );
+}
+
+function applyLine(
+  id: string,
+  line: readonly object[],
+  buffer?: object,
+  urls?: string[],
+): Promise<void> {
+  const stages = line.map((stage, i) => ({ id: `step${i}`, ...stage }));
+  const edges = [stages.map(({ id }) => id).join(" -> ")];
+  return routers.apply(
+    JSON.stringify({ id, enabled: true, buffer, stages, edges }),
+    urls,
+  );
+}
+
+async function update(): Promise<void> {
+  await delivered(stepNumbers);
+  for (const node of routers.nodes) {
+    // The last router is killed, so that this version repeats records of the release.
+    if (node !== routers.nodes.at(-1)) assertEquals(await node.stop(), 0);
+    await restart(node, { deno: onLoopback });
+    console.log(`Updated router ${node.id} at ${sent} numbers`);
+    await delivered(sent + stepNumbers);
+    if (node === routers.nodes.at(-2)) await assertNewOptionsRefused();
+  }
+  isLoading = false;
+}
+
+/** Pipelines that the release would misread, by their ids. */
+function newPipelines(): Record<string, readonly object[]> {
+  const source = { url, tables: ["numbers"], existing_rows: true };
+  const log = { connector: { log: { level: "debug" } } };
+  const generate = { count: 1 };
+  return {
+    mirror: [
+      { connector: { postgres: source } },
+      {
+        connector: { postgres: { url, mirror: true, table: "copy.{{table}}" } },
+      },
+    ],
+    rows: [{
+      connector: { postgres: { ...source, exclude_columns: ["numbers.note"] } },
+    }, log],
+    gaps: [{ connector: { generate: { ...generate, on_gap: "stop" } } }, log],
+    keys: [{ connector: { generate } }, { ...log, own_keys: true }],
+  };
+}
+
+/** The last router still runs the release. A refusal must leave no slot behind. */
+async function assertNewOptionsRefused(): Promise<void> {
+  const [updated, , old] = routers.urls;
+  const refusal = async (id: string, url: string): Promise<string> =>
+    (await assertRejects(
+      () => applyLine(id, newPipelines()[id]!, undefined, [url]),
+      Error,
+    )).message;
+  for (const id of Object.keys(newPipelines())) {
+    assertMatch(await refusal(id, updated!), /node 3 must be updated/i);
+  }
+  assertMatch(await refusal("mirror", old!), /existing_rows is not an option/);
+  assertEquals((await sql`select from pg_replication_slots`).length, 1);
+}
+
+async function useNewOptions(): Promise<void> {
+  for (const [id, line] of Object.entries(newPipelines())) {
+    await applyLine(id, line);
+  }
+  const { code, stdout, stderr } = await routers.ctl("verify", "mirror");
+  assertEquals(code, 0, stderr);
+  assertMatch(stdout, new RegExp(`public.numbers +${sent} `));
+}
+
+async function load(): Promise<void> {
+  while (isLoading) {
+    const rows = Array.from(
+      { length: roundNumbers },
+      (_, i) => ({ n: sent + i, note }),
+    );
+    const lines = rows.map((row) => JSON.stringify(row));
+    const text = `${lines.join("\n")}\n`;
+    await Promise.all([
+      kafka.produce("numbers", lines),
+      sql`insert into numbers ${sql(rows)}`,
+      post(text),
+      Deno.writeTextFile(`${folder}/numbers.jsonl`, text, { append: true }),
+    ]);
+    sent += roundNumbers;
+    await delivered(sent - lagNumbersMax);
+  }
+}
+
+/** Tries the routers in turn, until one accepts the request. */
+function post(body: string): Promise<void> {
+  let turn = sent / roundNumbers;
+  const request = {
+    method: "POST",
+    body,
+    headers: { "idempotency-key": `${sent}` },
+  };
+  return until(async () => {
+    const response = await fetch(
+      `http://${hooks[turn++ % hooks.length]}`,
+      request,
+    ).catch(() => {});
+    await response?.body?.cancel();
+    return response?.ok === true;
+  });
+}
+
+async function delivered(numbers: number): Promise<void> {
+  await until(() => sent >= numbers);
+  for (const [table, rows] of Object.entries(rowsEach)) {
+    await until(async () => await database.count(table) >= rows * numbers);
+  }
+}
+
+function copiedLines(): Set<string> {
+  return new Set(globSync(`${folder}/copies/*`).flatMap(linesOf));
+}
+
+function linesOf(path: string): string[] {
+  return Deno.readTextFileSync(path).trimEnd().split("\n");
+}
+
+async function verify(): Promise<void> {
+  await delivered(sent);
+  await until(async () => (await nats.state("hooks")).messages === 0);
+  for (const [table, rows] of Object.entries(rowsEach)) {
+    const found = await sql`
+      select note, rows, count(*)::int as numbers, max(n) as last
+      from (select n, note, count(*)::int as rows from ${
+      sql(table)
+    } group by n, note) as counts
+      group by note, rows`;
+    assertEquals(
+      [...found],
+      [{ note, rows, numbers: sent, last: sent - 1 }],
+      table,
+    );
+  }
+  await until(() => copiedLines().size >= sent);
+  const written = new Set(linesOf(`${folder}/numbers.jsonl`));
+  assertEquals([...copiedLines().symmetricDifference(written)], []);
+  const { stdout } = await routers.ctl("letters", "list", "-o", "json");
+  assertEquals(JSON.parse(stdout), []);
+}
