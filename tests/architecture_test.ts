@@ -19,6 +19,7 @@ const layers: readonly (readonly string[])[] = [
   ["lib/connector/", "lib/mirror/"],
   ["lib/function/"],
   ["lib/formats/"],
+  ["lib/table/"],
   ["clients/"],
   ["lib/records/pull/", "lib/records/dead_letters/", "lib/records/traces/"],
   [
@@ -40,7 +41,7 @@ const layers: readonly (readonly string[])[] = [
 ];
 /** All files in these folders are pure. Other pure files say so in their first line. */
 const pureFolders =
-  /^lib\/(data|metadata\/(raft|registry|state)|records\/pipeline|net\/http2\/(hpack|protocol))\//;
+  /^lib\/(data|table|metadata\/(raft|registry|state)|records\/pipeline|net\/http2\/(hpack|protocol))\//;
 const pureLine = "// Pure";
 const reExporters = [
   "mod.ts",

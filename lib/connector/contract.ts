@@ -19,7 +19,7 @@ import type { Record } from "../../proto/messages/common.ts";
 import type { Log } from "../base/log.ts";
 import type { BatchBuilder } from "../data/batch_builder.ts";
 import type { BatchView } from "../data/batch_view.ts";
-import type { DataType } from "../formats/data_type.ts";
+import type { DataType } from "../table/data_type.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { LagMeter } from "./lag.ts";
 

@@ -4,7 +4,7 @@
  */
 import type { BatchView } from "../data/batch_view.ts";
 import { type ByteWriter, viewOf } from "../data/byte_writer.ts";
-import type { DataType } from "./data_type.ts";
+import type { DataType } from "../table/data_type.ts";
 import { DamagedFile, type PageCompression } from "./format.ts";
 import type { Schema } from "./message_codec.ts";
 import type { RowOutput } from "./row.ts";

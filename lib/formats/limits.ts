@@ -65,9 +65,5 @@ export const parquetGroupBytes = 16 * 1024 * 1024;
 export const parquetGroupUnpackedBytes = 128 * 1024 * 1024;
 /** Fields of an inferred schema, at all levels. A record with a further field is refused. */
 export const inferredColumnsMax = 2_000;
-/** Digits of an inferred decimal. More are refused, because DuckDB and Spark have no such type. */
-export const inferredDigitsMax = 38;
-/** Digits of a decimal column, as in Arrow. A given schema with more is refused. */
-export const parquetDigitsMax = 76;
 /** Parts of a schema that a source describes to the sinks. Further parts are JSON. */
 export const describedPartsMax = 4_000;

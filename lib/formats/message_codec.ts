@@ -1,7 +1,7 @@
 /** What Avro, Protobuf and JSON Schema have in common. The code of each is loaded on first use. */
 import type { ByteWriter } from "../data/byte_writer.ts";
+import type { DataType } from "../table/data_type.ts";
 import type { ByteReader } from "./byte_reader.ts";
-import type { DataType } from "./data_type.ts";
 
 export const schemaTypes = ["avro", "protobuf", "json"] as const;
 export type SchemaType = typeof schemaTypes[number];

@@ -3,7 +3,7 @@
  * no object. Nothing here depends on how a format separates its rows.
  */
 import type { ByteWriter } from "../data/byte_writer.ts";
-import type { DataType } from "./data_type.ts";
+import type { DataType } from "../table/data_type.ts";
 
 /** A position between two rows: the bytes and the lines before it. */
 export interface Position {

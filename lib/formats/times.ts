@@ -1,6 +1,6 @@
 /** Converts between the counted times of binary formats and texts of ISO 8601, without rounding. */
 import type { ByteWriter } from "../data/byte_writer.ts";
-import type { TimeType } from "./data_type.ts";
+import type { TimeType } from "../table/data_type.ts";
 import { writeInteger } from "./json_values.ts";
 import { Misfit } from "./misfit.ts";
 

@@ -6,9 +6,9 @@ import {
   sharedFields,
 } from "../../data/batch_builder.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
-import type { DataType } from "../../formats/data_type.ts";
 import { outputBytes, outputRows } from "../../formats/limits.ts";
 import type { Position, RowEnd, RowOutput } from "../../formats/row.ts";
+import type { DataType } from "../../table/data_type.ts";
 import type { ReadRecords, StageContext } from "../contract.ts";
 import { sourceKey } from "../source/source_key.ts";
 

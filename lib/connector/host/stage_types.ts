@@ -8,7 +8,7 @@ import {
   isSameType,
   joined,
   unknownType,
-} from "../../formats/data_type.ts";
+} from "../../table/data_type.ts";
 import type { PipelineTypes } from "../contract.ts";
 import { sourceTypeBytesMax } from "./limits.ts";
 

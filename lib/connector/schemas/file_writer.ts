@@ -5,8 +5,8 @@ import {
   type BinaryName,
   type FileWriter,
 } from "../../formats/binary_format.ts";
-import { changedPaths, type DataType } from "../../formats/data_type.ts";
 import type { PageCompression } from "../../formats/format.ts";
+import { changedPaths, type DataType } from "../../table/data_type.ts";
 import type { StageContext } from "../contract.ts";
 import { digest } from "../digest.ts";
 import { localSchema, usable } from "./local_schema.ts";

@@ -3,8 +3,8 @@
  * the schema of a source decides. The value becomes hex text with `\x`, which each table sink reads.
  */
 import { fieldJson } from "../../data/field.ts";
-import { typeAt } from "../../formats/data_type.ts";
 import { base64Bytes } from "../../formats/typed_values.ts";
+import { typeAt } from "../../table/data_type.ts";
 import type { PipelineTypes } from "../contract.ts";
 import { char } from "./cells.ts";
 import type { Rows } from "./rows.ts";

@@ -1,5 +1,5 @@
 /** Describes the JSON that an Avro schema decodes to. */
-import { type DataType, decimalType, joined } from "../data_type.ts";
+import { type DataType, decimalType, joined } from "../../table/data_type.ts";
 import { describedPartsMax, valueDepthMax } from "../limits.ts";
 import type { AvroType } from "./schema.ts";
 

@@ -1,6 +1,6 @@
 /** Parses the schemas of Avro 1.12. As the specification says, an invalid logical type is ignored. */
 import { messageOf, quote } from "../../base/errors.ts";
-import type { TimeType } from "../data_type.ts";
+import type { TimeType } from "../../table/data_type.ts";
 import { decimalDigitsMax, valueDepthMax } from "../limits.ts";
 import { referencesOf, type Schema } from "../message_codec.ts";
 import { InvalidSchema } from "../misfit.ts";

@@ -1,12 +1,13 @@
 /** The schema of the rows that are written to Parquet, and how an Avro schema maps to it. */
+import {
+  type DataType,
+  type Numbers,
+  unknownType,
+} from "../../table/data_type.ts";
+import { decimalDigitsMax } from "../../table/limits.ts";
 import { avroLeafType } from "../avro/data_type.ts";
 import type { AvroType } from "../avro/schema.ts";
-import { type DataType, type Numbers, unknownType } from "../data_type.ts";
-import {
-  parquetColumnsMax,
-  parquetDigitsMax,
-  valueDepthMax,
-} from "../limits.ts";
+import { parquetColumnsMax, valueDepthMax } from "../limits.ts";
 import { InvalidSchema } from "../misfit.ts";
 import { jsonType, leafOf, type LeafType, nullType } from "./leaf_types.ts";
 
@@ -95,6 +96,6 @@ function leafType(avro: AvroType): LeafType {
   const leaf = leafOf(avroLeafType(avro));
   if (leaf) return leaf;
   throw new InvalidSchema(
-    `for Parquet, a decimal must have at most ${parquetDigitsMax} digits`,
+    `for Parquet, a decimal must have at most ${decimalDigitsMax} digits`,
   );
 }

@@ -1,5 +1,5 @@
 /** Describes the JSON of the rows of a Parquet file. */
-import type { DataType } from "../data_type.ts";
+import type { DataType } from "../../table/data_type.ts";
 import type { Leaf, Shape } from "./file_schema.ts";
 
 export function parquetDataType(

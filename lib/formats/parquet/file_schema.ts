@@ -1,8 +1,12 @@
 /** Turns the schema in a Parquet footer into a tree with the shape of the rows' JSON. */
 import type { ByteWriter } from "../../data/byte_writer.ts";
 import { scanJson } from "../../data/json_scan.ts";
+import {
+  type DataType,
+  decimalType,
+  type TimeType,
+} from "../../table/data_type.ts";
 import { type ByteReader, tooDeep } from "../byte_reader.ts";
-import { type DataType, decimalType, type TimeType } from "../data_type.ts";
 import {
   decimalText,
   signedInteger,

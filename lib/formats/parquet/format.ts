@@ -1,8 +1,8 @@
 /** Parquet as a binary format. Its writer takes an Avro schema, or infers the schema from the rows. */
 import { Code, ConveyorError } from "../../base/errors.ts";
+import { unknownType } from "../../table/data_type.ts";
 import { avroType } from "../avro/schema.ts";
 import type { BinaryFormat } from "../binary_format.ts";
-import { unknownType } from "../data_type.ts";
 import { Misfit } from "../misfit.ts";
 import { rowType } from "./column_types.ts";
 import { parquetFile } from "./file_builder.ts";

@@ -5,7 +5,12 @@
 import { ByteWriter } from "../../data/byte_writer.ts";
 import { fieldJson } from "../../data/field.ts";
 import type { JsonSource } from "../../data/json_scan.ts";
-import { type DataType, joined, typeAt, unknownType } from "../data_type.ts";
+import {
+  type DataType,
+  joined,
+  typeAt,
+  unknownType,
+} from "../../table/data_type.ts";
 import { valueDepthMax } from "../limits.ts";
 import { Misfit } from "../misfit.ts";
 import { ValueType } from "./column_types.ts";

@@ -1,7 +1,7 @@
 /** The types of the single values that are written to Parquet. */
 import type { ByteWriter } from "../../data/byte_writer.ts";
-import type { DataType, Numbers, TimeType } from "../data_type.ts";
-import { inferredDigitsMax } from "../limits.ts";
+import type { DataType, Numbers, TimeType } from "../../table/data_type.ts";
+import { inferredDigitsMax } from "../../table/limits.ts";
 import { Misfit } from "../misfit.ts";
 import { hasText, timeOf } from "../times.ts";
 import {

@@ -12,13 +12,10 @@ import {
   type JsonSource,
   scanJson,
 } from "../../data/json_scan.ts";
+import { joinedNumbers, type Numbers, typeAt } from "../../table/data_type.ts";
+import { inferredDigitsMax } from "../../table/limits.ts";
 import { tooDeep } from "../byte_reader.ts";
-import { joinedNumbers, type Numbers, typeAt } from "../data_type.ts";
-import {
-  inferredColumnsMax,
-  inferredDigitsMax,
-  valueDepthMax,
-} from "../limits.ts";
+import { inferredColumnsMax, valueDepthMax } from "../limits.ts";
 import { Misfit } from "../misfit.ts";
 import { scanObject } from "../row_writer.ts";
 import { stringOf, unscaledOf } from "../typed_values.ts";

@@ -1,5 +1,5 @@
 /** Describes the JSON that a Protobuf message decodes to. */
-import { type DataType, decimalType, joined } from "../data_type.ts";
+import { type DataType, decimalType, joined } from "../../table/data_type.ts";
 import { describedPartsMax, valueDepthMax } from "../limits.ts";
 import { plainForms } from "./known_types.ts";
 import {

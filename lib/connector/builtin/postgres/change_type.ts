@@ -4,7 +4,7 @@ import {
   decimalType,
   joined,
   unknownType,
-} from "../../../formats/data_type.ts";
+} from "../../../table/data_type.ts";
 import type { Column } from "./pgoutput.ts";
 
 const text: DataType = { kind: "string" };

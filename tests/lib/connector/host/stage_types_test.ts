@@ -1,6 +1,6 @@
 /** The types that the routers of a cluster share. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { type DataType, typeAt } from "../../../../lib/formats/data_type.ts";
+import { type DataType, typeAt } from "../../../../lib/table/data_type.ts";
 import { ClusterTypes } from "../../../fixtures/drivers/cluster_types.ts";
 
 const object = (kinds: Record<string, string>): DataType => ({

@@ -7,8 +7,8 @@ import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
 import { ExpectedRows } from "../../../../mirror/expected.ts";
 import { inspectionKeys } from "../../../../mirror/limits.ts";
-import { holds } from "../../../../mirror/types.ts";
 import { mirrorStop } from "../../../../mirror/writer.ts";
+import { holds } from "../../../../table/column_changes.ts";
 import type {
   Difference,
   KeyPage,

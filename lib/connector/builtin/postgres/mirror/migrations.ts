@@ -3,8 +3,8 @@
  * never drop. Names and labels are quoted, and a type must have the form that the server prints.
  */
 import type { SourceTable, SourceType } from "../../../../data/table_change.ts";
-import { columnChanges } from "../../../../mirror/types.ts";
 import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
+import { columnChanges } from "../../../../table/column_changes.ts";
 import type { TableName } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Sql } from "../database.ts";

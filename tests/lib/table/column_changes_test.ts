@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { columnChanges, holds } from "../../../lib/mirror/types.ts";
+import { columnChanges, holds } from "../../../lib/table/column_changes.ts";
 
 Deno.test("holds() orders the types of a family by their values", () => {
   for (

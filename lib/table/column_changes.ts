@@ -1,4 +1,3 @@
-// Pure: no I/O, no clock, no randomness.
 /** Compares the columns of a source's table with those of its copy. Types are SQL of PostgreSQL. */
 import type { SourceColumn } from "../data/table_change.ts";
 

@@ -1,12 +1,12 @@
 /** How types are joined, and which types the formats tell. */
 import { assertEquals } from "@std/assert";
+import { messageFormat } from "../../../lib/formats/message_codec.ts";
 import {
   type DataType,
   decimalType,
   joined,
   typeAt,
-} from "../../../lib/formats/data_type.ts";
-import { messageFormat } from "../../../lib/formats/message_codec.ts";
+} from "../../../lib/table/data_type.ts";
 import {
   schemaOf,
   schemaSamples,

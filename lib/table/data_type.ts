@@ -1,10 +1,9 @@
-// Pure: no I/O, no clock, no randomness.
 /**
  * The type of a JSON value, in terms that all formats share. A source tells the type of its records, so
  * that a sink can store a text as the time or the bytes that it stands for. The cluster stores these
  * objects as JSON, so later versions must read this form.
  */
-import { inferredDigitsMax, parquetDigitsMax } from "./limits.ts";
+import { decimalDigitsMax, inferredDigitsMax } from "./limits.ts";
 
 export type DataType =
   | { readonly kind: PlainKind }
@@ -67,7 +66,7 @@ export interface ObjectType {
 export const unknownType: DataType = { kind: "null" };
 
 export function decimalType(precision: number, scale: number): DataType {
-  return scale >= 0 && scale <= precision && precision <= parquetDigitsMax
+  return scale >= 0 && scale <= precision && precision <= decimalDigitsMax
     ? { kind: "decimal", digits: precision - scale, scale }
     : { kind: "mixed" };
 }
