@@ -9,7 +9,7 @@
  * Exits with 1 if the router takes more than 2.25 times the CPU time of the floor, and the excess is larger
  * than the noise.
  *
- * `deno task bench:flow [--seconds 5] [--batches 1,100,500]`
+ * `deno task bench flow [--seconds 5] [--batches 1,100,500]`
  */
 import { parseArgs } from "@std/cli";
 import type { Child } from "../fixtures/process/child.ts";

@@ -6,7 +6,7 @@
  *
  * Exits with 1 if the ratio is above the limit, and the excess is larger than the noise.
  *
- * `deno task bench:core`
+ * `deno task bench core`
  */
 import process from "node:process";
 import { recordBatchMessage } from "../fixtures/wire/record_messages.ts";

@@ -4,7 +4,7 @@
  * answer. Each part runs in its own process. Exits with 1 if the median of the second half of either phase
  * is over 10 % above that of the first half. The median ignores garbage that is collected later.
  *
- * `deno task bench:memory [--records 20000000] [--stall 30]`
+ * `deno task bench memory [--records 20000000] [--stall 30]`
  */
 import { parseArgs } from "@std/cli";
 import type { SourceReport } from "./flow/source_peer.ts";

@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
- * `deno task bench:jobs [JOB…] [--records N]` measures whole pipelines of one file, on a router with its
+ * `deno task bench jobs [JOB…] [--records N]` measures whole pipelines of one file, on a router with its
  * defaults. It fails if the count or the sum at a target is wrong.
  */
 import { parseArgs } from "node:util";

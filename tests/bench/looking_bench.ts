@@ -3,7 +3,7 @@
  * What it costs to look at a router: five browsers on the dashboard, `ctl status` of 10,000 pipelines, and the offsets
  * of a million partitions. Exits with 1 if a figure is above its bar.
  *
- * `deno task bench:looking`
+ * `deno task bench looking`
  */
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";

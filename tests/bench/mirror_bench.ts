@@ -1,5 +1,5 @@
 /**
- * `deno task bench:mirror [--scale N] [--transactions N] [--rounds N]`: a mirror between two servers of
+ * `deno task bench mirror [--scale N] [--transactions N] [--rounds N]`: a mirror between two servers of
  * PostgreSQL 18, in turn with its baselines. The first copy of pgbench's accounts runs beside `COPY TO`
  * piped into `COPY FROM`, and a backlog of pgbench's changes beside a subscription. A time starts with
  * the first row at the target, so it has no start of a process. Exits with 1 below a bar.

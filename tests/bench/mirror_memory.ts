@@ -1,5 +1,5 @@
 /**
- * `deno task bench:mirror:memory [--rows N] [CASE...]`: the peak memory of a router that mirrors many
+ * `deno task bench mirror-memory [--rows N] [CASE...]`: the peak memory of a router that mirrors many
  * rows, many tables or large rows. Each case has a new router, a copy, and then changes. The bar is for
  * the PSS of the router and its children. Exits with 1 above it.
  */

@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
- * `deno task bench:parquet [--records N] [--gigabytes N]` measures `conveyor once`: the CPU time of JSON
+ * `deno task bench parquet [--records N] [--gigabytes N]` measures `conveyor once`: the CPU time of JSON
  * lines → Parquet beside JSON lines → JSON lines, and the memory for reading a large file of pyarrow. It
  * fails if a bar is missed.
  */

@@ -5,7 +5,7 @@
  * measures the core alone, and the core with real KV files, in this process. Each row shows the figure, the
  * minimum, the goal and the noise.
  *
- * `deno task bench:raft [--quick] [--only reads,stop]`. Without etcd it measures only this cluster.
+ * `deno task bench raft [--quick] [--only reads,stop]`. Without etcd it measures only this cluster.
  */
 import { parseArgs } from "@std/cli";
 import { EtcdCluster } from "../fixtures/consensus/etcd_cluster.ts";

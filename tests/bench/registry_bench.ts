@@ -8,7 +8,7 @@
  * multiple of the floor, or a change takes longer than 250 ms at p99. One good round is enough, because
  * other load can only make rounds worse. It also fails if a heartbeat is refused or writes a log entry.
  *
- * `deno task bench:registry`
+ * `deno task bench registry`
  */
 import { ClusterClient } from "../../clients/cluster_client.ts";
 import { Child } from "../fixtures/process/child.ts";

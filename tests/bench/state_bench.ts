@@ -8,7 +8,7 @@
  * snapshots, or if 10,000 leases take 10 % of a core. The limits are CPU time, because other processes can
  * delay the rest. The elapsed time is printed too.
  *
- * `deno task bench:state [--commands 1000000]`
+ * `deno task bench state [--commands 1000000]`
  */
 import { parseArgs } from "@std/cli";
 import { LeaseTable } from "../../lib/metadata/registry/lease.ts";

@@ -5,7 +5,7 @@
  * killed with SIGKILL, again and again, while clients write to each of them. The history of the clients is
  * checked at the end, group members and sidecars at every answer.
  *
- * `deno task control:kills` runs it at length.
+ * `deno task kills control` runs it at length.
  */
 import { parseArgs } from "@std/cli";
 import { ClusterClient } from "@conveyor/grpc";

@@ -1,6 +1,6 @@
 import { runControlKills } from "./control_kills.ts";
 
-// deno task control:kills does the same with 18 kills.
+// deno task kills control does the same with 18 kills.
 Deno.test({
   name:
     "writes of every kind of metadata are linearizable while routers are killed",

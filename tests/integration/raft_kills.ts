@@ -2,7 +2,7 @@
  * Kills the leader of three real processes again and again under 64 clients that write and read, and
  * checks that what they saw is linearizable, that no acked write is lost and none applied twice:
  *
- *     deno task raft:kills [--kills 20 --clients 64 --seed 1]
+ *     deno task kills raft [--kills 20 --clients 64 --seed 1]
  *
  * Prints the time from each kill to the next acked write. A history that is not linearizable is written to
  * a file for tests/simulation/check_history.ts.

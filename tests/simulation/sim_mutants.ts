@@ -1,7 +1,7 @@
 /**
  * Plants one bug at a time in a copy of the source, and simulates it until an invariant breaks:
  *
- *     deno task sim:mutants [--seeds 500 --events 10000 --seed 1 --threads 2 --only TEXT]
+ *     deno task sim mutants [--seeds 500 --events 10000 --seed 1 --threads 2 --only TEXT]
  *
  * Prints what it took to catch each bug. Exits with 1 if one was not caught: the simulation is too weak
  * then.

@@ -35,7 +35,7 @@ Deno.test("deno task sim names a flag that it refuses", async () => {
   }
 });
 
-Deno.test("deno task sim:mutants plants a bug and prints the violation that caught it", async () => {
+Deno.test("deno task sim mutants plants a bug and prints the violation that caught it", async () => {
   const { code, text } = await run(
     "sim_mutants",
     ...["--only", "sends its vote before", "--threads", "1", "--seeds", "3"],
@@ -45,7 +45,7 @@ Deno.test("deno task sim:mutants plants a bug and prints the violation that caug
   assertMatch(text, /1 of 1 planted bugs were caught/);
 });
 
-Deno.test("deno task sim:mutants fails if a bug is not caught", async () => {
+Deno.test("deno task sim mutants fails if a bug is not caught", async () => {
   const { code, text } = await run(
     "sim_mutants",
     ...["--only", "one half of a joint", "--threads", "1"],

@@ -1,5 +1,5 @@
 /**
- * `deno task buffer:kills`: runs the pipeline of docs/buffer.md on three routers and three NATS
+ * `deno task kills buffer`: runs the pipeline of docs/buffer.md on three routers and three NATS
  * servers, and kills each part under load. The source forgets a record at its ack. Every record must
  * become exactly one row, in the order of its key.
  */

@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
- * `deno task mirror:kills [--seed N] [--rounds N] [--rows N] [--target NAME]`: a mirror equals its source
+ * `deno task kills mirror [--seed N] [--rounds N] [--rows N] [--target NAME]`: a mirror equals its source
  * after each round of random writes, changes of keys, truncates, migrations and crashes. It runs on
  * Debian's PostgreSQL and on 18. The first round starts with the first copy.
  */

@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
- * `deno task connectors:kills [ROUTERS]`: 100,000 orders in Kafka become exactly 100,000 rows, with
+ * `deno task kills connectors [ROUTERS]`: 100,000 orders in Kafka become exactly 100,000 rows, with
  * the file of the manual on three routers, while each part is killed in turn. An open transaction
  * holds the id of one order, so each fault hits while the sink is in the middle of a batch.
  *

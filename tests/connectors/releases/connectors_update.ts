@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
- * `deno task connectors:update`: three routers of the second release are updated one by one, while
+ * `deno task update connectors`: three routers of the second release are updated one by one, while
  * numbers flow through connectors, functions and a buffer. Each number must reach each target. In the
  * tables only the idempotency key drops repeats, so a changed key shows as a second row. New options
  * are refused until the last router is updated, and work then.

@@ -3,7 +3,7 @@
  * limits. It keeps to its limits, and reads the same fields again after encoding. Method: blocks of random
  * headers, most of them mutated, on connections that last until their first error.
  *
- * `deno task fuzz:headers --inputs 1000000 --seed 1` runs it at length.
+ * `deno task fuzz headers --inputs 1000000 --seed 1` runs it at length.
  */
 import { parseArgs } from "@std/cli";
 import { seededRandom, systemRandom } from "../../../../../lib/base/random.ts";

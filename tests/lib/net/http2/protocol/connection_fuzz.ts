@@ -3,7 +3,7 @@
  * complete, it keeps to its stream limit, and its output is valid frames. Method: a client and a server
  * make random calls, and some bytes between them are mutated.
  *
- * `deno task fuzz:frames --inputs 1000000 --seed 1` runs it at length.
+ * `deno task fuzz frames --inputs 1000000 --seed 1` runs it at length.
  */
 import { parseArgs } from "@std/cli";
 import {

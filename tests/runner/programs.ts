@@ -1,0 +1,79 @@
+/** The programs of the tasks that take a name, such as `deno task kills flow`. A new program is one line. */
+
+interface Task {
+  /** The arguments of `deno` for each name. */
+  readonly programs: Readonly<Record<string, readonly string[]>>;
+  /** The program that runs if no name is given. */
+  readonly default?: string;
+}
+
+const run = (...args: string[]): string[] => ["run", "-A", ...args];
+
+export const tasks: Readonly<Record<string, Task>> = {
+  bench: {
+    default: "micro",
+    programs: {
+      core: run("tests/bench/flow_core_bench.ts"),
+      flow: run("tests/bench/flow_bench.ts"),
+      function: run("tests/bench/function_bench.ts"),
+      jobs: run("tests/bench/jobs_bench.ts"),
+      looking: run("tests/bench/looking_bench.ts"),
+      memory: run("tests/bench/flow_memory.ts"),
+      micro: ["bench", "-A", "tests/bench"],
+      mirror: run("tests/bench/mirror_bench.ts"),
+      "mirror-memory": run("tests/bench/mirror_memory.ts"),
+      once: run("tests/bench/once_bench.ts"),
+      parquet: run("tests/bench/parquet_bench.ts"),
+      raft: run("tests/bench/raft_bench.ts"),
+      registry: run("tests/bench/registry_bench.ts"),
+      state: run("--v8-flags=--expose-gc", "tests/bench/state_bench.ts"),
+    },
+  },
+  fuzz: {
+    default: "records",
+    programs: {
+      calls: run("tests/integration/mutated_calls.ts"),
+      frames: run("tests/lib/net/http2/protocol/connection_fuzz.ts"),
+      headers: run("tests/lib/net/http2/hpack/hpack_fuzz.ts"),
+      records: run("tests/proto/record_view_fuzz.ts"),
+    },
+  },
+  kills: {
+    programs: {
+      buffer: run("tests/connectors/buffer/kills.ts"),
+      connectors: run("tests/connectors/pipelines/kafka_postgres_kills.ts"),
+      control: run("tests/integration/control_kills.ts"),
+      drop: run("tests/integration/drop_kills.ts"),
+      flow: run("tests/integration/flow_kills.ts"),
+      mirror: run("tests/connectors/mirror/kills.ts"),
+      once: run("tests/integration/once_kills.ts"),
+      pods: run("tests/integration/sidecar_kills.ts"),
+      raft: run("tests/integration/raft_kills.ts"),
+    },
+  },
+  sim: {
+    default: "cluster",
+    programs: {
+      cluster: run("tests/simulation/sim.ts"),
+      mutants: run("tests/simulation/sim_mutants.ts"),
+    },
+  },
+  update: {
+    programs: {
+      cluster: run("tests/integration/rolling_update.ts"),
+      connectors: run("tests/connectors/releases/connectors_update.ts"),
+      mixed: run("tests/integration/mixed_versions.ts"),
+    },
+  },
+};
+
+/** The arguments of `deno` for `deno task TASK ARGS`, or undefined if they name no program. */
+export function programOf(
+  task: Task,
+  args: readonly string[],
+): string[] | undefined {
+  const named = args[0]?.startsWith("-") === false;
+  const [name = "", ...rest] = named ? args : [task.default ?? "", ...args];
+  if (!Object.hasOwn(task.programs, name)) return undefined;
+  return [...task.programs[name]!, ...rest];
+}
