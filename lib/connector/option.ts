@@ -18,7 +18,12 @@ export interface Option<T> {
   readonly read: (value: unknown, path: string, faults: Faults) => T;
 }
 
-export type OptionType =
+export type OptionType = Shape & {
+  /** The command level from which routers know this value. See `since`. */
+  readonly levelOf?: (value: unknown) => number;
+};
+
+type Shape =
   | { readonly kind: "text" | "flag" | "scalar" }
   | { readonly kind: "duration"; readonly minMs: number }
   /** The name of a part of the record, such as `json.id`. */
@@ -51,10 +56,15 @@ interface Unset<T> {
   readonly readAs?: T;
 }
 
+interface Since {
+  /** The command level that added the option, if its connector is older. */
+  readonly since?: number;
+}
+
 export type Fields = { readonly [name: string]: Field };
 
 export interface Group<T> extends Option<T> {
-  readonly type: GroupType;
+  readonly type: OptionType & GroupType;
 }
 
 /** The type that an option is read as. */
@@ -71,20 +81,21 @@ export function required<T>(option: Option<T>, help: string): Field<T> {
 export function optional<T>(
   option: Option<T>,
   help: string,
-  absent:
-    | { readonly default: string | number | boolean }
-    | { readonly unset?: string; readonly readAs: NoInfer<T> },
+  details:
+    | Since & { readonly default: string | number | boolean }
+    | Since & { readonly unset?: string; readonly readAs: NoInfer<T> },
 ): Field<T>;
 export function optional<T>(
   option: Option<T>,
   help: string,
-  absent?: { readonly unset: string },
+  details?: Since & { readonly unset?: string },
 ): Field<T | undefined>;
 export function optional<T>(
-  { type, read }: Option<T>,
+  option: Option<T>,
   help: string,
-  absent: Unset<T> = {},
+  { since: level, ...absent }: Since & Unset<T> = {},
 ): Field<T | undefined> {
+  const { type, read } = level ? since(level, option) : option;
   return {
     ...absent,
     type,
@@ -93,6 +104,25 @@ export function optional<T>(
     read: (value = absent.default, path, faults) =>
       value === undefined ? absent.readAs : read(value, path, faults),
   };
+}
+
+/**
+ * Says that routers know an option only from this command level on. With `later`, that holds only for
+ * these values. A cluster refuses them while it has an older router, which could not run the pipeline.
+ */
+export function since<O extends Option<unknown>>(
+  level: number,
+  option: O,
+  later?: readonly string[] | RegExp,
+): O {
+  const { type } = option;
+  const isLater = (value: unknown) =>
+    later instanceof RegExp
+      ? later.test(`${value}`)
+      : later?.includes(value as string) ?? true;
+  const levelOf = (value: unknown) =>
+    Math.max(isLater(value) ? level : 0, type.levelOf?.(value) ?? 0);
+  return { ...option, type: { ...type, levelOf } };
 }
 
 /** Marks a value that belongs in `${env:…}` or `${file:…}`. Its faults do not show it. */

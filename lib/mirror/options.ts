@@ -14,12 +14,12 @@ export const mirrorFields: Record<"mirror" | "replace_rows", Field<boolean>> = {
   mirror: optional(
     flag,
     "Keeps a copy of all tables of a source with `existing_rows: true`.",
-    { default: false },
+    { default: false, since: 3 },
   ),
   replace_rows: optional(
     flag,
     "Lets a mirror take over a table that has rows. It removes the rows that the source lacks.",
-    { default: false },
+    { default: false, since: 3 },
   ),
 };
 

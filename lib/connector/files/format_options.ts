@@ -14,7 +14,9 @@ import {
   flag,
   integer,
   list,
+  type Option,
   optional,
+  since,
   text,
   type ValuesOf,
 } from "../option.ts";
@@ -24,9 +26,21 @@ const delimiter = text(
   (text) => /^[^"\r\n]$/.test(text),
 );
 
+/** A choice of formats, which knows the level that added each. */
+export function formatChoice<const Name extends string>(
+  ...names: readonly Name[]
+): Option<Name> {
+  return since(3, choice(...names), [
+    "tsv",
+    "form",
+    "container",
+    ...binaryNames,
+  ]);
+}
+
 export const readFields = {
   format: optional(
-    choice(...readFormats, ...binaryNames),
+    since(3, formatChoice(...readFormats, ...binaryNames), ["json"]),
     "The format of the files.",
     {
       unset: "by the name, or by the first bytes for `avro` and `parquet`",
@@ -63,6 +77,7 @@ export const readFields = {
       isMemberPath,
     ),
     "The array of records inside a JSON document, such as `data.items`. The format is then `json`.",
+    { since: 3 },
   ),
   record_type: optional(text(), "The type of all records.", {
     unset: "empty",
@@ -95,7 +110,7 @@ export const compressionFields = {
   compression: optional(
     choice(...compressions, "snappy"),
     "Compresses each new file, or the pages of `parquet`. Only these can have `snappy`.",
-    { unset: "none; `zstd` for `parquet`" },
+    { unset: "none; `zstd` for `parquet`", since: 3 },
   ),
   gzip: optional(flag, "The same as `compression: gzip`.", { default: false }),
 };

@@ -20,6 +20,7 @@ export type MergeOptions = ValueOf<typeof merge>;
 export const mergeField = optional(
   merge,
   "For `parquet`: [replaces small files by large ones](parquet.md#large-files).",
+  { since: 3 },
 );
 
 export function mergeConflict(

@@ -16,6 +16,7 @@ export const partitionField = optional(
     { kind: "text" },
   )),
   "[Folders as Hive names them](parquet.md#partitions), such as `[date, json.country]`.",
+  { since: 3 },
 );
 
 /** The folders of a record, with a slash after each. */

@@ -40,15 +40,6 @@ export function withAssumedNumbers(
   });
 }
 
-export function hasNumberReference(
-  options: unknown,
-  type: OptionType,
-): boolean {
-  let isFound = false;
-  mapped(options, type, () => isFound = true);
-  return isFound;
-}
-
 /** A text that is no valid value stays one, so that the rule of the option refuses it. */
 function typed(text: string, { kind }: NumberType): unknown {
   if (hasReference(text)) return "";

@@ -1,32 +1,8 @@
-/** Finds the references of a pipeline that an earlier release would misread, and the references that nobody resolves. */
+/** Finds the secrets of a pipeline that have no reference, and the references that nobody resolves. */
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { type FieldViolation, quote } from "../../base/errors.ts";
-import { withBufferStages } from "../../records/pipeline/buffer_stages.ts";
 import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
-import { specOf } from "./connector_options.ts";
-import { hasNumberReference } from "./number_references.ts";
-import { hasReference, referencesIn } from "./secret_references.ts";
-
-/** The level from which routers know defaults, references in numbers, and the secrets of functions. */
-const referencesLevel = 3;
-
-/** The command level that the references of a valid pipeline need. 0 if every release knows them. */
-export function levelOfReferences(config: PipelineConfig): number {
-  const isLater = withBufferStages(config).stages.some((stage) => {
-    if (Object.keys(stage.function?.secrets ?? {}).length > 0) return true;
-    const connector = connectorOf(stage);
-    if (!connector) return false;
-    const { options } = connector;
-    return referencesIn(options).some(({ fallback }) =>
-      fallback !== undefined
-    ) ||
-      hasNumberReference(
-        JSON.parse(options || "{}"),
-        specOf(connector)!.options.type,
-      );
-  });
-  return isLater ? referencesLevel : 0;
-}
+import { hasReference } from "./secret_references.ts";
 
 /** A secret without a reference would be stored. The fault does not show it. */
 export function secretFaults({ stages }: PipelineConfig): FieldViolation[] {

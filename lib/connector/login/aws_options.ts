@@ -34,6 +34,7 @@ export const awsLoginFields = {
       }),
     }),
     "In place of keys: a role for an OpenID Connect token.",
+    { since: 3 },
   ),
   container_credentials: optional(
     group(
@@ -48,6 +49,7 @@ export const awsLoginFields = {
           : undefined,
     ),
     "In place of keys: the role of an ECS task or an EKS pod.",
+    { since: 3 },
   ),
 };
 

@@ -63,8 +63,9 @@ export const schemaFields = {
   registry: optional(
     registry,
     "Values have Confluent's framing, with the id of their schema.",
+    { since: 3 },
   ),
-  value_schema: optional(schema, "The schema of the values."),
+  value_schema: optional(schema, "The schema of the values.", { since: 3 }),
 };
 
 export const keyedSchemaFields = {
@@ -72,7 +73,7 @@ export const keyedSchemaFields = {
   key_schema: optional(
     schema,
     "Keys have a schema too. It has the options of `value_schema`, and `{}` is enough with a registry.",
-    { unset: "keys are bytes" },
+    { unset: "keys are bytes", since: 3 },
   ),
 };
 
@@ -100,7 +101,7 @@ export const fileSchemaField = optional(
     },
   ),
   "The Avro schema of the rows. Required for `avro`.",
-  { unset: "inferred for `parquet`" },
+  { unset: "inferred for `parquet`", since: 3 },
 );
 
 export type FileSchemaChoice =

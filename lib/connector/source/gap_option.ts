@@ -7,7 +7,7 @@ export function gapField(byDefault: OnGap): Field<OnGap | undefined> {
   return optional(
     choice("stop", "continue"),
     "What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`.",
-    { unset: `\`${byDefault}\`` },
+    { unset: `\`${byDefault}\``, since: 3 },
   );
 }
 

@@ -3,7 +3,6 @@
  * found before the backup is stored or restored.
  */
 import type { BackupHead } from "../../../proto/messages/state.ts";
-import { restoreLevel } from "../state/command_levels.ts";
 import { StateBuilder } from "../state/state_builder.ts";
 import { Tables } from "../state/tables.ts";
 import { BackupReader } from "./backup_format.ts";
@@ -14,8 +13,9 @@ export interface CheckedBackup {
   readonly services: number;
   readonly pipelines: number;
   readonly pipelineIds: ReadonlySet<string>;
-  /** The command level to restore it at. */
-  readonly level: number;
+  /** The stored configuration of each pipeline. */
+  readonly configs: readonly Uint8Array[];
+  readonly hasHistory: boolean;
 }
 
 /** Checks one backup. DataLoss if it is damaged, FailedPrecondition if a newer version wrote it. */
@@ -40,7 +40,8 @@ export class BackupCheck {
       services: services.size,
       pipelines: pipelines.size,
       pipelineIds: new Set(stored.map(({ pipelineId }) => pipelineId)),
-      level: restoreLevel(stored, pipelineChanges.size > 0),
+      configs: stored.map(({ config }) => config),
+      hasHistory: pipelineChanges.size > 0,
     };
   }
 

@@ -20,19 +20,13 @@
  * No row is needed for a field that the state only stores and returns, such as a label of a
  * service: earlier versions keep fields that they do not know. A label that routers act on needs a
  * row in `labels`. Without it, an earlier version would pull from each replica of a source.
+ *
+ * A pipeline has a level too, which the proposer derives from its settings. A new option of a
+ * connector, or a new value of one, states its level with `since`.
  */
 import { codecOf, type MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
 import { schema } from "../../../proto/schema.ts";
-import {
-  dedupeStagesIn,
-  hasConnector,
-  hasFolderPattern,
-  hasNetworkFunction,
-  hasOption,
-  hasOwnKeys,
-  hostedCountIn,
-} from "./pipeline_outline.ts";
 import { sourceIdLabel } from "./pull_shares.ts";
 
 /** The kind of a command: the name of its field in `Command`. */
@@ -68,62 +62,7 @@ const introduced: Levels = {
 const labels: { readonly [label: string]: number } = { [sourceIdLabel]: 1 };
 
 /** The level from which routers run connectors, functions and buffers. */
-const hostedLevel = 2;
-/** The level from which routers run dedupe stages. */
-const dedupeLevel = 3;
-/** The level from which routers act on `own_keys`. An earlier version would send other keys. */
-const ownKeysLevel = 3;
-/** The level from which routers know these options and connectors. An earlier version would not run the pipeline. */
-const laterOptionsLevel = 3;
-const laterOptions = [
-  "on_gap",
-  "existing_rows",
-  "exclude",
-  "exclude_columns",
-  "mirror",
-  "replace_rows",
-  "oauth",
-  "signature/scheme",
-  "signature/other_secrets",
-  "redis.nodes",
-  "redis.replicas",
-  "registry",
-  "value_schema",
-  "key_schema",
-  "format=avro",
-  "format=parquet",
-  "partition_by",
-  "format=container",
-  "file.multiline",
-  "file.start",
-  "when_done",
-  "web_identity",
-  "container_credentials",
-  "s3.part_bytes",
-  "s3.encryption",
-  "s3.customer_key",
-  // Kafka has had this option before.
-  ...["file", "s3", "http", "clickhouse", "elasticsearch", "opensearch"]
-    .map((name) => `${name}.compression`),
-  "otlp.compression",
-  "otlp.protocol",
-  "otlp.split",
-  "create",
-  "query",
-  ...["postgres", "elasticsearch", "opensearch"]
-    .map((name) => `${name}.tombstones`),
-  ...[
-    "topics",
-    "group",
-    "keyless",
-    "timestamp",
-    "deletes",
-    "msk_iam",
-    "topic~{{",
-  ]
-    .map((name) => `kafka.${name}`),
-];
-const laterConnectors = ["sqlite"];
+export const hostedLevel = 2;
 
 type Levels = { readonly [part in CommandPart]?: number };
 
@@ -156,13 +95,13 @@ export function levelsOf(
   return { full, least };
 }
 
-/** The level to restore a backup at. Every member must support what its pipelines use, and its history. */
+/** The level to restore a backup at. Every member must support the levels of its pipelines, and its history. */
 export function restoreLevel(
-  pipelines: readonly { readonly config: Uint8Array }[],
-  hasHistory = false,
+  pipelineLevels: readonly number[],
+  hasHistory: boolean,
 ): number {
-  return pipelines.reduce(
-    (level, { config }) => Math.max(level, levelOfConfig(config)),
+  return pipelineLevels.reduce(
+    (a, b) => Math.max(a, b),
     levelOf(hasHistory ? "createPipeline.author" : "beginRestore.level"),
   );
 }
@@ -172,18 +111,7 @@ function levelOfPipeline(
 ): number {
   const restored = beginRestore?.level ?? 0;
   if (restored >= hostedLevel) return restored;
-  const { config, leastLevel = 0 } = createPipeline ?? updatePipeline ?? {};
-  return config ? Math.max(leastLevel, levelOfConfig(config)) : 0;
-}
-
-function levelOfConfig(config: Uint8Array): number {
-  if (dedupeStagesIn(config).length > 0) return dedupeLevel;
-  if (hasOwnKeys(config)) return ownKeysLevel;
-  if (hasFolderPattern(config)) return laterOptionsLevel;
-  if (hasNetworkFunction(config)) return laterOptionsLevel;
-  if (hasOption(config, laterOptions)) return laterOptionsLevel;
-  if (hasConnector(config, laterConnectors)) return laterOptionsLevel;
-  return hostedCountIn(config) > 0 ? hostedLevel : 0;
+  return (createPipeline ?? updatePipeline)?.leastLevel ?? 0;
 }
 
 function levelOfLabels({ registerService }: MessageInit<Command>): number {

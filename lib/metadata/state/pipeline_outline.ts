@@ -62,18 +62,6 @@ export function hostedCountIn(config: Uint8Array): number {
 
 const hostedCounts = new WeakMap<Uint8Array, number>();
 
-/** True if a stage of a stored configuration has `own_keys`. */
-export function hasOwnKeys(config: Uint8Array): boolean {
-  return storedConfig(config)?.stages.some(({ ownKeys }) => ownKeys) ?? false;
-}
-
-/** True if a function of a stored configuration has `hosts` or `every`. */
-export function hasNetworkFunction(config: Uint8Array): boolean {
-  return storedConfig(config)?.stages.some((stage) =>
-    stage.function?.hosts?.length || stage.function?.every
-  ) ?? false;
-}
-
 /** The ids of the dedupe stages of a stored configuration. */
 export function dedupeStagesIn(config: Uint8Array): readonly string[] {
   let ids = dedupeStages.get(config);
@@ -93,58 +81,6 @@ export function hostedConfigs(
 ): readonly PipelineConfig[] {
   return pipelines.filter(({ config }) => hostedCountIn(config) > 0)
     .map(({ config }) => codec.decode(config));
-}
-
-/**
- * True if a connector or the buffer of a stored configuration sets one of these options: `NAME`,
- * `NAME=VALUE`, `NAME~PART_OF_THE_VALUE`, `GROUP/NAME` or `CONNECTOR.NAME`.
- */
-export function hasOption(
-  config: Uint8Array,
-  names: readonly string[],
-): boolean {
-  if (hostedCountIn(config) === 0) return false;
-  const { stages, buffer } = codec.decode(config);
-  return [buffer, ...stages.map(({ connector }) => connector)].some((each) => {
-    try {
-      const options = JSON.parse(each?.options ?? "{}");
-      return names.some((name) => {
-        const [own = "", sign, value] = name.replace(`${each?.name}.`, "")
-          .split(/([=~])/);
-        if (sign === "~") return `${options[own]}`.includes(value!);
-        const [outer = "", inner] = own.split("/");
-        if (inner) return inner in Object(options[outer]);
-        return value === undefined ? own in options : options[own] === value;
-      });
-    } catch {
-      return false;
-    }
-  });
-}
-
-/** True if a `file` stage that is a source has a `*` in the folders of its path. */
-export function hasFolderPattern(config: Uint8Array): boolean {
-  if (hostedCountIn(config) === 0) return false;
-  return codec.decode(config).stages.some(({ connector, stageType }) => {
-    if (connector?.name !== "file" || stageType !== StageType.Source) {
-      return false;
-    }
-    try {
-      const { path } = JSON.parse(connector.options);
-      return path.slice(0, path.lastIndexOf("/") + 1).includes("*");
-    } catch {
-      return false;
-    }
-  });
-}
-
-/** True if a stage of a stored configuration has one of these connectors. */
-export function hasConnector(
-  config: Uint8Array,
-  names: readonly string[],
-): boolean {
-  return hostedCountIn(config) > 0 && codec.decode(config).stages
-    .some(({ connector }) => connector && names.includes(connector.name));
 }
 
 export function isHosted(stage: Stage): boolean {

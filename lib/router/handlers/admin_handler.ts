@@ -14,20 +14,21 @@ import type {
 import type { Pipeline } from "../../../proto/messages/state.ts";
 import { schema } from "../../../proto/schema.ts";
 import { type Service, serviceOf } from "../../../proto/service.ts";
-import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
-import { commandLevel } from "../../metadata/state/command_levels.ts";
-import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
 import { requiredString } from "../../base/options.ts";
-import { levelOfReferences } from "../../connector/host/reference_checks.ts";
-import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
-import { gapsByStage, openGaps } from "../hosted/open_gaps.ts";
-import { mirrorStatuses } from "../hosted/copy_reports.ts";
-import { checkedConfig, checkHosted, versionOf } from "./pipeline_checks.ts";
-import { audit, authorOf } from "./audit.ts";
+import { timestampOf } from "../../base/wire_time.ts";
+import { pipelineLevel } from "../../connector/host/pipeline_level.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { commandLevel } from "../../metadata/state/command_levels.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { ClusterLags } from "../cluster_lags.ts";
+import { mirrorStatuses } from "../hosted/copy_reports.ts";
+import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
+import { gapsByStage, openGaps } from "../hosted/open_gaps.ts";
+import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
+import { audit, authorOf } from "./audit.ts";
 import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
+import { checkedConfig, checkHosted, versionOf } from "./pipeline_checks.ts";
 import {
   drained,
   pendingMessages,
@@ -36,7 +37,6 @@ import {
   pendingTotal,
 } from "./pipeline_drain.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
-import { timestampOf } from "../../base/wire_time.ts";
 
 /** RouterAdmin, for the gRPC server. */
 export const adminService: Service<RouterAdminMethods> = serviceOf(
@@ -109,7 +109,7 @@ export class AdminHandler implements AdminHandlers {
             pipelineId,
             config: bytes,
             enabled: named.enabled,
-            leastLevel: levelOfReferences(named),
+            leastLevel: pipelineLevel(named),
             author: authorOf(context),
             restoredVersion: versionOf("restored_version", restoredVersion),
           },
@@ -158,7 +158,7 @@ export class AdminHandler implements AdminHandlers {
             pipelineId,
             config: bytes,
             enabled: checked.enabled,
-            leastLevel: levelOfReferences(named),
+            leastLevel: pipelineLevel(named),
             author: authorOf(context),
             restoredVersion: versionOf("restored_version", restoredVersion),
             expectedVersion: versionOf("expected_version", expectedVersion),

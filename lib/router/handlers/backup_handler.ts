@@ -13,6 +13,12 @@ import type {
   StreamSnapshotRequest,
 } from "../../../proto/messages/backup.ts";
 import { type Service, serviceOf } from "../../../proto/service.ts";
+import { systemClock } from "../../base/clock.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { requiredString } from "../../base/options.ts";
+import { createdBy } from "../../connector/host/hosted_config.ts";
+import { pipelineLevel } from "../../connector/host/pipeline_level.ts";
 import {
   BackupCheck,
   type CheckedBackup,
@@ -26,17 +32,14 @@ import type {
   BackupStore,
 } from "../../metadata/backup/backup_store.ts";
 import { compressed, decompressed } from "../../metadata/backup/compression.ts";
-import { systemClock } from "../../base/clock.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import { Code, ConveyorError } from "../../base/errors.ts";
 import { backupPieceBytes } from "../../metadata/limits.ts";
-import { log } from "../../base/log.ts";
-import { requiredString } from "../../base/options.ts";
-import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
-import { snapshotVersion } from "../../metadata/state/snapshot_writer.ts";
-import { createdBy } from "../../connector/host/hosted_config.ts";
+import { restoreLevel } from "../../metadata/state/command_levels.ts";
+import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
 import { hostedConfigs } from "../../metadata/state/pipeline_outline.ts";
+import { snapshotVersion } from "../../metadata/state/snapshot_writer.ts";
 import type { State } from "../../metadata/state/state.ts";
+import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { audit } from "./audit.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { sendParts } from "./restore_parts.ts";
@@ -159,7 +162,7 @@ export class BackupHandler implements BackupHandlers {
       checked = await this.#check(snapshotId, signal);
       removal = removalBy(checked, await this.#replicated.upToDate(signal));
       if (!validateOnly) {
-        await this.#restore(snapshotId, checked.level, signal);
+        await this.#restore(snapshotId, levelOfBackup(checked), signal);
         audit(context, "backup restore", {
           snapshot: snapshotId,
           removed: removal.removedPipelines.join(),
@@ -325,4 +328,9 @@ function domainRefusal(error: unknown): string {
 
 function secondsOf(ms: number): bigint {
   return BigInt(Math.floor(ms / 1_000));
+}
+
+function levelOfBackup({ configs, hasHistory }: CheckedBackup): number {
+  const readable = configs.flatMap((config) => storedConfig(config) ?? []);
+  return restoreLevel(readable.map(pipelineLevel), hasHistory);
 }

@@ -54,7 +54,7 @@ const options = group({
   unknown_fields: optional(
     choice("warn", "ignore", "dead_letter"),
     "What happens to a field without a column.",
-    { unset: "`dead_letter`" },
+    { unset: "`dead_letter`", since: 3 },
   ),
   settings: optional(
     mapping(setting),

@@ -49,7 +49,7 @@ const options = group({
   tombstones: optional(
     choice("dead_letter", "delete"),
     "With `delete`, a tombstone of Kafka deletes the document with its key. It needs `id`.",
-    { default: "dead_letter" },
+    { default: "dead_letter", since: 3 },
   ),
 }, (options) => {
   const { mirror, index, id, on_conflict, pipeline } = options;

@@ -18,6 +18,7 @@ import {
   binaryConflict,
   columnsConflict,
   compressionFields,
+  formatChoice,
   readFields,
   writeFields,
 } from "../../files/format_options.ts";
@@ -31,6 +32,7 @@ import {
   list,
   optional,
   required,
+  since,
   text,
   type ValueOf,
 } from "../../option.ts";
@@ -81,12 +83,18 @@ const whenDone = group(
 
 const sourceOptions = group({
   path: required(
-    text("must be the path of a file, without .. after a *", isPathPattern),
+    // Earlier routers refuse a `*` in a folder, and read these files as text.
+    since(
+      3,
+      text("must be the path of a file, without .. after a *", isPathPattern),
+      /\*.*\/|\.(avro|parquet|zstd?)$/i,
+    ),
     "A file. `*` stands for any text in a name, and `**/` for any folders. Neither matches a hidden name.",
   ),
   exclude: optional(
     list(text()),
     "Patterns of files and folders to leave out, such as `*.tmp` or `pods/kube-system_*`. A relative pattern matches the end of a path.",
+    { since: 3 },
   ),
   follow: optional(
     flag,
@@ -96,7 +104,7 @@ const sourceOptions = group({
   start: optional(
     choice("beginning", "end"),
     "`end` skips the lines that exist at the first start. Later files are read from their beginning.",
-    { default: "beginning" },
+    { default: "beginning", since: 3 },
   ),
   last_line_after: optional(
     duration(0, 86_400_000),
@@ -106,15 +114,18 @@ const sourceOptions = group({
   multiline: optional(
     multiline,
     "Joins the lines of an event, such as a stack trace, into one record.",
+    { since: 3 },
   ),
   when_done: optional(
     whenDone,
     "Removes a file when all its records are settled.",
-    { unset: "files stay" },
+    { unset: "files stay", since: 3 },
   ),
   ...readFields,
   format: optional(
-    choice(...readFormats, ...binaryNames, "container"),
+    since(3, formatChoice(...readFormats, ...binaryNames, "container"), [
+      "json",
+    ]),
     "`container` reads the logs of container runtimes.",
     { unset: readFields.format.unset! },
   ),
@@ -155,11 +166,12 @@ const sinkOptions = group({
     "Each batch becomes a new file in this folder. Set either `folder` or `path`.",
   ),
   path: optional(
-    text(),
+    // Earlier routers would append plain text to a compressed file.
+    since(3, text(), /\.(gz|zstd?)$/i),
     "Each batch is appended to this file, which may be rotated.",
   ),
   format: optional(
-    choice(...formats, ...binaryNames),
+    formatChoice(...formats, ...binaryNames),
     "The format of the files.",
     {
       unset: "`jsonl`, or by the name in `path`",

@@ -3,6 +3,7 @@ import { formats } from "../../../formats/format.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import {
   columnsConflict,
+  formatChoice,
   readFields,
   writeFields,
 } from "../../files/format_options.ts";
@@ -62,11 +63,11 @@ const sourceOptions = group({
   keep_query: optional(
     list(text()),
     "Fields of the query to copy into the metadata.",
-    { unset: "all that do not look secret" },
+    { unset: "all that do not look secret", since: 3 },
   ),
   ...readFields,
   format: optional(
-    choice("raw", "json", "form", ...formats),
+    formatChoice("raw", "json", "form", ...formats),
     "With `raw`, the body is one record. With `json`, each value or element of an array is one.",
     { unset: "by `Content-Type`" },
   ),
@@ -108,7 +109,7 @@ const sinkOptions = group(
       { default: "POST" },
     ),
     format: optional(
-      choice("raw", "json", ...formats),
+      formatChoice("raw", "json", ...formats),
       "`raw` makes a request for each payload, and the others for each batch. `json` is an array.",
       { default: "raw" },
     ),

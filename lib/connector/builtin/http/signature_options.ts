@@ -18,12 +18,13 @@ const scheme = choice("hmac", "stripe", "slack", "standard");
 const schemeHelp = "The kind of signature. `standard` is Standard Webhooks.";
 
 const fields = {
-  scheme: optional(scheme, schemeHelp, { default: "hmac" }),
+  scheme: optional(scheme, schemeHelp, { default: "hmac", since: 3 }),
   header: optional(headerName, "The header with the signature, for `hmac`."),
   secret: secret(required(text(), "The key, as the other side shows it.")),
   other_secrets: secret(
     optional(list(text()), "Further keys, while a key is replaced.", {
       readAs: [],
+      since: 3,
     }),
   ),
 };
@@ -37,7 +38,7 @@ export const sourceSignature = optional(
       max_age: optional(
         duration(1_000, signatureAgeMsMax),
         "How far the signed time may be from the router's clock.",
-        { unset: `\`${signatureAgeMs / 60_000}m\`` },
+        { unset: `\`${signatureAgeMs / 60_000}m\``, since: 3 },
       ),
     },
     (options) =>
@@ -57,6 +58,7 @@ export const sinkSignature = optional(
       : conflict(options);
   }),
   "Signs each request.",
+  { since: 3 },
 );
 
 function conflict(

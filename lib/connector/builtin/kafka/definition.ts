@@ -29,6 +29,7 @@ import {
   parsed,
   required,
   secret,
+  since,
   text,
   type ValueOf,
   type ValuesOf,
@@ -75,6 +76,7 @@ const cluster = {
   oauth_extensions: optional(
     mapping(text("must be a text of ASCII", (text) => /^[ -~]+$/.test(text))),
     "What the broker gets with each token, such as `logicalCluster`.",
+    { since: 3 },
   ),
   msk_iam: optional(
     group({
@@ -82,6 +84,7 @@ const cluster = {
       ...awsLoginFields,
     }, awsLoginConflict),
     "Logs in to Amazon MSK with keys or a role.",
+    { since: 3 },
   ),
 };
 
@@ -113,14 +116,17 @@ const sourceOptions = group({
   topics: optional(
     list(pattern),
     "In place of `topic`: names and patterns. `*` stands for any text.",
+    { since: 3 },
   ),
   exclude: optional(
     list(pattern),
     "Names and patterns that `topics` leaves out.",
+    { since: 3 },
   ),
   group: optional(
     text("must have 1 to 255 characters", (text) => /^.{1,255}$/.test(text)),
     "A consumer group. A partition without a cursor starts at its offset, and the source commits to it.",
+    { since: 3 },
   ),
   since: optional(
     parsed(
@@ -153,7 +159,7 @@ const sourceOptions = group({
 const givenSinkOptions = group({
   ...cluster,
   topic: optional(
-    text(topicRule, isTemplate),
+    since(3, text(topicRule, isTemplate), /\{\{/),
     "The name of the topic, or a template such as `shop.{{json.kind}}`.",
     { unset: "required; for a mirror `{{schema}}.{{table}}`", readAs: "" },
   ),
@@ -165,17 +171,17 @@ const givenSinkOptions = group({
   keyless: optional(
     choice("together", "spread"),
     "Records without a key stay `together` and in order, or go to all partitions in turn.",
-    { default: "together" },
+    { default: "together", since: 3 },
   ),
   timestamp: optional(
     messageTime,
     "The time of the message: `event_time`, `now`, or a part of the record such as `json.created_at`.",
-    { default: "event_time" },
+    { default: "event_time", since: 3 },
   ),
   deletes: optional(
     deleteRule,
     "With `tombstone`, a record that is a delete loses its value.",
-    { default: "message" },
+    { default: "message", since: 3 },
   ),
   compression: optional(
     choice("none", "gzip", "snappy", "lz4", "zstd"),
@@ -190,7 +196,7 @@ const givenSinkOptions = group({
   envelope: optional(
     choice("none", "debezium", "debezium_with_schema"),
     "What a mirror's messages have around the row.",
-    { default: "none" },
+    { default: "none", since: 3 },
   ),
   ...keyedSchemaFields,
 }, (options) => {

@@ -34,12 +34,12 @@ const sourceOptions = group({
   protocol: optional(
     choice("grpc", "http"),
     "`http` takes protobuf and JSON at `/v1/traces`, `/v1/metrics` and `/v1/logs`.",
-    { default: "grpc" },
+    { default: "grpc", since: 3 },
   ),
   split: optional(
     flag,
     "Makes one JSON record of each span, log record and data point.",
-    { default: false },
+    { default: false, since: 3 },
   ),
 });
 
@@ -61,9 +61,11 @@ const sinkOptions = group({
   protocol: optional(
     choice("grpc", "http/protobuf", "http/json"),
     "The transport and the encoding.",
-    { default: "grpc" },
+    { default: "grpc", since: 3 },
   ),
-  compression: optional(choice("gzip", "zstd"), "Compresses each request."),
+  compression: optional(choice("gzip", "zstd"), "Compresses each request.", {
+    since: 3,
+  }),
   headers: headersField("Headers of each request, such as `authorization`."),
   tls: httpsField,
   signal: optional(

@@ -16,6 +16,7 @@ import {
   list,
   optional,
   required,
+  since,
   text,
   type ValueOf,
 } from "../../option.ts";
@@ -76,9 +77,14 @@ const sourceOptions = group(
     ...server,
     tables: optional(
       list(
-        text(
-          'must be a table, or a pattern such as "public.*"',
-          (name) => name !== "" && (!hasWildcard(name) || hasParts(name, 1, 2)),
+        since(
+          3,
+          text(
+            'must be a table, or a pattern such as "public.*"',
+            (name) =>
+              name !== "" && (!hasWildcard(name) || hasParts(name, 1, 2)),
+          ),
+          /\*/,
         ),
       ),
       "The source creates a publication for these tables. `*` stands for any text. The user must own them, and have `CREATE` on the database.",
@@ -91,11 +97,12 @@ const sourceOptions = group(
         ),
       ),
       "Tables that the patterns in `tables` do not stand for.",
+      { since: 3 },
     ),
     existing_rows: optional(
       flag,
       "Also copies the rows that the tables have, for a [mirror](../mirror.md).",
-      { default: false },
+      { default: false, since: 3 },
     ),
     exclude_columns: optional(
       list(
@@ -105,6 +112,7 @@ const sourceOptions = group(
         ),
       ),
       "Columns that no record has, as `table.column` or `schema.table.column`. It needs `existing_rows`.",
+      { since: 3 },
     ),
     publication: optional(
       text(),
@@ -163,7 +171,7 @@ export const postgresSource: Spec<SourceOptions> = {
 };
 
 export const postgresLookup: Spec<LookupOptions> = {
-  options: lookupOptions,
+  options: since(3, lookupOptions),
   load: driverAt(new URL("./lookup.ts", import.meta.url)),
   uses,
 };

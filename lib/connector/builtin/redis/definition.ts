@@ -44,6 +44,7 @@ const fields = {
   nodes: optional(
     list(address),
     "Further nodes of a Redis Cluster, as `host:port`, for a start while `url` is down.",
+    { since: 3 },
   ),
   username: { ...loginFields.username, unset: "from `url`" },
   password: { ...loginFields.password, unset: "from `url`" },
@@ -86,7 +87,7 @@ const sinkOptions = group(
     replicas: optional(
       integer(0, 100),
       "How many replicas must have a record before it is settled.",
-      { unset: "all that are online in a cluster, otherwise 0" },
+      { unset: "all that are online in a cluster, otherwise 0", since: 3 },
     ),
     ...schemaFields,
   },

@@ -11,6 +11,7 @@ import {
   binaryConflict,
   columnsConflict,
   compressionFields,
+  formatChoice,
   readFields,
   writeFields,
 } from "../../files/format_options.ts";
@@ -37,6 +38,7 @@ import {
   optional,
   required,
   secret,
+  since,
   text,
   type ValueOf,
   type ValuesOf,
@@ -70,6 +72,7 @@ const bucketFields = {
         (key) => /^[A-Za-z\d+/]{43}=$/.test(key),
       ),
       "Your own key for all objects (SSE-C): 32 bytes as Base64. It needs `https://`.",
+      { since: 3 },
     ),
   ),
   tls: httpsField,
@@ -114,7 +117,7 @@ const sinkOptions = group(
       { readAs: "" },
     ),
     format: optional(
-      choice(...formats, ...binaryNames),
+      formatChoice(...formats, ...binaryNames),
       "The format of the objects.",
       {
         default: "jsonl",
@@ -128,15 +131,16 @@ const sinkOptions = group(
     part_bytes: optional(
       integer(uploadPartBytesMin, uploadPartBytesMax),
       "A larger object is a multipart upload, with parts of this size.",
-      { unset: "none; 8 MiB for a merged file" },
+      { unset: "none; 8 MiB for a merged file", since: 3 },
     ),
     encryption: optional(
       choice("s3", "kms"),
       "Asks for encryption with a key of S3 (SSE-S3) or of KMS (SSE-KMS).",
-      { unset: "the bucket's" },
+      { unset: "the bucket's", since: 3 },
     ),
     kms_key_id: optional(headerValue, "The id or ARN of the key for `kms`.", {
       unset: "the account's key for S3",
+      since: 3,
     }),
   },
   (options) => {
@@ -171,9 +175,13 @@ const sourceOptions = group({
     "Only keys that begin with this text are read.",
     { readAs: "" },
   ),
-  suffix: optional(text(), "Only keys that end with this text are read.", {
-    readAs: "",
-  }),
+  suffix: optional(
+    since(3, text(), /(avro|parquet|zstd?)$/i),
+    "Only keys that end with this text are read.",
+    {
+      readAs: "",
+    },
+  ),
   poll: optional(duration(10, 86_400_000), "The pause between listings.", {
     default: "10s",
   }),

@@ -7,7 +7,14 @@ import {
   type Spec,
   type Uses,
 } from "../../definition.ts";
-import { group, optional, required, text, type ValueOf } from "../../option.ts";
+import {
+  group,
+  optional,
+  required,
+  since,
+  text,
+  type ValueOf,
+} from "../../option.ts";
 import { queryField } from "../../sql/lookup_options.ts";
 import {
   keyScopeOf,
@@ -42,7 +49,7 @@ export type LookupOptions = ValueOf<typeof lookupOptions>;
 export type SinkOptions = ValueOf<typeof sinkOptions>;
 
 export const sqliteSink: Spec<SinkOptions> = {
-  options: sinkOptions,
+  options: since(3, sinkOptions),
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/store.ts", import.meta.url)),
   uses,
@@ -56,7 +63,7 @@ export const sqliteSink: Spec<SinkOptions> = {
 };
 
 export const sqliteLookup: Spec<LookupOptions> = {
-  options: lookupOptions,
+  options: since(3, lookupOptions),
   load: driverAt(new URL("./lookup.ts", import.meta.url)),
   uses,
 };

@@ -1,11 +1,15 @@
 /** Defines `stdout`. */
 import { formats } from "../../../formats/format.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
-import { columnsConflict, writeFields } from "../../files/format_options.ts";
-import { choice, group, optional, type ValueOf } from "../../option.ts";
+import {
+  columnsConflict,
+  formatChoice,
+  writeFields,
+} from "../../files/format_options.ts";
+import { group, optional, type ValueOf } from "../../option.ts";
 
 const options = group({
-  format: optional(choice(...formats), "The format of the lines.", {
+  format: optional(formatChoice(...formats), "The format of the lines.", {
     default: "text",
   }),
   ...writeFields,

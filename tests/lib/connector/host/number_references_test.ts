@@ -1,6 +1,5 @@
 import { assertEquals } from "@std/assert";
 import {
-  hasNumberReference,
   withAssumedNumbers,
   withNumbers,
 } from "../../../../lib/connector/host/number_references.ts";
@@ -31,8 +30,6 @@ Deno.test("withNumbers() puts values into numbers and times, and leaves texts al
     codes: [500, "5x", "", "404"],
     poll: "500ms",
   });
-  assertEquals(hasNumberReference({ name, codes: [404] }, type), false);
-  assertEquals(hasNumberReference({ codes }, type), true);
 });
 
 Deno.test("withAssumedNumbers() takes the default, or else the lowest valid value", () => {

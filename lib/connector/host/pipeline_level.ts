@@ -1,0 +1,60 @@
+/**
+ * Derives the command level of a pipeline from its settings. A router of a lower level would refuse or
+ * misread one of them, so the cluster stores the pipeline only when each member has this level.
+ */
+import type { PipelineConfig, Stage } from "../../../proto/messages/router.ts";
+import { hostedLevel } from "../../metadata/state/command_levels.ts";
+import { isHosted } from "../../metadata/state/pipeline_outline.ts";
+import { withBufferStages } from "../../records/pipeline/buffer_stages.ts";
+import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
+import type { OptionType } from "../option.ts";
+import { specOf } from "./connector_options.ts";
+import { hasReference, referencesOf } from "./secret_references.ts";
+
+/** The level from which routers know `dedupe`, `own_keys`, and the `hosts`, `every` and `secrets` of functions. */
+const laterStagesLevel = 3;
+/** The level from which routers know the defaults of references, and references in numbers. */
+const laterReferencesLevel = 3;
+
+export function pipelineLevel(config: PipelineConfig): number {
+  return highest(withBufferStages(config).stages.map(stageLevel));
+}
+
+function stageLevel(stage: Stage): number {
+  const { hosts = [], every, secrets = {} } = stage.function ?? {};
+  const isLater = stage.dedupe || stage.ownKeys || every || hosts.length > 0 ||
+    Object.keys(secrets).length > 0;
+  const connector = connectorOf(stage);
+  const type = connector && specOf(connector)?.options.type;
+  return Math.max(
+    isLater ? laterStagesLevel : isHosted(stage) ? hostedLevel : 0,
+    type ? valueLevel(JSON.parse(connector.options || "{}"), type) : 0,
+  );
+}
+
+/** An option counts even if it is null, because an earlier router refuses its name. */
+function valueLevel(value: unknown, type: OptionType | undefined): number {
+  if (type === undefined) return 0;
+  const own = type.levelOf?.(value) ?? 0;
+  if (typeof value === "string") {
+    const isLater = type.kind === "integer" || type.kind === "duration"
+      ? hasReference(value)
+      : referencesOf(value).some(({ fallback }) => fallback !== undefined);
+    return Math.max(own, isLater ? laterReferencesLevel : 0);
+  }
+  const inner = Object.entries(value ?? {}).map(([name, each]) =>
+    valueLevel(
+      each,
+      type.kind === "group"
+        ? type.fields[name]?.type
+        : "item" in type
+        ? type.item
+        : undefined,
+    )
+  );
+  return Math.max(own, highest(inner));
+}
+
+function highest(levels: readonly number[]): number {
+  return levels.reduce((a, b) => Math.max(a, b), 0);
+}

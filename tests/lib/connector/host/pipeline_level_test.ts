@@ -1,0 +1,61 @@
+import { assertEquals } from "@std/assert";
+import { pipelineLevel } from "../../../../lib/connector/host/pipeline_level.ts";
+import type { MessageInit } from "../../../../proto/codec.ts";
+import {
+  type PipelineConfig,
+  StageType,
+} from "../../../../proto/messages/router.ts";
+import { configCodec } from "../../../fixtures/flow/pipelines.ts";
+
+function levelOf(config: MessageInit<PipelineConfig>): number {
+  return pipelineLevel(configCodec.decode(configCodec.encode(config)));
+}
+
+function levelOfStage(
+  stageType: StageType,
+  name: string,
+  options: object,
+): number {
+  const connector = { name, options: JSON.stringify(options) };
+  return levelOf({ stages: [{ stageType, connector }] });
+}
+
+const source = (name: string, options: object) =>
+  levelOfStage(StageType.Source, name, options);
+const sink = (name: string, options: object) =>
+  levelOfStage(StageType.Sink, name, options);
+
+Deno.test("pipelineLevel() is 0 for services, and 2 with a connector, a function or a buffer", () => {
+  const stages = [{ id: "a", stageType: StageType.Source }];
+  const buffer = (options: string) => ({
+    stages,
+    buffer: { name: "jetstream", options },
+  });
+  assertEquals(levelOf({ stages }), 0);
+  assertEquals(sink("log", {}), 2);
+  assertEquals(levelOf({ stages: [{ function: { code: "x" } }] }), 2);
+  assertEquals(levelOf(buffer("{}")), 2);
+  assertEquals(levelOf(buffer('{"on_gap":"stop"}')), 3);
+});
+
+Deno.test("pipelineLevel() counts a later value of a choice, and a later option that is null", () => {
+  assertEquals(source("file", { path: "a", format: "csv" }), 2);
+  assertEquals(source("file", { path: "a", format: "tsv" }), 3);
+  assertEquals(source("file", { path: "a", start: null }), 3);
+});
+
+Deno.test("pipelineLevel() is 3 for references with a default or in a number", () => {
+  assertEquals(source("generate", { key: "${env:A}" }), 2);
+  assertEquals(source("generate", { key: "${env:A:-a}" }), 3);
+  assertEquals(source("generate", { rate: "${env:A}" }), 3);
+  assertEquals(sink("http", { headers: { a: "${env:A:-a}" } }), 3);
+  assertEquals(sink("http", { dead_letter_statuses: ["${env:A}"] }), 3);
+});
+
+Deno.test("pipelineLevel() is 3 for values that the second release accepts and misreads", () => {
+  assertEquals(source("postgres", { tables: ["public.*"] }), 3);
+  assertEquals(source("file", { path: "in/*.parquet" }), 3);
+  assertEquals(source("s3", { suffix: ".avro" }), 3);
+  assertEquals(sink("file", { path: "out.jsonl.gz" }), 3);
+  assertEquals(source("file", { path: "in/*.jsonl.gz" }), 2);
+});

@@ -1,0 +1,149 @@
+/**
+ * Compares the level of each setting with what the releases really accept. The code of each release
+ * comes from the Git history, and reads the same options.
+ */
+import { assertEquals } from "@std/assert";
+import { builtins } from "../../lib/connector/builtin/connectors.ts";
+import { namesOf, rolesOf } from "../../lib/connector/definition.ts";
+import {
+  type NamedConnector,
+  readOptions,
+} from "../../lib/connector/host/connector_options.ts";
+import { pipelineLevel } from "../../lib/connector/host/pipeline_level.ts";
+import { Faults } from "../../lib/records/pipeline/faults.ts";
+import { StageType } from "../../proto/messages/router.ts";
+import { schema } from "../../proto/schema.ts";
+import { configCodec } from "../fixtures/flow/pipelines.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import { samplesOf } from "../fixtures/releases/option_samples.ts";
+import {
+  releaseMissing,
+  unpackReleased,
+} from "../fixtures/releases/released_source.ts";
+
+/** The releases that have connectors, each with the folder of its `connector_options.ts`. */
+const releases = [
+  { commit: "25c9b68", level: 2, folder: "lib/connector/hosted" },
+  { commit: "d4ace07", level: 3, folder: "lib/connector/host" },
+];
+
+const stageTypes = {
+  source: StageType.Source,
+  sink: StageType.Sink,
+  lookup: StageType.Lookup,
+};
+
+function levelOfStage(stage: object): number {
+  return pipelineLevel(
+    configCodec.decode(configCodec.encode({ stages: [stage] })),
+  );
+}
+
+function levelOf({ name, role, options }: NamedConnector): number {
+  return levelOfStage({
+    stageType: stageTypes[role],
+    connector: { name, options },
+  });
+}
+
+type Read = (connector: NamedConnector, path: string, faults: Faults) => void;
+
+function accepts(read: Read, connector: NamedConnector): boolean {
+  const faults = new Faults();
+  read(connector, "connector", faults);
+  return faults.none;
+}
+
+/** Each option of each connector, and each value of a choice. */
+function samples(): readonly NamedConnector[] {
+  return builtins.flatMap((connector) =>
+    rolesOf(connector).flatMap((role) => {
+      const named = (name: string, options: object) => ({
+        name,
+        role,
+        options: JSON.stringify(options),
+      });
+      return samplesOf(
+        connector[role]!.options.type,
+        (options) => accepts(readOptions, named(connector.name, options)),
+      ).flatMap((options) =>
+        namesOf(connector).map((name) => named(name, options))
+      );
+    })
+  );
+}
+
+/** A release accepts these values, but gives them another meaning. */
+const misread = [/"tables":\["[^"]*\*/];
+
+/** The fields of a pipeline's messages, as `Stage.own_keys`. */
+function fieldsOf(root: typeof schema): ReadonlySet<string> {
+  const types = new Set([root.lookupType("conveyor.router.PipelineConfig")]);
+  const fields = new Set<string>();
+  for (const type of types) {
+    for (const field of type.fieldsArray) {
+      fields.add(`${type.name}.${field.name}`);
+      const { resolvedType } = field.resolve();
+      if (resolvedType && "fieldsArray" in resolvedType) {
+        types.add(resolvedType);
+      }
+    }
+  }
+  return fields;
+}
+
+/** A valid stage for each field that a release lacks. */
+const dedupe = {
+  dedupe: { key: ["key"], within: { seconds: 1n }, maxKeys: 1 },
+};
+const hosts = { function: { hosts: ["a"], concurrency: 2, rate: 1 } };
+const laterFields: Readonly<Record<string, object>> = {
+  "Stage.ownKeys": { ownKeys: true },
+  "Stage.dedupe": dedupe,
+  "DedupeConfig.key": dedupe,
+  "DedupeConfig.within": dedupe,
+  "DedupeConfig.maxKeys": dedupe,
+  "FunctionConfig.hosts": hosts,
+  "FunctionConfig.concurrency": hosts,
+  "FunctionConfig.rate": hosts,
+  "FunctionConfig.every": { function: { every: { seconds: 1n } } },
+  "FunctionConfig.secrets": { function: { secrets: { a: "${env:A}" } } },
+};
+
+let sampled: readonly NamedConnector[] | undefined;
+
+for (const { commit, level, folder } of releases) {
+  testOrSkip(
+    await releaseMissing(commit),
+    `a setting has a level above ${level} exactly if the release ${commit} does not accept it`,
+    () =>
+      inFolder(async (root) => {
+        await unpackReleased(root, commit);
+        const released = await import(`${root}/${folder}/connector_options.ts`);
+        const wrong = (sampled ??= samples()).filter((each) =>
+          (levelOf(each) <= level) !== accepts(released.readOptions, each) &&
+          !(levelOf(each) > level &&
+            misread.some((value) => value.test(each.options)))
+        );
+        assertEquals(
+          wrong.map((each) =>
+            `${each.name} ${each.role} has level ${
+              levelOf(each)
+            }: ${each.options}`
+          ),
+          [],
+        );
+
+        const known = fieldsOf(
+          (await import(`${root}/proto/schema.ts`)).schema,
+        );
+        assertEquals(
+          [...fieldsOf(schema).difference(known)].filter((field) =>
+            levelOfStage(laterFields[field] ?? {}) <= level
+          ),
+          [],
+        );
+      }),
+  );
+}
