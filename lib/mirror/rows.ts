@@ -8,6 +8,7 @@ import type { BatchView } from "../data/batch_view.ts";
 import { viewOf } from "../data/byte_writer.ts";
 import { JsonFlag, JsonParts, scanJson } from "../data/json_scan.ts";
 import type { SourceColumn } from "../data/table_change.ts";
+import { typeNamed } from "../table/postgres_types.ts";
 
 /**
  * For column `n`, entry `2 * n` is the start of its JSON text in the batch, and the next entry is the
@@ -65,9 +66,7 @@ export class RowReader {
   ) {
     this.#batch = batch;
     this.names = columns.map(([name]) => name);
-    this.isJson = columns.map(([, type]) =>
-      type === "json" || type === "jsonb"
-    );
+    this.isJson = columns.map(([, type]) => typeNamed(type).kind === "json");
     this.key = key.map((name) => this.names.indexOf(name));
     this.#labels = this.names.map(labelOf);
     this.after = new Int32Array(2 * columns.length);

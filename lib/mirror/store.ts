@@ -91,11 +91,6 @@ export interface Refusal {
   readonly reason: string;
 }
 
-/** The built-in type of a column's values, without its size: `numeric`, `timestamp with time zone`. */
-export function plainType([, type, base = type]: SourceColumn): string {
-  return base.includes("(") ? base.replace(/\(.*\)/, "") : base;
-}
-
 /** A domain over `boolean` has the server's letters. */
 export function booleanText(text: string): string {
   return text === "t" ? "true" : text === "f" ? "false" : text;

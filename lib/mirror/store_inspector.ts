@@ -7,9 +7,11 @@ import type {
 } from "../connector/inspection.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import type { SourceColumn, SourceTable } from "../data/table_change.ts";
+import { isFloat } from "../table/data_type.ts";
+import { columnType } from "../table/postgres_types.ts";
 import { ExpectedRows } from "./expected.ts";
 import { mirrorReadBytesMax, mirrorReadKeysMax } from "./limits.ts";
-import { type MirrorStore, plainType, type StoredRow } from "./store.ts";
+import type { MirrorStore, StoredRow } from "./store.ts";
 
 /** What only `verify` needs of a store. */
 export interface StoreListing {
@@ -93,11 +95,11 @@ function isSame(
   found: unknown,
 ): boolean {
   if (wanted === found) return true;
-  const type = plainType(column);
-  if (type !== "real" && type !== "double precision") return false;
+  const type = columnType(column);
+  if (!isFloat(type)) return false;
   const [a, b] = [wanted, found].map(floatOf);
   if (a === undefined || b === undefined) return false;
-  return type === "real"
+  return type.kind === "float"
     ? Object.is(Math.fround(a), Math.fround(b))
     : Object.is(a, b);
 }

@@ -1,5 +1,8 @@
 /** Compares the columns of a source's table with those of its copy. Types are SQL of PostgreSQL. */
 import type { SourceColumn } from "../data/table_change.ts";
+import { innermost } from "./data_type.ts";
+import { typeNamed, withoutSize } from "./postgres_types.ts";
+import { holds } from "./widening.ts";
 
 /** What the copy needs for one column of the source. A mirror never drops or narrows a column. */
 export type ColumnChange =
@@ -20,51 +23,21 @@ export function columnChanges(
   return source.flatMap(([name, type, base]): ColumnChange[] => {
     const found = target.get(name);
     if (found === undefined) return [{ kind: "add", name, type }];
-    if (found === "text" || found === base || holds(found, type)) return [];
-    const kind = holds(type, found) ? "widen" : "misfit";
+    if (found === "text" || found === base || columnHolds(found, type)) {
+      return [];
+    }
+    const kind = columnHolds(type, found) ? "widen" : "misfit";
     return [{ kind, name, type, found }];
   });
 }
 
-/** True if each value of the type `narrow` is also a value of `wide`. */
-export function holds(wide: string, narrow: string): boolean {
+/** True if a column of the type `narrow` can become `wide`, and its values stay of the same sort. */
+export function columnHolds(wide: string, narrow: string): boolean {
   if (wide === narrow) return true;
-  const outer = extentOf(wide), inner = extentOf(narrow);
-  const takesIntegers =
-    outer.family === inner.family.replace(/^int/, "numeric");
-  return (outer.family === inner.family || takesIntegers) &&
-    outer.sizes.every((size, at) => size >= (inner.sizes[at] ?? 0));
-}
-
-/** Types of one family differ only in their sizes. */
-interface Extent {
-  readonly family: string;
-  readonly sizes: readonly number[];
-}
-
-const fixed = new Map<string, readonly [string, number]>([
-  ["smallint", ["int", 5]],
-  ["integer", ["int", 10]],
-  ["bigint", ["int", 19]],
-  ["real", ["float", 4]],
-  ["double precision", ["float", 8]],
-  ["text", ["character varying", Infinity]],
-]);
-const sized =
-  /^(numeric|character|character varying|bit varying|interval|time(stamp)? with(out)? time zone)$/;
-
-function extentOf(type: string): Extent {
-  if (type.endsWith("[]")) {
-    const { family, sizes } = extentOf(type.slice(0, -2));
-    return { family: `${family}[]`, sizes };
-  }
-  const known = fixed.get(type);
-  if (known) return { family: known[0], sizes: [known[1]] };
-  const [modifier = "", size, scale] = /\((\d+)(?:,(-?\d+))?\)/.exec(type) ??
-    [];
-  const family = type.replace(modifier, "");
-  if (!sized.test(family)) return { family: `other ${type}`, sizes: [] };
-  if (size === undefined) return { family, sizes: [Infinity, Infinity] };
-  const fraction = Number(scale ?? 0);
-  return { family, sizes: [Number(size) - fraction, fraction] };
+  // The copy of a `timestamp(6)` follows if the source drops the size.
+  if (withoutSize(wide) === narrow) return false;
+  const outer = typeNamed(wide), inner = typeNamed(narrow);
+  const to = innermost(outer).kind, from = innermost(inner).kind;
+  // A text would sort in another way, and `jsonb` respells the values of `json`.
+  return holds(outer, inner) && to !== (to === from ? "json" : "string");
 }

@@ -1,18 +1,21 @@
 /**
- * The type of a JSON value, in terms that all formats share. A source tells the type of its records, so
- * that a sink can store a text as the time or the bytes that it stands for. The cluster stores these
- * objects as JSON, so later versions must read this form.
+ * The one model of types. Each source maps its types into it, and each sink maps them out of it. So a
+ * sink can store a JSON text as the time or the bytes that it stands for, whatever the source was.
  */
-import { decimalDigitsMax, inferredDigitsMax } from "./limits.ts";
 
 export type DataType =
-  | { readonly kind: PlainKind }
+  | { readonly kind: PlainKind | IntegerKind }
+  | { readonly kind: "string"; readonly length?: number | undefined }
+  | { readonly kind: "enum"; readonly labels: readonly string[] }
   | BytesType
   | DecimalType
   | ({ readonly kind: "time" } & TimeType)
+  /** A time of day with the offset of its zone. No format counts it. */
+  | { readonly kind: "zonedClock"; readonly digits: number }
   | ({ readonly kind: "number" } & Numbers)
   | { readonly kind: "list" | "map"; readonly item: DataType }
-  | ObjectType;
+  | ObjectType
+  | OtherType;
 
 /** With "null", nothing is known yet. With "mixed", no single type holds all values. */
 type PlainKind =
@@ -20,11 +23,25 @@ type PlainKind =
   | "mixed"
   | "json"
   | "boolean"
-  | "string"
-  | "int"
-  | "long"
+  | "uuid"
   | "float"
-  | "double";
+  | "double"
+  /** A decimal without a precision: each value has its own digits and scale. */
+  | "bigDecimal";
+
+export type IntegerKind = `${"" | "u"}${"tiny" | "short" | "int" | "long"}`;
+
+/** The narrowest kind is first. */
+export const integers: ByType<{ bits: number; isSigned: boolean }> = {
+  tiny: { bits: 8, isSigned: true },
+  utiny: { bits: 8, isSigned: false },
+  short: { bits: 16, isSigned: true },
+  ushort: { bits: 16, isSigned: false },
+  int: { bits: 32, isSigned: true },
+  uint: { bits: 32, isSigned: false },
+  long: { bits: 64, isSigned: true },
+  ulong: { bits: 64, isSigned: false },
+};
 
 interface BytesType {
   readonly kind: "bytes";
@@ -32,9 +49,9 @@ interface BytesType {
   readonly isHex?: boolean;
 }
 
-interface DecimalType {
+export interface DecimalType {
   readonly kind: "decimal";
-  /** The digits before the point, and after it. */
+  /** The digits before the point, and after it. In PostgreSQL, one of them can be negative. */
   readonly digits: number;
   readonly scale: number;
 }
@@ -43,7 +60,7 @@ export interface TimeType {
   /** A `date` counts days since 1970, and a `clock` counts from midnight. `local` has no zone. */
   readonly form: "date" | "clock" | "instant" | "local";
   /** The digits after the seconds: 6 for microseconds. */
-  readonly digits: 0 | 3 | 6 | 9;
+  readonly digits: number;
 }
 
 /** What all numbers of a field have had in common, if no schema has its type. */
@@ -56,55 +73,61 @@ export interface Numbers {
   readonly isDouble: boolean;
 }
 
-export interface ObjectType {
+interface ObjectType {
   readonly kind: "object";
   /** Missing if the fields come from several types, such as two tables. */
   readonly name?: string | undefined;
   readonly fields: readonly (readonly [name: string, type: DataType])[];
 }
 
+/** A type that only its database has, such as `money`. Its values are the server's text. */
+export interface OtherType {
+  readonly kind: "other";
+  readonly name: string;
+  readonly size?: number | undefined;
+  /** The whole name, if the size is no upper bound: `bit(4)` holds no value of `bit(3)`. */
+  readonly exact?: string | undefined;
+}
+
+/** What a sink has for each kind of type. A time is listed under its form. */
+export type ByType<T> = {
+  readonly [key in Exclude<DataType["kind"], "time"> | TimeType["form"]]?: T;
+};
+
+export function entryFor<T>(table: ByType<T>, type: DataType): T | undefined {
+  return table[type.kind === "time" ? type.form : type.kind];
+}
+
 export const unknownType: DataType = { kind: "null" };
 
-export function decimalType(precision: number, scale: number): DataType {
-  return scale >= 0 && scale <= precision && precision <= decimalDigitsMax
-    ? { kind: "decimal", digits: precision - scale, scale }
-    : { kind: "mixed" };
+export function decimalType(precision: number, scale: number): DecimalType {
+  return { kind: "decimal", digits: precision - scale, scale };
 }
 
-/**
- * The narrowest type that holds the values of both types. The fields of `a` come first. For a part
- * without such a type, `onConflict` gets that part of `a`, and returns the result.
- */
-export function joined(
-  a: DataType,
-  b: DataType,
-  onConflict: (a: DataType) => DataType = () => ({ kind: "mixed" }),
-): DataType {
-  if (a.kind === "null" || b.kind === "null") return a.kind === "null" ? b : a;
-  if (a.kind === "object" && b.kind === "object") {
-    const fields = new Map(a.fields);
-    for (const [name, type] of b.fields) {
-      const known = fields.get(name) ?? unknownType;
-      fields.set(name, joined(known, type, onConflict));
-    }
-    const name = a.name === b.name ? a.name : undefined;
-    return { kind: "object", name, fields: [...fields] };
-  }
-  if ("item" in a && "item" in b && a.kind === b.kind) {
-    return { kind: a.kind, item: joined(a.item, b.item, onConflict) };
-  }
-  return joinedLeaf(a, b) ?? onConflict(a);
+/** True if a format whose decimals have up to `digitsMax` digits has this type. */
+export function fitsDigits(
+  { digits, scale }: DecimalType,
+  digitsMax: number,
+): boolean {
+  return digits >= 0 && scale >= 0 && digits + scale <= digitsMax;
 }
 
-/** Undefined if no type holds both without a change. */
-export function joinedNumbers(a: Numbers, b: Numbers): Numbers | undefined {
-  const digits = Math.max(a.digits, b.digits);
-  const scale = Math.max(a.scale, b.scale);
-  const isInteger = a.isInteger && b.isInteger;
-  const isDouble = a.isDouble && b.isDouble;
-  return isInteger || isDouble || digits + scale <= inferredDigitsMax
-    ? { digits, scale, isInteger, isDouble }
-    : undefined;
+export function isInteger({ kind }: DataType): boolean {
+  return kind in integers;
+}
+
+export function isFloat({ kind }: DataType): boolean {
+  return kind === "float" || kind === "double";
+}
+
+/** True if each value is a JSON text that stands for nothing but itself. */
+export function isText({ kind }: DataType): boolean {
+  return /^(string|enum|uuid|other)$/.test(kind);
+}
+
+/** The type of the values in a list of any depth. Any other type stays as it is. */
+export function innermost(type: DataType): DataType {
+  return type.kind === "list" ? innermost(type.item) : type;
 }
 
 /** The type at a path of names. In a list, any name means an item. */
@@ -148,34 +171,4 @@ function columnOf({ isInteger, isDouble, scale }: Numbers): string {
 
 export function isSameType(a: DataType, b: DataType): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
-}
-
-/** The second kind holds all values of the first. */
-const widenings = ["int long", "float double"];
-
-function joinedLeaf(a: DataType, b: DataType): DataType | undefined {
-  if (a.kind === "number" && b.kind === "number") {
-    const numbers = joinedNumbers(a, b);
-    return numbers && { kind: "number", ...numbers };
-  }
-  if (a.kind === "time" && b.kind === "time") {
-    return a.form !== b.form ? undefined : a.digits < b.digits ? b : a;
-  }
-  if (a.kind === "bytes" && b.kind === "bytes") return a.isHex ? b : a;
-  if (a.kind === "decimal" || b.kind === "decimal") {
-    const [first, second] = [a, b].map(asDecimal);
-    if (!first || !second) return undefined;
-    const scale = Math.max(first.scale, second.scale);
-    const digits = Math.max(first.digits, second.digits);
-    const type = decimalType(digits + scale, scale);
-    return type.kind === "decimal" ? type : undefined;
-  }
-  if (a.kind === b.kind || widenings.includes(`${b.kind} ${a.kind}`)) return a;
-  return widenings.includes(`${a.kind} ${b.kind}`) ? b : undefined;
-}
-
-function asDecimal(type: DataType): DecimalType | undefined {
-  if (type.kind === "decimal") return type;
-  if (type.kind !== "int" && type.kind !== "long") return undefined;
-  return { kind: "decimal", digits: type.kind === "int" ? 10 : 19, scale: 0 };
 }

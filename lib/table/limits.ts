@@ -3,4 +3,4 @@
 /** Digits of an inferred decimal. More are refused, because DuckDB and Spark have no such type. */
 export const inferredDigitsMax = 38;
 /** Digits of a decimal column, as in Arrow. A given schema with more is refused. */
-export const decimalDigitsMax = 76;
+export const columnDigitsMax = 76;

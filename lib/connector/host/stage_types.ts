@@ -3,12 +3,13 @@
  * stage, so no update is lost, and a reader joins the entries. A type only grows.
  */
 import type { Log } from "../../base/log.ts";
+import { basicType } from "../../table/basic_type.ts";
 import {
   type DataType,
   isSameType,
-  joined,
   unknownType,
 } from "../../table/data_type.ts";
+import { joined } from "../../table/widening.ts";
 import type { PipelineTypes } from "../contract.ts";
 import { sourceTypeBytesMax } from "./limits.ts";
 
@@ -40,7 +41,8 @@ export class StageTypes implements PipelineTypes {
     this.#store = store;
   }
 
-  announce(type: DataType): Promise<void> {
+  announce(given: DataType): Promise<void> {
+    const type = basicType(given);
     return this.#inTurn(async () => {
       if (isSameType(joined(this.#announced, type), this.#announced)) return;
       const stored = this.#own(await this.#store.load())

@@ -4,7 +4,7 @@
  */
 import { fieldJson } from "../../data/field.ts";
 import { base64Bytes } from "../../formats/typed_values.ts";
-import { typeAt } from "../../table/data_type.ts";
+import { innermost, typeAt } from "../../table/data_type.ts";
 import type { PipelineTypes } from "../contract.ts";
 import { char } from "./cells.ts";
 import type { Rows } from "./rows.ts";
@@ -41,7 +41,7 @@ export class BinaryValues {
       )?.[0];
     let type = typeAt(atSource, column.jsonPath);
     if (twin && type.kind === "null") type = typeAt(atSource, [twin, ...rest]);
-    while (type.kind === "list") type = type.item;
+    type = innermost(type);
     const isBase64 = type.kind === "bytes" && !type.isHex;
     if (isBase64) this.#known.add(column);
     return isBase64;

@@ -1,24 +1,31 @@
-/** Finds the fields of a batch, and the kind of value that each has, for `create: true`. */
+/** Finds the fields of a batch, and the type of each, for `create: true`. */
 import type { BatchView } from "../../data/batch_view.ts";
 import { fieldJson } from "../../data/field.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../data/json_scan.ts";
+import { type DataType, unknownType } from "../../table/data_type.ts";
+import { joined } from "../../table/widening.ts";
 import { createdColumnsMax } from "./limits.ts";
 import type { RowOptions } from "./options.ts";
 
-/** With `any`, the values have several kinds, or all are null. */
-export type ValueKind = "text" | "number" | "boolean" | "json" | "any";
-
 export interface NewColumn {
   readonly name: string;
-  readonly kind: ValueKind;
+  readonly type: DataType;
 }
 
-/** The kind of the JSON that starts with this byte. Undefined for null, and for 0. */
-export function kindOf(first: number): ValueKind | undefined {
+const text: DataType = { kind: "string" },
+  number: DataType = { kind: "bigDecimal" };
+const boolean: DataType = { kind: "boolean" },
+  json: DataType = { kind: "json" };
+
+/**
+ * The type of the JSON that starts with this byte. Undefined for null, and for 0. A text is never read as
+ * a number or a time, because that would change `007`.
+ */
+export function valueType(first: number): DataType | undefined {
   if (first === 0 || first === 0x6e) return undefined;
-  if (first === 0x22) return "text";
-  if (first <= 0x39) return "number";
-  return first === 0x74 || first === 0x66 ? "boolean" : "json";
+  if (first === 0x22) return text;
+  if (first <= 0x39) return number;
+  return first === 0x74 || first === 0x66 ? boolean : json;
 }
 
 /** The fields that records have, in the order in which they appear. `isWanted` chooses among them. */
@@ -27,19 +34,19 @@ export function fieldsOf(
   columns: RowOptions["columns"],
   isWanted: (name: string) => boolean,
 ): readonly NewColumn[] {
-  const kinds = new Map<string, ValueKind | undefined>();
+  const types = new Map<string, DataType>();
   const note = (name: string, first: number): void => {
-    const isNew = !kinds.has(name);
-    if (isNew && (kinds.size >= createdColumnsMax || !isWanted(name))) return;
-    const known = kinds.get(name), kind = kindOf(first) ?? known;
-    kinds.set(name, !known || known === kind ? kind : "any");
+    const known = types.get(name), type = valueType(first) ?? unknownType;
+    if (!known && (types.size >= createdColumnsMax || !isWanted(name))) return;
+    if (known === type || known?.kind === "mixed") return;
+    types.set(name, joined(known ?? unknownType, type));
   };
   const parts = new JsonParts(), { starts, ends } = batch.payloads;
   for (let i = 0; i < batch.count; i++) {
     for (const [name, field] of columns ?? []) {
       try {
-        const json = JSON.stringify(field(batch, i));
-        if (json !== undefined) note(name, json.charCodeAt(0));
+        const value = JSON.stringify(field(batch, i));
+        if (value !== undefined) note(name, value.charCodeAt(0));
       } catch {
         // `Rows` refuses this record.
       }
@@ -52,5 +59,5 @@ export function fieldsOf(
       note(name, batch.bytes[parts.valueStarts[k]!]!);
     }
   }
-  return Array.from(kinds, ([name, kind = "any"]) => ({ name, kind }));
+  return Array.from(types, ([name, type]) => ({ name, type }));
 }

@@ -1,6 +1,7 @@
 /** Compares the table that a database describes with the options of its sink. */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { payloadJson, type RecordField } from "../../data/field.ts";
+import type { DataType } from "../../table/data_type.ts";
 import { unknownName } from "../option.ts";
 import { hidesDeletes } from "../sink/removals.ts";
 import type { TableOptions } from "./options.ts";
@@ -42,7 +43,7 @@ export interface StoredColumn {
   readonly emptyIsNull: boolean;
   readonly precision: Precision;
   /** Set if `create` has chosen the type for this kind of value. Another kind makes the column text. */
-  readonly madeFor: "number" | "boolean" | undefined;
+  readonly madeFor: DataType["kind"] | undefined;
   readonly hasDefault: boolean;
   /** True if a key without this value can still find its row, by a default or a trigger. */
   readonly hasFixedDefault: boolean;

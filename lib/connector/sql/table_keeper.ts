@@ -7,11 +7,12 @@ import type { Log } from "../../base/log.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { fieldNamed } from "../../data/field.ts";
 import { isTombstone } from "../../data/tombstone.ts";
+import { unknownType } from "../../table/data_type.ts";
 import type { SessionCall } from "../connection/session_writer.ts";
 import type { StageContext } from "../contract.ts";
 import { BinaryValues } from "./binary_values.ts";
 import { createdColumnsMax, tableChangesMax } from "./limits.ts";
-import { fieldsOf, kindOf, type NewColumn } from "./new_columns.ts";
+import { fieldsOf, type NewColumn, valueType } from "./new_columns.ts";
 import type { TableOptions } from "./options.ts";
 import { noFieldRefusal } from "./row_refusals.ts";
 import { Rows } from "./rows.ts";
@@ -165,7 +166,7 @@ export class TableKeeper<C extends StoredColumn> {
     const found = [...byFolded.values()];
     const rest = [...new Set(named)]
       .filter((name) => !found.some((each) => each.name === name));
-    const added = [...found, ...withKinds(rest, fields)];
+    const added = [...found, ...withTypes(rest, fields)];
     return { key: primaryKeyOf(options), added, widened: [] };
   }
 
@@ -180,7 +181,7 @@ export class TableKeeper<C extends StoredColumn> {
     if (added.length === 0) return undefined;
     const { columns } = this.#options;
     const fields = fieldsOf(batch, columns, (name) => added.includes(name));
-    return { added: withKinds(added, fields), widened: [] };
+    return { added: withTypes(added, fields), widened: [] };
   }
 
   #changeFor(batch: BatchView, rows: Rows<C>): TableChange | undefined {
@@ -191,7 +192,7 @@ export class TableKeeper<C extends StoredColumn> {
       column.madeFor && column !== table.versionColumn &&
       accepted.some((i) =>
         !cells.deletes?.has(i) &&
-        (kindOf(cells.firstByte(column, i)) ?? column.madeFor) !==
+        (valueType(cells.firstByte(column, i))?.kind ?? column.madeFor) !==
           column.madeFor
       )
     ).map(({ name }) => name);
@@ -214,7 +215,8 @@ export class TableKeeper<C extends StoredColumn> {
         columns,
       });
     }
-    if (added.some(({ name, kind }) => name === version && kind !== "number")) {
+    const versionType = added.find(({ name }) => name === version)?.type;
+    if (versionType && versionType.kind !== "bigDecimal") {
       this.#log.warn(
         'Version column is text, so "10" is lower than "9". Unless it has ISO times, make its values numbers in a function',
         { table, column: version },
@@ -229,12 +231,12 @@ export class TableKeeper<C extends StoredColumn> {
   }
 }
 
-function withKinds(
+function withTypes(
   names: readonly string[],
   fields: readonly NewColumn[],
 ): readonly NewColumn[] {
   return names.map((name) =>
-    fields.find((each) => each.name === name) ?? { name, kind: "any" }
+    fields.find((each) => each.name === name) ?? { name, type: unknownType }
   );
 }
 

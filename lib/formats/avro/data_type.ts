@@ -1,5 +1,6 @@
 /** Describes the JSON that an Avro schema decodes to. */
-import { type DataType, decimalType, joined } from "../../table/data_type.ts";
+import { type DataType, decimalType } from "../../table/data_type.ts";
+import { joined } from "../../table/widening.ts";
 import { describedPartsMax, valueDepthMax } from "../limits.ts";
 import type { AvroType } from "./schema.ts";
 
@@ -54,7 +55,7 @@ export function avroLeafType(avro: AvroType): DataType {
         ? decimalType(avro.decimal.precision, avro.decimal.scale)
         : { kind: "bytes" };
     case "enum":
-      return { kind: "string" };
+      return { kind: "enum", labels: avro.symbols };
     case "record":
     case "array":
     case "map":

@@ -4,7 +4,7 @@ import {
   type Numbers,
   unknownType,
 } from "../../table/data_type.ts";
-import { decimalDigitsMax } from "../../table/limits.ts";
+import { columnDigitsMax } from "../../table/limits.ts";
 import { avroLeafType } from "../avro/data_type.ts";
 import type { AvroType } from "../avro/schema.ts";
 import { parquetColumnsMax, valueDepthMax } from "../limits.ts";
@@ -96,6 +96,6 @@ function leafType(avro: AvroType): LeafType {
   const leaf = leafOf(avroLeafType(avro));
   if (leaf) return leaf;
   throw new InvalidSchema(
-    `for Parquet, a decimal must have at most ${decimalDigitsMax} digits`,
+    `for Parquet, a decimal must have at most ${columnDigitsMax} digits`,
   );
 }

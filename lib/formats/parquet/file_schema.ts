@@ -235,18 +235,20 @@ function dataTypeOf(fields: Struct, physical: number, width: number): DataType {
     const precision = fields.has(10)
       ? fields.struct(10).struct(logical).integer(2)
       : fields.integer(8);
-    return decimalType(precision || Infinity, scaleIn(fields));
+    return precision
+      ? decimalType(precision, scaleIn(fields))
+      : { kind: "bigDecimal" };
   }
   if (physical === Physical.Int32 || physical === Physical.Int64) {
     const time = timeIn(fields);
     if (time) return { kind: "time", ...time };
     if (!isUnsignedIn(fields)) return { kind: width === 4 ? "int" : "long" };
-    return width === 4 ? { kind: "long" } : decimalType(20, 0);
+    return { kind: width === 4 ? "uint" : "ulong" };
   }
   if (logical === Logical.Json) return { kind: "json" };
   if (logical === Logical.Float16 && width === 2) return { kind: "float" };
-  const isText = logical === Logical.String || logical === Logical.Enum ||
-    logical === Logical.Uuid && width === 16;
+  if (logical === Logical.Uuid && width === 16) return { kind: "uuid" };
+  const isText = logical === Logical.String || logical === Logical.Enum;
   return { kind: isText ? "string" : "bytes" };
 }
 

@@ -5,12 +5,8 @@
 import { ByteWriter } from "../../data/byte_writer.ts";
 import { fieldJson } from "../../data/field.ts";
 import type { JsonSource } from "../../data/json_scan.ts";
-import {
-  type DataType,
-  joined,
-  typeAt,
-  unknownType,
-} from "../../table/data_type.ts";
+import { type DataType, typeAt, unknownType } from "../../table/data_type.ts";
+import { joined } from "../../table/widening.ts";
 import { valueDepthMax } from "../limits.ts";
 import { Misfit } from "../misfit.ts";
 import { ValueType } from "./column_types.ts";

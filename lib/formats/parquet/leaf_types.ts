@@ -1,5 +1,6 @@
 /** The types of the single values that are written to Parquet. */
 import type { ByteWriter } from "../../data/byte_writer.ts";
+import { basicType } from "../../table/basic_type.ts";
 import type { DataType, Numbers, TimeType } from "../../table/data_type.ts";
 import { inferredDigitsMax } from "../../table/limits.ts";
 import { Misfit } from "../misfit.ts";
@@ -83,7 +84,8 @@ const plainTypes = new Map(
 );
 
 /** Undefined unless `type` is the type of a single value. */
-export function leafOf(type: DataType): LeafType | undefined {
+export function leafOf(given: DataType): LeafType | undefined {
+  const type = basicType(given);
   if (type.kind === "time") return timeType(type);
   return type.kind === "decimal"
     ? decimalLeaf(type.digits + type.scale, type.scale)
@@ -97,14 +99,16 @@ export function leafOf(type: DataType): LeafType | undefined {
 export function exactLeafOf(type: DataType): LeafType | undefined {
   if (type.kind === "bytes" && type.isHex) return hexType;
   const leaf = leafOf(type);
-  const isNumeric = /^(int|long|decimal|float|double)$/.test(type.kind);
-  if (!leaf || !isNumeric && type.kind !== "time") return leaf;
+  const basic = leaf?.type ?? type;
+  if (!leaf || !/^(int|long|decimal|float|double|time)$/.test(basic.kind)) {
+    return leaf;
+  }
   return {
     ...leaf,
     encode(value, out) {
-      const rule = type.kind === "time"
-        ? timeRule(value, type)
-        : numberRule(value, type);
+      const rule = basic.kind === "time"
+        ? timeRule(value, basic)
+        : numberRule(value, basic);
       if (rule) throw Misfit.of(rule, value);
       leaf.encode(value, out);
     },

@@ -12,8 +12,9 @@ import {
   type JsonSource,
   scanJson,
 } from "../../data/json_scan.ts";
-import { joinedNumbers, type Numbers, typeAt } from "../../table/data_type.ts";
+import { type Numbers, typeAt } from "../../table/data_type.ts";
 import { inferredDigitsMax } from "../../table/limits.ts";
+import { joinedNumbers } from "../../table/widening.ts";
 import { tooDeep } from "../byte_reader.ts";
 import { inferredColumnsMax, valueDepthMax } from "../limits.ts";
 import { Misfit } from "../misfit.ts";

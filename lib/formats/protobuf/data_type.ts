@@ -1,5 +1,6 @@
 /** Describes the JSON that a Protobuf message decodes to. */
-import { type DataType, decimalType, joined } from "../../table/data_type.ts";
+import type { DataType } from "../../table/data_type.ts";
+import { joined } from "../../table/widening.ts";
 import { describedPartsMax, valueDepthMax } from "../limits.ts";
 import { plainForms } from "./known_types.ts";
 import {
@@ -78,9 +79,12 @@ function scalarType(kind: Exclude<ProtoType["kind"], "message">): DataType {
     case "sint32":
     case "sfixed32":
       return { kind: "int" };
+    case "uint32":
+    case "fixed32":
+      return { kind: "uint" };
     case "uint64":
     case "fixed64":
-      return decimalType(20, 0);
+      return { kind: "ulong" };
     case "string":
     case "bytes":
     case "float":

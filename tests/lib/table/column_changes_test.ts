@@ -1,7 +1,11 @@
 import { assert, assertEquals } from "@std/assert";
-import { columnChanges, holds } from "../../../lib/table/column_changes.ts";
+import {
+  columnChanges,
+  columnHolds,
+} from "../../../lib/table/column_changes.ts";
+import { recordedTypes } from "../../fixtures/table/recorded_types.ts";
 
-Deno.test("holds() orders the types of a family by their values", () => {
+Deno.test("columnHolds() orders the types of a family by their values", () => {
   for (
     const chain of [
       [
@@ -19,7 +23,9 @@ Deno.test("holds() orders the types of a family by their values", () => {
     ]
   ) {
     chain.forEach((a, i) =>
-      chain.forEach((b, k) => assertEquals(holds(a, b), i >= k, `${a}, ${b}`))
+      chain.forEach((b, k) =>
+        assertEquals(columnHolds(a, b), i >= k, `${a}, ${b}`)
+      )
     );
   }
   for (
@@ -32,7 +38,21 @@ Deno.test("holds() orders the types of a family by their values", () => {
       ["interval", "smallint"],
       ["json", "jsonb"],
     ] as const
-  ) assert(!holds(a, b) && !holds(b, a), `${a}, ${b}`);
+  ) assert(!columnHolds(a, b) && !columnHolds(b, a), `${a}, ${b}`);
+});
+
+Deno.test("columnHolds() says for each pair of types what the release d4ace07 said", () => {
+  const released = recordedTypes("held_types.txt");
+  const names = [...recordedTypes("target_types.txt").values()].flat();
+  const types = new Set(names.map((name) => name.split(" = ")[0]!));
+  for (const wide of types) {
+    const held = [...types].filter((each) => columnHolds(wide, each));
+    assertEquals(
+      new Set(held),
+      new Set([wide, ...released.get(wide) ?? []]),
+      wide,
+    );
+  }
 });
 
 Deno.test("columnChanges() adds and widens, and never narrows or drops", () => {

@@ -1,22 +1,19 @@
 /** The table of a sink as `TableKeeper` needs it, with the statements of `create: true`. */
 import { quote } from "../../../base/errors.ts";
+import { nameOfType } from "../../../table/postgres_types.ts";
 import { identifier } from "../../sql/clauses.ts";
-import type { ValueKind } from "../../sql/new_columns.ts";
 import { tableMisfit } from "../../sql/table.ts";
 import type { TableChange, TableStore } from "../../sql/table_keeper.ts";
 import { type Sql, textParameter } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { postgresLockTimeoutMs, postgresNameBytesMax } from "./limits.ts";
-import { madeComment, type PostgresColumn, readCatalog } from "./table.ts";
+import {
+  canWiden,
+  madeComment,
+  type PostgresColumn,
+  readCatalog,
+} from "./table.ts";
 
-/** A text is never read as a number or a time, because that would change `007`. */
-const types: Readonly<Record<ValueKind, string>> = {
-  text: "text",
-  number: "numeric",
-  boolean: "boolean",
-  json: "jsonb",
-  any: "text",
-};
 const reserved = ["", "tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"];
 const encoder = new TextEncoder();
 
@@ -68,8 +65,8 @@ function statementsOf(
   table: string,
   { key, added, widened }: TableChange,
 ): string {
-  const columns = added.map(({ name, kind }) =>
-    `${identifier(name)} ${types[kind]}`
+  const columns = added.map(({ name, type }) =>
+    `${identifier(name)} ${nameOfType(type)}`
   );
   const primary = key?.length ? [`primary key (${key.map(identifier)})`] : [];
   const changes = [
@@ -86,7 +83,7 @@ function statementsOf(
       ? [`create table if not exists ${table} (${[...columns, ...primary]})`]
       : [],
     `alter table ${table} ${changes}`,
-    ...added.filter(({ kind }) => kind === "number" || kind === "boolean")
+    ...added.filter(({ type }) => canWiden(type))
       .map(({ name }) => comment(name, `'${madeComment}'`)),
     ...widened.map((name) => comment(name, "null")),
   ].join(";");

@@ -1,4 +1,6 @@
 /** Reads the table of a sink from the catalog. */
+import { type DataType, entryFor } from "../../../table/data_type.ts";
+import { typeNamed } from "../../../table/postgres_types.ts";
 import {
   days,
   decimals,
@@ -34,6 +36,11 @@ export interface PostgresColumn extends StoredColumn, CatalogColumn {
 export const madeComment =
   "Conveyor makes this column text if a value needs that";
 
+/** True for the types of new columns that get this mark. */
+export function canWiden({ kind }: DataType): boolean {
+  return kind === "bigDecimal" || kind === "boolean";
+}
+
 interface CatalogColumn {
   readonly name: string;
   /** The type with and without its length or precision, quoted for SQL by the server. */
@@ -65,9 +72,13 @@ interface CatalogColumn {
   readonly comment: string | null;
 }
 
-/** For these types, a cast from text gives the same value as a literal. */
-const castTypes =
-  /^(boolean|smallint|integer|bigint|real|double precision|numeric|text|character varying|bpchar|bytea|uuid|inet|date|time(stamp)? with(out)? time zone)$/;
+const clock = '"13:45:00"', moment = '"2026-01-31 13:45:00"';
+const shortestTimes = {
+  clock,
+  zonedClock: clock,
+  local: moment,
+  instant: moment,
+};
 const spellingOutputs = /^(float[48]out|numeric_out|jsonb?_out)$/;
 /** Arrays, booleans, rows, times, enums, shapes, addresses, numbers, ranges and intervals. */
 const neverEmptyCategories = "ABCDEGINRT";
@@ -109,13 +120,10 @@ function columnOf(
   { create }: SinkOptions,
 ): PostgresColumn {
   const { type, bareType, isEnum, category, output } = column;
-  const isCast = isEnum || castTypes.test(bareType);
-  const madeFor = !create || column.comment !== madeComment
-    ? undefined
-    : type === "numeric"
-    ? "number"
-    : type === "boolean"
-    ? type
+  const isCast = isEnum || castsAsLiteral(typeNamed(bareType));
+  const own = typeNamed(type);
+  const madeFor = create && column.comment === madeComment && canWiden(own)
+    ? own.kind
     : undefined;
   const isNeverEmpty = neverEmptyOutputs.test(output) ||
     neverEmptyCategories.includes(category) && !column.hasEmptyLabel;
@@ -125,7 +133,7 @@ function columnOf(
     emptyIsNull: isNeverEmpty && !madeFor,
     isBytes: output === "byteaout",
     dropsOffset: output === "timestamp_out" || output === "time_out",
-    precision: precisionOf(column.baseType),
+    precision: precisionOf(typeNamed(column.baseType)),
     madeFor,
     hasFixedDefault: hasFixedDefault(column),
     isRequired: column.isNotNull && !column.hasDefault && column.mayCopy,
@@ -133,19 +141,23 @@ function columnOf(
   };
 }
 
-function precisionOf(type: string): Precision {
-  if (type.endsWith("[]")) {
-    const element = precisionOf(type.slice(0, -2));
+/** True if a cast from text gives the same value as a literal. */
+function castsAsLiteral(type: DataType): boolean {
+  return type.kind === "other"
+    ? type.name === "bpchar" || type.name === "inet"
+    : type.kind !== "json" && type.kind !== "list";
+}
+
+function precisionOf(type: DataType): Precision {
+  if (type.kind === "list") {
+    const element = precisionOf(type.item);
     return element === exact ? exact : elements(element);
   }
-  const scale = /^numeric\(\d+,(-?\d+)\)$/.exec(type)?.[1];
-  if (scale) return decimals(Number(scale));
-  const [, time, digits = 6] =
-    /^(time|timestamp)(?:\((\d)\))? with(?:out)? time zone$/.exec(type) ?? [];
-  const plain = time === "time" ? '"13:45:00"' : '"2026-01-31 13:45:00"';
-  if (time) return seconds(Number(digits), plain.length);
-  if (type === "double precision") return float64;
-  return type === "real" ? float32 : type === "date" ? days : exact;
+  if (type.kind === "decimal") return decimals(type.scale);
+  const plainBytes = entryFor(shortestTimes, type)?.length;
+  if (plainBytes && "digits" in type) return seconds(type.digits, plainBytes);
+  return entryFor({ float: float32, double: float64, date: days }, type) ??
+    exact;
 }
 
 function hasFixedDefault(column: CatalogColumn): boolean {

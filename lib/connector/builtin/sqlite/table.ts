@@ -87,13 +87,13 @@ export function creationOf(
  * Only a version needs that conversion, because SQLite sorts each text above each number.
  */
 function definitionOf(
-  { name, kind }: NewColumn,
+  { name, type: { kind } }: NewColumn,
   key: readonly string[],
   version: string | undefined,
 ): string {
   return identifier(name) +
-    (kind === "number" && name === version ? " numeric" : "") +
-    (kind === "text" || kind === "json" ? " text" : "") +
+    (kind === "bigDecimal" && name === version ? " numeric" : "") +
+    (kind === "string" || kind === "json" ? " text" : "") +
     (key.includes(name) ? " not null" : "");
 }
 

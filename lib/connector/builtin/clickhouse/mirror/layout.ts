@@ -7,25 +7,36 @@ import type {
   SourceTable,
 } from "../../../../data/table_change.ts";
 import { targetName } from "../../../../mirror/options.ts";
-import { booleanText, plainType } from "../../../../mirror/store.ts";
+import { booleanText } from "../../../../mirror/store.ts";
+import {
+  type ByType,
+  type DataType,
+  decimalType,
+  entryFor,
+  fitsDigits,
+  integers,
+} from "../../../../table/data_type.ts";
+import { columnType } from "../../../../table/postgres_types.ts";
+import { asDecimal, joined } from "../../../../table/widening.ts";
 import type { TableName } from "../../../contract.ts";
 
 export const versionColumn = "_conveyor_version";
 export const deletedColumn = "_conveyor_deleted";
 
 const timeType = "DateTime64(6, 'UTC')";
-const types = new Map([
-  ["boolean", "Bool"],
-  ["smallint", "Int16"],
-  ["integer", "Int32"],
-  ["bigint", "Int64"],
-  ["real", "Float32"],
-  ["double precision", "Float64"],
-  ["uuid", "UUID"],
-  ["date", "Date32"],
-  ["timestamp without time zone", timeType],
-  ["timestamp with time zone", timeType],
-]);
+const types: ByType<string> = {
+  boolean: "Bool",
+  short: "Int16",
+  int: "Int32",
+  long: "Int64",
+  float: "Float32",
+  double: "Float64",
+  uuid: "UUID",
+  date: "Date32",
+  local: timeType,
+  instant: timeType,
+};
+const numberKinds = ["short", "int", "long", "float", "double"] as const;
 const decimalDigitsMax = 76;
 
 export function targetOf(
@@ -37,23 +48,24 @@ export function targetOf(
 
 /** The type without `Nullable`. The type of a key cannot change later, so it is wide from the start. */
 export function typeOf(column: SourceColumn, isKey: boolean): string {
-  const type = types.get(plainType(column)) ?? decimalOf(column) ?? "String";
+  const type = nameOf(columnType(column));
   if (!isKey || type === "UUID") return type;
   return type.startsWith("Int") ? "Int64" : "String";
 }
 
 /** The text that `toString` gives for the value. A float can have other digits for the same number. */
 export function storedText(column: SourceColumn, text: string): string {
-  const type = types.get(plainType(column));
-  if (type === "Bool") return booleanText(text);
-  if (type === timeType) {
+  const type = columnType(column);
+  if (type.kind === "boolean") return booleanText(text);
+  if (entryFor(types, type) === timeType) {
     const [, day, time, fraction = ""] =
       /^(\d{4}-\d\d-\d\d)[T ]([\d:]{8})(?:\.(\d{1,6}))?(?:Z|\+00)?$/.exec(
         text,
       ) ?? [];
     return day ? `${day} ${time}.${fraction.padEnd(6, "0")}` : text;
   }
-  return !type && decimalOf(column) && /^-?\d+\.\d+$/.test(text)
+  return type.kind === "decimal" && fitsDigits(type, decimalDigitsMax) &&
+      /^-?\d+\.\d+$/.test(text)
     ? text.replace(/\.?0*$/, "")
     : text;
 }
@@ -83,30 +95,23 @@ export function innerType(type: string): string {
 
 /** The narrowest type that holds the values of both. */
 export function commonType(found: string, wanted: string): string {
-  const [a, b] = [digitsOf(found), digitsOf(wanted)];
   if (found === wanted) return found;
-  if (found.startsWith("Float") && wanted.startsWith("Float")) return "Float64";
-  if (!a || !b) return "String";
-  if (found.startsWith("Int") && wanted.startsWith("Int")) {
-    return a[0] > b[0] ? found : wanted;
-  }
-  const scale = Math.max(a[1], b[1]), size = Math.max(a[0], b[0]) + scale;
-  return size > decimalDigitsMax ? "String" : `Decimal(${size}, ${scale})`;
+  return nameOf(joined(numberNamed(found), numberNamed(wanted)));
 }
 
 /** Returns a test for the stored texts that a type holds. Undefined for a type that no mirror creates. */
 export function holderOf(
   type: string,
 ): ((text: string) => boolean) | undefined {
-  const bits = /^Int(16|32|64)$/.exec(type)?.[1];
+  const number = numberNamed(type), { bits } = entryFor(integers, number) ?? {};
   if (bits) {
     return (text) =>
       /^(0|-?[1-9]\d*)$/.test(text) &&
-      BigInt.asIntN(+bits, BigInt(text)) === BigInt(text);
+      BigInt.asIntN(bits, BigInt(text)) === BigInt(text);
   }
-  const [whole, scale] = digitsOf(type) ?? [];
-  const pattern = whole === undefined ? patterns.get(type) : new RegExp(
-    `^-?0?\\d{0,${whole}}(?<=\\d)${scale ? `(\\.\\d{1,${scale}})?` : ""}$`,
+  const { digits, scale } = asDecimal(number) ?? {};
+  const pattern = digits === undefined ? patterns.get(type) : new RegExp(
+    `^-?0?\\d{0,${digits}}(?<=\\d)${scale ? `(\\.\\d{1,${scale}})?` : ""}$`,
   );
   return pattern && ((text) => pattern.test(text));
 }
@@ -131,17 +136,15 @@ export function literal(text: string): string {
   return `'${text.replace(/['\\]/g, "\\$&")}'`;
 }
 
-function decimalOf([, type, base = type]: SourceColumn): string | undefined {
-  const [, size, scale] = /^numeric\((\d+),(\d+)\)$/.exec(base) ?? [];
-  return Number(scale) <= Number(size) && Number(size) <= decimalDigitsMax
-    ? `Decimal(${size}, ${scale})`
-    : undefined;
+function nameOf(type: DataType): string {
+  return type.kind === "decimal" && fitsDigits(type, decimalDigitsMax)
+    ? `Decimal(${type.digits + type.scale}, ${type.scale})`
+    : entryFor(types, type) ?? "String";
 }
 
-/** The digits before and after the point. */
-function digitsOf(type: string): readonly [number, number] | undefined {
-  const whole = { Int16: 5, Int32: 10, Int64: 19 }[type];
-  if (whole) return [whole, 0];
-  const [, size, scale] = /^Decimal\((\d+), (\d+)\)$/.exec(type) ?? [];
-  return size ? [Number(size) - Number(scale), Number(scale)] : undefined;
+/** The result is "mixed" unless ClickHouse's type is a number that a mirror creates. */
+function numberNamed(name: string): DataType {
+  const [, size, scale] = /^Decimal\((\d+), (\d+)\)$/.exec(name) ?? [];
+  if (size) return decimalType(Number(size), Number(scale));
+  return { kind: numberKinds.find((kind) => types[kind] === name) ?? "mixed" };
 }

@@ -1,8 +1,9 @@
 /** Reads an Elasticsearch mirror for `verify`. Only a scroll lists all ids on each version of the server. */
 import type { SourceTable } from "../../../../data/table_change.ts";
 import { inspectionKeys } from "../../../../mirror/limits.ts";
-import { plainType } from "../../../../mirror/store.ts";
 import { storeInspector } from "../../../../mirror/store_inspector.ts";
+import { isInteger } from "../../../../table/data_type.ts";
+import { columnType } from "../../../../table/postgres_types.ts";
 import type { MirrorInspector, RowKey } from "../../../inspection.ts";
 import { inspectionScrollMinutes } from "../limits.ts";
 import { documentId, fieldOf } from "./layout.ts";
@@ -71,15 +72,13 @@ function keyOf(
   { key, columns }: SourceTable,
   { _id, _source = {} }: Hit,
 ): RowKey | undefined {
-  const isInteger = key.map((name) =>
-    /^(smallint|integer|bigint)$/.test(
-      plainType(columns.find((it) => it[0] === name)!),
-    )
+  const hasInteger = key.map((name) =>
+    isInteger(columnType(columns.find((it) => it[0] === name)!))
   );
   const inFields = key.map((name) => `${_source[fieldOf(name)]}`);
   return [key.length === 1 ? [_id] : textsIn(_id), inFields].find((texts) =>
     texts.length === key.length && documentId(texts) === _id &&
-    texts.every((text, n) => !isInteger[n] || /^(0|-?[1-9]\d*)$/.test(text))
+    texts.every((text, n) => !hasInteger[n] || /^(0|-?[1-9]\d*)$/.test(text))
   );
 }
 

@@ -4,7 +4,14 @@
  */
 import type { SourceColumn } from "../../../../data/table_change.ts";
 import { targetName } from "../../../../mirror/options.ts";
-import { booleanText, type Key, plainType } from "../../../../mirror/store.ts";
+import { booleanText, type Key } from "../../../../mirror/store.ts";
+import {
+  type ByType,
+  entryFor,
+  isFloat,
+  isInteger,
+} from "../../../../table/data_type.ts";
+import { columnType } from "../../../../table/postgres_types.ts";
 import type { TableName } from "../../../contract.ts";
 import { digest } from "../../../digest.ts";
 import { documentIdBytesMax } from "../limits.ts";
@@ -18,18 +25,19 @@ export interface FieldMapping {
   readonly [setting: string]: unknown;
 }
 
-const types = new Map([
-  ["boolean", "boolean"],
-  ["smallint", "long"],
-  ["integer", "long"],
-  ["bigint", "long"],
-  ["real", "double"],
-  ["double precision", "double"],
-  ["numeric", "double"],
-  ["date", "date"],
-  ["timestamp without time zone", "date"],
-  ["timestamp with time zone", "date"],
-]);
+const types: ByType<string> = {
+  boolean: "boolean",
+  short: "long",
+  int: "long",
+  long: "long",
+  float: "double",
+  double: "double",
+  decimal: "double",
+  bigDecimal: "double",
+  date: "date",
+  local: "date",
+  instant: "date",
+};
 const keyword = { type: "keyword", ignore_above: 256 };
 const digestMark = "digest:";
 
@@ -61,7 +69,7 @@ export function fieldOf(column: string): string {
 
 /** The text of the value in `_source`. A timestamp has the form of ISO 8601. */
 export function storedText(column: SourceColumn, text: string): string {
-  const type = types.get(plainType(column));
+  const type = entryFor(types, columnType(column));
   if (type === "boolean") return booleanText(text);
   if (type !== "date") return text;
   const [, day, time, zone] = /^(\d{4}-\S+) ([\d:.]+)(\+00)?$/.exec(text) ?? [];
@@ -72,8 +80,9 @@ export function storedText(column: SourceColumn, text: string): string {
 export function jsonWriter(
   column: SourceColumn,
 ): (text: string) => string {
-  const plain = plainType(column), type = types.get(plain);
-  if (!type || type === "date" || plain === "numeric") return JSON.stringify;
+  const type = columnType(column);
+  const isBare = type.kind === "boolean" || isInteger(type) || isFloat(type);
+  if (!isBare) return JSON.stringify;
   return (text) =>
     /^(true|false|-?(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?)$/.test(text)
       ? text
@@ -88,12 +97,12 @@ export function mappingOf(
   column: SourceColumn,
   found: FieldMapping | undefined,
 ): FieldMapping | undefined {
-  const type = types.get(plainType(column)) ?? "text";
+  const type = entryFor(types, columnType(column)) ?? "text";
   const own: FieldMapping = type === "text" || type === "boolean"
     ? { type }
     : { type, ignore_malformed: true };
   if (!found) {
-    if (plainType(column) === "uuid") return keyword;
+    if (columnType(column).kind === "uuid") return keyword;
     return type === "text" ? { type, fields: { keyword } } : own;
   }
   const stays = !found.ignore_malformed || found.type === type ||

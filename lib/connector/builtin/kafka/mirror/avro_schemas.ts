@@ -10,6 +10,12 @@ import type {
 import { writeAvro } from "../../../../formats/avro/encoder.ts";
 import { type AvroType, avroType } from "../../../../formats/avro/schema.ts";
 import { Misfit } from "../../../../formats/misfit.ts";
+import {
+  type ByType,
+  entryFor,
+  fitsDigits,
+} from "../../../../table/data_type.ts";
+import { columnType } from "../../../../table/postgres_types.ts";
 import { schemasOf } from "./debezium_envelope.ts";
 import type { Convert } from "./debezium_times.ts";
 
@@ -17,33 +23,29 @@ import type { Convert } from "./debezium_times.ts";
 const columnAttribute = "conveyor.column";
 
 const logical = (type: string, logicalType: string) => ({ type, logicalType });
-const plainTypes = new Map<string, unknown>([
-  ["boolean", "boolean"],
-  ["smallint", "int"],
-  ["integer", "int"],
-  ["bigint", "long"],
-  ["real", "float"],
-  ["double precision", "double"],
-  ["bytea", "bytes"],
-  ["uuid", logical("string", "uuid")],
-  ["date", logical("int", "date")],
-  ["time without time zone", logical("long", "time-micros")],
-  ["timestamp with time zone", logical("long", "timestamp-micros")],
-  ["timestamp without time zone", logical("long", "local-timestamp-micros")],
-]);
+const plainTypes: ByType<unknown> = {
+  boolean: "boolean",
+  short: "int",
+  int: "int",
+  long: "long",
+  float: "float",
+  double: "double",
+  bytes: "bytes",
+  uuid: logical("string", "uuid"),
+  date: logical("int", "date"),
+  clock: logical("long", "time-micros"),
+  instant: logical("long", "timestamp-micros"),
+  local: logical("long", "local-timestamp-micros"),
+};
 
 /** All other types are strings with the server's text. */
-function plainType([, type, base = type]: SourceColumn): unknown {
-  const [, precision, scale = 0] = /^numeric\((\d+)(?:,(\d+))?\)$/.exec(base) ??
-    [];
-  if (precision === undefined || Number(scale) > Number(precision)) {
-    return plainTypes.get(base.replace(/\(\d+\)/, "")) ?? "string";
+function plainType(column: SourceColumn): unknown {
+  const type = columnType(column);
+  if (type.kind !== "decimal" || !fitsDigits(type, Infinity)) {
+    return entryFor(plainTypes, type) ?? "string";
   }
-  return {
-    ...logical("bytes", "decimal"),
-    precision: Number(precision),
-    scale: Number(scale),
-  };
+  const { digits, scale } = type;
+  return { ...logical("bytes", "decimal"), precision: digits + scale, scale };
 }
 
 const scratch = new ByteWriter();

@@ -4,6 +4,13 @@
  * listed here is a string with the server's text.
  */
 import type { SourceColumn } from "../../../../data/table_change.ts";
+import {
+  type ByType,
+  type DataType,
+  entryFor,
+  type OtherType,
+} from "../../../../table/data_type.ts";
+import { columnType } from "../../../../table/postgres_types.ts";
 import * as times from "./debezium_times.ts";
 import type { Convert } from "./debezium_times.ts";
 
@@ -50,89 +57,31 @@ export function fieldsOf(types: Readonly<Record<string, string>>): object[] {
   ));
 }
 
-export function debeziumType(
-  [, type, base = type]: SourceColumn,
-): DebeziumType {
-  const own = /\.(hstore|ltree)(\[\])?$/.exec(type);
-  return typeOf(own ? own[0].slice(1) : base);
+export function debeziumType(column: SourceColumn): DebeziumType {
+  return typeOf(columnType(column));
 }
 
-function typeOf(sql: string): DebeziumType {
-  if (sql.endsWith("[]")) return arrayOf(sql.slice(0, -2));
-  const [size, scale = 0] = /\((.*)\)/.exec(sql)?.[1]?.split(",").map(Number) ??
-    [];
-  const hasMs = size !== undefined && size <= 3;
-  switch (sql.replace(/\(.*\)/, "").replace(/^interval .*/, "interval")) {
-    case "boolean":
-      return plain("boolean", boolean);
-    case "smallint":
-      return plain("int16", integer);
-    case "integer":
-      return plain("int32", integer);
-    case "bigint":
-    case "oid":
-      return plain("int64", integer);
-    case "real":
-      return plain("float", float);
-    case "double precision":
-      return plain("double", float);
-    case "numeric":
-      return size === undefined ? variableDecimal : decimal(scale, size);
-    case "money": {
-      const { schema, convert } = decimal(2);
-      return {
-        schema,
-        convert: (text, loses) => convert(text.replace(/[$,]/g, ""), loses),
-      };
-    }
-    case "bytea":
-      return plain("bytes", bytes);
-    case "json":
-    case "jsonb":
-      return named("string", "data.Json", string);
-    case "hstore":
-      return named("string", "data.Json", hstore);
-    case "xml":
-      return named("string", "data.Xml", string);
-    case "uuid":
-      return named("string", "data.Uuid", string);
-    case "ltree":
-      return named("string", "data.Ltree", string);
-    case "tsvector":
-      return named("string", "data.Tsvector", string);
-    case "date":
-      return named("int32", "time.Date", times.date);
-    case "timestamp without time zone":
-      return hasMs
-        ? named("int64", "time.Timestamp", times.timestamp(1_000))
-        : named("int64", "time.MicroTimestamp", times.timestamp(1));
-    case "timestamp with time zone":
-      return named("string", "time.ZonedTimestamp", times.zonedTimestamp);
-    case "time without time zone":
-      return hasMs
-        ? named("int32", "time.Time", times.time(1_000))
-        : named("int64", "time.MicroTime", times.time(1));
-    case "time with time zone":
-      return named("string", "time.ZonedTime", times.zonedTime);
-    case "interval":
-      return named("int64", "time.MicroDuration", times.interval);
-    case "bit":
-      return size === 1 ? plain("boolean", boolean) : bits(size, true);
-    case "bit varying":
-      return bits(size, false);
-    case "point":
-      return point;
-    case "line":
-      return line;
-    default:
-      return plain("string", string);
+function typeOf(type: DataType): DebeziumType {
+  if (type.kind === "list") return arrayOf(type.item);
+  if (type.kind === "other") return otherType(type);
+  if (type.kind === "decimal") {
+    return decimal(type.scale, type.digits + type.scale);
   }
+  const hasMs = type.kind === "time" && type.digits <= 3;
+  return hasMs && entryFor(msTypes, type) ||
+    (entryFor(types, type) ?? plainText);
+}
+
+function otherType({ name, size }: OtherType): DebeziumType {
+  if (name === "bit varying") return bits(size, false);
+  if (name !== "bit") return otherTypes.get(name) ?? plainText;
+  return size === 1 ? plain("boolean", boolean) : bits(size, true);
 }
 
 /** Has one dimension that starts at 1. */
-function arrayOf(itemType: string): DebeziumType {
+function arrayOf(itemType: DataType): DebeziumType {
   const { schema, convert } = typeOf(itemType);
-  const item = itemType === "box"
+  const item = itemType.kind === "other" && itemType.name === "box"
     ? /"[^"\\]*(?:\\.[^"\\]*)*"|[^;]+/gs
     : /"[^"\\]*(?:\\.[^"\\]*)*"|[^,]+/gs;
   return {
@@ -302,3 +251,41 @@ const line = named(
     fields: fieldsOf({ a: "double", b: "double", c: "double" }),
   },
 );
+
+const plainText = plain("string", string), cents = decimal(2);
+const money: Convert = (text, loses) =>
+  cents.convert(text.replace(/[$,]/g, ""), loses);
+
+const types: ByType<DebeziumType> = {
+  boolean: plain("boolean", boolean),
+  short: plain("int16", integer),
+  int: plain("int32", integer),
+  long: plain("int64", integer),
+  float: plain("float", float),
+  double: plain("double", float),
+  bigDecimal: variableDecimal,
+  bytes: plain("bytes", bytes),
+  json: named("string", "data.Json", string),
+  uuid: named("string", "data.Uuid", string),
+  date: named("int32", "time.Date", times.date),
+  local: named("int64", "time.MicroTimestamp", times.timestamp(1)),
+  instant: named("string", "time.ZonedTimestamp", times.zonedTimestamp),
+  clock: named("int64", "time.MicroTime", times.time(1)),
+  zonedClock: named("string", "time.ZonedTime", times.zonedTime),
+};
+/** For the times that have at most three digits after the seconds. */
+const msTypes: ByType<DebeziumType> = {
+  local: named("int64", "time.Timestamp", times.timestamp(1_000)),
+  clock: named("int32", "time.Time", times.time(1_000)),
+};
+const otherTypes = new Map<string, DebeziumType>([
+  ["oid", plain("int64", integer)],
+  ["money", { schema: cents.schema, convert: money }],
+  ["hstore", named("string", "data.Json", hstore)],
+  ["xml", named("string", "data.Xml", string)],
+  ["ltree", named("string", "data.Ltree", string)],
+  ["tsvector", named("string", "data.Tsvector", string)],
+  ["interval", named("int64", "time.MicroDuration", times.interval)],
+  ["point", point],
+  ["line", line],
+]);

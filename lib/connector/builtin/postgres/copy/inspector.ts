@@ -1,4 +1,5 @@
 /** Reads the source's rows for `verify`, as a copy would send them. Each query is a short transaction. */
+import { withoutSize } from "../../../../table/postgres_types.ts";
 import { Buffer } from "node:buffer";
 import postgres from "postgres";
 import { systemClock } from "../../../../base/clock.ts";
@@ -244,10 +245,7 @@ export class PostgresSourceInspector implements SourceInspector {
 function queried(table: KnownTable): KnownTable {
   const columns = table.columns.map((column) => ({
     ...column,
-    typeName: column.typeName.replace(
-      /^(character varying|numeric|time|timestamp)\([-\d,]+\)/,
-      "$1",
-    ),
+    typeName: withoutSize(column.typeName),
   }));
   return { ...table, columns: [...columns, versionColumn] };
 }

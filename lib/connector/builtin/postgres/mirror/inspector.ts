@@ -8,7 +8,7 @@ import type { SourceTable } from "../../../../data/table_change.ts";
 import { ExpectedRows } from "../../../../mirror/expected.ts";
 import { inspectionKeys } from "../../../../mirror/limits.ts";
 import { mirrorStop } from "../../../../mirror/writer.ts";
-import { holds } from "../../../../table/column_changes.ts";
+import { columnHolds } from "../../../../table/column_changes.ts";
 import type {
   Difference,
   KeyPage,
@@ -108,7 +108,7 @@ async function compare(
     values.push(`unnest($${arrays.push(out.written)})::${plainType} as ${own}`);
     if (isGenerated) return "null::integer";
     // A wider type adds zeros or spaces. A narrower one would round, and so hide a difference.
-    const stored = holds(type, sourceType) ? `::${type}` : "";
+    const stored = columnHolds(type, sourceType) ? `::${type}` : "";
     return `case when t.${own}::text collate "C" is distinct from v.${own}${stored}::text then ${n} end`;
   });
   // No column has the name of a system column. OFFSET keeps the server from reading the whole table.

@@ -1,33 +1,34 @@
 /** The columns of a SQLite mirror. A type without an exact twin in SQLite, such as `numeric`, is text. */
 import type { SourceColumn } from "../../../../data/table_change.ts";
-import { plainType } from "../../../../mirror/store.ts";
+import { type ByType, entryFor } from "../../../../table/data_type.ts";
+import { columnType } from "../../../../table/postgres_types.ts";
 import type { Affinity } from "../table.ts";
 
 export type Value = string | bigint | number | Uint8Array | null;
 
 export const versionColumn = "_conveyor_version";
 
-const types = new Map<string, Affinity>([
-  ["boolean", "integer"],
-  ["smallint", "integer"],
-  ["integer", "integer"],
-  ["bigint", "integer"],
-  ["real", "real"],
-  ["double precision", "real"],
-  ["bytea", "blob"],
-]);
+const types: ByType<Affinity> = {
+  boolean: "integer",
+  short: "integer",
+  int: "integer",
+  long: "integer",
+  float: "real",
+  double: "real",
+  bytes: "blob",
+};
 const booleans = new Map([["t", "1"], ["true", "1"], ["f", "0"], [
   "false",
   "0",
 ]]);
 
 export function typeOf(column: SourceColumn): Affinity {
-  return types.get(plainType(column)) ?? "text";
+  return entryFor(types, columnType(column)) ?? "text";
 }
 
 /** The text that `textOf` gives for the stored value. A float can have other digits for the same number. */
 export function storedText(column: SourceColumn, text: string): string {
-  if (plainType(column) === "boolean") return booleans.get(text) ?? text;
+  if (columnType(column).kind === "boolean") return booleans.get(text) ?? text;
   // A column of the type REAL drops the sign of zero.
   return text === "-0" && typeOf(column) === "real" ? "0" : text;
 }

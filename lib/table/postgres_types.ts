@@ -1,0 +1,108 @@
+/**
+ * Maps PostgreSQL's types into the model and back. No other file takes their names apart. The names are
+ * those of `format_type`, and a mirror stores its columns in this form for any source.
+ */
+import type { SourceColumn } from "../data/table_change.ts";
+import {
+  type DataType,
+  decimalType,
+  innermost,
+  isSameType,
+  type TimeType,
+} from "./data_type.ts";
+
+/** Each type has its id in the catalog. If two names have the same type, a new column gets the first. */
+const builtIn: readonly (readonly [name: string, id: number, DataType])[] = [
+  ["boolean", 16, { kind: "boolean" }],
+  ["smallint", 21, { kind: "short" }],
+  ["integer", 23, { kind: "int" }],
+  ["bigint", 20, { kind: "long" }],
+  ["real", 700, { kind: "float" }],
+  ["double precision", 701, { kind: "double" }],
+  ["numeric", 1700, { kind: "bigDecimal" }],
+  ["text", 25, { kind: "string" }],
+  ["character varying", 1043, { kind: "string" }],
+  ["bytea", 17, { kind: "bytes", isHex: true }],
+  ["uuid", 2950, { kind: "uuid" }],
+  ["jsonb", 3802, { kind: "json" }],
+  ["json", 114, { kind: "json" }],
+  ["date", 1082, { kind: "time", form: "date", digits: 0 }],
+  ["time without time zone", 1083, time("clock")],
+  ["time with time zone", 1266, { kind: "zonedClock", digits: 6 }],
+  ["timestamp without time zone", 1114, time("local")],
+  ["timestamp with time zone", 1184, time("instant")],
+];
+
+function time(form: TimeType["form"]): DataType {
+  return { kind: "time", form, digits: 6 };
+}
+
+const word = String.raw`(?:[a-z_][a-z\d_$]*|"(?:[^"\0]|"")+")`;
+const moreWords =
+  "(?: (?:precision|varying|with|without|time|zone|year|month|day|hour|minute|second|to))*";
+/** Has the words before the sizes, the sizes, and the words after them. */
+const typeForm = new RegExp(
+  String
+    .raw`^(${word}(?:\.${word})?${moreWords})(?:\((-?\w+(?:,-?\w+)*)\))?(${moreWords})(?:\[\])?$`,
+);
+
+/** Mirrors ask for the type of each value that they write. */
+const columnTypes = new WeakMap<SourceColumn, DataType>();
+
+/** The type of a column's values. A type that is not built in counts as its base, but for two extensions. */
+export function columnType(column: SourceColumn): DataType {
+  let type = columnTypes.get(column);
+  if (type) return type;
+  const [, own, base = own] = column;
+  const extension = base.startsWith("text") &&
+    /(?<=\.)(hstore|ltree)(\[\])?$/.exec(own)?.[0];
+  columnTypes.set(column, type = typeNamed(extension || base));
+  return type;
+}
+
+/** Any text that names no built-in type of the model has the kind "other". */
+export function typeNamed(sql: string): DataType {
+  if (sql.endsWith("[]")) {
+    return { kind: "list", item: typeNamed(sql.slice(0, -2)) };
+  }
+  const [, head = sql, sizes, tail = ""] = typeForm.exec(sql) ?? [];
+  const name = head + tail;
+  const [size, scale = 0] = sizes?.split(",").map(Number) ?? [];
+  const type = builtIn.find(([each]) => each === name)?.[2];
+  if (!type) {
+    const isBound = /^(character|bit varying|interval)$/.test(name);
+    const exact = isBound ? undefined : sql;
+    const family = name.startsWith("interval ") ? "interval" : name;
+    return { kind: "other", name: family, size, exact };
+  }
+  if (size === undefined) return type;
+  if (type.kind === "bigDecimal") return decimalType(size, scale);
+  if ("digits" in type) return { ...type, digits: size };
+  return type.kind === "string" ? { ...type, length: size } : type;
+}
+
+/** The type of a column in the stream of changes. Only a decimal keeps its size, and an array is a text. */
+export function typeWithId(id: number, modifier: number): DataType {
+  const type = builtIn.find(([, each]) => each === id)?.[2];
+  if (type?.kind !== "bigDecimal" || modifier < 0) {
+    return type ?? { kind: "string" };
+  }
+  // The scale has 11 bits with a sign.
+  return decimalType(modifier - 4 >> 16, modifier - 4 << 21 >> 21);
+}
+
+/** The type of a new column. It is `text` unless a built-in type without a size is the same. */
+export function nameOfType(type: DataType): string {
+  return builtIn.find(([, , each]) => isSameType(each, type))?.[0] ?? "text";
+}
+
+/** True if the text has the form of a type's name, so that it is safe in a statement. */
+export function isTypeName(sql: string): boolean {
+  return typeForm.test(sql);
+}
+
+/** A type of the kind "other" keeps its size, because `character` alone means `character(1)`. */
+export function withoutSize(sql: string): string {
+  const { kind } = innermost(typeNamed(sql));
+  return kind === "other" ? sql : sql.replace(/\(.*\)/, "");
+}
