@@ -15,7 +15,7 @@ import {
   mirrorMarksPerSave,
   mirrorRememberMs,
 } from "./limits.ts";
-import { mirrorStop, tableLabel } from "./writer.ts";
+import { mirrorStop, tableLabel } from "./stops.ts";
 
 /** The target lacks rows of the table, and only a new copy can bring them. */
 export class MissedCopy extends Error {

@@ -24,3 +24,19 @@ export const mirrorIdleMs = 1_000;
 export const mirrorGapWaitMs = 500;
 /** Keys of a target that `verify` looks up at the source at once. */
 export const inspectionKeys = 1_000;
+/** Rows that differ and have no verdict yet. With this many, `verify` judges them before it reads on. */
+export const verifySuspectsMax = 10_000;
+/** Keys of one query for such rows. */
+export const verifyLookUpKeys = 1_000;
+/** A row that differs and has changed between this many looks is busy. */
+export const verifyChangesMax = 3;
+/** Wrong rows of a table that are repaired by their keys. With more, the table is copied again. */
+export const verifyRepairKeysMax = 1_000;
+/** Pause between two questions whether the pipeline has caught up. */
+export const verifyPollMs = 200;
+/** `verify` fails if what it waits for does not move for this long. */
+export const verifyStallMs = 60_000;
+/** Pause between two reports of the progress of `verify`. */
+export const verifyProgressMs = 1_000;
+/** Rows that one response names. */
+export const verifyResponseRows = 200;

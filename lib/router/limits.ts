@@ -131,24 +131,8 @@ export const traceTimeoutMs = 5_000;
 
 /** Calls of `verify` that a router runs at once. Another one is refused. */
 export const verifyRunsMax = 4;
-/** Rows that differ and have no verdict yet. With this many, `verify` judges them before it reads on. */
-export const verifySuspectsMax = 10_000;
-/** Keys of one query for such rows. */
-export const verifyLookUpKeys = 1_000;
-/** A row that differs and has changed between this many looks is busy. */
-export const verifyChangesMax = 3;
-/** Wrong rows of a table that are repaired by their keys. With more, the table is copied again. */
-export const verifyRepairKeysMax = 1_000;
-/** Pause between two questions whether the pipeline has caught up. */
-export const verifyPollMs = 200;
-/** `verify` fails if what it waits for does not move for this long. */
-export const verifyStallMs = 60_000;
 /** Time for one page at a connector. Then `verify` fails. */
 export const verifyCallMs = 120_000;
-/** Pause between two reports of progress. */
-export const verifyProgressMs = 1_000;
-/** Rows that one response names. */
-export const verifyResponseRows = 200;
 
 /** Length of the author of a change. A longer one is cut. */
 export const authorCharsMax = 200;

@@ -173,7 +173,7 @@ export class HostedLifecycle {
           `Cannot verify now: the router runs ${verifyRunsMax} comparisons already`,
         );
       }
-      const { verifyPipeline } = await import("../verify/verify_pipeline.ts");
+      const { verifyPipeline } = await import("./verify_pipeline.ts");
       yield* verifyPipeline(config, request, this.#host, signal);
     } finally {
       this.#verifyRuns--;

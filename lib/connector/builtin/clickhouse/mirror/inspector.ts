@@ -1,6 +1,6 @@
 /** Reads a ClickHouse mirror for `verify`, as `FINAL` shows it. */
 import { inspectionKeys } from "../../../../mirror/limits.ts";
-import { storeInspector } from "../../../../mirror/store_inspector.ts";
+import { storeInspector } from "../../../../mirror/versions/store_inspector.ts";
 import type { MirrorInspector } from "../../../inspection.ts";
 import type { ClickHouseOptions } from "../definition.ts";
 import { identifier, literal } from "./layout.ts";

@@ -7,7 +7,7 @@ import type {
   SourceTable,
 } from "../../../../data/table_change.ts";
 import { targetName } from "../../../../mirror/options.ts";
-import { booleanText } from "../../../../mirror/store.ts";
+import { booleanText } from "../../../../mirror/versions/store.ts";
 import {
   type ByType,
   type DataType,

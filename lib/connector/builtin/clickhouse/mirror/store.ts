@@ -5,15 +5,15 @@
 import { Code, ConveyorError } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
 import type {
   Claim,
   Key,
   MirrorStore,
   Refusal,
   StoredRow,
-} from "../../../../mirror/store.ts";
-import { storeDriver } from "../../../../mirror/store_driver.ts";
-import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
+} from "../../../../mirror/versions/store.ts";
+import { storeDriver } from "../../../../mirror/versions/store_driver.ts";
 import type { SinkDriver, TableName } from "../../../contract.ts";
 import type { ClickHouseOptions } from "../definition.ts";
 import {

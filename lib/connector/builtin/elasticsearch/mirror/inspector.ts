@@ -1,7 +1,7 @@
 /** Reads an Elasticsearch mirror for `verify`. Only a scroll lists all ids on each version of the server. */
 import type { SourceTable } from "../../../../data/table_change.ts";
 import { inspectionKeys } from "../../../../mirror/limits.ts";
-import { storeInspector } from "../../../../mirror/store_inspector.ts";
+import { storeInspector } from "../../../../mirror/versions/store_inspector.ts";
 import { isInteger } from "../../../../table/data_type.ts";
 import { columnType } from "../../../../table/postgres_types.ts";
 import type { MirrorInspector, RowKey } from "../../../inspection.ts";

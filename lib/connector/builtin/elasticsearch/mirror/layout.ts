@@ -4,7 +4,7 @@
  */
 import type { SourceColumn } from "../../../../data/table_change.ts";
 import { targetName } from "../../../../mirror/options.ts";
-import { booleanText, type Key } from "../../../../mirror/store.ts";
+import { booleanText, type Key } from "../../../../mirror/versions/store.ts";
 import {
   type ByType,
   entryFor,

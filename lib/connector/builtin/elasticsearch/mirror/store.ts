@@ -8,6 +8,7 @@ import {
   type SourceTable,
   versionOf,
 } from "../../../../data/table_change.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
 import type {
   Claim,
   DeleteLog,
@@ -15,9 +16,8 @@ import type {
   MirrorStore,
   Refusal,
   StoredRow,
-} from "../../../../mirror/store.ts";
-import { storeDriver } from "../../../../mirror/store_driver.ts";
-import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
+} from "../../../../mirror/versions/store.ts";
+import { storeDriver } from "../../../../mirror/versions/store_driver.ts";
 import type { SinkDriver, TableName } from "../../../contract.ts";
 import { digest } from "../../../digest.ts";
 import { textOf } from "../../../http/http_answer.ts";

@@ -10,7 +10,7 @@ import { systemClock } from "../../../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
 import { pause } from "../../../../base/pause.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
-import { mirrorStop } from "../../../../mirror/writer.ts";
+import { mirrorStop } from "../../../../mirror/stops.ts";
 import { brokerFault, silenceOf, wordsOf } from "../broker_errors.ts";
 import { refusals } from "../idempotent_producer.ts";
 import {

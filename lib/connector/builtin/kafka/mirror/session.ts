@@ -5,16 +5,11 @@
 import { systemClock } from "../../../../base/clock.ts";
 import { quote } from "../../../../base/errors.ts";
 import type { BatchView } from "../../../../data/batch_view.ts";
-import {
-  ChangeReader,
-  type SourceTable,
-} from "../../../../data/table_change.ts";
+import type { SourceTable } from "../../../../data/table_change.ts";
+import { ChangeReader } from "../../../../mirror/changes/change_reader.ts";
 import { type History, MissedCopy } from "../../../../mirror/history.ts";
-import {
-  type MirrorSession,
-  readChange,
-  refusedChange,
-} from "../../../../mirror/writer.ts";
+import { readChange, refusedChange } from "../../../../mirror/stops.ts";
+import type { MirrorSession } from "../../../../mirror/writer.ts";
 import type { StageContext } from "../../../contract.ts";
 import type { ValueWarnings } from "../../../sink/value_warnings.ts";
 import { brokerFault } from "../broker_errors.ts";

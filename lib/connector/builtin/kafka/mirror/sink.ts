@@ -1,7 +1,8 @@
 /** The driver of `kafka` with `mirror: true`. */
 import { quote } from "../../../../base/errors.ts";
 import { History } from "../../../../mirror/history.ts";
-import { mirrorWriter, missedCopyWarning } from "../../../../mirror/writer.ts";
+import { missedCopyWarning } from "../../../../mirror/stops.ts";
+import { mirrorWriter } from "../../../../mirror/writer.ts";
 import type { SinkDriver, SourceTables, TableName } from "../../../contract.ts";
 import { ValueWarnings } from "../../../sink/value_warnings.ts";
 import { brokerFault } from "../broker_errors.ts";

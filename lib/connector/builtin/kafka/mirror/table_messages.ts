@@ -9,7 +9,7 @@ import {
   omitted,
   RowReader,
   sqlNull,
-} from "../../../../mirror/rows.ts";
+} from "../../../../mirror/changes/rows.ts";
 import type { SinkOptions } from "../definition.ts";
 import type { AvroMessages } from "./avro_messages.ts";
 import { envelopeEnd, type Occasion, schemasOf } from "./debezium_envelope.ts";

@@ -7,16 +7,14 @@ import { systemClock } from "../../../../base/clock.ts";
 import { quote } from "../../../../base/errors.ts";
 import type { BatchView } from "../../../../data/batch_view.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
-import {
-  ChangeReader,
-  type SourceTable,
-} from "../../../../data/table_change.ts";
+import type { SourceTable } from "../../../../data/table_change.ts";
+import { ChangeReader } from "../../../../mirror/changes/change_reader.ts";
 import {
   type Cells,
   MalformedChange,
   type Operation,
-} from "../../../../mirror/rows.ts";
-import { refusedChange } from "../../../../mirror/writer.ts";
+} from "../../../../mirror/changes/rows.ts";
+import { refusedChange } from "../../../../mirror/stops.ts";
 import type { ValueWarning } from "../../../sink/value_warnings.ts";
 import type { SinkOptions } from "../definition.ts";
 import { kafkaMirrorHeldBytesMax } from "../limits.ts";

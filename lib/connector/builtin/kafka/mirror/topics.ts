@@ -4,7 +4,7 @@ import { systemClock } from "../../../../base/clock.ts";
 import { quote } from "../../../../base/errors.ts";
 import { pause } from "../../../../base/pause.ts";
 import { targetName } from "../../../../mirror/options.ts";
-import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
 import type { StageName, TableName } from "../../../contract.ts";
 import { wordsOf } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";

@@ -6,7 +6,7 @@ import { systemClock } from "../../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../../base/errors.ts";
 import { pause } from "../../../../base/pause.ts";
 import { positionText } from "../../../../data/table_change.ts";
-import { tableLabel } from "../../../../mirror/writer.ts";
+import { tableLabel } from "../../../../mirror/stops.ts";
 import type { StageContext, TableName } from "../../../contract.ts";
 import type {
   Backlog,

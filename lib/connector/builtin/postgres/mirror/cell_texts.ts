@@ -6,7 +6,7 @@
 import { textIn } from "../../../../../proto/text_cache.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type { JsonSource } from "../../../../data/json_scan.ts";
-import { type Cells, sqlNull } from "../../../../mirror/rows.ts";
+import { type Cells, sqlNull } from "../../../../mirror/changes/rows.ts";
 
 /** Rows whose values are in a batch. The cells of row `r` start at entry `r * width`. */
 export interface CellRows {

@@ -5,9 +5,9 @@
 import type { BatchView } from "../../../../data/batch_view.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
-import { ExpectedRows } from "../../../../mirror/expected.ts";
 import { inspectionKeys } from "../../../../mirror/limits.ts";
-import { mirrorStop } from "../../../../mirror/writer.ts";
+import { mirrorStop } from "../../../../mirror/stops.ts";
+import { ExpectedRows } from "../../../../mirror/verify/expected.ts";
 import { columnHolds } from "../../../../table/column_changes.ts";
 import type {
   Difference,

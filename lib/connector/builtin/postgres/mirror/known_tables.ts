@@ -4,7 +4,7 @@ import type {
   SourceColumn,
   SourceTable,
 } from "../../../../data/table_change.ts";
-import { refusedChange } from "../../../../mirror/writer.ts";
+import { refusedChange } from "../../../../mirror/stops.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { oldKeysOf } from "./ledger.ts";
 import { requireKeyIndex, typeSql } from "./migrations.ts";

@@ -3,7 +3,7 @@
  * never drop. Names and labels are quoted, and a type must have the form that the server prints.
  */
 import type { SourceTable, SourceType } from "../../../../data/table_change.ts";
-import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
 import { columnChanges } from "../../../../table/column_changes.ts";
 import { isInteger } from "../../../../table/data_type.ts";
 import { isTypeName, typeNamed } from "../../../../table/postgres_types.ts";

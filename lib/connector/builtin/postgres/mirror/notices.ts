@@ -6,7 +6,7 @@
 import postgres from "postgres";
 import type { Notice, SourceTable } from "../../../../data/table_change.ts";
 import { MissedCopy } from "../../../../mirror/history.ts";
-import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { databaseIdOf, isTemporary, type Sql, wordsOf } from "../database.ts";
 import {

@@ -5,18 +5,16 @@
  */
 import postgres from "postgres";
 import type { BatchView } from "../../../../data/batch_view.ts";
-import {
-  ChangeReader,
-  type SourceTable,
-} from "../../../../data/table_change.ts";
+import type { SourceTable } from "../../../../data/table_change.ts";
+import { ChangeReader } from "../../../../mirror/changes/change_reader.ts";
+import { MalformedChange } from "../../../../mirror/changes/rows.ts";
 import { type History, MissedCopy } from "../../../../mirror/history.ts";
-import { MalformedChange } from "../../../../mirror/rows.ts";
 import {
-  type MirrorSession,
   readChange,
   refusedChange,
   tableLabel,
-} from "../../../../mirror/writer.ts";
+} from "../../../../mirror/stops.ts";
+import type { MirrorSession } from "../../../../mirror/writer.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import {
   connect,

@@ -2,10 +2,10 @@
 import { History } from "../../../../mirror/history.ts";
 import {
   mirrorStop,
-  mirrorWriter,
   missedCopyWarning,
   tableLabel,
-} from "../../../../mirror/writer.ts";
+} from "../../../../mirror/stops.ts";
+import { mirrorWriter } from "../../../../mirror/writer.ts";
 import type {
   SinkDriver,
   SourceTables,

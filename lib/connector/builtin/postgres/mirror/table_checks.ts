@@ -1,5 +1,5 @@
 /** The reasons for which a mirror must not write a table. `apply` and the running stage share them. */
-import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
 import type { TableName } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Sql } from "../database.ts";

@@ -5,8 +5,12 @@
 import type { BatchView } from "../../../../data/batch_view.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type { SourceColumn } from "../../../../data/table_change.ts";
-import { NetRows, RowState } from "../../../../mirror/net_rows.ts";
-import { omitted, type Operation, RowReader } from "../../../../mirror/rows.ts";
+import { NetRows, RowState } from "../../../../mirror/changes/net_rows.ts";
+import {
+  omitted,
+  type Operation,
+  RowReader,
+} from "../../../../mirror/changes/rows.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { postgresCopyPieceBytes, postgresKeptBytesMax } from "../limits.ts";
 import { type CellRows, copyPieces, writeArray } from "./cell_texts.ts";

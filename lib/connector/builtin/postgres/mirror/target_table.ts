@@ -1,6 +1,6 @@
 /** Names and describes a table of the target. The description has qualified names, quoted for SQL. */
 import { targetName } from "../../../../mirror/options.ts";
-import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
 import type { TableName } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Sql } from "../database.ts";

@@ -1,7 +1,7 @@
 /** Reads a SQLite mirror for `verify`. */
 import type { SourceTable } from "../../../../data/table_change.ts";
 import { inspectionKeys } from "../../../../mirror/limits.ts";
-import { storeInspector } from "../../../../mirror/store_inspector.ts";
+import { storeInspector } from "../../../../mirror/versions/store_inspector.ts";
 import type { KeyPage, MirrorInspector } from "../../../inspection.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { textOf, type Value, valueOf } from "./layout.ts";

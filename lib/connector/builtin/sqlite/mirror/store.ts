@@ -6,6 +6,7 @@ import { quote } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
 import { targetName } from "../../../../mirror/options.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
 import type {
   Claim,
   DeleteLog,
@@ -13,9 +14,8 @@ import type {
   MirrorStore,
   Refusal,
   StoredRow,
-} from "../../../../mirror/store.ts";
-import { storeDriver } from "../../../../mirror/store_driver.ts";
-import { mirrorStop, tableLabel } from "../../../../mirror/writer.ts";
+} from "../../../../mirror/versions/store.ts";
+import { storeDriver } from "../../../../mirror/versions/store_driver.ts";
 import type { SinkDriver, StageContext, TableName } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { Database, labelOf, rowFault } from "../database.ts";

@@ -1,9 +1,10 @@
 // Pure: no I/O, no clock, no randomness.
 /** The rows that a mirror must have and must not have, as its inspector gets them. */
-import type { Difference } from "../connector/inspection.ts";
-import type { BatchView } from "../data/batch_view.ts";
-import { ChangeReader, type SourceTable } from "../data/table_change.ts";
-import { type Cells, RowReader } from "./rows.ts";
+import type { Difference } from "../../connector/inspection.ts";
+import type { BatchView } from "../../data/batch_view.ts";
+import type { SourceTable } from "../../data/table_change.ts";
+import { ChangeReader } from "../changes/change_reader.ts";
+import { type Cells, RowReader } from "../changes/rows.ts";
 
 /** The cells of record `i` start at entry `i * width`. A delete has only those of its key. */
 export class ExpectedRows {

@@ -12,10 +12,10 @@ import type { SourceRows } from "../../connector/inspection.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import { readAnswer } from "../../data/function_answer.ts";
 import { changeEntry, type SourceTable } from "../../data/table_change.ts";
-import { MalformedChange } from "../../mirror/rows.ts";
-import { tableLabel } from "../../mirror/writer.ts";
 import type { TransformPort } from "../../records/flow/ports.ts";
 import type { TransformStage } from "../../records/pipeline/types.ts";
+import { MalformedChange } from "../changes/rows.ts";
+import { tableLabel } from "../stops.ts";
 import { keyReader } from "./record_keys.ts";
 
 export interface RowFunction {

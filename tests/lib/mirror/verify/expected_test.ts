@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
-import { changeEntry } from "../../../lib/data/table_change.ts";
-import { ExpectedRows } from "../../../lib/mirror/expected.ts";
-import { batchOf } from "../../fixtures/drivers/batches.ts";
+import { changeEntry } from "../../../../lib/data/table_change.ts";
+import { ExpectedRows } from "../../../../lib/mirror/verify/expected.ts";
+import { batchOf } from "../../../fixtures/drivers/batches.ts";
 
 const metadata = {
   [changeEntry.position]: "0".repeat(24),

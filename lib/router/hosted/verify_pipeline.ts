@@ -14,14 +14,20 @@ import { pathsOf } from "../../connector/host/mirror_paths.ts";
 import type { InspectorCalls } from "../../connector/host/worker_calls.ts";
 import { HostedFunction } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { catchUp } from "../../mirror/verify/catch_up.ts";
+import {
+  checkMirror,
+  type MirrorParts,
+} from "../../mirror/verify/mirror_check.ts";
+import {
+  expectedRows,
+  type RowFunction,
+} from "../../mirror/verify/row_functions.ts";
 import { runnablePipeline } from "../../records/flow/pipelines/runnable_pipeline.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
-import { HostedConnector } from "../hosted/hosted_connector.ts";
-import type { ConnectorHost } from "../hosted/remote_driver.ts";
 import { verifyCallMs } from "../limits.ts";
-import { catchUp } from "./catch_up.ts";
-import { checkMirror, type MirrorParts } from "./mirror_check.ts";
-import { expectedRows, type RowFunction } from "./row_functions.ts";
+import { HostedConnector } from "./hosted_connector.ts";
+import type { ConnectorHost } from "./remote_driver.ts";
 
 export async function* verifyPipeline(
   config: PipelineConfig,

@@ -3,12 +3,12 @@ import type {
   SourceTables,
   StageName,
   TableName,
-} from "../connector/contract.ts";
-import type { SourceTable, TableNotice } from "../data/table_change.ts";
-import { MissedCopy } from "./history.ts";
-import { mirrorOriginGapBytes } from "./limits.ts";
+} from "../../connector/contract.ts";
+import type { SourceTable, TableNotice } from "../../data/table_change.ts";
+import { MissedCopy } from "../history.ts";
+import { mirrorOriginGapBytes } from "../limits.ts";
+import { mirrorStop, missedCopyWarning, tableLabel } from "../stops.ts";
 import type { Claim, MirrorStore } from "./store.ts";
-import { mirrorStop, missedCopyWarning, tableLabel } from "./writer.ts";
 
 export interface StoreMirror {
   /** `pipeline/stage`. */

@@ -1,8 +1,8 @@
 /** Notices that a `MirrorStore` has lost writes, by the mark of each table's last write. */
-import { systemClock } from "../base/clock.ts";
-import type { TableName } from "../connector/contract.ts";
-import { type History, MissedCopy } from "./history.ts";
-import { mirrorIdleMs } from "./limits.ts";
+import { systemClock } from "../../base/clock.ts";
+import type { TableName } from "../../connector/contract.ts";
+import { type History, MissedCopy } from "../history.ts";
+import { mirrorIdleMs } from "../limits.ts";
 import type { MirrorStore } from "./store.ts";
 
 /** Belongs to one session, which ends at an error. */

@@ -1,16 +1,16 @@
 /** Reads a `MirrorStore` for `verify`, and compares its texts with those that the mirror would write. */
-import { textIn } from "../../proto/text_cache.ts";
+import { textIn } from "../../../proto/text_cache.ts";
 import type {
   Difference,
   KeyPage,
   MirrorInspector,
-} from "../connector/inspection.ts";
-import type { BatchView } from "../data/batch_view.ts";
-import type { SourceColumn, SourceTable } from "../data/table_change.ts";
-import { isFloat } from "../table/data_type.ts";
-import { columnType } from "../table/postgres_types.ts";
-import { ExpectedRows } from "./expected.ts";
-import { mirrorReadBytesMax, mirrorReadKeysMax } from "./limits.ts";
+} from "../../connector/inspection.ts";
+import type { BatchView } from "../../data/batch_view.ts";
+import type { SourceColumn, SourceTable } from "../../data/table_change.ts";
+import { isFloat } from "../../table/data_type.ts";
+import { columnType } from "../../table/postgres_types.ts";
+import { ExpectedRows } from "../verify/expected.ts";
+import { mirrorReadBytesMax, mirrorReadKeysMax } from "../limits.ts";
 import type { MirrorStore, StoredRow } from "./store.ts";
 
 /** What only `verify` needs of a store. */

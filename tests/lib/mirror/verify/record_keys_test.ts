@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { SourceTable } from "../../../../lib/data/table_change.ts";
-import { keyReader } from "../../../../lib/router/verify/record_keys.ts";
+import { keyReader } from "../../../../lib/mirror/verify/record_keys.ts";
 import { rowsOf } from "../../../fixtures/drivers/table_rows.ts";
 
 Deno.test("keyReader() gives the exact text of each column, in the order of the key", () => {

@@ -4,7 +4,7 @@ import {
   judge,
   type Sighting,
   suspectOf,
-} from "../../../../lib/router/verify/suspects.ts";
+} from "../../../../lib/mirror/verify/suspects.ts";
 
 const first: Sighting = {
   kind: "different",

@@ -2,8 +2,8 @@
  * What a mirror needs from a target that keeps no position of its own. Each row there has a version, and the higher
  * version wins. So a repeat or a late write changes nothing.
  */
-import type { TableName } from "../connector/contract.ts";
-import type { SourceColumn, SourceTable } from "../data/table_change.ts";
+import type { TableName } from "../../connector/contract.ts";
+import type { SourceColumn, SourceTable } from "../../data/table_change.ts";
 
 export interface MirrorStore extends Disposable {
   /** The word for a target, which is also the option with the template of its name. */

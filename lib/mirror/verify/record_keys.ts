@@ -4,7 +4,7 @@ import { textIn } from "../../../proto/text_cache.ts";
 import type { RowKey } from "../../connector/inspection.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { SourceTable } from "../../data/table_change.ts";
-import { RowReader } from "../../mirror/rows.ts";
+import { RowReader } from "../changes/rows.ts";
 
 /** The function throws MalformedChange. A truncate has an empty key. */
 export function keyReader(

@@ -3,12 +3,12 @@
  * Finds the values of a change in its payload, without making an object or a string. A function may
  * have rewritten the payload, so any order and spacing of its members is read.
  */
-import { textIn } from "../../proto/text_cache.ts";
-import type { BatchView } from "../data/batch_view.ts";
-import { viewOf } from "../data/byte_writer.ts";
-import { JsonFlag, JsonParts, scanJson } from "../data/json_scan.ts";
-import type { SourceColumn } from "../data/table_change.ts";
-import { typeNamed } from "../table/postgres_types.ts";
+import { textIn } from "../../../proto/text_cache.ts";
+import type { BatchView } from "../../data/batch_view.ts";
+import { viewOf } from "../../data/byte_writer.ts";
+import { JsonFlag, JsonParts, scanJson } from "../../data/json_scan.ts";
+import type { SourceColumn } from "../../data/table_change.ts";
+import { typeNamed } from "../../table/postgres_types.ts";
 
 /**
  * For column `n`, entry `2 * n` is the start of its JSON text in the batch, and the next entry is the

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { MalformedChange } from "../../../lib/mirror/rows.ts";
-import { rowsOf } from "../../fixtures/drivers/table_rows.ts";
+import { MalformedChange } from "../../../../lib/mirror/changes/rows.ts";
+import { rowsOf } from "../../../fixtures/drivers/table_rows.ts";
 
 Deno.test("RowReader finds values in any order, and tells NULL from omitted values and from JSON's null", () => {
   const head = '{"op":"update","before":null,"after":';

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { NetRows, RowState } from "../../../lib/mirror/net_rows.ts";
-import { rowsOf } from "../../fixtures/drivers/table_rows.ts";
+import { NetRows, RowState } from "../../../../lib/mirror/changes/net_rows.ts";
+import { rowsOf } from "../../../fixtures/drivers/table_rows.ts";
 
 const insert = (id: number) => ({ op: "insert", after: { id, doc: id } });
 const partial = (id: number, old = id) => ({

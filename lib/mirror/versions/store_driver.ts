@@ -1,34 +1,19 @@
 /** The driver of a mirror whose target is a `MirrorStore`. */
-import { textIn } from "../../proto/text_cache.ts";
-import { systemClock } from "../base/clock.ts";
-import type { Log } from "../base/log.ts";
+import { textIn } from "../../../proto/text_cache.ts";
+import { systemClock } from "../../base/clock.ts";
+import type { Log } from "../../base/log.ts";
 import type {
   SinkDriver,
   StageContext,
   TableName,
-} from "../connector/contract.ts";
-import type { BatchView } from "../data/batch_view.ts";
+} from "../../connector/contract.ts";
+import type { BatchView } from "../../data/batch_view.ts";
 import {
-  ChangeReader,
   type SourceColumn,
   type SourceTable,
   tableText,
-} from "../data/table_change.ts";
-import {
-  checkTargets,
-  claimAtNotice,
-  requireClaim,
-  type StoreMirror,
-  versionAt,
-} from "./claims.ts";
-import { History, MissedCopy } from "./history.ts";
-import {
-  mirrorReadBytesMax,
-  mirrorReadKeysMax,
-  mirrorTargetAgeMs,
-} from "./limits.ts";
-import { Marks } from "./marks.ts";
-import type { MirrorOptions } from "./options.ts";
+} from "../../data/table_change.ts";
+import { ChangeReader } from "../changes/change_reader.ts";
 import {
   type Cells,
   MalformedChange,
@@ -36,21 +21,31 @@ import {
   type Operation,
   RowReader,
   sqlNull,
-} from "./rows.ts";
+} from "../changes/rows.ts";
+import { History, MissedCopy } from "../history.ts";
+import {
+  mirrorReadBytesMax,
+  mirrorReadKeysMax,
+  mirrorTargetAgeMs,
+} from "../limits.ts";
+import type { MirrorOptions } from "../options.ts";
+import { readChange, refusedChange, tableLabel } from "../stops.ts";
+import { type MirrorSession, mirrorWriter } from "../writer.ts";
+import {
+  checkTargets,
+  claimAtNotice,
+  requireClaim,
+  type StoreMirror,
+  versionAt,
+} from "./claims.ts";
+import { Marks } from "./marks.ts";
 import type { Claim, MirrorStore } from "./store.ts";
 import {
   keysToRead,
   type NewRow,
   planWrites,
   type RowChange,
-} from "./versions.ts";
-import {
-  type MirrorSession,
-  mirrorWriter,
-  readChange,
-  refusedChange,
-  tableLabel,
-} from "./writer.ts";
+} from "./write_plan.ts";
 
 export function storeDriver<Options extends MirrorOptions>(
   storeOf: (options: Options, stage: StageContext) => MirrorStore,

@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
-import type { StoredRow } from "../../../lib/mirror/store.ts";
+import { seededRandom } from "../../../../lib/base/random.ts";
+import type { StoredRow } from "../../../../lib/mirror/versions/store.ts";
 import {
   keysToRead,
   planWrites,
   type RowChange,
-} from "../../../lib/mirror/versions.ts";
+} from "../../../../lib/mirror/versions/write_plan.ts";
 
 type Below = (end: number) => number;
 

@@ -13,8 +13,8 @@ import type {
   SourceRows,
 } from "../../connector/inspection.ts";
 import { BatchView } from "../../data/batch_view.ts";
-import { tableLabel } from "../../mirror/writer.ts";
 import { verifyLookUpKeys, verifySuspectsMax } from "../limits.ts";
+import { tableLabel } from "../stops.ts";
 import { keyReader } from "./record_keys.ts";
 import {
   isAtLastLook,

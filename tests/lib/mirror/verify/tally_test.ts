@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import type { InspectedTable } from "../../../../lib/connector/inspection.ts";
-import { verifyRepairKeysMax } from "../../../../lib/router/limits.ts";
-import type { Finding } from "../../../../lib/router/verify/comparison.ts";
-import { Tally } from "../../../../lib/router/verify/tally.ts";
+import { verifyRepairKeysMax } from "../../../../lib/mirror/limits.ts";
+import type { Finding } from "../../../../lib/mirror/verify/comparison.ts";
+import { Tally } from "../../../../lib/mirror/verify/tally.ts";
 
 const table = {} as InspectedTable;
 

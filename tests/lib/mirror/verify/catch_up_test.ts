@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { catchUp } from "../../../../lib/router/verify/catch_up.ts";
+import { catchUp } from "../../../../lib/mirror/verify/catch_up.ts";
 
 /** Each inspector has a backlog with these steps, and then none. */
 async function waits(...steps: string[][]): Promise<string[]> {

@@ -1,0 +1,142 @@
+// Pure: no I/O, no clock, no randomness.
+/** Reads the position, the table and the notice of each record from its metadata. */
+import { textIn } from "../../../proto/text_cache.ts";
+import type { BatchView, EntryVisitor } from "../../data/batch_view.ts";
+import {
+  changeEntry,
+  type Notice,
+  type SourceTable,
+} from "../../data/table_change.ts";
+
+/** Belongs to one batch. A row of a known table allocates nothing. */
+export class ChangeReader {
+  /** The same object for all records of the batch that have the same description. */
+  table!: SourceTable;
+  isCopied = false;
+  notice: Notice | undefined;
+  /** The digits of the position start here in the bytes of the batch. */
+  positionAt = 0;
+  readonly #batch: BatchView;
+  readonly #tables: KnownTable[] = [];
+  #known: KnownTable | undefined;
+  #hasTable = false;
+  /** The record whose entries were parsed last, if it is a copied row. The rest of its chunk repeats them. */
+  #copiedRow = -1;
+
+  constructor(batch: BatchView) {
+    this.#batch = batch;
+  }
+
+  /** Moves to record `i`. Returns false if it lacks a position or a table. Throws for malformed JSON. */
+  read(i: number): boolean {
+    if (this.#copiedRow < 0 || !this.#batch.hasSameEnd(i, this.#copiedRow)) {
+      this.#copiedRow = -1;
+      this.positionAt = 0;
+      this.isCopied = this.#hasTable = false;
+      this.notice = undefined;
+      this.#batch.eachEntry(i, this.#visit);
+      if (this.isCopied) this.#copiedRow = i;
+    }
+    return this.#hasTable && this.positionAt > 0;
+  }
+
+  get position(): string {
+    const at = this.positionAt;
+    return textIn(this.#batch.bytes, at, at + positionDigits);
+  }
+
+  /** True if the record's position is lower than `position`. */
+  isBefore(position: string): boolean {
+    const { bytes } = this.#batch;
+    for (let i = 0; i < position.length; i++) {
+      const difference = bytes[this.positionAt + i]! - position.charCodeAt(i);
+      if (difference !== 0) return difference < 0;
+    }
+    return false;
+  }
+
+  readonly #visit: EntryVisitor = (nameStart, nameEnd, start, end) => {
+    const { bytes, view } = this.#batch;
+    if (isName(view, nameStart, nameEnd, names.position)) {
+      if (end - start === positionDigits) this.positionAt = start;
+    } else if (isName(view, nameStart, nameEnd, names.table)) {
+      this.#readTable(start, end - start);
+    } else if (isName(view, nameStart, nameEnd, names.copied)) {
+      this.isCopied = true;
+    } else if (isName(view, nameStart, nameEnd, names.notice)) {
+      this.notice = JSON.parse(textIn(bytes, start, end));
+    }
+  };
+
+  #readTable(start: number, size: number): void {
+    const { bytes, view } = this.#batch, tables = this.#tables;
+    let known = this.#known;
+    for (let n = 0; !known || !describes(known, view, start, size); n++) {
+      known = tables[n] ??= {
+        start,
+        size,
+        table: JSON.parse(textIn(bytes, start, start + size)),
+      };
+    }
+    this.#known = known;
+    this.table = known.table;
+    this.#hasTable = true;
+  }
+}
+
+/** A description, and the place where the batch had it first. */
+interface KnownTable {
+  readonly start: number;
+  readonly size: number;
+  readonly table: SourceTable;
+}
+
+const positionDigits = 24;
+const names = {
+  position: bytesOf(changeEntry.position),
+  table: bytesOf(changeEntry.table),
+  copied: bytesOf(changeEntry.copied),
+  notice: bytesOf(changeEntry.notice),
+};
+
+function bytesOf(text: string): DataView {
+  return new DataView(new TextEncoder().encode(text).buffer);
+}
+
+function describes(
+  known: KnownTable,
+  view: DataView,
+  start: number,
+  size: number,
+): boolean {
+  return known.size === size && isSame(view, start, view, known.start, size);
+}
+
+function isName(
+  view: DataView,
+  start: number,
+  end: number,
+  name: DataView,
+): boolean {
+  return end - start === name.byteLength &&
+    isSame(view, start, name, 0, end - start);
+}
+
+function isSame(
+  a: DataView,
+  aStart: number,
+  b: DataView,
+  bStart: number,
+  size: number,
+): boolean {
+  let i = 0;
+  for (; i + 8 <= size; i += 8) {
+    if (a.getBigInt64(aStart + i, true) !== b.getBigInt64(bStart + i, true)) {
+      return false;
+    }
+  }
+  for (; i < size; i++) {
+    if (a.getUint8(aStart + i) !== b.getUint8(bStart + i)) return false;
+  }
+  return true;
+}
