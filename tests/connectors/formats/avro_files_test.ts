@@ -1,4 +1,4 @@
-/** Avro files in a folder and in a bucket, with the drivers of `file` and `s3`. */
+/** Avro files in a folder, with the drivers of `file`. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { unreadableType } from "../../../lib/base/unreadable_type.ts";
 import {
@@ -8,56 +8,17 @@ import {
 import { driver as fileWriter } from "../../../lib/connector/builtin/file/sink.ts";
 import { driver as fileReader } from "../../../lib/connector/builtin/file/source.ts";
 import {
-  s3Sink,
-  s3Source,
-} from "../../../lib/connector/builtin/s3/definition.ts";
-import { driver as s3Writer } from "../../../lib/connector/builtin/s3/sink.ts";
-import { driver as s3Reader } from "../../../lib/connector/builtin/s3/source.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
-import {
-  type DirectSink,
   openSink,
   optionsOf,
   Reading,
 } from "../../fixtures/drivers/direct_stage.ts";
 import {
-  numbers,
   openReader,
   payloadsOf,
   readAfter,
 } from "../../fixtures/drivers/open_reader.ts";
-import { schemaSamples } from "../../fixtures/formats/schema_samples.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
-import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import { minioMissing, MinioServer } from "../servers/minio.ts";
-
-const { choice, payloads } = schemaSamples.avro;
-const avro = { format: "avro", value_schema: choice };
-const rows = numbers(9_000).map((n) => payloads[1]!.replace(/-\d+/, n));
-
-async function assertRoundTrip(
-  sink: DirectSink,
-  reader: Reader,
-): Promise<void> {
-  const results = await sink.write([...rows, '{"id":1}']);
-  assertMatch(results.pop()!, /Avro schema: the field "money" is missing/);
-  assertEquals(new Set(results), new Set(["ok"]));
-  const all = await readAfter(reader, undefined, rows.length);
-  assertEquals(payloadsOf(all).join(), rows.join());
-  assertEquals(
-    new Set(all.map(({ id }) => `${id!.idempotencyKey}`)).size,
-    rows.length,
-  );
-  for (const at of [0, 8_500]) {
-    const rest = await readAfter(reader, all[at], 2);
-    assertEquals(
-      rest.map(({ id, payload, metadata }) => [id, payload, metadata]),
-      all.slice(at + 1, at + 3).map((
-        { id, payload, metadata },
-      ) => [id, payload, metadata]),
-    );
-  }
-}
+import { assertRoundTrip, avro } from "./avro_round_trip.ts";
 
 /** A file of the type `int`, with one row in each block. */
 function fileOf(marker: string, ...values: number[]): Uint8Array {
@@ -118,27 +79,3 @@ Deno.test("file reports the end of a cut Avro file once", () =>
     Deno.writeFileSync(`${folder}/b`, fileOf("b", 3));
     assertEquals(payloadsOf(await readAfter(reader, cut, 1)), ["3"]);
   }));
-
-testOrSkip(
-  minioMissing,
-  "s3 writes Avro objects once, and resumes inside them",
-  async () => {
-    await using minio = await MinioServer.start();
-    await minio.ask("PUT", "lake");
-    const bucket = { ...minio.keys, endpoint: minio.url, bucket: "lake" };
-    await using sink = await openSink(
-      s3Writer,
-      optionsOf(s3Sink, { ...bucket, ...avro }),
-    );
-    await using reader = await openReader(
-      s3Reader,
-      optionsOf(s3Source, bucket),
-    );
-    await assertRoundTrip(sink, reader);
-    await sink.write(rows);
-    assertEquals(
-      (await minio.ask("GET", "lake?list-type=2")).match(/\.avro</g)?.length,
-      1,
-    );
-  },
-);

@@ -1,9 +1,7 @@
-/** Parquet in both directions with pyarrow and DuckDB, and the sink's schemas and partitions. */
+/** Parquet in both directions with pyarrow and DuckDB, and in a bucket of MinIO. */
 import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { seededRandom } from "../../../lib/base/random.ts";
-import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
-import { driver } from "../../../lib/connector/builtin/file/sink.ts";
 import {
   s3Sink,
   s3Source,
@@ -19,13 +17,12 @@ import {
   textOf,
 } from "../../fixtures/drivers/direct_stage.ts";
 import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";
-import { MockRegistry } from "../../fixtures/mocks/mock_registry.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
-import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { minioMissing, MinioServer } from "../servers/minio.ts";
 import { peers, peersMissing } from "../servers/parquet_peers.ts";
+import { decimal, namesIn, record, rowsIn, sinkIn } from "./parquet_files.ts";
 
 /** The rows of `parquet_peers.py`. */
 const rows = [
@@ -35,22 +32,7 @@ const rows = [
   '{"id":null,"money":null,"price":null,"at":null,"day":null,"raw":null,"note":null,"ok":null,"ratio":null,"grid":null,"items":null}',
 ];
 const repeated = (times: number): string[] => Array(times).fill(rows).flat();
-
-const record = (name: string, types: object) => ({
-  type: "record",
-  name,
-  fields: Object.entries(types).map(([name, type]) => ({
-    name,
-    type: ["null", type],
-  })),
-});
 const array = (type: unknown) => ({ type: "array", items: ["null", type] });
-const decimal = (precision: number, scale: number) => ({
-  type: "bytes",
-  logicalType: "decimal",
-  precision,
-  scale,
-});
 const schema = JSON.stringify(record("Row", {
   id: "long",
   money: decimal(38, 10),
@@ -70,24 +52,9 @@ const schema = JSON.stringify(record("Row", {
   ),
 }));
 
-const ignore = peersMissing !== undefined;
-const sinkIn = (folder: string, options: object = {}) =>
-  openSink(
-    driver,
-    optionsOf(fileSink, { folder, format: "parquet", ...options }),
-  );
-const namesIn = (folder: string) =>
-  Array.from(Deno.readDirSync(folder), ({ name }) => name).sort();
-const rowsIn = async (path: string, skipped = 0) =>
-  (await binaryRowsOf("parquet", Deno.readFileSync(path), skipped)).flat().map(
-    String,
-  );
-const lastRows = (folder: string) =>
-  rowsIn(`${folder}/${namesIn(folder).at(-1)}`);
-
-Deno.test(
+testOrSkip(
+  peersMissing,
   "parquet reads the files of pyarrow and DuckDB",
-  { ignore },
   (test) =>
     inFolder(async (folder) => {
       await peers(folder, "write");
@@ -161,165 +128,91 @@ Deno.test(
     }),
 );
 
-Deno.test("pyarrow and DuckDB read what the sink writes with a schema", {
-  ignore,
-}, () =>
-  inFolder(async (folder) => {
-    for (const compression of ["gzip", "snappy", "zstd"]) {
-      const own = `${folder}/${compression}`;
+testOrSkip(
+  peersMissing,
+  "pyarrow and DuckDB read what the sink writes with a schema",
+  () =>
+    inFolder(async (folder) => {
+      for (const compression of ["gzip", "snappy", "zstd"]) {
+        const own = `${folder}/${compression}`;
+        await using sink = await sinkIn(own, {
+          compression,
+          value_schema: { text: schema },
+        });
+        const results = await sink.write([
+          '{"items":[{"tags":{"a":1,"a":2}}]}',
+          '{"more":1}',
+          '{"price":0.001}',
+          ...repeated(50),
+        ]);
+        assertMatch(
+          results.join(),
+          /^[^,]*"items.0.tags.a" must not occur twice,.*"more" is not in the schema.*"price" .*2 after it, found 0.001(,ok){150}$/,
+        );
+        Deno.renameSync(
+          `${own}/${namesIn(own)[0]}`,
+          `${folder}/ours_${compression}.parquet`,
+        );
+      }
+      assertEquals((await peers(folder, "check", "50")).split("\n").length, 3);
+    }),
+);
+
+testOrSkip(
+  peersMissing,
+  "pyarrow and DuckDB read a file that the sink has merged",
+  () =>
+    inFolder(async (folder) => {
+      const options = { value_schema: { text: schema } };
+      // The size of the files decides the merge, so that no time does.
+      await using plain = await sinkIn(`${folder}/plain`, options);
+      await plain.write(repeated(10));
+      const { size } = Deno.statSync(
+        `${folder}/plain/${namesIn(`${folder}/plain`)}`,
+      );
+      const own = `${folder}/merged`;
       await using sink = await sinkIn(own, {
-        compression,
-        value_schema: { text: schema },
+        ...options,
+        merge: { bytes: 5 * size },
+      });
+      for (let n = 0; n < 5; n++) await sink.write(repeated(10));
+      await until(() => /^\w+-\w+-\w+\.parquet$/.test(`${namesIn(own)}`));
+      const path = `${folder}/ours_merged.parquet`;
+      Deno.renameSync(`${own}/${namesIn(own)}`, path);
+      assertEquals(await peers(folder, "check", "50"), "ours_merged.parquet");
+      assertEquals(await rowsIn(path, 100), repeated(50).slice(100));
+    }),
+);
+
+testOrSkip(
+  peersMissing,
+  "pyarrow and DuckDB read partitions with an inferred schema",
+  () =>
+    inFolder(async (folder) => {
+      await using sink = await sinkIn(`${folder}/out`, {
+        partition_by: ["date(json.at)", "land=json.c"],
       });
       const results = await sink.write([
-        '{"items":[{"tags":{"a":1,"a":2}}]}',
-        '{"more":1}',
-        '{"price":0.001}',
-        ...repeated(50),
+        '{"at":"2026-01-31T23:30:00-01:00","c":"../é x","n":12345678901234567890.5,"z":null}',
+        '{"at":"2026-01-31","c":null,"n":1}',
+        '{"at":"soon"}',
+        `{"c":"${"x".repeat(300)}"}`,
       ]);
-      assertMatch(
-        results.join(),
-        /^[^,]*"items.0.tags.a" must not occur twice,.*"more" is not in the schema.*"price" .*2 after it, found 0.001(,ok){150}$/,
+      assertMatch(results.join(), /^ok,ok,.*must be a time.*at most 255 bytes/);
+      assertEquals(
+        await peers(
+          folder,
+          "query",
+          "select date, land, n from 'out/**/*.parquet' order by date",
+        ),
+        '[["2026-01-31",null,"1.0"],["2026-02-01","../\\u00e9 x","12345678901234567890.5"]]',
       );
-      Deno.renameSync(
-        `${own}/${namesIn(own)[0]}`,
-        `${folder}/ours_${compression}.parquet`,
+      assertEquals(
+        JSON.parse(await peers(folder, "arrow", "out"))[1].land,
+        "../é x",
       );
-    }
-    assertEquals((await peers(folder, "check", "50")).split("\n").length, 3);
-  }));
-
-Deno.test("pyarrow and DuckDB read a file that the sink has merged", {
-  ignore,
-}, () =>
-  inFolder(async (folder) => {
-    const options = { value_schema: { text: schema } };
-    // The size of the files decides the merge, so that no time does.
-    await using plain = await sinkIn(`${folder}/plain`, options);
-    await plain.write(repeated(10));
-    const { size } = Deno.statSync(
-      `${folder}/plain/${namesIn(`${folder}/plain`)}`,
-    );
-    const own = `${folder}/merged`;
-    await using sink = await sinkIn(own, {
-      ...options,
-      merge: { bytes: 5 * size },
-    });
-    for (let n = 0; n < 5; n++) await sink.write(repeated(10));
-    await until(() => /^\w+-\w+-\w+\.parquet$/.test(`${namesIn(own)}`));
-    const path = `${folder}/ours_merged.parquet`;
-    Deno.renameSync(`${own}/${namesIn(own)}`, path);
-    assertEquals(await peers(folder, "check", "50"), "ours_merged.parquet");
-    assertEquals(await rowsIn(path, 100), repeated(50).slice(100));
-  }));
-
-Deno.test("parquet sink lets an inferred schema grow, and changes no value", () =>
-  inFolder(async (folder) => {
-    await using sink = await sinkIn(folder);
-    await sink.write(['{"a":1,"b":null,"c":[],"d":{},"e":9007199254740993}']);
-    assertEquals(await lastRows(folder), [
-      '{"a":1,"b":null,"c":[],"d":{},"e":9007199254740993}',
-    ]);
-    const results = await sink.write([
-      '{"a":-2,"c":[{"x":true},{"y":"\\u00e9"}]}',
-      '{"new":1,"b":"text","a":"1"}',
-      '{"a":1,"a":2}',
-      '{"e":1e-30}',
-      `{"deep":${"[".repeat(200)}${"]".repeat(200)}}`,
-      "[1]",
-      '{"b":false,"a":0.5,"d":{"f":1e21},"e":0.25}',
-    ]);
-    assertMatch(
-      results.join(),
-      /^ok,.*"a" must be a number.*twice.*"e" must fit.*deeper than 100.*JSON object.*,ok$/,
-    );
-    assertEquals(await lastRows(folder), [
-      '{"a":-2,"b":null,"c":[{"x":true,"y":null},{"x":null,"y":"é"}],"d":null,"e":null}',
-      '{"a":0.5,"b":false,"c":null,"d":{"f":1e+21},"e":0.25}',
-    ]);
-  }));
-
-Deno.test("parquet sink takes the latest schema of a registry for each batch", () =>
-  inFolder(async (folder) => {
-    await using registry = new MockRegistry();
-    await registry.avro("a-value", record("Row", { a: decimal(9, 2) }));
-    const value_schema = {
-      registry: { url: registry.url },
-      subject: "a-value",
-    };
-    await using sink = await sinkIn(folder, { value_schema });
-    assertMatch(
-      `${await sink.write(['{"a":1}', '{"b":2}'])}`,
-      /^ok,.*"b" is not in/,
-    );
-    await registry.avro(
-      "a-value",
-      record("Row", { a: decimal(9, 2), b: "int" }),
-    );
-    await sink.write(['{"a":1,"b":2}']);
-    assertEquals(await lastRows(folder), ['{"a":1.00,"b":2}']);
-  }));
-
-Deno.test("pyarrow and DuckDB read partitions with an inferred schema", {
-  ignore,
-}, () =>
-  inFolder(async (folder) => {
-    await using sink = await sinkIn(`${folder}/out`, {
-      partition_by: ["date(json.at)", "land=json.c"],
-    });
-    const results = await sink.write([
-      '{"at":"2026-01-31T23:30:00-01:00","c":"../é x","n":12345678901234567890.5,"z":null}',
-      '{"at":"2026-01-31","c":null,"n":1}',
-      '{"at":"soon"}',
-      `{"c":"${"x".repeat(300)}"}`,
-    ]);
-    assertMatch(results.join(), /^ok,ok,.*must be a time.*at most 255 bytes/);
-    assertEquals(
-      await peers(
-        folder,
-        "query",
-        "select date, land, n from 'out/**/*.parquet' order by date",
-      ),
-      '[["2026-01-31",null,"1.0"],["2026-02-01","../\\u00e9 x","12345678901234567890.5"]]',
-    );
-    assertEquals(
-      JSON.parse(await peers(folder, "arrow", "out"))[1].land,
-      "../é x",
-    );
-  }));
-
-Deno.test("file sink has partitions for CSV too", () =>
-  inFolder(async (folder) => {
-    await using sink = await sinkIn(folder, {
-      format: "csv",
-      columns: ["n"],
-      partition_by: ["json.c"],
-    });
-    await sink.write(['{"c":1,"n":1}', '{"c":2,"n":2}', '{"c":1,"n":3}']);
-    assertEquals(namesIn(folder), ["c=1", "c=2"]);
-    assertEquals(
-      Deno.readTextFileSync(`${folder}/c=1/${namesIn(`${folder}/c=1`)}`),
-      "n\n1\n3\n",
-    );
-  }));
-
-Deno.test("a pipeline fills a Parquet file beyond the usual window, and another reads it by its name", async () => {
-  const lines = Array.from({ length: 50_000 }, (_, n) => `{"n":${n}}`);
-  const stages = (path: string, file: object, more = {}) => ({
-    read: { connector: { file: { path } } },
-    write: { connector: { file }, ...more },
-  });
-  using folder = new OnceFolder().write("in.jsonl", `${lines.join("\n")}\n`)
-    .pipeline(
-      stages("in.jsonl", { folder: "out", format: "parquet" }, {
-        batch: { linger: "60s", max_records: 50_000, max_bytes: 24 << 20 },
-      }),
-    );
-  await folder.once();
-  assertEquals(folder.names("out").length, 1);
-  await folder.pipeline(stages("out/*.parquet", { path: "back.jsonl" })).once();
-  assertEquals(folder.lines("back.jsonl").join(), lines.join());
-});
+    }),
+);
 
 testOrSkip(
   minioMissing,

@@ -1,36 +1,11 @@
 /** The lag of sources in the cases in which a simple difference of positions is wrong. */
-import { gzipSync } from "node:zlib";
 import { assert, assertEquals } from "@std/assert";
-import { connectorNamed } from "../../../lib/connector/builtin/connectors.ts";
-import type { Reader } from "../../../lib/connector/contract.ts";
-import {
-  optionsOf,
-  Reading,
-  stageOf,
-} from "../../fixtures/drivers/direct_stage.ts";
-import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { redisMissing, RedisServer } from "../servers/redis.ts";
-
-async function sourceOf(connector: string, given: object) {
-  const spec = connectorNamed(connector)!.source!;
-  const { driver } = await spec.load();
-  const reader = await driver.open(optionsOf(spec, given), stageOf()) as Reader;
-  const { signal } = new AbortController();
-  return {
-    lagAfter: async (cursor?: string) =>
-      (await reader.lag!.measure(new Map([[0, cursor]]), signal)).amount,
-    /** The cursors of the first records. */
-    async cursors(count: number): Promise<string[]> {
-      await using reading = new Reading(reader);
-      return (await reading.take(count)).map(({ cursor }) => cursor);
-    },
-    [Symbol.asyncDispose]: async () => await reader.close?.(),
-  };
-}
+import { sourceOf } from "./lag_source.ts";
 
 testOrSkip(
   natsMissing,
@@ -120,33 +95,3 @@ testOrSkip(
     assert(await source.lagAfter(cursors[10]) - late > 980 * 50);
   },
 );
-
-Deno.test("the lag of file follows a rotation, and counts a cut file from its start", () =>
-  inFolder(async (folder) => {
-    const path = `${folder}/app.log`;
-    await Deno.writeTextFile(path, "one\ntwo\nthree\n");
-    await using source = await sourceOf("file", { path, follow: true });
-    const [cursor] = await source.cursors(1);
-    assertEquals([await source.lagAfter(), await source.lagAfter(cursor)], [
-      14,
-      10,
-    ]);
-    await Deno.rename(path, `${path}.1`);
-    await Deno.writeTextFile(path, "four\n");
-    assertEquals(await source.lagAfter(cursor), 15);
-    await Deno.writeTextFile(`${path}.1`, "x\n");
-    assertEquals(await source.lagAfter(cursor), 7);
-  }));
-
-Deno.test("the lag of file counts a compressed file whole, unless the source skips it", () =>
-  inFolder(async (folder) => {
-    const bytes = gzipSync("line\n".repeat(1_000)), path = `${folder}/*`;
-    await Deno.writeFile(`${folder}/old.log.gz`, bytes);
-    await using once = await sourceOf("file", { path, follow: false });
-    await using following = await sourceOf("file", { path, follow: true });
-    const cursor = (await once.cursors(500)).at(-1);
-    assertEquals(
-      [await once.lagAfter(cursor), await following.lagAfter()],
-      [bytes.length, 0],
-    );
-  }));

@@ -1,24 +1,11 @@
 /** Hosted sources with a record above a limit of their router. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { SourceClient } from "../../../clients/source_client.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
-import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { natsMissing, NatsServer } from "../servers/nats.ts";
+import { pipeline } from "./large_records.ts";
 
 const large = "x".repeat(3_000_000);
-
-function pipeline(source: string): string {
-  return `id: large
-enabled: true
-stages:
-  - { id: in, ${source} }
-  - { id: size, function: "export default ({ bytes }) => ({ json: bytes.length })" }
-  - { id: out, connector: log }
-edges: [in -> size, size -> out]
-`;
-}
 
 async function readLargeLine(router: HostedRouter): Promise<void> {
   await Deno.writeTextFile(`${router.folder}/in.txt`, `a\n${large}\nbb\n`);
@@ -89,28 +76,3 @@ for (const flag of ["--max-message-bytes", "--buffer-total-bytes"]) {
     assertEquals(router.logged, ["1", "2"]);
   });
 }
-
-testOrSkip(
-  natsMissing,
-  "a buffer delivers an acked record that its new id makes larger than --max-message-bytes",
-  async () => {
-    const limit = 2_097_152;
-    await using nats = await NatsServer.start("max_payload: 4MB");
-    await using router = await HostedRouter.start({
-      args: ["--max-message-bytes", `${limit}`],
-    });
-    await router.apply(
-      pipeline("source: shop") +
-        `buffer: { jetstream: { servers: ["${nats.address}"], stream: large, id_metadata: true } }`,
-    );
-    await using source = await SourceClient.connect(router.url, "shop");
-    const payload = new Uint8Array(limit - 150);
-    const { accepted } = await source.pushAll([{
-      id: { sequenceNumber: 1n },
-      payload,
-    }]);
-    assertEquals(accepted, 1);
-    await until(() => router.logged.length > 0);
-    assertEquals(router.logged, [`${payload.length}`]);
-  },
-);

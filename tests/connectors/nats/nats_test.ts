@@ -374,16 +374,3 @@ test("nats sink takes no answer of another subscriber for an ack", async (server
     });
   }
 });
-
-Deno.test("nats closes its socket if the server never greets", async () => {
-  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const servers = [`127.0.0.1:${listener.addr.port}`];
-  await using sink = await openSink(
-    sinkDriver,
-    optionsOf(natsSink, { servers, subject: "a" }),
-  );
-  const refused = rejection(sink.write(["a"]), Code.Unavailable);
-  using socket = await listener.accept();
-  await refused;
-  assertEquals(await socket.read(new Uint8Array(1)), null);
-});

@@ -1,15 +1,8 @@
 /** Split records of `otlp`: their keys in a retry, and their way back into requests. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { DeadLetterClient } from "../../../clients/dead_letter_client.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import {
-  otlpSink,
-  type Signal,
-  signals,
-} from "../../../lib/connector/builtin/otlp/definition.ts";
-import { requests } from "../../../lib/connector/builtin/otlp/messages.ts";
+import { otlpSink } from "../../../lib/connector/builtin/otlp/definition.ts";
 import { driver } from "../../../lib/connector/builtin/otlp/sink.ts";
-import { decode } from "../../../lib/connector/builtin/otlp/transcoding.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,
@@ -17,101 +10,9 @@ import {
   optionsOf,
   textOf,
 } from "../../fixtures/drivers/direct_stage.ts";
-import {
-  otlpRequest,
-  otlpSamples,
-} from "../../fixtures/formats/otlp_samples.ts";
-import { freePort } from "../../fixtures/process/free_ports.ts";
-import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { Collector, collectorMissing } from "../servers/collector.ts";
-import { listening } from "./peers.ts";
-
-const logs = (...logRecords: object[]) => otlpRequest("Logs", { logRecords });
-
-/** A router that passes split records through a function. `post` resolves when they are settled. */
-async function through(code: string, url: string) {
-  const router = await HostedRouter.start();
-  const port = freePort();
-  const post = async (signal: Signal, request: object) => {
-    const answer = await fetch(`http://127.0.0.1:${port}/v1/${signal}`, {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify(request),
-    });
-    return `${answer.status} ${await answer.text()}`;
-  };
-  return Object.assign(router, {
-    post: async (signal: Signal, request: object) =>
-      assertEquals(await post(signal, request), "200 {}"),
-    async begin() {
-      const warnings = await router.apply(`id: telemetry
-enabled: true
-stages:
-  - { id: in, connector: { otlp: { listen: "127.0.0.1:${port}", protocol: http, split: true } } }
-  - { id: change, function: ${JSON.stringify(code)} }
-  - id: out
-    connector: { otlp: { url: "${url}", protocol: http/protobuf } }
-    retry: { initial_backoff: 1ms, max_backoff: 5ms }
-edges: [in -> change -> out]`);
-      assertEquals(warnings, "");
-      await until(() => post("logs", {}).then(() => true, () => false));
-    },
-    async letters() {
-      await using client = await DeadLetterClient.connect(router.url);
-      const all = await Array.fromAsync(
-        client.list({ pipelineId: "telemetry" }),
-      );
-      return all.map(({ record, errorMessage }) =>
-        `${/line\D*(\d+)/.exec(textOf(record!.payload))?.[1]}: ${errorMessage}`
-      ).sort();
-    },
-  });
-}
-
-testOrSkip(
-  collectorMissing,
-  "otlp sends split records through a function to the Collector, and every other field stays",
-  async () => {
-    const arrived: unknown[] = [];
-    await using target = await listening({ protocol: "http" }, ([record]) => {
-      const signal = record!.recordType!.slice("otlp.".length) as Signal;
-      arrived.push(decode(requests[signal], record!.payload!));
-      return Promise.resolve([]);
-    });
-    await using collector = new Collector([{ endpoint: target.url }]);
-    await collector.start();
-    await using router = await through(
-      `export default ({ json, ...record }) => {
-        if (json.severity_text === "DEBUG") return null;
-        const attributes = { ...json.attributes };
-        delete attributes.card;
-        return { ...record, json: { ...json, attributes } };
-      };`,
-      collector.urls["http/protobuf"],
-    );
-    await router.begin();
-    for (const signal of signals) {
-      await router.post(signal, otlpSamples[signal]);
-      assertEquals(arrived.splice(0), [otlpSamples[signal]]);
-    }
-    const whole = { key: "total", value: { doubleValue: 5 } };
-    const card = { key: "card", value: { stringValue: "4242" } };
-    const paid = {
-      observedTimeUnixNano: "1000000",
-      traceId: "01".repeat(16),
-      spanId: "02".repeat(8),
-      body: { bytesValue: "AP8=" },
-    };
-    await router.post(
-      "logs",
-      logs({ severityText: "DEBUG" }, { ...paid, attributes: [card, whole] }),
-    );
-    assertEquals(arrived, [logs({ ...paid, attributes: [whole] })]);
-    assertEquals(await router.letters(), []);
-  },
-);
+import { listening } from "./listening.ts";
+import { logs, through } from "./split_router.ts";
 
 Deno.test("otlp sink finds the split records that its server refuses or fails at", async () => {
   const stored: string[] = [];

@@ -1,17 +1,11 @@
 /** `redis` on a real cluster that needs TLS, a client's certificate and a password. */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { AdminClient } from "../../../clients/admin_client.ts";
 import { Code } from "../../../lib/base/errors.ts";
-import { redisSink } from "../../../lib/connector/builtin/redis/definition.ts";
 import { driver } from "../../../lib/connector/builtin/redis/sink.ts";
 import { Trial } from "../../contract/acceptance/trial.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
-import {
-  bytesOf,
-  optionsOf,
-  stageOf,
-  textOf,
-} from "../../fixtures/drivers/direct_stage.ts";
+import { bytesOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { redisMissing } from "../servers/redis.ts";
@@ -110,20 +104,3 @@ testOrSkip(
     );
   },
 );
-
-Deno.test("redis names its host in the handshake, as a proxy for several nodes needs it", async () => {
-  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const url = `rediss://localhost:${listener.addr.port}`;
-  const options = optionsOf(redisSink, { url, stream });
-  const refused = rejection(
-    driver.check!(options, stageOf()),
-    Code.Unavailable,
-  );
-  const hello = new Uint8Array(16_384);
-  {
-    using connection = await listener.accept();
-    await connection.read(hello);
-  }
-  await refused;
-  assert(textOf(hello).includes("localhost"));
-});

@@ -1,24 +1,13 @@
-/** How the `s3` source deals with the times and faults of objects, against MinIO and a mock. */
+/** How the `s3` source deals with the times of objects, against MinIO. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { Code } from "../../../lib/base/errors.ts";
 import { Bucket } from "../../../lib/connector/builtin/s3/bucket.ts";
-import {
-  s3Sink,
-  s3Source,
-  type S3SourceOptions,
-} from "../../../lib/connector/builtin/s3/definition.ts";
-import {
-  objectFailuresMax,
-  objectsRememberedMax,
-} from "../../../lib/connector/builtin/s3/limits.ts";
-import { driver as sinkDriver } from "../../../lib/connector/builtin/s3/sink.ts";
+import { s3Source } from "../../../lib/connector/builtin/s3/definition.ts";
+import { objectsRememberedMax } from "../../../lib/connector/builtin/s3/limits.ts";
 import { driver } from "../../../lib/connector/builtin/s3/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
-import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,
-  openSink,
   optionsOf,
   Reading,
   stageOf,
@@ -97,132 +86,3 @@ testOrSkip(
     );
   },
 );
-
-Deno.test("s3 source skips an object at which the server keeps failing", async () => {
-  const entries = ["a", "b"].map((key) =>
-    `<Contents><Key>${key}</Key><Size>2</Size><LastModified>2024-01-01T00:00:00Z</LastModified>`
-  );
-  await using server = Deno.serve(
-    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
-    ({ url }) =>
-      url.endsWith("/a")
-        ? new Response("<Code>InternalError</Code>", { status: 500 })
-        : new Response(
-          url.endsWith("/b") ? "b\n" : `${entries.join("")}</ListBucketResult>`,
-        ),
-  );
-  const stage = stageOf();
-  const reader = await driver.open(mockOptions(server), stage) as Reader;
-  for (let count = 1; count < objectFailuresMax; count++) {
-    await using failing = new Reading(reader);
-    await rejection(failing.take(1), Code.Unavailable);
-  }
-  await using source = new Reading(reader);
-  assertEquals(await texts(source, 1), ["b"]);
-  assertMatch(stage.logged.join(), /skipped.*"a".*InternalError/s);
-});
-
-Deno.test("s3 source takes no part of a listing for the whole", async () => {
-  await using server = Deno.serve(
-    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
-    () => new Response("<IsTruncated>true</IsTruncated></ListBucketResult>"),
-  );
-  await using source = new Reading(
-    await driver.open(mockOptions(server), stageOf()) as Reader,
-  );
-  const error = await rejection(source.next(), Code.FailedPrecondition);
-  assertMatch(error.message, /ListObjectsV2/);
-});
-
-Deno.test("s3 source fetches nothing ahead after a failed read", async () => {
-  const keys = ["a", "b", "c"], fetched: string[] = [];
-  const entries = keys.map((key, n) =>
-    `<Contents><Key>${key}</Key><ETag>1</ETag><Size>2</Size>` +
-    `<LastModified>2026-01-0${n + 1}T00:00:00Z</LastModified></Contents>`
-  ).join("");
-  let isDown = true;
-  await using server = Deno.serve(
-    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
-    ({ url }) => {
-      if (isDown) return new Response(null, { status: 500 });
-      if (url.includes("list-type")) {
-        return new Response(`<ListBucketResult>${entries}</ListBucketResult>`);
-      }
-      return new Response(`${fetched.push(url.at(-1)!)}\n`);
-    },
-  );
-  const reader = await driver.open(mockOptions(server), stageOf()) as Reader;
-  await using failed = new Reading(reader);
-  await rejection(failed.next(), Code.Unavailable);
-  isDown = false;
-  await using source = new Reading(reader);
-  for (let count = 1; count <= keys.length; count++) {
-    await source.take(1);
-    assertEquals(fetched, keys.slice(0, count));
-  }
-});
-
-Deno.test("s3 sink takes no web page for a stored object", async () => {
-  await using server = Deno.serve(
-    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
-    () => new Response("<!doctype html><title>Console</title>"),
-  );
-  const options = optionsOf(s3Sink, mockBucket(server));
-  await rejection(
-    sinkDriver.check!(options, stageOf()),
-    Code.FailedPrecondition,
-  );
-  await using sink = await openSink(sinkDriver, options);
-  const { message } = await rejection(
-    sink.write(["1"]),
-    Code.FailedPrecondition,
-  );
-  assertMatch(message, /web page.*"endpoint"/);
-});
-
-Deno.test("s3 sink overwrites no object on a server that ignores If-None-Match", async () => {
-  const objects = new Map<string, { headers: Headers; text: string }>();
-  await using server = Deno.serve(
-    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
-    async (request) => {
-      const { method, url, headers } = request;
-      if (method === "PUT") {
-        const kept = [...headers].filter(([name]) => name.includes("-meta-"));
-        objects.set(url, {
-          headers: new Headers(kept),
-          text: await request.text(),
-        });
-      }
-      const found = objects.get(url);
-      return new Response(
-        null,
-        found ? { headers: found.headers } : { status: 404 },
-      );
-    },
-  );
-  await using sink = await openSink(
-    sinkDriver,
-    optionsOf(s3Sink, mockBucket(server)),
-  );
-  await sink.write(["1", "2"]);
-  await sink.write(["1"]);
-  await sink.write(["1", "2", "3"]);
-  assertEquals([...objects.values()].map(({ text }) => text), [
-    "1\n2\n",
-    "1\n",
-    "3\n",
-  ]);
-});
-
-function mockOptions(server: Deno.HttpServer<Deno.NetAddr>): S3SourceOptions {
-  return optionsOf(s3Source, mockBucket(server));
-}
-
-function mockBucket({ addr }: Deno.HttpServer<Deno.NetAddr>): object {
-  return {
-    endpoint: `http://127.0.0.1:${addr.port}`,
-    bucket: "shop",
-    access_key_id: "a",
-    secret_access_key: "b",
-  };
-}

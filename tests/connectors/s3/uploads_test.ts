@@ -12,7 +12,6 @@ import { driver as sourceDriver } from "../../../lib/connector/builtin/s3/source
 import { upload } from "../../../lib/connector/builtin/s3/upload.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
-import { Faults } from "../../../lib/records/pipeline/faults.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,
@@ -189,49 +188,4 @@ testOrSkip(minioMissing, "s3 with MinIO", async ({ step }) => {
     assert(`${await read(shop, lines.length)}` === `${lines}`);
     assertEquals(stage.logged, []);
   });
-});
-
-Deno.test("s3 sink takes no error with status 200 for a finished upload", async () => {
-  const aborted: string[] = [];
-  await using server = Deno.serve(
-    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
-    async (request) => {
-      const { method, url } = request, { search } = new URL(url);
-      await request.bytes();
-      if (method === "HEAD") return new Response(null, { status: 404 });
-      if (method === "DELETE") aborted.push(search);
-      return new Response(
-        search === "?uploads="
-          ? "<UploadId>7</UploadId>"
-          : " <Error><Code>InternalError</Code></Error>",
-      );
-    },
-  );
-  await using sink = await sinkOf({
-    endpoint: `http://127.0.0.1:${server.addr.port}`,
-    bucket: "shop",
-    access_key_id: "a",
-    secret_access_key: "b",
-    part_bytes: uploadPartBytesMin,
-  });
-  const written = sink.write([`"${"x".repeat(uploadPartBytesMin)}"`]);
-  const { message } = await rejection(written, Code.Unavailable);
-  assertMatch(message, /InternalError/);
-  assertEquals(aborted, ["?uploadId=7"]);
-});
-
-Deno.test("s3 refuses options of encryption that cannot work, and shows no key", () => {
-  const keys = { access_key_id: "a", secret_access_key: "b" };
-  for (
-    const [given, rule] of [
-      [{ customer_key: "short" }, /^must be 32 bytes.*32"$/],
-      [{ customer_key, endpoint: "http://127.0.0.1:1" }, /https/],
-      [{ customer_key, encryption: "s3" }, /either/],
-      [{ kms_key_id: "a" }, /needs "encryption: kms"/],
-    ] as const
-  ) {
-    const faults = new Faults();
-    s3Sink.options.read({ bucket: "shop", ...keys, ...given }, "s3", faults);
-    assertMatch(faults.list()[0]!.description, rule);
-  }
 });

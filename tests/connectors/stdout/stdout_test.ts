@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { pythonMissing } from "../servers/python_server.ts";
+import { findProgram } from "../servers/server_program.ts";
 
 Deno.test("stdout stages do not mix lines that are longer than the pipe", async () => {
   await using router = await HostedRouter.start();
@@ -50,7 +50,7 @@ sys.stdout.write(os.fdopen(read).read())
 sys.exit(child.wait())`;
 
 testOrSkip(
-  pythonMissing,
+  findProgram("python3") ? undefined : "python3 is not installed",
   "stdout waits for a full pipe that is non-blocking",
   async () => {
     const { code, stdout } = await new Deno.Command("python3", {

@@ -1,0 +1,21 @@
+/** An `otlp` source without a router. */
+import { otlpSource } from "../../../lib/connector/builtin/otlp/definition.ts";
+import { driver } from "../../../lib/connector/builtin/otlp/source.ts";
+import type { Deliver, Listener } from "../../../lib/connector/contract.ts";
+import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
+
+export async function listening(given: object, deliver: Deliver) {
+  const port = freePort();
+  const options = optionsOf(otlpSource, {
+    listen: `127.0.0.1:${port}`,
+    ...given,
+  });
+  const source = await driver.open(options, stageOf()) as Listener;
+  await source.listen(deliver);
+  return {
+    port,
+    url: `http://127.0.0.1:${port}`,
+    [Symbol.asyncDispose]: async () => await source.close(),
+  };
+}
