@@ -40,8 +40,9 @@ export interface StageContext extends StageName {
   readonly dirs?: readonly string[] | undefined;
   /** Adds to the router's metric of values that are not stored as their records have them. */
   countValues(kind: ValueWarningKind, count: number): void;
-  /** Absent if no router hosts the stage. */
-  readonly memory?: SinkMemory;
+  /** These three are absent if no router hosts the stage. */
+  readonly memory?: StageMemory;
+  readonly gaps?: SinkGaps;
   readonly types?: PipelineTypes;
 }
 
@@ -55,14 +56,22 @@ export interface PipelineTypes {
   keep(target: string, type: DataType): Promise<boolean>;
 }
 
-/** What the cluster keeps for a mirror, on all routers and over restarts. */
-export interface SinkMemory {
-  load(): Promise<string | undefined>;
-  save(text: string): Promise<void>;
+/**
+ * The texts that the cluster keeps for a stage, on all routers and over restarts. The stage chooses their
+ * names. All partitions and routers of a stage share each text. Each call can throw Unavailable.
+ */
+export interface StageMemory {
+  /** Sees every save that was answered. Undefined before the first. */
+  load(name: string): Promise<string | undefined>;
+  save(name: string, text: string): Promise<void>;
+}
+
+/** For a sink that finds that its target has lost data. */
+export interface SinkGaps {
   /** Resolves when the gap is stored. A known gap changes nothing. */
-  keepGap(gap: ReadGap): Promise<void>;
+  keep(gap: ReadGap): Promise<void>;
   /** Resolves when an operator has accepted all gaps of the stage. */
-  passGaps(signal: AbortSignal): Promise<unknown>;
+  pass(signal: AbortSignal): Promise<unknown>;
 }
 
 /** Both names are as the server has them, without quotes. */
@@ -95,23 +104,6 @@ export interface Recopy {
   readonly tables: readonly string[];
   /** Only these rows, by the text of each column of their key. A row that is gone is sent as a delete. */
   readonly keys?: readonly (readonly string[])[];
-}
-
-/** How far the pipeline has come with the tables of a source that feeds a mirror. */
-export interface CopyReport {
-  readonly tables: readonly TableReport[];
-  /** The log that the server keeps for this source. */
-  readonly heldBytes: number;
-}
-
-export interface TableReport {
-  readonly name: string;
-  readonly phase: "left out" | "queued" | "copying" | "following";
-  readonly rowsCopied: number;
-  /** Zero if it is unknown. */
-  readonly rowsEstimated: number;
-  /** Follows the words "waits for". Empty if nothing holds the table up. */
-  readonly waitsFor: string;
 }
 
 /** The steps of a driver that an operator's command starts. Each closes what it opens. */
@@ -302,12 +294,6 @@ export interface ReadRecords {
   readonly cursorAfter: (i: number) => string;
 }
 
-/** A text that the cluster keeps for a source until its pipeline is deleted. Empty at first. */
-export interface SourceNote {
-  load(): Promise<string>;
-  save(text: string): Promise<void>;
-}
-
 export interface ReadStart {
   readonly partition: number;
   /**
@@ -330,10 +316,6 @@ export interface ReadStart {
    * could not find the gap again. It still yields the gap.
    */
   readonly keepGap?: (gap: ReadGap) => Promise<void>;
-  /** For a gap that the cursor cannot show. Only a source with one partition may use it. */
-  readonly note?: SourceNote | undefined;
-  /** Stores a report for the status. */
-  readonly report?: ((report: CopyReport) => Promise<void>) | undefined;
 }
 
 /** A source that receives records on a port. It runs on every router. */

@@ -106,9 +106,22 @@ export function notJson(
   start: number,
   end: number,
 ): ConveyorError {
+  return new ConveyorError(
+    Code.InvalidArgument,
+    `The payload ${brokenJsonRule(bytes, start, end)}`,
+  );
+}
+
+/** The rule that such bytes break: `must be UTF-8`. */
+export function brokenJsonRule(
+  bytes: Uint8Array,
+  start = 0,
+  end = bytes.length,
+): string {
   const text = decodeUtf8(bytes, start, end);
-  const rule = text === undefined ? "UTF-8" : `JSON: ${syntaxFault(text)}`;
-  return new ConveyorError(Code.InvalidArgument, `The payload must be ${rule}`);
+  return `must be ${
+    text === undefined ? "UTF-8" : `JSON: ${syntaxFault(text)}`
+  }`;
 }
 
 /** Too many digits for a double, or an exponent that could make it zero or infinite. */

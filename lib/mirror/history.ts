@@ -3,11 +3,7 @@
  * from a backup, but it then lacks a position or a mark that is kept here.
  */
 import { inTime, pause } from "../base/pause.ts";
-import type {
-  SinkMemory,
-  StageContext,
-  TableName,
-} from "../connector/contract.ts";
+import type { StageContext, TableName } from "../connector/contract.ts";
 import { digest } from "../connector/digest.ts";
 import {
   mirrorGapWaitMs,
@@ -28,6 +24,9 @@ export class MissedCopy extends Error {
   }
 }
 
+/** The name of the history in the memory of its stage. */
+export const historyName = "history";
+
 /** The stored form. Later versions must read it. */
 interface Written {
   readonly origin: string;
@@ -39,8 +38,7 @@ interface Written {
 }
 
 export class History {
-  readonly #memory: SinkMemory | undefined;
-  readonly #pipelineId: string;
+  readonly #stage: StageContext;
   readonly #closing = new AbortController();
   #written: Written = { origin: "", position: "", since: "" };
   /** The text that the cluster is known to have, and the text of the last save that has begun. */
@@ -48,15 +46,14 @@ export class History {
   #sent = "";
   #saving: Promise<void> | undefined;
 
-  constructor({ memory, pipelineId }: StageContext) {
-    this.#memory = memory;
-    this.#pipelineId = pipelineId;
+  constructor(stage: StageContext) {
+    this.#stage = stage;
   }
 
   /** The last position that any router is known to have written. */
   async load(origin: string): Promise<string> {
     const own = [this.#saved, this.#sent];
-    const text = await this.#memory?.load();
+    const text = await this.#stage.memory?.load(historyName);
     const isNew = this.#written.origin !== origin;
     if (isNew) this.#written = { origin, position: "", since: "" };
     // The stage may have been a source with a cursor of its own.
@@ -101,12 +98,12 @@ export class History {
    * for each table until a copy begins, so a later loss is a new gap.
    */
   async requireAccepted({ source, message: what }: MissedCopy): Promise<void> {
-    const memory = this.#memory;
-    if (memory) {
+    const { gaps, pipelineId } = this.#stage;
+    if (gaps) {
       await this.load(this.#written.origin);
       const { origin, since } = this.#written, waiting = new AbortController();
-      await memory.keepGap({ kind: "gap", id: `${origin}/${since}`, what });
-      const passing = memory.passGaps(waiting.signal).then(() => true);
+      await gaps.keep({ kind: "gap", id: `${origin}/${since}`, what });
+      const passing = gaps.pass(waiting.signal).then(() => true);
       if (
         await inTime(mirrorGapWaitMs, passing).finally(() => waiting.abort())
       ) return;
@@ -114,7 +111,7 @@ export class History {
     throw mirrorStop(
       `The mirror stops at table ${
         tableLabel(source)
-      }. ${what}. Run: conveyor recopy ${this.#pipelineId}`,
+      }. ${what}. Run: conveyor recopy ${pipelineId}`,
     );
   }
 
@@ -147,7 +144,7 @@ export class History {
 
   async #save(): Promise<void> {
     const text = this.#sent = JSON.stringify(this.#written);
-    await this.#memory?.save(text);
+    await this.#stage.memory?.save(historyName, text);
     this.#saved = text;
   }
 }

@@ -2,6 +2,7 @@
 import { systemClock } from "../base/clock.ts";
 import { systemRandom } from "../base/random.ts";
 import { systemScheduler } from "../base/scheduler.ts";
+import type { StageName } from "../connector/contract.ts";
 import { busyWorkerYoungMib } from "../connector/limits.ts";
 import type { State } from "../metadata/state/state.ts";
 import { ProcessMetrics } from "../monitor/process_metrics.ts";
@@ -30,6 +31,7 @@ import { gapMetric } from "./hosted/open_gaps.ts";
 import type { ConnectorHost } from "./hosted/remote_driver.ts";
 import { replicatedCursors } from "./hosted/replicated_cursors.ts";
 import { ReplicatedGaps } from "./hosted/replicated_gaps.ts";
+import { ReplicatedMemory } from "./hosted/replicated_memory.ts";
 import { functionSecrets } from "./hosted/secrets.ts";
 import { SourceLags } from "./hosted/source_lags.ts";
 import { ValueCounts } from "./hosted/value_counts.ts";
@@ -183,6 +185,8 @@ async function openTargets(
     workers,
     cursors: replicatedCursors(replicated),
     gaps: new ReplicatedGaps(replicated),
+    memoryOf: (stage: StageName) =>
+      new ReplicatedMemory(replicated, nodeId, stage),
   };
   const { messageBytesMax } = dial;
   const hosted = started.add(

@@ -14,16 +14,17 @@ import type {
   Listener,
   Reader,
   Recopy,
-  SinkMemory,
   SourceTables,
   StageContext,
+  StageMemory,
   WriteCall,
   Writer,
 } from "../contract.ts";
-import { type CursorStore, firstNumber } from "../cursor/cursor_store.ts";
+import type { CursorStore } from "../cursor/cursor_store.ts";
 import type { Inspector } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
 import { resolvedOptions } from "./connector_options.ts";
+import type { SourceGaps } from "./gap_gate.ts";
 import { movedBytesMin, writeTimeoutShare } from "./limits.ts";
 import { Link, type LinkPort } from "./link.ts";
 import { listenOption, portWarnings } from "./listen_port.ts";
@@ -72,7 +73,8 @@ export class DriverHost implements DriverCalls {
   async load(setup: DriverSetup): Promise<void> {
     const { secrets, pipelineId, stageId, nodeId, dirs } = setup;
     const options = resolvedOptions(setup, secrets);
-    const log = logOf(this.#router);
+    const log = logOf(this.#router), memory = memoryOf(this.#router);
+    const gaps = gapsOf(this.#router);
     this.#loaded = {
       driver: await loadDriver(setup, options) as Loaded["driver"],
       options,
@@ -85,11 +87,12 @@ export class DriverHost implements DriverCalls {
         log,
         countValues: (kind, count) =>
           this.#router.notify("countValues", { kind, count }),
-        memory: memoryOf(this.#router),
-        types: new StageTypes(stageId, log, {
-          load: () => this.#router.call("loadTypes", undefined),
-          save: (entry) => this.#router.call("saveType", entry),
-        }),
+        memory,
+        gaps: {
+          keep: (gap) => gaps.keep(0, gap),
+          pass: (signal) => gaps.pass(0, signal),
+        },
+        types: new StageTypes(stageId, log, memory),
       },
       hide: secretHider(secrets),
     };
@@ -272,17 +275,7 @@ export class DriverHost implements DriverCalls {
     }
     return this.#reads = new SourceReads(open, {
       store: cursorsOf(this.#router),
-      gaps: {
-        keep: (partition, gap) =>
-          this.#router.call("keepGap", { ...gap, partition }),
-        pass: (partition, signal) =>
-          this.#router.call("passGaps", partition, signal),
-      },
-      note: {
-        load: () => this.#router.call("loadNote", undefined),
-        save: (text) => this.#router.call("saveNote", text),
-      },
-      report: (report) => this.#router.call("keepReport", report),
+      gaps: gapsOf(this.#router),
       log: stage.log,
       admit: (batch) => this.#router.call("admit", batch),
     });
@@ -308,14 +301,17 @@ function cursorsOf(router: Router): CursorStore {
   };
 }
 
-/** A sink has no cursor, so its text takes that place. */
-function memoryOf(router: Router): SinkMemory {
-  const first = { partition: 0, reserved: firstNumber, epoch: 0 };
+function memoryOf(router: Router): StageMemory {
   return {
-    load: async () => (await router.call("loadCursor", 0))?.cursor,
-    save: (cursor) => router.call("saveCursor", { ...first, cursor }),
-    keepGap: (gap) => router.call("keepGap", { ...gap, partition: 0 }),
-    passGaps: (signal) => router.call("passGaps", 0, signal),
+    load: (name) => router.call("loadText", name),
+    save: (name, text) => router.call("saveText", { name, text }),
+  };
+}
+
+function gapsOf(router: Router): SourceGaps {
+  return {
+    keep: (partition, gap) => router.call("keepGap", { ...gap, partition }),
+    pass: (partition, signal) => router.call("passGaps", partition, signal),
   };
 }
 

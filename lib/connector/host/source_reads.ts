@@ -24,8 +24,6 @@ import type { OfRead, Sharing } from "./worker_calls.ts";
 export interface SourceParts {
   readonly store: CursorStore;
   readonly gaps: SourceGaps;
-  readonly note?: ReadStart["note"];
-  readonly report?: ReadStart["report"];
   readonly log: Log;
   readonly admit: (batch: OfRead<SentBatch>) => Promise<unknown>;
 }
@@ -82,18 +80,13 @@ export class SourceReads {
     request: Request,
     signal: AbortSignal,
   ): Promise<void> {
-    const { store, gaps, note, log } = this.#parts;
+    const { store, gaps, log } = this.#parts;
     const report = (reason: unknown): void =>
       log.warn("Cannot save the cursor of a source", { reason });
     const read = await CursorRead.start({ ...request, source, store, report });
     if (signal.aborted) return;
     this.#reads.set(request.read, read);
-    const more = {
-      note,
-      report: this.#parts.report,
-      until: request.until,
-      wasReset: read.wasReset,
-    };
+    const more = { until: request.until, wasReset: read.wasReset };
     const gated = {
       read: (at: ReadStart) => gatedEvents(source, { ...at, ...more }, gaps),
     };

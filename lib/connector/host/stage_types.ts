@@ -10,7 +10,7 @@ import {
   unknownType,
 } from "../../table/data_type.ts";
 import { joined } from "../../table/widening.ts";
-import type { PipelineTypes } from "../contract.ts";
+import type { PipelineTypes, StageMemory } from "../contract.ts";
 import { sourceTypeBytesMax } from "./limits.ts";
 
 export interface StoredType {
@@ -20,32 +20,33 @@ export interface StoredType {
   readonly type: DataType;
 }
 
-export interface TypeStore {
-  load(): Promise<readonly StoredType[]>;
-  save(entry: Omit<StoredType, "stageId">): Promise<void>;
-}
+/**
+ * The name of the types in a stage's memory. A save replaces the entry of this stage and this router. A load
+ * returns the entries of the whole pipeline, in the same order on all routers.
+ */
+export const typesName = "types";
 
 export class StageTypes implements PipelineTypes {
   readonly #stageId: string;
   readonly #log: Log;
-  readonly #store: TypeStore;
+  readonly #memory: StageMemory;
   /** What the cluster certainly has of this source. */
   #announced = unknownType;
   #hasWarned = false;
   /** The partitions of a source, and the lanes of a sink, share one entry. So their changes take turns. */
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(stageId: string, log: Log, store: TypeStore) {
+  constructor(stageId: string, log: Log, memory: StageMemory) {
     this.#stageId = stageId;
     this.#log = log;
-    this.#store = store;
+    this.#memory = memory;
   }
 
   announce(given: DataType): Promise<void> {
     const type = basicType(given);
     return this.#inTurn(async () => {
       if (isSameType(joined(this.#announced, type), this.#announced)) return;
-      const stored = this.#own(await this.#store.load())
+      const stored = this.#own(await this.#entries())
         .reduce((all, each) => joined(all, each), unknownType);
       this.#announced = stored;
       const grown = joined(stored, type);
@@ -53,7 +54,7 @@ export class StageTypes implements PipelineTypes {
       if (JSON.stringify(grown).length > sourceTypeBytesMax) {
         return this.#warnOfSize();
       }
-      await this.#store.save({ type: grown });
+      await this.#save({ type: grown });
       this.#announced = grown;
     });
   }
@@ -61,7 +62,7 @@ export class StageTypes implements PipelineTypes {
   async load(
     target?: string,
   ): Promise<{ atSource: DataType; earlier: DataType }> {
-    const entries = await this.#store.load();
+    const entries = await this.#entries();
     return {
       atSource: entries.filter((each) => each.target === undefined)
         .reduce((all, { type }) => joined(all, type), unknownType),
@@ -79,10 +80,18 @@ export class StageTypes implements PipelineTypes {
       const { earlier } = await this.load(target);
       const grown = joinedOrNone(earlier, type);
       if (!grown || isSameType(grown, earlier)) return grown !== undefined;
-      await this.#store.save({ target, type: grown });
+      await this.#save({ target, type: grown });
       const after = await this.load(target);
       return joinedOrNone(after.earlier, type) !== undefined;
     });
+  }
+
+  async #entries(): Promise<readonly StoredType[]> {
+    return JSON.parse(await this.#memory.load(typesName) ?? "[]");
+  }
+
+  #save(entry: Omit<StoredType, "stageId">): Promise<void> {
+    return this.#memory.save(typesName, JSON.stringify(entry));
   }
 
   #own(entries: readonly StoredType[], target?: string): readonly DataType[] {

@@ -2,8 +2,8 @@
  * The calls between a router and the Workers of its connectors. A Worker has one link for itself, and
  * one for each of its stages. Records cross as serialized batches.
  */
-import type { Log } from "../../base/log.ts";
 import type { ConnectorConfig } from "../../../proto/messages/router.ts";
+import type { Log } from "../../base/log.ts";
 import type { LookupSettings } from "../../records/pipeline/types.ts";
 import type {
   ReadRequest,
@@ -11,7 +11,6 @@ import type {
   SettledRanges,
 } from "../../records/pull/local_source.ts";
 import type {
-  CopyReport,
   ReadGap,
   Recopy,
   Role,
@@ -27,7 +26,6 @@ import type {
 } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
 import type { Secrets } from "./secret_references.ts";
-import type { StoredType } from "./stage_types.ts";
 
 /** The methods of a Worker. */
 export interface WorkerCalls {
@@ -149,13 +147,8 @@ export interface RouterCalls {
   saveCursor(
     cursor: SavedCursor & { readonly partition: number },
   ): Promise<void>;
-  /** Sees every save that was answered. The order is the same on all routers. */
-  loadTypes(): Promise<readonly StoredType[]>;
-  /** Replaces the entry of this stage and this router. */
-  saveType(entry: Omit<StoredType, "stageId">): Promise<void>;
-  loadNote(): string;
-  saveNote(text: string): Promise<void>;
-  keepReport(report: CopyReport): Promise<void>;
+  loadText(name: string): Promise<string | undefined>;
+  saveText(entry: { name: string; text: string }): Promise<void>;
   keepGap(gap: ReadGap & { readonly partition: number }): Promise<void>;
   /** Resolves when no gap stops the partition. */
   passGaps(partition: number, signal: AbortSignal): Promise<boolean>;

@@ -1,5 +1,6 @@
 /** Parses the schemas of Avro 1.12. As the specification says, an invalid logical type is ignored. */
-import { messageOf, quote } from "../../base/errors.ts";
+import { quote } from "../../base/errors.ts";
+import { brokenJsonRule } from "../../data/field.ts";
 import type { TimeType } from "../../table/data_type.ts";
 import { decimalDigitsMax, valueDepthMax } from "../limits.ts";
 import { referencesOf, type Schema } from "../message_codec.ts";
@@ -68,11 +69,12 @@ class Parser {
   readonly #named = new Map<string, AvroType>();
 
   parse(text: string): AvroType {
+    const bytes = new TextEncoder().encode(text);
     let json: unknown;
     try {
-      json = exactJson(new TextEncoder().encode(text));
-    } catch (error) {
-      throw new InvalidSchema(messageOf(error).replace("The payload", "it"));
+      json = exactJson(bytes);
+    } catch {
+      throw new InvalidSchema(`it ${brokenJsonRule(bytes)}`);
     }
     return this.#type(json, "", 0);
   }

@@ -1,6 +1,6 @@
 /** JSON Schema for messages. A message is JSON already. Only a writer checks it against the schema. */
 import { messageOf } from "../../base/errors.ts";
-import { notJson } from "../../data/field.ts";
+import { brokenJsonRule } from "../../data/field.ts";
 import { scanJson } from "../../data/json_scan.ts";
 import type { MessageFormat } from "../message_codec.ts";
 import { InvalidSchema, Misfit } from "../misfit.ts";
@@ -10,8 +10,7 @@ const validator = new URL("./validator.ts", import.meta.url);
 export const format: MessageFormat = {
   decoder: () => ({ bytes, view, at, end }, out) => {
     if (scanJson(view, at, end) === 0) {
-      const { message } = notJson(bytes, at, end);
-      throw new Misfit(message.replace("The payload ", ""));
+      throw new Misfit(brokenJsonRule(bytes, at, end));
     }
     out.range(view, at, end);
     return "";

@@ -24,14 +24,25 @@ export class FileLock {
       return new FileLock(file);
     }
     const holder = await new Response(file.readable).text();
-    throw new StorageError(
-      "locked",
-      `Cannot use ${place}: process ${holder.trim() || "unknown"} uses ` +
-        "it; stop that process, or give this node another directory",
+    throw new LockedError(
+      `Cannot use ${place}: process ${holder.trim() || "unknown"} uses it`,
     );
   }
 
   release(): void {
     this.#file.close();
+  }
+}
+
+export class LockedError extends StorageError {
+  /** The message without its advice. */
+  readonly what: string;
+
+  constructor(what: string) {
+    super(
+      "locked",
+      `${what}; stop that process, or give this node another directory`,
+    );
+    this.what = what;
   }
 }

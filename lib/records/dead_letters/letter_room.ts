@@ -2,7 +2,8 @@
  * Limits the number and the bytes of dead letters. Room is reserved before a dead letter is
  * written, so that parallel writes cannot exceed a limit together.
  */
-import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { Code, type ConveyorError, quote } from "../../base/errors.ts";
+import { ObstacleError } from "../flow/failure.ts";
 import type { LetterIndex } from "./letter_index.ts";
 
 /** The limits of a store. */
@@ -73,8 +74,10 @@ export class LetterRoom {
 }
 
 function refusal(whose: string, reason: string): ConveyorError {
-  return new ConveyorError(
+  const what = `Cannot store another dead letter of ${whose}: ${reason}`;
+  return new ObstacleError(
     Code.ResourceExhausted,
-    `Cannot store another dead letter of ${whose}: ${reason}; replay or discard some`,
+    `${what}; replay or discard some`,
+    { kind: "full of dead letters", what },
   );
 }

@@ -7,6 +7,23 @@ export interface Failure {
   /** Name of a gRPC status code, as DeadLetter.error_code has it. */
   readonly code: string;
   readonly message: string;
+  readonly obstacle?: Obstacle;
+}
+
+/** A reason of a failure that only an operator can remove. */
+export type Obstacle =
+  /** `what` is the message without its advice. */
+  | { readonly kind: "full of dead letters"; readonly what: string }
+  | { readonly kind: "missing library" }
+  | { readonly kind: "gap" };
+
+export class ObstacleError extends ConveyorError {
+  readonly obstacle: Obstacle;
+
+  constructor(code: Code, message: string, obstacle: Obstacle) {
+    super(code, message);
+    this.obstacle = obstacle;
+  }
 }
 
 const codeNames: Readonly<Record<Code, string>> = {
@@ -34,8 +51,11 @@ export function codeName(code: Code): string {
 }
 
 /** Describes an error as a failure. */
-export function failureOf({ code, message }: ConveyorError): Failure {
-  return { code: codeNames[code], message };
+export function failureOf(error: ConveyorError): Failure {
+  const failure = { code: codeNames[error.code], message: error.message };
+  const { obstacle } =
+    [error, error.cause].find((each) => each instanceof ObstacleError) ?? {};
+  return obstacle ? { ...failure, obstacle } : failure;
 }
 
 /**

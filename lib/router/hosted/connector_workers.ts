@@ -10,9 +10,9 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
+import { secretHider } from "../../base/secret_hider.ts";
 import type { Spec } from "../../connector/definition.ts";
 import { Link } from "../../connector/host/link.ts";
-import { secretHider } from "../../base/secret_hider.ts";
 import type { Secrets } from "../../connector/host/secret_references.ts";
 import {
   requireWorkerPermissions,
@@ -24,6 +24,7 @@ import type {
   CrashCalls,
   WorkerCalls,
 } from "../../connector/host/worker_calls.ts";
+import type { Obstacle } from "../../records/flow/failure.ts";
 import { connectorPingMs, emptyWorkerMs, groupWorkersMax } from "../limits.ts";
 import type { Grants } from "./grants.ts";
 
@@ -33,6 +34,7 @@ export interface Crash {
   readonly group: string;
   /** True if another stage can be the cause. */
   readonly isShared: boolean;
+  readonly obstacle?: Obstacle | undefined;
 }
 
 /** A stage in a Worker. */

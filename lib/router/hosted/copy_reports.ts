@@ -6,9 +6,10 @@ import type { MessageInit } from "../../../proto/codec.ts";
 import type { MirrorStatus } from "../../../proto/messages/router.ts";
 import { systemClock } from "../../base/clock.ts";
 import { timestampOf } from "../../base/wire_time.ts";
-import type { CopyReport, StageName } from "../../connector/contract.ts";
+import type { StageName } from "../../connector/contract.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import type { CopyReport } from "../../mirror/copy_report.ts";
 import { copyReportAgainMs, copyReportTablesMax } from "../limits.ts";
 import { gapKey, gapKeysOf, type GapState } from "./gap_checkpoints.ts";
 
@@ -76,7 +77,7 @@ export function mirrorStatuses(
 ): Record<string, MessageInit<MirrorStatus>> {
   return Object.fromEntries(
     copyReports(state, pipelineId).map((report) => [report.stageId, {
-      tables: report.tables.map((table) => ({
+      tables: report.tables.map(({ isBlocked: _, ...table }) => ({
         ...table,
         rowsCopied: BigInt(table.rowsCopied),
         rowsEstimated: BigInt(Math.round(table.rowsEstimated)),

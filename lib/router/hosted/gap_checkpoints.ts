@@ -29,7 +29,7 @@ export interface AcceptedEntry extends Owner {
   readonly accepted: { readonly [partition: number]: number };
 }
 
-/** What a source has seen of its server, to find gaps at its next start. */
+/** A text in the memory of a stage. */
 export interface NoteEntry extends Owner {
   readonly note: string;
 }
@@ -50,7 +50,13 @@ export function gapKeysOf(pipelineId: string): string {
 
 export function gapKey(
   { pipelineId, stageId }: StageName,
-  part: number | "accepted" | "copy" | "note" | `type-${number}`,
+  part:
+    | number
+    | "accepted"
+    | "copy"
+    | "note"
+    | `note-${string}`
+    | `type-${number}`,
 ): string {
   return `${gapKeysOf(pipelineId)}${digest([stageId])}/${part}/`;
 }

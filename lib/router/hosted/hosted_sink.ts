@@ -53,7 +53,10 @@ export class HostedSink {
         throw new ConveyorError(Code.Unavailable, message);
       }
       if (!outages.has(code)) throw thrown;
-      throw new UnansweredError("refused", code, message, { retryDelayMs });
+      throw new UnansweredError("refused", code, message, {
+        retryDelayMs,
+        cause: thrown,
+      });
     }
   }
 

@@ -1,6 +1,7 @@
 /** The npm package comes without the libraries of connectors. Users install them when needed. */
+import { ObstacleError } from "../../records/flow/failure.ts";
 import manifest from "../../../deno.json" with { type: "json" };
-import { messageOf } from "../../base/errors.ts";
+import { Code, messageOf } from "../../base/errors.ts";
 import { builtins } from "../../connector/builtin/connectors.ts";
 
 /** Throws the error of a driver's import. If a library is missing, it says how to install it. */
@@ -13,8 +14,9 @@ export function nameMissingLibrary(cause: unknown): never {
   const packages = connector.libraries!.map((each) =>
     imports[each]!.replace("npm:", "")
   ).join(" ");
-  throw new Error(
+  throw new ObstacleError(
+    Code.Unavailable,
     `its library is not installed; run "npm install ${packages}" where ${manifest.name} is installed, with -g if that is global`,
-    { cause },
+    { kind: "missing library" },
   );
 }

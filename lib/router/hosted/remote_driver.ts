@@ -4,7 +4,7 @@ import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
 import { secretHider } from "../../base/secret_hider.ts";
-import type { StageName } from "../../connector/contract.ts";
+import type { StageMemory, StageName } from "../../connector/contract.ts";
 import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
 import {
   resolvedOptions,
@@ -20,6 +20,12 @@ import type {
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import type { FunctionHost } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { reportName } from "../../mirror/copy_report.ts";
+import {
+  failureOf,
+  type Obstacle,
+  ObstacleError,
+} from "../../records/flow/failure.ts";
 import type { ConnectorSettings } from "../../records/pipeline/types.ts";
 import type {
   LocalRead,
@@ -46,6 +52,7 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly grants: Grants;
   readonly cursors: CursorStore;
   readonly gaps: ReplicatedGaps;
+  readonly memoryOf: (stage: StageName) => StageMemory;
   readonly workers: ConnectorWorkers;
   readonly values: ValueCounts;
   /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
@@ -72,7 +79,7 @@ export class RemoteDriver implements Tenant {
   constructor(
     stage: ConnectorStage,
     secrets: Secrets,
-    { nodeId, grants, cursors, gaps, workers, values }: ConnectorHost,
+    { nodeId, grants, cursors, gaps, memoryOf, workers, values }: ConnectorHost,
     group: string,
     onCrash: (error: ConveyorError, crash: Crash) => void,
   ) {
@@ -89,7 +96,10 @@ export class RemoteDriver implements Tenant {
       const who = crash.isShared
         ? `A thread that several ${stage.name} stages share`
         : `Connector ${stage.name}`;
-      onCrash(this.#end(`${who} crashed: ${crash.reason}`), crash);
+      onCrash(
+        this.#end(`${who} crashed: ${crash.reason}`, crash.obstacle),
+        crash,
+      );
     };
     // After a crash `group` splits the stages, which these must not be.
     const spec = specOf(stage)!;
@@ -97,6 +107,7 @@ export class RemoteDriver implements Tenant {
       spec.oneWorker ? `${stage.name} ${stage.role}` : group,
       spec,
     );
+    const memory = memoryOf(stage);
     this.#link = new Link<RouterCalls, DriverCalls>(this.#worker.add(this), {
       log: (lines) =>
         lines.forEach(({ level, message, fields }) =>
@@ -121,18 +132,12 @@ export class RemoteDriver implements Tenant {
           wayOut: hide(wayOut),
           onGap: onGap ?? specOf(stage)!.onGap ?? "continue",
         }),
-      keepReport: (report) =>
-        gaps.keepReport(stage, {
-          ...report,
-          tables: report.tables.map((table) => ({
-            ...table,
-            waitsFor: hide(table.waitsFor),
-          })),
-        }),
-      loadTypes: () => gaps.types(stage.pipelineId),
-      saveType: (entry) => gaps.keepType(stage, nodeId, entry),
-      loadNote: () => gaps.note(stage),
-      saveNote: (text) => gaps.keepNote(stage, text),
+      loadText: (name) => memory.load(name),
+      saveText: ({ name, text }) =>
+        memory.save(
+          name,
+          name === reportName ? hiddenReport(text, hide) : text,
+        ),
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
       admit: (batch) => this.#reads.get(batch.read)?.(batch),
     });
@@ -143,7 +148,8 @@ export class RemoteDriver implements Tenant {
         // A Worker remembers a failed import, so only a new one can try again.
         this.#worker.retire();
         const reason = `cannot load it: ${hide(error.message)}`;
-        this.crashed({ reason, group, isShared: false });
+        const { obstacle } = failureOf(asConveyorError(error));
+        this.crashed({ reason, group, isShared: false, obstacle });
       });
   }
 
@@ -204,19 +210,30 @@ export class RemoteDriver implements Tenant {
     this.#end("The connector was stopped");
   }
 
-  #end(reason: string): ConveyorError {
-    this.#endedBy ??= new ConveyorError(Code.Unavailable, reason);
+  #end(reason: string, obstacle?: Obstacle): ConveyorError {
+    this.#endedBy ??= obstacle
+      ? new ObstacleError(Code.Unavailable, reason, obstacle)
+      : new ConveyorError(Code.Unavailable, reason);
     this.#link.close(this.#endedBy);
     this.#worker.remove(this);
     return this.#endedBy;
   }
 
   #hidden(thrown: unknown): ConveyorError {
+    // The reason of a crash is hidden already.
+    if (thrown instanceof ObstacleError) return thrown;
     const { code, message, retryDelayMs } = asConveyorError(thrown);
     return new ConveyorError(code, explained(this.#hide(message)), {
       retryDelayMs,
     });
   }
+}
+
+/** The status shows a report, which can quote the error of a server. */
+function hiddenReport(text: string, hide: (text: string) => string): string {
+  return JSON.stringify(
+    JSON.parse(text, (key, value) => key === "waitsFor" ? hide(value) : value),
+  );
 }
 
 function requireGrants(

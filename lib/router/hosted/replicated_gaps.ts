@@ -9,22 +9,16 @@ import {
 } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
-import type {
-  CopyReport,
-  ReadGap,
-  StageName,
-} from "../../connector/contract.ts";
+import type { ReadGap, StageName } from "../../connector/contract.ts";
 import { cursorKey } from "../../connector/cursor/cursor_store.ts";
 import { digest } from "../../connector/digest.ts";
 import { mirrorStages } from "../../connector/host/mirror_paths.ts";
-import type { StoredType } from "../../connector/host/stage_types.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import { chosenOnGap } from "../../connector/source/gap_option.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { recopyWayOut } from "../../mirror/options.ts";
 import { gapAcceptedLookMs, gapRemovalsAtOnce } from "../limits.ts";
-import { keepReport } from "./copy_reports.ts";
 import {
   type AcceptedEntry,
   type FoundEntry,
@@ -33,7 +27,6 @@ import {
   gapEntryIn,
   gapKey,
   gapKeysOf,
-  type NoteEntry,
 } from "./gap_checkpoints.ts";
 import { noGaps, openPart, type StoredGap, withGap } from "./gap_list.ts";
 import { configCodec, type OpenGaps, openGaps, stageIn } from "./open_gaps.ts";
@@ -76,53 +69,6 @@ export class ReplicatedGaps {
     log.error(`Gap found: ${gap.what}`, { stage, partition });
     const entry = { pipelineId, stageId, createdAtMs, partition, gaps };
     await this.#save(`store a gap of source "${stage}"`, key, entry, signal);
-  }
-
-  /** The state must be as new as the start of the read. */
-  note(stage: StageName): string {
-    return this.#entry<NoteEntry>(gapKey(stage, "note"))?.note ?? "";
-  }
-
-  async keepNote(
-    { pipelineId, stageId }: StageName,
-    note: string,
-  ): Promise<void> {
-    const { pipelines } = this.#replicated.state;
-    const { createdAtMs } = pipelines.get(pipelineId) ?? noPipeline(pipelineId);
-    await this.#save(
-      `store a note of source "${hostedName(pipelineId, stageId)}"`,
-      gapKey({ pipelineId, stageId }, "note"),
-      { pipelineId, stageId, createdAtMs, note },
-      AbortSignal.timeout(cursorTimeoutMs),
-    );
-  }
-
-  async types(pipelineId: string): Promise<readonly StoredType[]> {
-    const signal = AbortSignal.timeout(cursorTimeoutMs);
-    const state = await this.#replicated.upToDate(signal);
-    return state.checkpoints.under(gapKeysOf(pipelineId)).flatMap((each) => {
-      const entry = gapEntryIn(state, each);
-      return entry && "type" in entry ? [entry] : [];
-    });
-  }
-
-  async keepType(
-    { pipelineId, stageId }: StageName,
-    nodeId: number,
-    entry: Omit<StoredType, "stageId">,
-  ): Promise<void> {
-    const { pipelines } = this.#replicated.state;
-    const { createdAtMs } = pipelines.get(pipelineId) ?? noPipeline(pipelineId);
-    await this.#save(
-      `store the schema of stage "${hostedName(pipelineId, stageId)}"`,
-      gapKey({ pipelineId, stageId }, `type-${nodeId}`),
-      { pipelineId, stageId, createdAtMs, ...entry },
-      AbortSignal.timeout(cursorTimeoutMs),
-    );
-  }
-
-  keepReport(stage: StageName, report: CopyReport): Promise<void> {
-    return keepReport(this.#replicated, stage, report);
   }
 
   /**

@@ -4,7 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
-import { StorageError } from "../../metadata/store/storage_error.ts";
+import { LockedError } from "../../metadata/store/file_lock.ts";
 import { storeFile } from "../../metadata/store/store_file.ts";
 import { Loopback } from "../../net/rpc/loopback.ts";
 import type { Transport } from "../../net/transport.ts";
@@ -87,12 +87,10 @@ export class LocalRouter implements AsyncDisposable {
 }
 
 function asTemporary(error: unknown): unknown {
-  if (!(error instanceof StorageError) || error.fault !== "locked") {
-    return error;
-  }
+  if (!(error instanceof LockedError)) return error;
   return new ConveyorError(
     Code.Unavailable,
-    error.message.replace(/;.*/, "; try again when it has ended"),
+    `${error.what}; try again when it has ended`,
     { cause: error },
   );
 }

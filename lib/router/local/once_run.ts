@@ -3,6 +3,7 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { inTime, pause } from "../../base/pause.ts";
 import { drainTimeoutMs } from "../../net/limits.ts";
+import type { Failure } from "../../records/flow/failure.ts";
 import type { StageReport } from "../../records/flow/flow_report.ts";
 import {
   readerSuffix,
@@ -14,7 +15,7 @@ import { openGaps } from "../hosted/open_gaps.ts";
 import { lastingTroubleMs, onceLookMs, onceQuickLookMs } from "../limits.ts";
 import type { LocalRouter } from "./local_router.ts";
 import { SourceToEnd } from "./source_to_end.ts";
-import { isFullOfLetters, isLasting, Stall, type Trouble } from "./stall.ts";
+import { isLasting, Stall, type Trouble } from "./stall.ts";
 
 export interface OnceCounts {
   readonly read: number;
@@ -167,7 +168,7 @@ export class OnceRun {
       if (trouble) troubles.push({ ...trouble, stageId });
     }
     for (const { stageId, tables } of copyReports(state, id)) {
-      const held = tables.find(({ waitsFor }) => !copyIsBusy.test(waitsFor));
+      const held = tables.find(({ isBlocked }) => isBlocked);
       const message = `The copy waits for ${held?.waitsFor}`;
       if (held) troubles.push({ stageId, code: "UNAVAILABLE", message });
     }
@@ -175,9 +176,11 @@ export class OnceRun {
   }
 }
 
-/** With these values of `waitsFor`, no server holds a copy up. */
-const copyIsBusy = /^$|^the pipeline|^earlier changes/;
-const atGap = { code: "FAILED_PRECONDITION", message: "It waits at a gap" };
+const atGap: Failure = {
+  code: "FAILED_PRECONDITION",
+  message: "It waits at a gap",
+  obstacle: { kind: "gap" },
+};
 
 function isBufferReader(stageId: string): boolean {
   return stageId.endsWith(readerSuffix);
@@ -188,7 +191,8 @@ export function interrupted(): ConveyorError {
 }
 
 export function errorOf(trouble: Trouble, waitMs: number): ConveyorError {
-  const { stageId, message } = trouble, stage = `stage ${quote(stageId)}`;
+  const { stageId, message, obstacle } = trouble,
+    stage = `stage ${quote(stageId)}`;
   if (!isLasting(trouble)) {
     return new ConveyorError(
       Code.Unavailable,
@@ -197,16 +201,14 @@ export function errorOf(trouble: Trouble, waitMs: number): ConveyorError {
       } s (--wait): ${message}`,
     );
   }
-  if (isFullOfLetters(trouble)) {
+  if (obstacle?.kind === "full of dead letters") {
     return new ConveyorError(
       Code.Aborted,
-      `Stopped at ${stage} before the end of the input. ${
-        message.replace(/;.*/, "")
-      }. Correct the cause, or raise "dead_letter.max_records"`,
+      `Stopped at ${stage} before the end of the input. ${obstacle.what}. Correct the cause, or raise "dead_letter.max_records"`,
     );
   }
   return new ConveyorError(
-    message === atGap.message ? Code.Aborted : Code.FailedPrecondition,
+    obstacle?.kind === "gap" ? Code.Aborted : Code.FailedPrecondition,
     `Stopped at ${stage}: ${message}`,
   );
 }

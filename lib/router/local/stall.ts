@@ -15,16 +15,9 @@ const lastingCodes: ReadonlySet<string> = new Set([
   "UNAUTHENTICATED",
 ]);
 
-/** Nobody can replay or discard dead letters while a run has the data directory. */
-export function isFullOfLetters({ message }: Failure): boolean {
-  return message.includes("Cannot store another dead letter");
-}
-
-export function isLasting(failure: Failure): boolean {
-  const { code, message } = failure;
-  if (isFullOfLetters(failure)) return true;
-  // A router retries a connector without its library, because someone can install it meanwhile.
-  return lastingCodes.has(code) || message.includes("library is not installed");
+/** A router waits for an operator to remove an obstacle. Nobody can do that while a run has the data directory. */
+export function isLasting({ code, obstacle }: Failure): boolean {
+  return obstacle !== undefined || lastingCodes.has(code);
 }
 
 export class Stall {

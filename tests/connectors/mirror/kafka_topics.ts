@@ -108,7 +108,8 @@ export const topicSituations: Situations = {
         server.createTopic(topic, 1, compact).then(() => true, () => false)
       );
     };
-    const stage = { ...trial.stage, memory: new Memory() };
+    const memory = new Memory();
+    const stage = { ...trial.stage, memory, gaps: memory };
     await using sink = await openSink(driver, trial.options, stage);
     const copy = async (id: number): Promise<void> => {
       await sink.write(changes.start());

@@ -1,26 +1,30 @@
 /** What a cluster keeps for a mirror, for tests without a router. */
-import type { ReadGap, SinkMemory } from "../../../lib/connector/contract.ts";
+import type {
+  ReadGap,
+  SinkGaps,
+  StageMemory,
+} from "../../../lib/connector/contract.ts";
 
-export class Memory implements SinkMemory {
-  #text: string | undefined;
+export class Memory implements StageMemory, SinkGaps {
+  readonly #texts = new Map<string, string>();
   /** Whether each gap is accepted, by its id. */
   readonly #gaps = new Map<string, boolean>();
 
-  load(): Promise<string | undefined> {
-    return Promise.resolve(this.#text);
+  load(name: string): Promise<string | undefined> {
+    return Promise.resolve(this.#texts.get(name));
   }
 
-  save(text: string): Promise<void> {
-    return Promise.resolve(void (this.#text = text));
+  save(name: string, text: string): Promise<void> {
+    return Promise.resolve(void this.#texts.set(name, text));
   }
 
-  keepGap({ id }: ReadGap): Promise<void> {
+  keep({ id }: ReadGap): Promise<void> {
     return Promise.resolve(
       void this.#gaps.set(id, this.#gaps.get(id) ?? false),
     );
   }
 
-  passGaps(): Promise<void> {
+  pass(): Promise<void> {
     return this.#gaps.values().every(Boolean)
       ? Promise.resolve()
       : new Promise(() => {});

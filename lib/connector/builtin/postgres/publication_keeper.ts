@@ -10,7 +10,7 @@ import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
 import { answerOf } from "../../connection/session_writer.ts";
-import type { ReadGap, SourceNote } from "../../contract.ts";
+import type { ReadGap, StageMemory } from "../../contract.ts";
 import {
   connect,
   disconnect,
@@ -59,7 +59,7 @@ export class PublicationKeeper {
   #entries: ReadonlyMap<number, number> = new Map();
   /** Changes when the publication is complete, so that a table can have a further gap later. */
   #round: string = crypto.randomUUID();
-  #note: SourceNote | undefined;
+  #memory: StageMemory | undefined;
   #noted = "";
 
   constructor(options: SourceOptions, slot: string, log: Log) {
@@ -69,10 +69,10 @@ export class PublicationKeeper {
   }
 
   /** Loads the last check of a user's publication, which can change while the source is stopped. */
-  async resume(note: SourceNote | undefined): Promise<void> {
-    if (!note || this.#options.tables) return;
-    this.#note = note;
-    this.#noted = await note.load();
+  async resume(memory: StageMemory | undefined): Promise<void> {
+    if (!memory || this.#options.tables) return;
+    this.#memory = memory;
+    this.#noted = await memory.load("note") ?? "";
     const seen: Seen | undefined = this.#noted
       ? JSON.parse(this.#noted)
       : undefined;
@@ -158,7 +158,7 @@ export class PublicationKeeper {
   }
 
   async #remember(publication: string): Promise<void> {
-    if (!this.#note) return;
+    if (!this.#memory) return;
     const seen: Seen = {
       publication,
       tables: this.#tables.toSorted(),
@@ -167,7 +167,7 @@ export class PublicationKeeper {
     const text = JSON.stringify(seen);
     if (text === this.#noted) return;
     const fits = text.length <= postgresNoteCharsMax;
-    await this.#note.save(fits ? text : "");
+    await this.#memory.save("note", fits ? text : "");
     this.#noted = text;
     if (fits) return;
     this.#log.warn(

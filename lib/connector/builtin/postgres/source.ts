@@ -182,7 +182,7 @@ class SlotReader implements Reader {
       await keepGap?.(gap);
       if (gaps.at(-1)?.id !== gap.id) gaps.push(gap);
     };
-    await this.#keeper.resume(read.note);
+    await this.#keeper.resume(this.#stage.memory);
     const prepared = yield* this.#prepare(sql, cursor, signal);
     const { origin, start, slotStart, endLsn, checksText, copy } = prepared;
     const slot = this.#slot;

@@ -23,3 +23,12 @@ Deno.test("Stall does not wait long for a stage that needs a repair", () => {
   const stall = new Stall(60_000);
   assertEquals(stall.observe(lastingTroubleMs, 0, [away, broken]), broken);
 });
+
+Deno.test("Stall knows an obstacle by its data, and not by the words of a server", () => {
+  const quoted = { ...away, message: "its library is not installed" };
+  const missing = { ...away, obstacle: { kind: "missing library" } } as const;
+  const observe = (trouble: typeof away) =>
+    new Stall(60_000).observe(lastingTroubleMs, 0, [trouble]);
+  assertEquals(observe(quoted), undefined);
+  assertEquals(observe(missing), missing);
+});

@@ -16,6 +16,7 @@ import { columnOf, notSent, type Tuple } from "../pgoutput.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
 import { Chunk, isSameKey, keyOf } from "./chunk.ts";
 import type { ChunkReader } from "./chunk_reader.ts";
+import type { Wait } from "./copy_report.ts";
 import {
   copyAgain,
   type CopyState,
@@ -87,11 +88,12 @@ export class Copier {
     this.visibility = new Visibility(parts.sql);
   }
 
-  /** Follows the words "waits for". */
-  get waitsFor(): string | undefined {
+  get waitsFor(): Wait | undefined {
     const isLate =
       systemClock.monotonicMs() - this.#markedMs > postgresStatusMs;
-    return this.#step && isLate ? "earlier changes to be read" : this.#waitsFor;
+    if (this.#step && isLate) return { waitsFor: "earlier changes to be read" };
+    const waitsFor = this.#waitsFor;
+    return waitsFor ? { waitsFor, isBlocked: true } : undefined;
   }
 
   /** True if the last `advance` found all markers arrived, and nothing to copy. */

@@ -1,7 +1,12 @@
 /** Reports how far a mirror is, also under backpressure. Only what the pipeline has settled counts. */
 import { systemClock } from "../../../../base/clock.ts";
 import { pause } from "../../../../base/pause.ts";
-import type { CopyReport, TableReport } from "../../../contract.ts";
+import {
+  type CopyReport,
+  reportName,
+  type TableReport,
+} from "../../../../mirror/copy_report.ts";
+import type { StageMemory } from "../../../contract.ts";
 import { LagAge } from "../../../source/lag_age.ts";
 import type { Sql } from "../database.ts";
 import { slotDistance } from "../lag.ts";
@@ -13,8 +18,13 @@ export interface ReportParts {
   readonly sql: Sql;
   readonly slot: string;
   readonly catalog: Catalog;
-  readonly waitsFor: () => string | undefined;
+  readonly waitsFor: () => Wait | undefined;
 }
+
+export type Wait = Pick<TableReport, "waitsFor" | "isBlocked">;
+
+export const forPipeline: Wait = { waitsFor: "the pipeline" };
+const noWait: Wait = { waitsFor: "" };
 
 /** Why matching tables are not published, by their names. */
 export type Unpublished = () => ReadonlyMap<string, string> | undefined;
@@ -31,14 +41,16 @@ export class CopyReporter {
 
   /** Reports until `signal` aborts. The read itself notices a server that fails. */
   async run(
-    report: (report: CopyReport) => Promise<void>,
+    memory: StageMemory,
     unpublished: Unpublished,
     signal: AbortSignal,
   ): Promise<void> {
     for (let waitMs = postgresReportMs / 4;; waitMs = postgresReportMs) {
       await pause(waitMs, signal);
       if (signal.aborted) return;
-      await this.#read(unpublished).then(report).catch(() => {});
+      await this.#read(unpublished).then((report) =>
+        memory.save(reportName, JSON.stringify(report))
+      ).catch(() => {});
     }
   }
 
@@ -47,13 +59,13 @@ export class CopyReporter {
     const distance = await slotDistance(sql, slot, this.cursor);
     const state = stateOf(this.cursor);
     const lagMs = this.#age.add(distance, systemClock.monotonicMs());
-    const reason = waitsFor() ??
-      (lagMs > 2 * postgresReportMs ? "the pipeline" : "");
+    const wait = waitsFor() ??
+      (lagMs > 2 * postgresReportMs ? forPipeline : noWait);
     return {
       tables: [
         ...Array.from(
           catalog.tables.values(),
-          (table) => tableReport(table, state, reason),
+          (table) => tableReport(table, state, wait),
         ),
         ...[...unpublished() ?? [], ...catalog.leftOut].map(leftOutReport),
       ],
@@ -63,14 +75,14 @@ export class CopyReporter {
 }
 
 function leftOutReport([name, reason]: [string, string]): TableReport {
-  const waitsFor = `a fix: ${reason}`;
-  return { name, phase: "left out", rowsCopied: 0, rowsEstimated: 0, waitsFor };
+  const wait = { waitsFor: `a fix: ${reason}`, isBlocked: true };
+  return { name, phase: "left out", rowsCopied: 0, rowsEstimated: 0, ...wait };
 }
 
 function tableReport(
   { id, schema, name: table, rows, partitions }: KnownTable,
   state: CopyState | undefined,
-  waitsFor: string,
+  wait: Wait,
 ): TableReport {
   const name = `${schema}.${table}`, { running } = state ?? {};
   if (running?.table === id) {
@@ -78,7 +90,7 @@ function tableReport(
     const rowsCopied = running.rows, estimate = part?.rows ?? rows;
     // Statistics can be old, or missing.
     const rowsEstimated = estimate && Math.max(estimate, rowsCopied);
-    return { name, phase: "copying", rowsCopied, rowsEstimated, waitsFor };
+    return { name, phase: "copying", rowsCopied, rowsEstimated, ...wait };
   }
   const isDone = state && hasCopy(state, id) &&
     !state.queue.some((job) => job.table === id);
@@ -87,6 +99,6 @@ function tableReport(
     phase: isDone ? "following" : "queued",
     rowsCopied: 0,
     rowsEstimated: rows,
-    waitsFor: isDone ? "" : running ? "its turn" : waitsFor,
+    ...isDone ? noWait : running ? { waitsFor: "its turn" } : wait,
   };
 }

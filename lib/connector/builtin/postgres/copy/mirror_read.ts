@@ -34,7 +34,12 @@ import { Catalog } from "./catalog.ts";
 import { ChunkReader } from "./chunk_reader.ts";
 import { Copier, type Read, type Step } from "./copier.ts";
 import { CopyRecords, type Place } from "./copy_records.ts";
-import { CopyReporter, type Unpublished } from "./copy_report.ts";
+import {
+  CopyReporter,
+  forPipeline,
+  type Unpublished,
+  type Wait,
+} from "./copy_report.ts";
 import {
   begin,
   type CopyState,
@@ -101,9 +106,9 @@ export class MirrorRead {
     this.#copier = new Copier({ sql, catalog, reader, slot, log }, state);
     this.observer = new StreamTables(options, this.#copier, catalog);
     this.#records = new CopyRecords(stage);
-    const waitsFor = (): string | undefined =>
+    const waitsFor = (): Wait | undefined =>
       systemClock.monotonicMs() - this.#heldSinceMs > postgresStatusMs
-        ? "the pipeline"
+        ? forPipeline
         : this.#copier.waitsFor;
     this.reporter = new CopyReporter({ sql, slot, catalog, waitsFor });
   }
@@ -112,12 +117,13 @@ export class MirrorRead {
     const close = (): Promise<unknown> =>
       Promise.all([disconnect(this.#sql), this.#reader.close()]);
     this.#signal.addEventListener("abort", close);
-    const { cursor = "", report } = stream.start, ended = new AbortController();
+    const { cursor = "" } = stream.start, ended = new AbortController();
     this.reporter.cursor = stateOf(cursor)?.offset === this.#copier.state.offset
       ? cursor
       : "";
     const signal = AbortSignal.any([this.#signal, ended.signal]);
-    if (report) void this.reporter.run(report, stream.unpublished, signal);
+    const { memory } = this.#stage;
+    if (memory) void this.reporter.run(memory, stream.unpublished, signal);
     try {
       for await (const event of this.#events(stream)) {
         this.#heldSinceMs = systemClock.monotonicMs();

@@ -1,0 +1,23 @@
+/** The progress of a copy, which its source keeps in the memory of its stage for the status. */
+
+/** The name of the text that has a report as JSON. */
+export const reportName = "report";
+
+/** How far the pipeline has come with the tables of a source that feeds a mirror. */
+export interface CopyReport {
+  readonly tables: readonly TableReport[];
+  /** The log that the server keeps for this source. */
+  readonly heldBytes: number;
+}
+
+export interface TableReport {
+  readonly name: string;
+  readonly phase: "left out" | "queued" | "copying" | "following";
+  readonly rowsCopied: number;
+  /** Zero if it is unknown. */
+  readonly rowsEstimated: number;
+  /** Follows the words "waits for". Empty if nothing holds the table up. */
+  readonly waitsFor: string;
+  /** True if the table waits for its server or for an operator, and not for the pipeline. */
+  readonly isBlocked?: boolean;
+}

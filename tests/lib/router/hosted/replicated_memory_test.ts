@@ -1,0 +1,80 @@
+import { assertEquals } from "@std/assert";
+import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
+import { gapKey } from "../../../../lib/router/hosted/gap_checkpoints.ts";
+import { ReplicatedMemory } from "../../../../lib/router/hosted/replicated_memory.ts";
+import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
+
+const { createPipeline, deletePipeline } = adminService.methods;
+const pipelineId = "orders";
+const stage = { pipelineId, stageId: "in" };
+
+function memoryOf(
+  cluster: StateCluster,
+  nodeId: number,
+  stageId = "in",
+): ReplicatedMemory {
+  const { replicated } = cluster.node(nodeId);
+  return new ReplicatedMemory(replicated, nodeId, { pipelineId, stageId });
+}
+
+async function create(cluster: StateCluster): Promise<void> {
+  const config = { ...pipelineConfig(), enabled: false };
+  await cluster.node(1).calls.unary(createPipeline, { config });
+}
+
+Deno.test("ReplicatedMemory keeps a text of any name for all routers, until its pipeline is deleted", async () => {
+  await using cluster = await StateCluster.start(3);
+  await create(cluster);
+  // The last three are also parts of the keys of gaps.
+  const names = ["note", "own", "0", "accepted", "copy"];
+  const load = (memory: ReplicatedMemory) =>
+    Promise.all(names.map((name) => memory.load(name)));
+  const nothing = names.map(() => undefined);
+  for (const name of names) await memoryOf(cluster, 1).save(name, `a ${name}`);
+  assertEquals(
+    await load(memoryOf(cluster, 2)),
+    names.map((name) => `a ${name}`),
+  );
+  assertEquals(await load(memoryOf(cluster, 2, "out")), nothing);
+  assertEquals(
+    cluster.node(2).replicated.state.checkpoints.get(gapKey(stage, 0)),
+    undefined,
+  );
+
+  await cluster.node(1).calls.unary(deletePipeline, {
+    pipelineId,
+    force: true,
+  });
+  await create(cluster);
+  assertEquals(await load(memoryOf(cluster, 3)), nothing);
+});
+
+Deno.test("ReplicatedMemory stores notes, types and histories as earlier routers read them", async () => {
+  await using cluster = await StateCluster.start(3);
+  await create(cluster);
+  await cluster.node(2).replicated.upToDate(new AbortController().signal);
+  await memoryOf(cluster, 2).save("types", '{"type":{"kind":"long"}}');
+  const memory = memoryOf(cluster, 1);
+  await memory.save("types", '{"type":{"kind":"int"}}');
+  await memory.save("note", "seen");
+  await memory.save("history", "written");
+
+  const { checkpoints, pipelines } = cluster.node(1).replicated.state;
+  const stored = (key: string) =>
+    new TextDecoder().decode(checkpoints.get(key)!.data);
+  const owner = `"pipelineId":"orders","stageId":"in","createdAtMs":${
+    pipelines.get(pipelineId)!.createdAtMs
+  }`;
+  const types = ["int", "long"].map((kind) =>
+    `{${owner},"type":{"kind":"${kind}"}}`
+  );
+  assertEquals(stored(gapKey(stage, "note")), `{${owner},"note":"seen"}`);
+  assertEquals(stored(gapKey(stage, "type-1")), types[0]);
+  assertEquals(
+    stored("orders/in"),
+    '{"cursor":"written","reserved":"1","epoch":0}',
+  );
+  assertEquals(await memoryOf(cluster, 3, "out").load("types"), `[${types}]`);
+  assertEquals(await memoryOf(cluster, 3).load("history"), "written");
+});
