@@ -3,7 +3,7 @@
  * HOME. With the argument `git`, it is installed from the last commit instead. These tests need
  * npm's registry.
  */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { zstdFrame } from "../../lib/formats/zstd.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { pageFiles } from "../../lib/router/dashboard/page_files.ts";
@@ -184,6 +184,12 @@ END
   );
   const advice = /npm install ioredis@[\d.]+/;
   await until(() => advice.test(router.output()));
+  // Nobody installs a library during a run, so `once` does not wait for it.
+  const once = await user.run(
+    `sed 's/template: tick/count: 1/' streamed.yaml > one.yaml
+    ${ctl} once one.yaml --wait 1h`,
+  );
+  assertMatch(once.stderr, /^Stopped at stage "out": .*npm install ioredis/m);
   await user.output(advice.exec(router.output())![0]);
   (await server.accept()).close();
   await user.output(`${ctl} delete --force streamed`);
