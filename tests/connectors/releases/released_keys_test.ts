@@ -10,12 +10,12 @@ import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import {
   releaseMissing,
   secondRelease,
+  withVersions,
 } from "../../fixtures/releases/released_source.ts";
 import {
   oddRecords,
   pushOddRecords,
 } from "../../fixtures/releases/second/odd_records.ts";
-import { withVersions } from "../../fixtures/releases/second/resumed_sources.ts";
 import {
   type Seen,
   WatchedRouter,
@@ -32,7 +32,7 @@ const shop = { id: "shop", source: "shop" };
 function assertSame(
   work: (router: WatchedRouter) => Promise<unknown>,
 ): Promise<void> {
-  return withVersions(async ({ folder, released, present }) => {
+  return withVersions(secondRelease, async ({ folder, released, present }) => {
     const results: unknown[] = [];
     for (const version of [released, present]) {
       if (results.length > 0) {
@@ -172,7 +172,7 @@ testOrSkip(
   missing,
   "a pipeline of the second release keeps its colliding keys, with a warning, until it sets own_keys",
   () =>
-    withVersions(async ({ released, present }) => {
+    withVersions(secondRelease, async ({ released, present }) => {
       const keys: string[] = [];
       await using http = Deno.serve(
         { hostname: "127.0.0.1", port: 0, onListen: () => {} },
@@ -223,7 +223,7 @@ testOrSkip(
   missing ?? natsMissing,
   "this version and the second release read each other's buffer",
   () =>
-    withVersions(async ({ folder, released, present }) => {
+    withVersions(secondRelease, async ({ folder, released, present }) => {
       const partitions = [0, 1, 2 ** 31 - 1];
       const results: Seen[][] = [];
       for (

@@ -12,6 +12,7 @@ import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import {
   releaseMissing,
   secondRelease,
+  withVersions,
 } from "../../fixtures/releases/released_source.ts";
 import { oddFiles } from "../../fixtures/releases/second/odd_files.ts";
 import { oddPayloads } from "../../fixtures/releases/second/odd_records.ts";
@@ -20,7 +21,6 @@ import {
   lastText,
   type Source,
   takeTurns,
-  withVersions,
 } from "../../fixtures/releases/second/resumed_sources.ts";
 import { watchedPipeline } from "../../fixtures/releases/second/watched_router.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -41,11 +41,13 @@ function compare(
     connector,
   }));
   const sources = stages.map(({ id }) => ({ id: `odd/${id}`, isAfter }));
-  return withVersions((versions) =>
-    takeTurns(versions, sources, async (router) => {
-      await router.apply(watchedPipeline("odd", stages));
-      await fill?.();
-    })
+  return withVersions(
+    secondRelease,
+    (versions) =>
+      takeTurns(versions, sources, async (router) => {
+        await router.apply(watchedPipeline("odd", stages));
+        await fill?.();
+      }),
   );
 }
 
