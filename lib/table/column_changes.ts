@@ -31,13 +31,14 @@ export function columnChanges(
   });
 }
 
-/** True if a column of the type `narrow` can become `wide`, and its values stay of the same sort. */
+/** True if a mirror may change a column of the type `narrow` to `wide`, because no value changes. */
 export function columnHolds(wide: string, narrow: string): boolean {
   if (wide === narrow) return true;
   // The copy of a `timestamp(6)` follows if the source drops the size.
   if (withoutSize(wide) === narrow) return false;
   const outer = typeNamed(wide), inner = typeNamed(narrow);
   const to = innermost(outer).kind, from = innermost(inner).kind;
-  // A text would sort in another way, and `jsonb` respells the values of `json`.
-  return holds(outer, inner) && to !== (to === from ? "json" : "string");
+  // A `uuid` does not sort as its text does, and `jsonb` does not keep the text of `json`.
+  if (to === "json" || to === "string" && from !== "string") return false;
+  return holds(outer, inner);
 }

@@ -49,7 +49,7 @@ const typeForm = new RegExp(
 /** Mirrors ask for the type of each value that they write. */
 const columnTypes = new WeakMap<SourceColumn, DataType>();
 
-/** The type of a column's values. A type that is not built in counts as its base, but for two extensions. */
+/** The type of a column's values. A type that is not built in counts as its base, except `hstore` and `ltree`. */
 export function columnType(column: SourceColumn): DataType {
   let type = columnTypes.get(column);
   if (type) return type;

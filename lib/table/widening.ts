@@ -19,7 +19,8 @@ import { columnDigitsMax, inferredDigitsMax } from "./limits.ts";
 
 /**
  * The narrowest type that holds the values of both types. The fields of `a` come first. For a part
- * without such a type, `onConflict` gets that part of `a`, and returns the result.
+ * without such a type, `onConflict` gets that part of `a`, and returns the result. An integer and a
+ * float are such a conflict.
  */
 export function joined(
   a: DataType,
@@ -42,7 +43,7 @@ export function joined(
   return joinedLeaf(a, b) ?? onConflict(a);
 }
 
-/** True if each value of the type `narrow` is also a value of `wide`. */
+/** True if each value of the type `narrow` is also a value of `wide`. Objects also need the same name. */
 export function holds(wide: DataType, narrow: DataType): boolean {
   return isSameType(joined(wide, narrow), wide);
 }
@@ -91,17 +92,17 @@ function joinedTexts(a: DataType, b: DataType): DataType {
 }
 
 function joinedIntegers(a: DataType, b: DataType): DataType | undefined {
-  const both = [a, b].map((type) => entryFor(integers, type));
-  const [kind] =
-    Object.entries(integers).find(([, { bits, isSigned }]) =>
-      both.every((each) =>
-        each &&
-        (each.isSigned === isSigned
-          ? bits >= each.bits
-          : isSigned && bits > each.bits)
-      )
-    ) ?? [];
-  return kind ? { kind: kind as IntegerKind } : undefined;
+  const kind = (Object.keys(integers) as IntegerKind[])
+    .find((kind) => holdsInteger(kind, a) && holdsInteger(kind, b));
+  return kind && { kind };
+}
+
+function holdsInteger(kind: IntegerKind, type: DataType): boolean {
+  const { bits, isSigned } = integers[kind]!, inner = entryFor(integers, type);
+  if (!inner) return false;
+  return isSigned === inner.isSigned
+    ? bits >= inner.bits
+    : isSigned && bits > inner.bits;
 }
 
 /** The result has more than `columnDigitsMax` digits only if it is `a` or `b`. */

@@ -12,10 +12,10 @@ export interface NewColumn {
   readonly type: DataType;
 }
 
-const text: DataType = { kind: "string" },
-  number: DataType = { kind: "bigDecimal" };
-const boolean: DataType = { kind: "boolean" },
-  json: DataType = { kind: "json" };
+const text: DataType = { kind: "string" };
+const number: DataType = { kind: "bigDecimal" };
+const boolean: DataType = { kind: "boolean" };
+const json: DataType = { kind: "json" };
 
 /**
  * The type of the JSON that starts with this byte. Undefined for null, and for 0. A text is never read as

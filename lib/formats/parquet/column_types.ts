@@ -1,4 +1,5 @@
 /** The schema of the rows that are written to Parquet, and how an Avro schema maps to it. */
+import { basicType } from "../../table/basic_type.ts";
 import {
   type DataType,
   type Numbers,
@@ -93,7 +94,7 @@ export function rowType(row: AvroType): ValueType {
 }
 
 function leafType(avro: AvroType): LeafType {
-  const leaf = leafOf(avroLeafType(avro));
+  const leaf = leafOf(basicType(avroLeafType(avro)));
   if (leaf) return leaf;
   throw new InvalidSchema(
     `for Parquet, a decimal must have at most ${columnDigitsMax} digits`,

@@ -1,6 +1,5 @@
 /** The types of the single values that are written to Parquet. */
 import type { ByteWriter } from "../../data/byte_writer.ts";
-import { basicType } from "../../table/basic_type.ts";
 import type { DataType, Numbers, TimeType } from "../../table/data_type.ts";
 import { inferredDigitsMax } from "../../table/limits.ts";
 import { Misfit } from "../misfit.ts";
@@ -83,9 +82,8 @@ const plainTypes = new Map(
   ].map((leaf) => [leaf.type.kind, leaf]),
 );
 
-/** Undefined unless `type` is the type of a single value. */
-export function leafOf(given: DataType): LeafType | undefined {
-  const type = basicType(given);
+/** `type` must be a result of `basicType`. Undefined unless it is the type of a single value. */
+export function leafOf(type: DataType): LeafType | undefined {
   if (type.kind === "time") return timeType(type);
   return type.kind === "decimal"
     ? decimalLeaf(type.digits + type.scale, type.scale)
@@ -99,16 +97,14 @@ export function leafOf(given: DataType): LeafType | undefined {
 export function exactLeafOf(type: DataType): LeafType | undefined {
   if (type.kind === "bytes" && type.isHex) return hexType;
   const leaf = leafOf(type);
-  const basic = leaf?.type ?? type;
-  if (!leaf || !/^(int|long|decimal|float|double|time)$/.test(basic.kind)) {
-    return leaf;
-  }
+  const isNumeric = /^(int|long|decimal|float|double)$/.test(type.kind);
+  if (!leaf || !isNumeric && type.kind !== "time") return leaf;
   return {
     ...leaf,
     encode(value, out) {
-      const rule = basic.kind === "time"
-        ? timeRule(value, basic)
-        : numberRule(value, basic);
+      const rule = type.kind === "time"
+        ? timeRule(value, type)
+        : numberRule(value, type);
       if (rule) throw Misfit.of(rule, value);
       leaf.encode(value, out);
     },

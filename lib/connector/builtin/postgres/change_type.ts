@@ -18,7 +18,7 @@ export function changeType(tables: readonly Table[]): DataType {
   return joined({ kind: "object", fields }, row);
 }
 
-/** Has basic types, as the cluster joins these with what other routers have announced. */
+/** The types are basic before they are joined, so that routers of all versions announce the same. */
 function rowType({ id, columns }: Table): DataType {
   const fields = columns.map(({ name, type, modifier }) =>
     [name, basicType(typeWithId(type, modifier))] as const

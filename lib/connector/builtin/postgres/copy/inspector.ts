@@ -1,5 +1,4 @@
 /** Reads the source's rows for `verify`, as a copy would send them. Each query is a short transaction. */
-import { withoutSize } from "../../../../table/postgres_types.ts";
 import { Buffer } from "node:buffer";
 import postgres from "postgres";
 import { systemClock } from "../../../../base/clock.ts";
@@ -7,6 +6,7 @@ import { Code, ConveyorError } from "../../../../base/errors.ts";
 import { pause } from "../../../../base/pause.ts";
 import { positionText } from "../../../../data/table_change.ts";
 import { tableLabel } from "../../../../mirror/stops.ts";
+import { withoutSize } from "../../../../table/postgres_types.ts";
 import type { StageContext, TableName } from "../../../contract.ts";
 import type {
   Backlog,
