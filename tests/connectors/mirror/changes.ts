@@ -11,6 +11,9 @@ import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 
 type Row = { readonly [column: string]: unknown };
 
+/** The columns that an update omits. */
+export const unchanged: readonly string[] = ["big"];
+
 /** Makes the records of one table, each at the next position. */
 export class Changes {
   table: SourceTable;
@@ -47,6 +50,15 @@ export class Changes {
 
   put(after: Row, more: object = {}): Partial<Record> {
     return this.#record({ op: "update", after, ...more });
+  }
+
+  /** Changes a key, and omits the large value. */
+  move(from: number, id: number): Partial<Record> {
+    return this.put({ id }, { before: { id: from }, unchanged });
+  }
+
+  remove(id: number): Partial<Record> {
+    return this.put({ id }, { op: "delete", before: { id }, after: null });
   }
 
   #notice(notice: Notice): Partial<Record> {

@@ -48,16 +48,6 @@ export const topicSituations: Situations = {
     await server.createTopic(trial.topic);
     await server.produce(trial.topic, ["foreign"]);
     await assertRejects(
-      () => trial.check({ name: "taken" }),
-      Error,
-      "replace_rows",
-    );
-    await assertRejects(
-      () => trial.write(changes.start()),
-      Error,
-      "replace_rows",
-    );
-    await assertRejects(
       () => trial.check({ name: "a b" }, { name: "a_b" }),
       Error,
       'both have the topic "public.a_b"',

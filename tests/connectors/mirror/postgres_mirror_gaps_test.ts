@@ -15,65 +15,23 @@ testOrSkip(postgresMissing, "a mirror that lacks rows", async (t) => {
     insert into items select n, 'name ' || n from generate_series(1, 5) n`;
   const others = items.replaceAll("items", "others");
 
-  await t.step(
-    "says that a new target has missed the copy, and recopy mends it",
-    async () => {
-      await using trial = await start("late");
-      const { source, target } = trial;
-      await source.unsafe(`${items}; ${others}`);
-      await trial.apply({ sink: { table: "first.{{table}}" } });
-      await until(async () =>
-        (await router.ctl("status")).stdout.includes("2 of 2 tables copied")
-      );
-      assertStringIncludes(
-        await trial.apply(),
-        "The target has none of the tables",
-      );
-      await source`delete from items where id = 1`;
-      await trial.stopped("copy", "Run: conveyor recopy late");
-      await source`delete from others where id = 1`;
-      await router.ctl("recopy", "late", "items");
-      await source`delete from others where id = 2`;
-      await trial.equal();
-      assertEquals((await target`table first.items`).length, 5);
-
-      // The earlier acceptance must not hide a second loss.
-      await target`drop table others`;
-      await source`delete from others where id = 3`;
-      await trial.stopped("copy", "Run: conveyor recopy late");
-      await router.ctl("gaps", "accept", "late");
-      await trial.equal();
-      assertEquals((await router.ctl("gaps", "-o", "json")).stdout, "[]\n");
-
-      // These tables have missed the changes since the first recopy.
-      await trial.apply({ sink: { table: "first.{{table}}" } });
-      await source`delete from items where id = 2`;
-      await trial.stopped("copy", "Run: conveyor recopy late");
-    },
-  );
-
-  await t.step(
-    "notices a target that was restored while no router ran",
-    async () => {
-      await using trial = await start("restored");
-      const { source, target } = trial;
-      await source.unsafe(`${items}; ${others}`);
-      await trial.apply();
-      await trial.equal();
-      await target`create table conveyor.backup as table conveyor.mirrors`;
-      await source`delete from items where id = 1`;
-      await trial.equal();
-      await router.ctl("disable", "restored");
-      await router.restart("SIGTERM");
-      await target.unsafe(`insert into items values (1, 'name 1');
-      truncate conveyor.mirrors; insert into conveyor.mirrors table conveyor.backup`);
-      await router.ctl("enable", "restored");
-      await trial.stopped("copy", "has lost changes");
-      await source`delete from others where id = 1`;
-      await router.ctl("recopy", "restored");
-      await trial.equal();
-    },
-  );
+  await t.step("stops if it goes back to tables that it had left", async () => {
+    await using trial = await start("left");
+    const sink = { table: "first.{{table}}" };
+    await trial.source.unsafe(items);
+    await trial.apply({ sink });
+    await until(async () =>
+      (await router.ctl("status")).stdout.includes("1 of 1 tables copied")
+    );
+    await trial.apply();
+    await trial.source`delete from items where id = 1`;
+    await trial.stopped("copy", "Run: conveyor recopy left");
+    await router.ctl("recopy", "left");
+    await trial.equal();
+    await trial.apply({ sink });
+    await trial.source`delete from items where id = 2`;
+    await trial.stopped("copy", "Run: conveyor recopy left");
+  });
 
   await t.step(
     "reports the changes that it has missed while it was no mirror",

@@ -76,26 +76,6 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
   );
 
   await t.step(
-    "keeps omitted values, also in a repeated change of the key",
-    async () => {
-      const c = new Changes("large");
-      const unchanged = ["big"];
-      await using sink = await open("large");
-      await sink.write([...c.start(), c.put({ id: 1, big: "kept" })]);
-      const move = c.put({ id: 2, email: "b" }, {
-        before: { id: 1 },
-        unchanged,
-      });
-      await sink.write([move]);
-      await sink.write([move]);
-      await sink.write(
-        [2, 9].map((id) => c.put({ id, email: "c" }, { unchanged })),
-      );
-      assertEquals(await rows("large"), ["(2,c,kept)"]);
-    },
-  );
-
-  await t.step(
     "copies over rows that changes have written, and a new copy removes old rows",
     async () => {
       await withEmails("again");
@@ -183,7 +163,6 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
       for (const record of [c.announce({ hasCopy: true }), c.put({ id: 1 })]) {
         assertStringIncludes(await stop(sink.write([record])), startOver);
       }
-      assertStringIncludes(await stop(sink.write(["{}"])), "keep the metadata");
       await sink.write([...c.start(), c.put({ id: 1 })]);
       await sql`update conveyor.mirrors set position = '', writes = 0 where mirror = 'lost/stage'`;
       assertStringIncludes(
@@ -208,30 +187,17 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
     },
   );
 
-  await t.step(
-    "takes no table that has rows or another owner, unless the options say so",
-    async () => {
-      await sql`create table theirs as select 1 as id`;
-      const c = new Changes("theirs");
-      const batch = [...c.start(), c.copied({ id: 2 }), c.end()];
-      await using careful = await open("theirs");
-      assertStringIncludes(
-        await stop(careful.write(batch)),
-        "replace_rows: true",
-      );
-      await using sink = await open("theirs", { replace_rows: true });
-      await sql.unsafe(
-        /Run there: (.*)/.exec(await stop(sink.write(batch)))![1]!,
-      );
-      await sink.write(batch);
-      assertEquals(await rows("theirs"), ["(2,,)"]);
-      await using rival = await open("rival", { replace_rows: true });
-      assertStringIncludes(
-        await stop(rival.write(batch)),
-        "stage theirs/stage keeps",
-      );
-    },
-  );
+  await t.step("shows the statement for a table without a key", async () => {
+    await sql`create table theirs as select 1 as id`;
+    const c = new Changes("theirs");
+    const batch = [...c.start(), c.copied({ id: 2 }), c.end()];
+    await using sink = await open("theirs", { replace_rows: true });
+    await sql.unsafe(
+      /Run there: (.*)/.exec(await stop(sink.write(batch)))![1]!,
+    );
+    await sink.write(batch);
+    assertEquals(await rows("theirs"), ["(2,,)"]);
+  });
 
   await t.step(
     "lets a migration outlive the timeout of its batch",

@@ -123,7 +123,7 @@ testOrSkip(postgresMissing, "a mirror of PostgreSQL", async (t) => {
   );
 
   await t.step(
-    "is refused if it would write its source, or remove rows unasked",
+    "is refused if it would write its source, and knows its tables after a delete",
     async () => {
       await using trial = await start("refusals");
       const { source, target, urls: [url] } = trial;
@@ -139,13 +139,7 @@ testOrSkip(postgresMissing, "a mirror of PostgreSQL", async (t) => {
           "would come back without end",
         );
       }
-      assertStringIncludes(
-        await trial.refusal({ sink: { table: "a.b" } }),
-        "both have the target",
-      );
-      await target.unsafe(`${items}; insert into items values (99)`);
-      assertStringIncludes(await trial.refusal(), "replace_rows: true");
-      await trial.apply({ sink: { replace_rows: true } });
+      await trial.apply();
       await trial.equal();
       await trial.delete();
       await source`delete from items where id < 3`;

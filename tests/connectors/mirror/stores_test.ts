@@ -1,6 +1,6 @@
 /**
- * The mirrors in ClickHouse, OpenSearch and SQLite. The first steps make their own records, for repeats and races
- * that a source rarely shows. The last ones run a pipeline from PostgreSQL.
+ * What is special to the mirrors in ClickHouse, OpenSearch and SQLite. The first steps make their own records. The
+ * last ones run a pipeline from PostgreSQL with every type.
  */
 import { assertEquals, assertMatch } from "@std/assert";
 import { clickHouseSink } from "../../../lib/connector/builtin/clickhouse/definition.ts";
@@ -16,27 +16,14 @@ import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { openSearchMissing } from "../servers/opensearch.ts";
 import { postgresMissing } from "../servers/postgres.ts";
 import { pythonMissing } from "../servers/python_server.ts";
-import { Changes } from "./changes.ts";
-import {
-  foreignStep,
-  pipelineSteps,
-  remove,
-  sharedSteps,
-  stop,
-  trialOf,
-  unchanged,
-} from "./store_steps.ts";
+import { Changes, unchanged } from "./changes.ts";
+import { pipelineSteps, stop, trialOf } from "./store_steps.ts";
 import { clickHouseTarget, openSearchTarget, sqliteTarget } from "./stores.ts";
 
 testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
   await using target = sqliteTarget();
   const trial = await trialOf(sqliteSink, target), { file } = target;
   const { open, rows } = trial;
-  await sharedSteps(t, trial);
-  await foreignStep(t, trial, () =>
-    Promise.resolve(file.exec(
-      "create table public_foreign (id integer primary key); insert into public_foreign values (9)",
-    )));
 
   await t.step("writes nothing of a refused batch, and goes on", async () => {
     const c = new Changes("refused");
@@ -65,26 +52,13 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
     assertMatch(await stop(sink.write([c.put({ id: "07" })])), /cannot hold/);
   });
 
-  await pipelineSteps(
-    t,
-    target,
-    undefined,
-    () => Promise.resolve(file.exec("drop table public_keys")),
-  );
+  await pipelineSteps(t, target);
 });
 
 testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
   await using target = await clickHouseTarget();
   const trial = await trialOf(clickHouseSink, target), { sql } = target;
   const { open, check, rows } = trial;
-  await sharedSteps(t, trial);
-  await foreignStep(t, trial, async () => {
-    await sql(
-      `CREATE TABLE public_foreign (id Int32, _conveyor_version UInt128, _conveyor_deleted UInt8)
-      ENGINE ReplacingMergeTree(_conveyor_version, _conveyor_deleted) ORDER BY id`,
-    );
-    await sql("INSERT INTO public_foreign VALUES (9, 1000000000000000, 0)");
-  });
 
   await t.step("stops at a refused change, and goes on", async () => {
     const c = new Changes("refused");
@@ -122,12 +96,8 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
       /another key, engine or version.*CREATE TABLE/,
     );
     assertMatch(
-      await stop(check("a", [], { database: "no" })),
+      await stop(check("a", { database: "no" })),
       /CREATE DATABASE/,
-    );
-    assertMatch(
-      await stop(check("a", ["a", "b"], { table: "c" })),
-      /both have/,
     );
   });
 
@@ -141,7 +111,7 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
   await pipelineSteps(t, target, () =>
     hasTypes(
       "String String Decimal(5, 2) Float32 Float64 DateTime64(6, 'UTC') Date32 Int32 UInt128 UInt8",
-    ), () => sql("RENAME TABLE public_keys TO old_keys"));
+    ));
   await t.step("only the columns that need it become text", () =>
     hasTypes(
       "String String String Float64 Float64 String String String UInt128 UInt8 Float64",
@@ -155,12 +125,6 @@ testOrSkip(
     await using target = await openSearchTarget();
     const trial = await trialOf(elasticsearchSink, target), { server } = target;
     const { open, rows } = trial;
-    await sharedSteps(t, trial);
-    await foreignStep(
-      t,
-      trial,
-      () => server.ask("PUT", "public.foreign/_doc/9", { id: 9 }),
-    );
 
     await t.step("a refused move keeps the old key's values", async () => {
       const c = new Changes("refused");
@@ -193,7 +157,7 @@ testOrSkip(
         await using sink = await open("forgets");
         const old = [...c.start(), c.put({ id: 1 })];
         await sink.write(old);
-        await sink.write([remove(c, 1)]);
+        await sink.write([c.remove(1)]);
         await server.restart();
         await using other = await open("forgets");
         await other.write(old);

@@ -1,33 +1,17 @@
-/** Lookup stages with `postgres` and `sqlite`, in a router. A `sqlite` sink keeps the metadata that they add. */
-import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { AdminClient } from "../../../clients/admin_client.ts";
+/** What is special to the lookups of `postgres` and `sqlite`. The acceptance suite has their situations. */
+import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import { Code } from "../../../lib/base/errors.ts";
 import { postgresLookup } from "../../../lib/connector/builtin/postgres/definition.ts";
 import { driver as postgresDriver } from "../../../lib/connector/builtin/postgres/lookup.ts";
 import { sqliteLookup } from "../../../lib/connector/builtin/sqlite/definition.ts";
 import { driver as sqliteDriver } from "../../../lib/connector/builtin/sqlite/lookup.ts";
-import type { Outage } from "../../contract/acceptance/subject.ts";
-import { Trial } from "../../contract/acceptance/trial.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
-import {
-  bytesOf,
-  optionsOf,
-  stageOf,
-} from "../../fixtures/drivers/direct_stage.ts";
+import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { SqliteFile } from "../sqlite/file.ts";
-
-interface Subject {
-  readonly name: string;
-  readonly place: object;
-  readonly outage: Outage;
-  exec(sql: string): unknown;
-  /** An expression that fails for the row 2. */
-  readonly failing: string;
-}
 
 const query = "select name, zip from customers where id = $1;";
 const call = {
@@ -63,235 +47,18 @@ function pipelineOf(
   });
 }
 
-async function steps(
-  t: Deno.TestContext,
-  { name, place, outage, exec, failing }: Subject,
-  router: HostedRouter,
-  out: SqliteFile,
-): Promise<void> {
-  await using admin = await AdminClient.connect(router.url);
-  await exec(`
-    create table customers (id bigint primary key, name text, zip text);
-    insert into customers values (1, 'Zoë "Z"', '007'), (2, '', null), (9007199254740993, 'big', '007')`);
-  const textOf = (id: string, query: string, lookup: object = {}) =>
-    pipelineOf(id, { [name]: { ...place, query } }, lookup, out.path);
-  const step = (
-    title: string,
-    [query, lookup]: readonly [string, object?],
-    run: (
-      push: (...payloads: string[]) => Promise<unknown[]>,
-      trial: Trial,
-    ) => Promise<void>,
-  ) =>
-    t.step(title, async () => {
-      await using trial = new Trial(name, "sink", router, admin);
-      const { id } = trial;
-      await admin.putPipeline(
-        readPipelines(id, textOf(id, query, lookup))[0]!.config,
-      );
-      let seen = 0;
-      await trial.run(() =>
-        run(async (...payloads) => {
-          await trial.push(
-            payloads.map((each) => ({ payload: bytesOf(each) })),
-          );
-          const rows = out.values(`select * from "${id}"`).slice(seen);
-          seen += rows.length;
-          return rows.map(([found]) => JSON.parse(found as string));
-        }, trial)
-      );
-    });
-  const reasons = async (trial: Trial) =>
-    (await trial.takeDeadLetters()).map((each) => each.errorMessage).sort()
-      .join("\n");
-  const zoe = { name: 'Zoë "Z"', zip: "007" };
-
-  await step(
-    "adds exact values, and lets a miss pass",
-    [query],
-    async (push) => {
-      assertEquals(
-        await push(
-          ...["1", '"1"', "2", "9007199254740993", "9007199254740992"]
-            .concat([
-              '""',
-              '"x\' or 1=1"',
-              "1.5",
-              "null",
-              '"\\u0000"',
-              "[1]",
-              "1",
-            ])
-            .map((id) => `{"id":${id}}`),
-          "{}",
-        ),
-        [
-          zoe,
-          zoe,
-          { name: "" },
-          { name: "big", zip: "007" },
-          ...Array(7).fill({}),
-          zoe,
-          {},
-        ],
-      );
-    },
-  );
-
-  await step("takes several keys, a prefix, and drops a miss", [
-    "select id from customers where name = $2 and zip = $1 -- $3",
-    {
-      key_fields: ["json.a.zip", "json.name"],
-      output_prefix: "c.",
-      on_miss: "drop",
-    },
-  ], async (push) => {
-    assertEquals(
-      await push(
-        '{"a":{"zip":"7"},"name":"big"}',
-        '{"a":{"zip":"007"},"name":"big"}',
-      ),
-      [{ "c.id": "9007199254740993" }],
-    );
-  });
-
-  await step("fails only the records that are at fault", [
-    `select name, ${failing} as n from customers where id = $1`,
-    { on_miss: "error" },
-  ], async (push, trial) => {
-    await exec(`insert into customers values (4, '${"x".repeat(70_000)}', '')`);
-    assertEquals(
-      (await push(...[1, 2, 4, 5, 1].map((id) => `{"id":${id}}`), "{")).length,
-      2,
-    );
-    assertMatch(
-      await reasons(trial),
-      /refused the lookup.*\n.*must be JSON.*\n.*at most 65536 bytes.*\n.*found nothing[^\n]*$/,
-    );
-    await exec("delete from customers where id = 4");
-  });
-
-  await step("fails a record with several rows", [
-    "select id from customers where zip = $1 or name = $1",
-  ], async (push, trial) => {
-    assertEquals((await push('{"id":"big"}', '{"id":"007"}')).length, 1);
-    assertMatch(await reasons(trial), /^The query finds several rows[^\n]*$/);
-  });
-
-  await step("does not wait if all records fail", [
-    "select id from customers where zip = $1 or name = $1",
-    { on_miss: "error" },
-  ], async (push, trial) => {
-    assertEquals(await push('{"id":"big"}'), [{ id: "9007199254740993" }]);
-    for (const record of ['{"id":"007"}', '{"id":"none"}', "{"]) {
-      assertEquals(await push(...Array(6).fill(record)), []);
-    }
-    assertEquals((await reasons(trial)).split("\n").length, 18);
-  });
-
-  await step("keeps a bounded cache, and follows a new column", [
-    "select * from prices where id = $1",
-    { cache_ttl: "1h", cache_entries: 2 },
-  ], async (push) => {
-    await push('{"id":1}', '{"id":2}');
-    await exec(
-      "alter table prices add more text; update prices set more = 'm'",
-    );
-    assertEquals(await push('{"id":1}'), [{ id: "1" }]);
-    await push('{"id":3}');
-    assertEquals(await push('{"id":1}', '{"id":2}'), [{ id: "1" }, {
-      id: "2",
-      more: "m",
-    }]);
-  });
-
-  await step(
-    "lets records wait while the database is away",
-    [query],
-    async (push, trial) => {
-      await push('{"id":1}');
-      const { pushing } = await trial.during(outage, async () => {
-        const pushing = push('{"id":1}'), isAcked = trial.begin(pushing);
-        await trial.reported();
-        await trial.until(async () =>
-          (await trial.stages())["find"]!.errors > 1n
-        );
-        assert(!isAcked());
-        return { pushing };
-      });
-      assertEquals(await pushing, [zoe]);
-    },
-  );
-
-  await t.step("apply refuses a query that cannot work", async () => {
-    for (
-      const [query, reason] of [
-        ["select nme from customers where id = $1", /nme/],
-        [
-          "select id, id from customers where id = $1",
-          /two columns named "id"/,
-        ],
-        ["delete from customers where id = $1 returning id", /syntax error/],
-      ] as const
-    ) {
-      const { config } = readPipelines("bad", textOf("bad", query))[0]!;
-      assertMatch(
-        (await rejection(admin.putPipeline(config), Code.InvalidArgument))
-          .message,
-        reason,
-      );
-    }
-  });
-}
-
-const prices =
-  "create table prices (id int); insert into prices values (1), (2)";
-
 testOrSkip(postgresMissing, "lookups in databases", async (t) => {
   await using server = await PostgresServer.start();
-  using out = new SqliteFile(), file = new SqliteFile();
+  using out = new SqliteFile();
   const { sql, url } = server;
   await using router = await HostedRouter.start({
     args: [
       "--connector-dirs",
-      `${out.folder},${file.folder}`,
+      out.folder,
       "--connector-hosts",
       new URL(url).host,
     ],
   });
-  file.exec(prices);
-  await sql.unsafe(prices);
-
-  await t.step("sqlite", (t) =>
-    steps(
-      t,
-      {
-        name: "sqlite",
-        place: { path: file.path },
-        outage: {
-          kill: () => Deno.rename(file.path, `${file.path}.away`),
-          restart: () => Deno.rename(`${file.path}.away`, file.path),
-        },
-        exec: (text) => file.exec(text),
-        failing: "json(iif(id = 2, '{', '1'))",
-      },
-      router,
-      out,
-    ));
-
-  await t.step("postgres", (t) =>
-    steps(
-      t,
-      {
-        name: "postgres",
-        place: { url },
-        outage: server,
-        exec: (text) => sql.unsafe(text),
-        failing: "1 / (id - 2)",
-      },
-      router,
-      out,
-    ));
 
   await t.step("apply refuses what is not granted", async () => {
     const apply = async (connector: object) =>

@@ -2,56 +2,67 @@
  * Defines the acceptance test of a connector: each situation of each role, with one server and one
  * router. Arguments choose situations by name: `deno task test FILE -- "sink outage"`.
  */
-import { assertEquals } from "@std/assert";
 import { AdminClient } from "../../../clients/admin_client.ts";
-import { connectorNamed } from "../../../lib/connector/builtin/connectors.ts";
 import type { Role } from "../../../lib/connector/contract.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { changeSituations, DirectMirror } from "./change_situations.ts";
 import { faultSituations } from "./fault_situations.ts";
+import { lookupSituations } from "./lookup_situations.ts";
+import { Mirror } from "./mirror.ts";
+import { mirrorSituations } from "./mirror_situations.ts";
+import type { SourceServer } from "./mirror_subject.ts";
 import { sinkSituations } from "./sink_situations.ts";
 import { sourceSituations } from "./source_situations.ts";
-import type { Subject } from "./subject.ts";
+import type { Part, Subject } from "./subject.ts";
 import { tableSituations } from "./table_situations.ts";
 import { Trial } from "./trial.ts";
 
-interface Step<Server> {
+interface Step {
   readonly role: Role;
-  readonly name: string;
-  readonly exempt: object | undefined;
-  readonly run: (trial: Trial, server: Server) => Promise<void>;
+  readonly title: string;
+  /** The reason why the step does not run. */
+  readonly skipped: string | undefined;
+  readonly run: (trial: Trial) => Promise<void>;
+}
+
+/** Set while `subjectsIn` imports a file. */
+let collected: Subject<unknown>[] | undefined;
+
+/** Returns the subjects of a connector's file, and defines no test for them. */
+export async function subjectsIn(file: URL): Promise<Subject<unknown>[]> {
+  const subjects = collected = [];
+  await import(file.href).finally(() => collected = undefined);
+  return subjects;
 }
 
 export function accept<Server = undefined>(subject: Subject<Server>): void {
+  if (collected) return void collected.push(subject);
   const { connector, variant, missing } = subject;
-  for (const role of variant ? [] : ["source", "sink"] as const) {
-    assertEquals(
-      role in subject,
-      role in connectorNamed(connector)!,
-      `the ${role} of "${connector}" needs a subject`,
-    );
-  }
   testOrSkip(
     missing,
     `acceptance of ${connector} ${variant ?? ""}`.trim(),
     async (t) => {
       await using server = await subject.start?.();
+      await using sources = new AsyncDisposableStack();
       await using router = await HostedRouter.start({ port: freePort() });
       await using admin = await AdminClient.connect(router.url);
-      for (const { role, name, exempt = {}, run } of stepsOf(subject)) {
-        const title = `${role} ${name}`;
+      const steps = [
+        ...stepsOf(subject, server as Server),
+        ...mirrorStepsOf(subject, server as Server, sources),
+      ];
+      for (const { role, title, skipped, run } of steps) {
         if (
           Deno.args.length > 0 &&
           !Deno.args.some((text) => title.includes(text))
         ) continue;
-        const reason = Reflect.get(exempt, name);
         await t.step({
-          name: reason ? `${title} (cannot apply: ${reason})` : title,
-          ignore: Boolean(reason),
+          name: skipped ? `${title} (${skipped})` : title,
+          ignore: Boolean(skipped),
           fn: async () => {
             await using trial = new Trial(connector, role, router, admin);
-            await trial.run(() => run(trial, server as Server));
+            await trial.run(() => run(trial));
           },
         });
       }
@@ -60,41 +71,88 @@ export function accept<Server = undefined>(subject: Subject<Server>): void {
 }
 
 function* stepsOf<Server>(
-  { source, sink, faults, table }: Subject<Server>,
-): Generator<Step<Server>> {
-  for (
-    const [name, situation] of source ? Object.entries(sourceSituations) : []
-  ) {
-    yield {
-      role: "source",
-      name,
-      exempt: source!.exempt,
-      run: (trial, server) =>
-        situation(trial, async (plan) => {
-          const origin = await source!.open(trial, server, plan);
-          if (origin.rowsIn) trial.receiver.rowsIn = origin.rowsIn;
-          return origin;
-        }),
-    };
-  }
-  yield* sinkSteps(sink, sinkSituations);
-  yield* sinkSteps(faults, faultSituations);
-  yield* sinkSteps(table, tableSituations);
+  { source, sink, faults, table, lookup }: Subject<Server>,
+  server: Server,
+): Generator<Step> {
+  yield* steps(
+    "source",
+    source,
+    sourceSituations,
+    (situation, trial) =>
+      situation(trial, async (plan) => {
+        const origin = await source!.open(trial, server, plan);
+        if (origin.rowsIn) trial.receiver.rowsIn = origin.rowsIn;
+        return origin;
+      }),
+  );
+  const opened = <Place>(
+    role: Role,
+    part: Part<Server, Place> | undefined,
+    situations: Record<string, (trial: Trial, place: Place) => Promise<void>>,
+  ) =>
+    steps(
+      role,
+      part,
+      situations,
+      async (situation, trial) =>
+        await situation(trial, await part!.open(trial, server)),
+    );
+  yield* opened("sink", sink, sinkSituations);
+  yield* opened("sink", faults, faultSituations);
+  yield* opened("sink", table, tableSituations);
+  yield* opened("lookup", lookup, lookupSituations);
 }
 
-function sinkSteps<Server, Target>(
-  sink: {
-    readonly exempt?: object;
-    open(trial: Trial, server: Server): Target | Promise<Target>;
-  } | undefined,
-  situations: Record<string, (trial: Trial, target: Target) => Promise<void>>,
-): Step<Server>[] {
-  if (!sink) return [];
-  return Object.entries(situations).map(([name, situation]) => ({
-    role: "sink",
-    name,
-    exempt: sink.exempt,
-    run: async (trial, server) =>
-      await situation(trial, await sink.open(trial, server)),
-  }));
+/** The server of a source starts with its first situation. `sources` closes it. */
+function* mirrorStepsOf<Server>(
+  { mirror }: Subject<Server>,
+  server: Server,
+  sources: AsyncDisposableStack,
+): Generator<Step> {
+  if (!mirror) return;
+  yield* steps(
+    "mirror",
+    mirror,
+    changeSituations,
+    async (situation, trial) =>
+      await situation(
+        new DirectMirror(trial, await mirror.open(trial, server)),
+      ),
+  );
+  for (const { connector, missing, start } of mirror.from) {
+    let source: SourceServer | undefined;
+    yield* steps(
+      "mirror",
+      mirror,
+      mirrorSituations,
+      async (situation, trial) => {
+        source ??= sources.use(await start());
+        const schema = trial.stack.use(await source.open(trial.name));
+        const copies = await mirror.open(trial, server);
+        await situation(new Mirror(trial, connector, schema, copies));
+      },
+    ).map((step) => ({
+      ...step,
+      title: `${step.title}, from ${connector}`,
+      skipped: step.skipped ?? (missing && `skipped: ${missing}`),
+    }));
+  }
+}
+
+function steps<Situation>(
+  kind: Role | "mirror",
+  part: { readonly exempt?: object } | undefined,
+  situations: Record<string, Situation>,
+  run: (situation: Situation, trial: Trial) => Promise<void>,
+): Step[] {
+  if (!part) return [];
+  return Object.entries(situations).map(([name, situation]) => {
+    const reason = Reflect.get(part.exempt ?? {}, name);
+    return {
+      role: kind === "mirror" ? "sink" : kind,
+      title: `${kind} ${name}`,
+      skipped: reason && `cannot apply: ${reason}`,
+      run: (trial) => run(situation, trial),
+    };
+  });
 }

@@ -8,6 +8,8 @@ import { until } from "../../fixtures/time/until.ts";
 export class Receiver {
   /** The rows that the receiver has acknowledged, with their repeats. */
   readonly rows: string[] = [];
+  /** The metadata of the records that it has acknowledged. */
+  readonly metadata: Record["metadata"][] = [];
   /** With this number of rows the receiver holds each batch without an answer. */
   limit = Infinity;
   /** The number of batches that it holds now. */
@@ -34,6 +36,7 @@ export class Receiver {
       throw new ConveyorError(Code.Unavailable, "The call has ended");
     }
     for (const row of rows) this.rows.push(row);
+    for (const { metadata } of records) this.metadata.push({ ...metadata });
   }
 
   /** Fails if a sink that drops repeats by their key would lose a row. */

@@ -1,7 +1,11 @@
 /** What a connector gives to the acceptance suite: its server, and ways to fill and read it. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
+import type { changeSituations } from "./change_situations.ts";
 import type { faultSituations } from "./fault_situations.ts";
+import type { lookupSituations } from "./lookup_situations.ts";
+import type { mirrorSituations } from "./mirror_situations.ts";
+import type { Copies, MirrorSource } from "./mirror_subject.ts";
 import type { sinkSituations } from "./sink_situations.ts";
 import type { sourceSituations } from "./source_situations.ts";
 import type { tableSituations } from "./table_situations.ts";
@@ -20,20 +24,22 @@ export interface Subject<Server> {
     readonly exempt?: Exemptions<typeof sourceSituations>;
     open(trial: Trial, server: Server, plan: Plan): Origin | Promise<Origin>;
   };
-  readonly sink?: {
-    readonly exempt?: Exemptions<typeof sinkSituations>;
-    open(trial: Trial, server: Server): Target | Promise<Target>;
-  };
+  readonly sink?: Part<Server, Target, typeof sinkSituations>;
   /** For a sink that puts fields into columns. */
-  readonly table?: {
-    readonly exempt?: Exemptions<typeof tableSituations>;
-    open(trial: Trial, server: Server): Promise<TableTarget>;
-  };
+  readonly table?: Part<Server, TableTarget, typeof tableSituations>;
   /** For a sink whose server runs the user's code. */
-  readonly faults?: {
-    readonly exempt?: Exemptions<typeof faultSituations>;
-    open(trial: Trial, server: Server): FaultyTarget | Promise<FaultyTarget>;
-  };
+  readonly faults?: Part<Server, FaultyTarget, typeof faultSituations>;
+  /** For a sink with `mirror: true`. Its situations run behind each source in `from`. */
+  readonly mirror?:
+    & Part<Server, Copies, typeof mirrorSituations & typeof changeSituations>
+    & { readonly from: readonly MirrorSource[] };
+  readonly lookup?: Part<Server, Database, typeof lookupSituations>;
+}
+
+/** Gives each situation of one file a new place. */
+export interface Part<Server, Opened, Situations = unknown> {
+  readonly exempt?: Exemptions<Situations>;
+  open(trial: Trial, server: Server): Opened | Promise<Opened>;
 }
 
 /** The situations that cannot apply, each with its reason. */
@@ -135,6 +141,14 @@ export interface FaultyTarget extends Target {
   failNext(writes: number): unknown;
   /** Refuses the password of `options`, and accepts it again. */
   readonly lockOut: Outage;
+}
+
+/** An empty database that a lookup reads. Its `options` lack the query. */
+export interface Database extends Place {
+  /** Runs statements of standard SQL. */
+  run(statements: string): unknown;
+  /** An expression that fails if the column `id` is 2. */
+  readonly failing: string;
 }
 
 /** Returns a part of a place that a situation cannot do without. */

@@ -60,8 +60,8 @@ export class Trial implements AsyncDisposable {
     const { id } = this;
     const connector = { [this.connector]: options };
     const at = this.connector === buffer ? "buffer" : this.role;
-    if (at !== "sink") await this.#serve();
-    const file = stringify({
+    if (at !== "sink") await this.serveReceiver();
+    return await this.applyFile({
       id,
       enabled,
       ...at === "buffer" && { buffer: connector },
@@ -71,8 +71,13 @@ export class Trial implements AsyncDisposable {
       ],
       edges: ["in -> out"],
     });
+  }
+
+  /** Applies a pipeline file with this content. Returns the warnings. */
+  async applyFile(content: object): Promise<string[]> {
+    const [file] = readPipelines(`${this.id}.yaml`, stringify(content));
     const warnings: string[] = [];
-    await this.admin.putPipeline(readPipelines(`${id}.yaml`, file)[0]!.config, {
+    await this.admin.putPipeline(file!.config, {
       onWarning: (warning) => warnings.push(warning),
     });
     return warnings;
@@ -197,7 +202,8 @@ export class Trial implements AsyncDisposable {
     }
   }
 
-  async #serve(): Promise<void> {
+  /** Registers `receiver` as the sink service with the id of the trial. */
+  async serveReceiver(): Promise<void> {
     if (this.#isServing) return;
     this.#isServing = true;
     const service = {

@@ -1,5 +1,4 @@
 /** `clickhouse` against chdb, the engine of ClickHouse. An outage cuts the network. */
-import { assert } from "@std/assert";
 import {
   pythonMissing,
   PythonServer,
@@ -8,18 +7,11 @@ import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { accept } from "../acceptance/accept.ts";
 import { linesOf, rowOf } from "../acceptance/rows.ts";
+import { clickHouseCopies, sqlAt } from "../mirrors/clickhouse.ts";
+import { mirrorSources } from "../mirrors/sources.ts";
 
 const sorted = "a table keeps its rows in the order of its sorting key";
 const password = "lovelace";
-
-function sqlOf({ url }: PythonServer): (body: string) => Promise<string> {
-  return async (body) => {
-    const response = await fetch(url, { method: "POST", body });
-    const text = await response.text();
-    assert(response.ok, text);
-    return text;
-  };
-}
 
 accept({
   connector: "clickhouse",
@@ -31,7 +23,7 @@ accept({
   },
   table: {
     async open({ name }, server) {
-      const sql = sqlOf(server);
+      const sql = sqlAt(server.url);
       await sql(
         `CREATE TABLE ${name} (n Nullable(Int32), price Nullable(Decimal(9, 2))) ENGINE Memory`,
       );
@@ -47,7 +39,7 @@ accept({
   sink: {
     exempt: { "order": sorted, "order of each key": sorted },
     async open({ name, stack }, server) {
-      const sql = sqlOf(server);
+      const sql = sqlAt(server.url);
       await sql(
         `CREATE TABLE ${name} (id String, n Int64, amount Decimal(38, 9), text Nullable(String),
         CONSTRAINT lucky CHECK n != -13,
@@ -71,6 +63,13 @@ accept({
         bad: { record: { payload: bytesOf(rowOf(-13)) }, reason: /lucky/ },
         unexplained: { row: rowOf(-7), reason: /CANNOT_COMPILE_REGEXP/ },
       };
+    },
+  },
+  mirror: {
+    from: mirrorSources,
+    open({ stack }, { url, port }) {
+      const outage = stack.use(new TcpProxy(port));
+      return { ...clickHouseCopies(url), options: { url: outage.url }, outage };
     },
   },
 });

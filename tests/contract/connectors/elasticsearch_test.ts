@@ -7,6 +7,8 @@ import {
 import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { accept } from "../acceptance/accept.ts";
+import { openSearchCopies } from "../mirrors/opensearch.ts";
+import { mirrorSources } from "../mirrors/sources.ts";
 
 const password = "lovelace";
 const properties = {
@@ -55,6 +57,14 @@ accept({
         },
         unexplained: { row: '{"text":"damage me"}', reason: /answered 400/ },
       };
+    },
+  },
+  mirror: {
+    from: mirrorSources,
+    open({ stack }, server) {
+      const outage = stack.use(new TcpProxy(server.port));
+      const options = { url: outage.url };
+      return { ...openSearchCopies(server), options, outage };
     },
   },
 });

@@ -5,20 +5,26 @@ import { messagesOf as storedMessages } from "../../connectors/mirror/kafka.ts";
 import { kafkaMissing, KafkaServer } from "../../connectors/servers/kafka.ts";
 import { tlsFolder } from "../../connectors/servers/server_program.ts";
 import { accept } from "../acceptance/accept.ts";
-import type { Place } from "../acceptance/subject.ts";
+import type { Outage, Place } from "../acceptance/subject.ts";
+import { kafkaCopies } from "../mirrors/kafka.ts";
+import { mirrorSources } from "../mirrors/sources.ts";
 
 /** With CONVEYOR_TEST_KAFKA=patterns, the source has `topics` and `group`. */
 const hasPatterns = Deno.env.get("CONVEYOR_TEST_KAFKA") === "patterns";
 
-function placeOf(server: KafkaServer, topic: string, options = {}): Place {
+function outageOf(server: KafkaServer): Outage {
   const proxies = [server.proxy, server.secureProxy];
+  return {
+    kill: () => proxies.forEach((proxy) => proxy.kill()),
+    restart: () => proxies.forEach((proxy) => proxy.restart()),
+  };
+}
+
+function placeOf(server: KafkaServer, topic: string, options = {}): Place {
   const password = "lovelace";
   return {
     options: { brokers: [server.proxiedAddress], topic, ...options },
-    outage: {
-      kill: () => proxies.forEach((proxy) => proxy.kill()),
-      restart: () => proxies.forEach((proxy) => proxy.restart()),
-    },
+    outage: outageOf(server),
     login: {
       password,
       options: {
@@ -97,6 +103,20 @@ accept({
         unexplained: { row: "damage me", reason: /CORRUPT_MESSAGE/ },
       };
     },
+  },
+  mirror: {
+    from: mirrorSources,
+    exempt: {
+      "verify": "the mirror cannot read a row by its key",
+      "missed copy of a new origin":
+        "the copy of an empty table leaves no message, so a topic cannot show it",
+      "dropped column": "a message is the whole row, as the source has it",
+    },
+    open: (_, server) => ({
+      ...kafkaCopies(server),
+      options: { brokers: [server.proxiedAddress] },
+      outage: outageOf(server),
+    }),
   },
 });
 

@@ -8,6 +8,8 @@ import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
 import { rowOf } from "../acceptance/rows.ts";
 import type { Place, Subject } from "../acceptance/subject.ts";
+import { postgresCopies } from "../mirrors/postgres.ts";
+import { mirrorSources } from "../mirrors/sources.ts";
 
 const columns = "n bigint check (n <> -13), amount numeric, text text";
 
@@ -150,7 +152,34 @@ const subject: Subject<PostgresServer> = {
   },
 };
 
-accept({ ...subject, missing: postgresMissing, start });
+accept({
+  ...subject,
+  missing: postgresMissing,
+  start,
+  mirror: {
+    from: mirrorSources,
+    exempt: {
+      "missing field of a function":
+        "the user adds the column, so it keeps its value as the target's own columns do",
+    },
+    open: (_, server) => postgresCopies(server),
+  },
+  lookup: {
+    async open({ name }, server) {
+      const { sql } = server;
+      await sql.unsafe(`create schema ${name};
+        create user ${name} superuser password 'elephant'`);
+      return {
+        // The search path of a user starts with the schema of the same name.
+        options: { url: server.url.replace("//postgres", `//${name}`) },
+        outage: server,
+        run: (statements) =>
+          sql.unsafe(`set local role ${name}; ${statements}`),
+        failing: "1 / (id - 2)",
+      };
+    },
+  },
+});
 accept({
   ...subject,
   variant: "18",

@@ -1,9 +1,10 @@
 /** `sqlite` on the local disk. In an outage, another connection holds the lock of the file. */
-import type { DatabaseSync } from "node:sqlite";
 import { SqliteFile } from "../../connectors/sqlite/file.ts";
 import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
 import { rowOf } from "../acceptance/rows.ts";
+import { lockOf, sqliteCopies } from "../mirrors/sqlite.ts";
+import { mirrorSources } from "../mirrors/sources.ts";
 
 accept({
   connector: "sqlite",
@@ -14,7 +15,6 @@ accept({
         `create table ${name} (once text primary key, amount text, text text,
         n integer check (n <> -13 and (n <> -7 or json('odd' || n))))`,
       );
-      let holder: DatabaseSync | undefined;
       return {
         options: {
           path: file.path,
@@ -27,10 +27,7 @@ accept({
           },
           on_conflict: "nothing",
         },
-        outage: {
-          kill: () => (holder = file.open()).exec("begin immediate"),
-          restart: () => holder!.close(),
-        },
+        outage: lockOf(file),
         // The runtime reads a text only up to a zero byte.
         read: () =>
           file.values(
@@ -64,6 +61,24 @@ accept({
               .map(([n, price]) => `${n} ${price}`),
           ),
       });
+    },
+  },
+  mirror: {
+    from: mirrorSources,
+    open: ({ stack }) => sqliteCopies(stack.use(new SqliteFile())),
+  },
+  lookup: {
+    open({ stack }) {
+      const file = stack.use(new SqliteFile()), { path } = file;
+      return {
+        options: { path },
+        outage: {
+          kill: () => Deno.rename(path, `${path}.away`),
+          restart: () => Deno.rename(`${path}.away`, path),
+        },
+        run: (statements) => file.exec(statements),
+        failing: "json(iif(id = 2, '{', '1'))",
+      };
     },
   },
 });
