@@ -59,6 +59,11 @@ export interface TableNotice {
   readonly hasCopy?: boolean;
 }
 
+/** True if all rows of the table follow this notice, so a sink may have missed any before. */
+export function announcesCopy(notice: Notice | undefined): boolean {
+  return notice?.kind === "table" && !notice.hasCopy;
+}
+
 /**
  * A position has 24 hex digits, and sorts as text. It never goes down, but neighbours can share it.
  * So a sink skips only records whose position is lower than the last one that it has written.

@@ -13,17 +13,6 @@ import {
 } from "./limits.ts";
 import { mirrorStop, tableLabel } from "./stops.ts";
 
-/** The target lacks rows of the table, and only a new copy can bring them. */
-export class MissedCopy extends Error {
-  readonly source: TableName;
-
-  /** `what` is a sentence without a full stop. */
-  constructor(source: TableName, what: string) {
-    super(what);
-    this.source = source;
-  }
-}
-
 /** The name of the history in the memory of its stage. */
 export const historyName = "history";
 
@@ -93,11 +82,10 @@ export class History {
   }
 
   /**
-   * Reports a gap, and throws unless an operator has accepted it, which asks for a new copy of all tables.
-   * That request is behind the table's records, so the mirror must then skip them. The acceptance holds
-   * for each table until a copy begins, so a later loss is a new gap.
+   * Reports the loss of rows as a gap, and throws unless an operator has accepted it, which asks for a new
+   * copy of all tables. The acceptance holds for each table until a copy begins, so a later loss is a new gap.
    */
-  async requireAccepted({ source, message: what }: MissedCopy): Promise<void> {
+  async requireAccepted(source: TableName, what: string): Promise<void> {
     const { gaps, pipelineId } = this.#stage;
     if (gaps) {
       await this.load(this.#written.origin);

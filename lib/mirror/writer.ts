@@ -6,42 +6,38 @@
 import { abortable } from "../base/abortable.ts";
 import { Code, ConveyorError, messageOf } from "../base/errors.ts";
 import { inTime } from "../base/pause.ts";
-import type { Writer } from "../connector/contract.ts";
-import type { BatchView } from "../data/batch_view.ts";
+import type { StageContext, Writer } from "../connector/contract.ts";
+import { MirrorEngine } from "./engine.ts";
+import { History } from "./history.ts";
+import type { MirrorOptions } from "./options.ts";
+import { MirrorSession } from "./session.ts";
 import { mirrorStop } from "./stops.ts";
+import type { MirrorTarget } from "./target.ts";
 
-/** A connection with what it knows about the target. After an error it is closed. */
-export interface MirrorSession {
-  /** Resolves when all records are durable. Some of them may have been written before. */
-  write(batch: BatchView, timeoutMs: number): Promise<void>;
-  /**
-   * Describes a running step whose time grows with a table: `truncating table "t"`. Such a step goes
-   * on after the timeout, and the retry waits for it.
-   */
-  readonly longStep?: string | undefined;
-  /** Is called if a write gets no answer in time. The server may still carry it out. */
-  onTimeout?(): void;
-  close(): void | Promise<void>;
-}
-
-/** `server` names the server in errors. The writer closes `history`. */
+/** `server` names the server in errors. `connect` is called again after each error. */
 export function mirrorWriter(
+  options: MirrorOptions,
+  stage: StageContext,
   server: string,
-  history: { close(): Promise<void> },
-  open: () => MirrorSession,
+  connect: (session: MirrorSession) => MirrorTarget,
 ): Writer {
-  let session: MirrorSession | undefined;
+  const history = new History(stage);
+  const open = (): MirrorEngine => {
+    const session = new MirrorSession(options, stage, history);
+    return new MirrorEngine(session, connect(session));
+  };
+  let engine: MirrorEngine | undefined;
   let running: Promise<unknown> = Promise.resolve();
-  const close = async (closed = session): Promise<void> => {
-    if (closed === session) {
-      session = undefined;
+  const close = async (closed = engine): Promise<void> => {
+    if (closed === engine) {
+      engine = undefined;
       running = Promise.resolve();
     }
-    await closed?.close();
+    await closed?.target.close();
   };
   return {
     write: async (batch, { timeoutMs, signal }) => {
-      const own = session ??= open();
+      const own = engine ??= open();
       const waiting = new AbortController();
       const writing = running = running.then(async () => {
         if (!waiting.signal.aborted) await own.write(batch, timeoutMs);
@@ -57,13 +53,14 @@ export function mirrorWriter(
       } finally {
         waiting.abort();
       }
-      if (own.longStep) {
+      const { longStep } = own.session;
+      if (longStep) {
         throw new ConveyorError(
           Code.Unavailable,
-          `${server} is still ${own.longStep}`,
+          `${server} is still ${longStep}`,
         );
       }
-      own.onTimeout?.();
+      own.target.onTimeout?.();
       await close(own);
       throw new ConveyorError(
         batch.count > 1 ? Code.DeadlineExceeded : Code.Unavailable,

@@ -16,38 +16,39 @@ export class ChangeReader {
   notice: Notice | undefined;
   /** The digits of the position start here in the bytes of the batch. */
   positionAt = 0;
-  readonly #batch: BatchView;
   readonly #tables: KnownTable[] = [];
   #known: KnownTable | undefined;
   #hasTable = false;
   /** The record whose entries were parsed last, if it is a copied row. The rest of its chunk repeats them. */
   #copiedRow = -1;
 
-  constructor(batch: BatchView) {
-    this.#batch = batch;
-  }
+  constructor(readonly batch: BatchView) {}
 
   /** Moves to record `i`. Returns false if it lacks a position or a table. Throws for malformed JSON. */
   read(i: number): boolean {
-    if (this.#copiedRow < 0 || !this.#batch.hasSameEnd(i, this.#copiedRow)) {
+    if (this.#copiedRow < 0 || !this.batch.hasSameEnd(i, this.#copiedRow)) {
       this.#copiedRow = -1;
       this.positionAt = 0;
       this.isCopied = this.#hasTable = false;
       this.notice = undefined;
-      this.#batch.eachEntry(i, this.#visit);
+      this.batch.eachEntry(i, this.#visit);
       if (this.isCopied) this.#copiedRow = i;
     }
     return this.#hasTable && this.positionAt > 0;
   }
 
   get position(): string {
-    const at = this.positionAt;
-    return textIn(this.#batch.bytes, at, at + positionDigits);
+    return this.positionIn(this.positionAt);
+  }
+
+  /** The position of another record, by its `positionAt`. */
+  positionIn(at: number): string {
+    return textIn(this.batch.bytes, at, at + positionDigits);
   }
 
   /** True if the record's position is lower than `position`. */
   isBefore(position: string): boolean {
-    const { bytes } = this.#batch;
+    const { bytes } = this.batch;
     for (let i = 0; i < position.length; i++) {
       const difference = bytes[this.positionAt + i]! - position.charCodeAt(i);
       if (difference !== 0) return difference < 0;
@@ -55,8 +56,19 @@ export class ChangeReader {
     return false;
   }
 
+  /** True if the record's position is lower than that of another record, by its `positionAt`. */
+  isBeforeDigits(other: number): boolean {
+    const { view } = this.batch;
+    for (let i = 0; i < positionDigits; i += 4) {
+      const difference = view.getInt32(this.positionAt + i) -
+        view.getInt32(other + i);
+      if (difference !== 0) return difference < 0;
+    }
+    return false;
+  }
+
   readonly #visit: EntryVisitor = (nameStart, nameEnd, start, end) => {
-    const { bytes, view } = this.#batch;
+    const { bytes, view } = this.batch;
     if (isName(view, nameStart, nameEnd, names.position)) {
       if (end - start === positionDigits) this.positionAt = start;
     } else if (isName(view, nameStart, nameEnd, names.table)) {
@@ -69,7 +81,7 @@ export class ChangeReader {
   };
 
   #readTable(start: number, size: number): void {
-    const { bytes, view } = this.#batch, tables = this.#tables;
+    const { bytes, view } = this.batch, tables = this.#tables;
     let known = this.#known;
     for (let n = 0; !known || !describes(known, view, start, size); n++) {
       known = tables[n] ??= {

@@ -7,7 +7,7 @@ import {
   type Cells,
   hasSameKey,
   omitted,
-  type Operation,
+  type RowOperation,
   type RowReader,
 } from "./rows.ts";
 
@@ -41,7 +41,7 @@ export class NetRows {
    * Adds the change that the reader has just read. Returns false and adds nothing if it moves a row to
    * a new key, and only the target has some of its values.
    */
-  add(op: Exclude<Operation, "truncate">): boolean {
+  add(op: RowOperation): boolean {
     const { before, after, hasNewKey, hasOmitted } = this.#reader;
     if (op === "delete") {
       this.#put(before, RowState.Deleted);

@@ -7,7 +7,7 @@ import { textIn } from "../../../proto/text_cache.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { viewOf } from "../../data/byte_writer.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../data/json_scan.ts";
-import type { SourceColumn } from "../../data/table_change.ts";
+import type { SourceColumn, SourceTable } from "../../data/table_change.ts";
 import { typeNamed } from "../../table/postgres_types.ts";
 
 /**
@@ -19,7 +19,8 @@ export const sqlNull = 0;
 /** An update did not change this large value, and left it out. */
 export const omitted = -1;
 
-export type Operation = "insert" | "update" | "delete" | "truncate";
+export type RowOperation = "insert" | "update" | "delete";
+export type Operation = RowOperation | "truncate";
 
 /** The payload is no change of its table. The message says why. */
 export class MalformedChange extends Error {}
@@ -61,8 +62,7 @@ export class RowReader {
 
   constructor(
     batch: BatchView,
-    columns: readonly SourceColumn[],
-    key: readonly string[],
+    { columns, key }: Pick<SourceTable, "columns" | "key">,
   ) {
     this.#batch = batch;
     this.names = columns.map(([name]) => name);
@@ -91,6 +91,15 @@ export class RowReader {
       }
     }
     return this.#readWhole(start, end);
+  }
+
+  /** The source's text of column `n`, in the row at entry `at`. Undefined if the value is omitted. */
+  textAt(cells: Cells, n: number, at = 0): string | null | undefined {
+    const start = cells[at + 2 * n] ?? omitted;
+    if (start === omitted) return undefined;
+    if (start === sqlNull) return null;
+    const json = textIn(this.#batch.bytes, start, cells[at + 2 * n + 1]!);
+    return json[0] === '"' && !this.isJson[n] ? JSON.parse(json) : json;
   }
 
   #readWhole(start: number, end: number): Operation {
@@ -218,6 +227,15 @@ export class RowReader {
       );
     }
   }
+}
+
+/** The source does not know the types of fields that a function adds, so they become columns of text. */
+export function withFields(
+  table: SourceTable,
+  names: readonly string[],
+): SourceTable {
+  const added = names.map((name): SourceColumn => [name, "text"]);
+  return { ...table, columns: [...table.columns, ...added] };
 }
 
 /** True if the rows that start at these entries have the same texts in their keys. */

@@ -4,7 +4,7 @@ import type { Difference } from "../../connector/inspection.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { SourceTable } from "../../data/table_change.ts";
 import { ChangeReader } from "../changes/change_reader.ts";
-import { type Cells, RowReader } from "../changes/rows.ts";
+import { type Cells, RowReader, withFields } from "../changes/rows.ts";
 
 /** The cells of record `i` start at entry `i * width`. A delete has only those of its key. */
 export class ExpectedRows {
@@ -19,26 +19,26 @@ export class ExpectedRows {
   constructor(batch: BatchView) {
     const changes = new ChangeReader(batch);
     changes.read(0);
-    const { key } = changes.table, columns = [...changes.table.columns];
-    let reader = new RowReader(batch, columns, key);
-    let cells = new Int32Array(2 * batch.count * columns.length);
+    let { table } = changes;
+    let reader = new RowReader(batch, table);
+    let cells = new Int32Array(2 * batch.count * table.columns.length);
     for (let i = 0; i < batch.count; i++) {
       const isAbsent = this.isAbsent[i] = reader.read(i) === "delete";
       cells.set(
         isAbsent ? reader.before : reader.after,
-        2 * i * columns.length,
+        2 * i * table.columns.length,
       );
       if (reader.unknownField === undefined) continue;
       // All rows are read again, with one more column.
-      columns.push([reader.unknownField, "text"]);
-      reader = new RowReader(batch, columns, key);
-      cells = new Int32Array(2 * batch.count * columns.length);
+      table = withFields(table, [reader.unknownField]);
+      reader = new RowReader(batch, table);
+      cells = new Int32Array(2 * batch.count * table.columns.length);
       i = -1;
     }
-    this.table = { ...changes.table, columns };
+    this.table = table;
     this.reader = reader;
     this.cells = cells;
-    this.width = 2 * columns.length;
+    this.width = 2 * table.columns.length;
   }
 
   /** Compares record `index` with the target's row, whose `columns` have other values. */

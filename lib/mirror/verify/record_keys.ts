@@ -1,6 +1,5 @@
 // Pure: no I/O, no clock, no randomness.
 /** Reads the key of a change from its payload, as a mirror does. */
-import { textIn } from "../../../proto/text_cache.ts";
 import type { RowKey } from "../../connector/inspection.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { SourceTable } from "../../data/table_change.ts";
@@ -11,14 +10,11 @@ export function keyReader(
   batch: BatchView,
   table: SourceTable,
 ): (i: number) => RowKey {
-  const reader = new RowReader(batch, table.columns, table.key);
+  const reader = new RowReader(batch, table);
   return (i) => {
     const op = reader.read(i);
     if (op === "truncate") return [];
     const cells = op === "delete" ? reader.before : reader.after;
-    return reader.key.map((n) => {
-      const text = textIn(batch.bytes, cells[2 * n]!, cells[2 * n + 1]!);
-      return text[0] === '"' && !reader.isJson[n] ? JSON.parse(text) : text;
-    });
+    return reader.key.map((n) => reader.textAt(cells, n)!);
   };
 }

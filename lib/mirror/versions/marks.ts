@@ -1,7 +1,7 @@
 /** Notices that a `MirrorStore` has lost writes, by the mark of each table's last write. */
 import { systemClock } from "../../base/clock.ts";
 import type { TableName } from "../../connector/contract.ts";
-import { type History, MissedCopy } from "../history.ts";
+import type { History } from "../history.ts";
 import { mirrorIdleMs } from "../limits.ts";
 import type { MirrorStore } from "./store.ts";
 
@@ -20,23 +20,17 @@ export class Marks {
   }
 
   /** A restore makes a write fail, or falls into a pause. A copied row may be the repair of a lost one. */
-  async requireIntact(table: TableName, isCopied: boolean): Promise<void> {
+  async isIntact(table: TableName, isCopied: boolean): Promise<boolean> {
     const store = this.#store, target = store.targetOf(table);
     const nowMs = systemClock.monotonicMs(),
       intactMs = this.#intactMs.get(target);
     const isDue = intactMs === undefined ||
       !isCopied && nowMs - intactMs > mirrorIdleMs;
     const mark = isDue && this.#history.markOf(table);
-    if (mark && !await store.hasMark(target, BigInt(mark))) {
-      this.#intactMs.delete(target);
-      throw new MissedCopy(
-        table,
-        `The ${store.noun} ${
-          JSON.stringify(target)
-        } has lost changes, as after a restore`,
-      );
-    }
-    this.#intactMs.set(target, nowMs);
+    const isIntact = !mark || await store.hasMark(target, BigInt(mark));
+    if (isIntact) this.#intactMs.set(target, nowMs);
+    else this.#intactMs.delete(target);
+    return isIntact;
   }
 
   wrote(table: TableName, mark: bigint): void {

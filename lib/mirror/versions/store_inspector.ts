@@ -1,5 +1,4 @@
 /** Reads a `MirrorStore` for `verify`, and compares its texts with those that the mirror would write. */
-import { textIn } from "../../../proto/text_cache.ts";
 import type {
   Difference,
   KeyPage,
@@ -52,14 +51,8 @@ async function compare(
   const target = store.targetOf(table);
   const names = await listing.readable(target, reader.names);
   const textAt = (i: number, n: number): string | null => {
-    const at = i * width + 2 * n;
-    if (cells[at]! <= 0) return null;
-    const text = textIn(batch.bytes, cells[at]!, cells[at + 1]!);
-    const isString = text[0] === '"' && !reader.isJson[n];
-    return store.storedText(
-      table.columns[n]!,
-      isString ? JSON.parse(text) : text,
-    );
+    const text = reader.textAt(cells, n, i * width) ?? null;
+    return text === null ? null : store.storedText(table.columns[n]!, text);
   };
   const keys = rows.isAbsent.map((_, i) =>
     reader.key.map((n) => textAt(i, n)!)

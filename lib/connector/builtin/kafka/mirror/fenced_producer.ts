@@ -15,6 +15,7 @@ import { brokerFault, silenceOf, wordsOf } from "../broker_errors.ts";
 import { refusals } from "../idempotent_producer.ts";
 import {
   kafkaMirrorChunkBytes,
+  kafkaMirrorHeldBytesMax,
   kafkaRequestTimeoutMs,
   kafkaRetryMs,
 } from "../limits.ts";
@@ -86,8 +87,9 @@ export class FencedProducer {
     }
   }
 
-  get queuedBytes(): number {
-    return this.#out.length;
+  /** True if the queue must be flushed before the next change. */
+  get isFull(): boolean {
+    return this.#out.length >= kafkaMirrorHeldBytesMax;
   }
 
   /** Queues a message. Without `value` it is a tombstone. */

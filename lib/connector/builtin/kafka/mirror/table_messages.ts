@@ -61,8 +61,7 @@ export class TableMessages {
   ) {
     const { key } = this.reader = new RowReader(
       batch,
-      table.columns,
-      table.key,
+      table,
     );
     const constant = (text: string) => viewOf(encoder.encode(text));
     this.#batch = batch;
@@ -102,9 +101,11 @@ export class TableMessages {
     for (let k = 0; k < columns.length; k++) {
       const n = columns[k]!, start = cells[2 * n]!, end = cells[2 * n + 1]!;
       append(out.text(k === 0 ? "{" : ","), this.#labels[n]!);
-      if (this.#hasAvroKeys) out.text(JSON.stringify(this.#textOf(cells, n)));
-      else if (this.#debezium) {
-        const text = this.#textOf(cells, n), json = this.#converted(text, n);
+      if (this.#hasAvroKeys) {
+        out.text(JSON.stringify(this.reader.textAt(cells, n)!));
+      } else if (this.#debezium) {
+        const text = this.reader.textAt(cells, n)!,
+          json = this.#converted(text, n);
         // Two rows could share a value that is not exact.
         out.text(this.#hasLost ? JSON.stringify(text) : json);
       } else if (bytes[start] === quote && hasEscape(bytes, start, end)) {
@@ -173,26 +174,18 @@ export class TableMessages {
         const exact = stored!.exact.get(names[n]!);
         if (exact !== undefined) this.inexact.set(names[n]!, exact);
       } else if (this.#converts) {
-        const text = this.#textOf(cells, n);
+        const text = this.reader.textAt(cells, n)!;
         out.text(this.#converted(text, n));
         if (this.#hasLost) this.inexact.set(names[n]!, text);
       } else {
         out.range(this.#batch.view, start, cells[2 * n + 1]!);
         // In a row, the JSON value null looks like SQL's NULL.
         if (isJson[n] && isJsonNull(this.#batch.bytes, start)) {
-          this.inexact.set(names[n]!, this.#textOf(cells, n));
+          this.inexact.set(names[n]!, this.reader.textAt(cells, n)!);
         }
       }
     }
     return out.byte(0x7d);
-  }
-
-  #textOf(cells: Cells, n: number): string {
-    const { bytes } = this.#batch, start = cells[2 * n]!;
-    const json = textIn(bytes, start, cells[2 * n + 1]!);
-    return bytes[start] === quote && !this.reader.isJson[n]
-      ? JSON.parse(json)
-      : json;
   }
 
   /** Sets `#hasLost`. */

@@ -5,39 +5,27 @@
 import { Buffer } from "node:buffer";
 import { systemClock } from "../../../../base/clock.ts";
 import { quote } from "../../../../base/errors.ts";
-import type { BatchView } from "../../../../data/batch_view.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
 import { ChangeReader } from "../../../../mirror/changes/change_reader.ts";
 import {
   type Cells,
   MalformedChange,
-  type Operation,
+  type RowOperation,
+  type RowReader,
+  withFields,
 } from "../../../../mirror/changes/rows.ts";
-import { refusedChange } from "../../../../mirror/stops.ts";
+import type { ChangeCursor } from "../../../../mirror/cursor.ts";
+import type { TableWriter } from "../../../../mirror/target.ts";
 import type { ValueWarning } from "../../../sink/value_warnings.ts";
-import type { SinkOptions } from "../definition.ts";
-import { kafkaMirrorHeldBytesMax } from "../limits.ts";
 import { murmur2 } from "../outgoing_messages.ts";
-import type { AvroMessages, TableEncoders } from "./avro_messages.ts";
+import type { TableEncoders } from "./avro_messages.ts";
 import type { DebeziumOp, Occasion } from "./debezium_envelope.ts";
-import type { FencedProducer } from "./fenced_producer.ts";
 import { keyText, type StoredMessage } from "./partition_log.ts";
-import type { Reports } from "./session.ts";
 import { checksumOf, exactHeader, positionIn, stampText } from "./stamp.ts";
 import { type StoredRow, TableMessages } from "./table_messages.ts";
+import type { KafkaTarget } from "./target.ts";
 import { fullIdentity, type MirrorTopic, type Partition } from "./topics.ts";
-
-export interface WriteParts {
-  readonly batch: BatchView;
-  /** Is at the record of each call. */
-  readonly changes: ChangeReader;
-  readonly producer: FencedProducer;
-  readonly envelope: SinkOptions["envelope"];
-  readonly avro: AvroMessages | undefined;
-  readonly reports: Reports;
-  readonly session: { longStep: string | undefined };
-}
 
 const inexactValue: ValueWarning = {
   kind: "changed",
@@ -45,9 +33,10 @@ const inexactValue: ValueWarning = {
     `The type in the message cannot hold a value exactly. The header "${exactHeader}" of the message has its text`,
 };
 
-export class TableWrite {
-  readonly topic: MirrorTopic;
-  readonly #parts: WriteParts;
+export class TableWrite implements TableWriter {
+  readonly #target: KafkaTarget;
+  readonly #changes: ChangeCursor;
+  readonly #topic: MirrorTopic;
   readonly #origin: string;
   /** Also has the fields that a function has added so far. */
   #table: SourceTable;
@@ -61,28 +50,31 @@ export class TableWrite {
     Partition,
     Map<string, StoredMessage | undefined>
   >();
-  /** The record that is being written. */
-  #record = 0;
+  /** That of the record that is being written. */
   #position = "";
 
-  constructor(parts: WriteParts, table: SourceTable, topic: MirrorTopic) {
-    this.topic = topic;
-    this.#parts = parts;
-    this.#table = table;
-    this.#origin = checksumOf(table.origin);
+  constructor(target: KafkaTarget, changes: ChangeCursor, topic: MirrorTopic) {
+    this.#target = target;
+    this.#changes = changes;
+    this.#topic = topic;
+    this.#table = changes.table;
+    this.#origin = checksumOf(changes.table.origin);
     this.#messages = this.#newMessages();
   }
 
-  /** Returns a promise only if the change must read the topic, or ask the registry. */
-  change(i: number): Promise<void> | undefined {
-    const op = this.#read(i), { changes, avro } = this.#parts;
+  get reader(): RowReader {
+    return this.#messages.reader;
+  }
+
+  /** Waits only if the queue is full, or if the change must read the topic or ask the registry. */
+  add(op: RowOperation): Promise<void> | undefined {
+    const { producer, avro } = this.#target, changes = this.#changes;
+    if (producer.isFull) return producer.flush().then(() => this.add(op));
     if (avro && !this.#encoders) {
-      return this.#register().then(() => this.change(i));
+      return this.#register().then(() => this.add(op));
     }
-    const { before, hasNewKey, hasOmitted } = this.#messages.reader;
-    this.#record = i;
+    const { before, hasNewKey, hasOmitted } = this.reader;
     this.#position = changes.position;
-    if (op === "truncate") return this.sweep(i, this.#position);
     if (hasOmitted) return this.#putPartial();
     if (op === "delete" || hasNewKey) this.#delete(before);
     if (op === "delete") return undefined;
@@ -92,18 +84,32 @@ export class TableWrite {
     return undefined;
   }
 
+  truncate(): Promise<void> {
+    return this.sweep(this.#changes.position);
+  }
+
+  addField(name: string): void {
+    this.#table = withFields(this.#table, [name]);
+    this.#messages = this.#newMessages();
+    this.#encoders = undefined;
+  }
+
+  flush(): Promise<void> {
+    return this.#target.producer.flush();
+  }
+
   /** Deletes each key that has had no message since this position. */
-  async sweep(i: number, since: string): Promise<void> {
-    const { producer, changes, session } = this.#parts, key = this.#key;
-    this.#record = i;
-    this.#position = changes.position;
+  async sweep(since: string): Promise<void> {
+    this.#position = this.#changes.position;
     this.#stored.clear();
-    if (this.#parts.avro) await this.#register();
-    await producer.flush();
-    session.longStep = `removing old keys from the topic ${
-      quote(this.topic.name)
-    }`;
-    for (const partition of this.topic.partitions) {
+    if (this.#target.avro) await this.#register();
+    await this.flush();
+    await this.#takeTime("removing old keys from", this.#deleteOld(since));
+  }
+
+  async #deleteOld(since: string): Promise<void> {
+    const { producer } = this.#target, key = this.#key;
+    for (const partition of this.#topic.partitions) {
       if (this.#hasPassed(partition)) continue;
       for await (
         const keys of partition.log.oldKeys((stamp) =>
@@ -116,46 +122,23 @@ export class TableWrite {
             partition,
             key.raw(Buffer.from(text, "latin1")).written,
           );
-          if (producer.queuedBytes >= kafkaMirrorHeldBytesMax) {
-            await producer.flush();
-          }
+          if (producer.isFull) await producer.flush();
         }
       }
       await producer.flush();
     }
-    session.longStep = undefined;
-  }
-
-  #read(i: number): Operation {
-    try {
-      for (;;) {
-        const { reader } = this.#messages, op = reader.read(i);
-        if (reader.unknownField === undefined) return op;
-        const columns = [
-          ...this.#table.columns,
-          [reader.unknownField, "text"] as const,
-        ];
-        this.#table = { ...this.#table, columns };
-        this.#messages = this.#newMessages();
-        this.#encoders = undefined;
-      }
-    } catch (error) {
-      throw this.#refusal(i, error);
-    }
-  }
-
-  #refusal(i: number, error: unknown): unknown {
-    if (!(error instanceof MalformedChange)) return error;
-    const reason =
-      `${error.message}. Mend the function or service that made it`;
-    return refusedChange(this.#parts.batch, i, this.#table, reason);
   }
 
   async #register(): Promise<void> {
-    const { avro, session } = this.#parts, { name } = this.topic;
-    session.longStep = `registering the schema of the topic ${quote(name)}`;
-    this.#encoders = await avro!.encodersOf(name, this.#table);
-    session.longStep = undefined;
+    this.#encoders = await this.#takeTime(
+      "registering the schema of",
+      this.#target.avro!.encodersOf(this.#topic.name, this.#table),
+    );
+  }
+
+  #takeTime<T>(doing: string, work: Promise<T>): Promise<T> {
+    const step = `${doing} the topic ${quote(this.#topic.name)}`;
+    return this.#target.session.takeTime(step, work);
   }
 
   #encode(part: keyof TableEncoders, json: ByteWriter): ByteWriter {
@@ -163,18 +146,14 @@ export class TableWrite {
       this.#encoders?.[part]?.(json);
       return json;
     } catch (error) {
-      throw this.#refusal(this.#record, error);
+      throw this.#changes.blame(error);
     }
   }
 
   #newMessages(): TableMessages {
-    const { batch, envelope, reports: { stage: { pipelineId } } } = this.#parts;
-    return new TableMessages(batch, this.#table, {
-      envelope,
-      avro: this.#parts.avro,
-      pipelineId,
-      topic: this.topic.name,
-    });
+    const { options: { envelope }, stage: { pipelineId }, avro } = this.#target;
+    const settings = { envelope, avro, pipelineId, topic: this.#topic.name };
+    return new TableMessages(this.#changes.batch, this.#table, settings);
   }
 
   #put(op: DebeziumOp, stored?: StoredRow): void {
@@ -214,7 +193,7 @@ export class TableWrite {
       // A later message belongs to another row with that key. Then this change is a repeat.
       const isEarlier = message &&
         positionIn(this.#origin, message.stamp) <= this.#position;
-      const { avro } = this.#parts;
+      const { avro } = this.#target;
       const json = isEarlier && avro && message.value
         ? { ...message, value: await avro.decoded(message.value) }
         : message;
@@ -223,35 +202,37 @@ export class TableWrite {
     }
     if (!hasNewKey) return;
     // The old key has the only copy of these values, until the new key is stored.
-    await this.#parts.producer.flush();
+    await this.flush();
     this.#delete(before);
   }
 
   async #lastMessage(row: Cells): Promise<StoredMessage | undefined> {
-    const { producer, session, reports: { stage, slowTopics } } = this.#parts;
+    const { session: { stage }, reports: { slowTopics } } = this.#target;
     const partition = this.#partitionOf(row), key = keyText(this.#key.written);
     if (!this.#stored.get(partition)?.has(key)) {
-      const { name } = this.topic;
+      const { name } = this.#topic;
       if (!slowTopics.has(name)) stage.log.warn(fullIdentity(this.#table));
       slowTopics.add(name);
-      await producer.flush();
-      session.longStep = `reading omitted values from the topic ${quote(name)}`;
+      await this.flush();
+      const reading = partition.log.lastOf([
+        key,
+        ...this.#laterPartials(partition),
+      ]);
       this.#stored.set(
         partition,
-        await partition.log.lastOf([key, ...this.#laterPartials(partition)]),
+        await this.#takeTime("reading omitted values from", reading),
       );
-      session.longStep = undefined;
     }
     return this.#stored.get(partition)!.get(key);
   }
 
   /** The keys of this partition that the rest of the batch will ask for, so that one read finds them all. */
   *#laterPartials(partition: Partition): Generator<string> {
-    const { batch } = this.#parts, { schema, name } = this.#table;
+    const { batch, index } = this.#changes, { schema, name } = this.#table;
     const changes = new ChangeReader(batch),
       messages = this.#newMessages(),
       { reader } = messages;
-    for (let i = this.#record + 1; i < batch.count; i++) {
+    for (let i = index + 1; i < batch.count; i++) {
       if (!changes.read(i) || changes.notice) continue;
       if (changes.table.name !== name || changes.table.schema !== schema) {
         continue;
@@ -276,9 +257,9 @@ export class TableWrite {
       "key",
       messages.writeKey(this.#key, row),
     );
-    return this.topic
+    return this.#topic
       .partitions[
-        (murmur2(view, 0, length) & 0x7fff_ffff) % this.topic.spread
+        (murmur2(view, 0, length) & 0x7fff_ffff) % this.#topic.spread
       ]!;
   }
 
@@ -290,7 +271,7 @@ export class TableWrite {
     const position = this.#position;
     if (!this.#messages.hasEnvelope) return noOccasion;
     const nowMs = Math.floor(systemClock.nowMs()),
-      time = this.#parts.batch.eventTime(this.#record);
+      time = this.#changes.batch.eventTime(this.#changes.index);
     const commitUs = time
       ? Number(time.seconds) * 1e6 + Math.floor(time.nanos / 1e3)
       : nowMs * 1e3;
@@ -299,9 +280,9 @@ export class TableWrite {
 
   /** Queues a message with the key in `#key`. */
   #add(partition: Partition, value: ByteWriter | undefined): void {
-    const { producer, reports, avro } = this.#parts,
+    const { producer, reports, avro } = this.#target,
       { inexact, hasEnvelope } = this.#messages;
-    const { owner, spread: partitions } = this.topic;
+    const { owner, spread: partitions } = this.#topic;
     const origin = partition.origin = this.#origin;
     const position = partition.position = this.#position;
     const stamp = { position, origin, owner, partitions };
@@ -316,7 +297,7 @@ export class TableWrite {
     if (value) this.#encode("value", value);
     producer.add(
       partition.log.place,
-      this.#record,
+      this.#changes.index,
       this.#key,
       value,
       stampText(stamp),

@@ -1,4 +1,4 @@
-/** Names, creates and opens the topic of a table, and decides whether a mirror may write it. */
+/** Names, creates and opens the topic of a table. */
 import { ProtocolError } from "@platformatic/kafka";
 import { systemClock } from "../../../../base/clock.ts";
 import { quote } from "../../../../base/errors.ts";
@@ -31,6 +31,9 @@ export interface MirrorTopic {
   readonly partitions: readonly Partition[];
   /** The number of partitions that get keys. With another number, a key would have messages in two. */
   readonly spread: number;
+  /** True if a partition ended with a message of another mirror, or with one that no mirror wrote. */
+  readonly hasOtherOwner: boolean;
+  readonly hasForeignMessages: boolean;
 }
 
 export interface Partition {
@@ -49,7 +52,7 @@ export function topicName({ topic }: SinkOptions, table: TableName): string {
   return targetName(topic, table).replace(/[^\w.-]/g, "_");
 }
 
-/** Undefined if the topic does not exist. Throws unless the mirror owns it, or may take it. */
+/** Undefined if the topic does not exist. */
 export async function openTopic(
   { options, stage, client }: Mirror,
   table: TableName,
@@ -69,6 +72,7 @@ export async function openTopic(
   );
   const partitions: Partition[] = [];
   let known: Stamp | undefined;
+  let hasOtherOwner = false, hasForeignMessages = false;
   for (const [partition, leader] of found.leaders.entries()) {
     if (!leader) throw new ProtocolError("LEADER_NOT_AVAILABLE");
     const log = new PartitionLog(client, {
@@ -78,22 +82,8 @@ export async function openTopic(
       leader,
     });
     const last = await log.last(), stamp = last?.stamp;
-    if (stamp && stamp.owner !== owner) {
-      throw mirrorStop(
-        `Cannot mirror table ${tableLabel(table)} to the topic ${
-          quote(name)
-        }: it has the copy of another stage or table, or another envelope or format. ` +
-          'Change the option "topic", or delete the topic if that copy has ended',
-      );
-    }
-    if (last && !stamp && !options.replace_rows) {
-      throw mirrorStop(
-        `The topic ${
-          quote(name)
-        } has messages that this mirror did not write, and a copy would remove their keys. ` +
-          'Change the option "topic", or set replace_rows: true',
-      );
-    }
+    if (stamp && stamp.owner !== owner) hasOtherOwner = true;
+    if (last && !stamp) hasForeignMessages = true;
     known ??= stamp;
     partitions.push({
       log,
@@ -103,7 +93,17 @@ export async function openTopic(
   }
   const spread = Math.min(known?.partitions ?? Infinity, partitions.length);
   const { id, nameId } = found;
-  return { name, id, nameId, table, owner, partitions, spread };
+  return {
+    name,
+    id,
+    nameId,
+    table,
+    owner,
+    partitions,
+    spread,
+    hasOtherOwner,
+    hasForeignMessages,
+  };
 }
 
 /** Creates a compacted topic with the broker's numbers of partitions and replicas, and opens it. */
@@ -155,24 +155,6 @@ export async function requestTopic(
       wordsOf(error)
     }. ` +
       'Create it with cleanup.policy=compact, or change the option "topic"',
-  );
-}
-
-/** True if the topic has no message of its mirror. */
-export function isUnwritten({ partitions }: MirrorTopic): boolean {
-  return partitions.every(({ position }) => position === "");
-}
-
-export function sharedTopic(
-  name: string,
-  one: TableName,
-  other: TableName,
-): Error {
-  return mirrorStop(
-    `The tables ${tableLabel(one)} and ${
-      tableLabel(other)
-    } both have the topic ${quote(name)}. ` +
-      'Use {{schema}} and {{table}} in the option "topic", or exclude one table',
   );
 }
 

@@ -5,6 +5,8 @@
  */
 import { finished } from "node:stream/promises";
 import postgres from "postgres";
+import type { MirrorSession } from "../../../../mirror/session.ts";
+import { mirrorStop } from "../../../../mirror/stops.ts";
 import { type Sql, textParameter, textsParameter } from "../database.ts";
 import { postgresLockTimeoutMs } from "../limits.ts";
 import { type Copy, free, type Statement } from "./table_statements.ts";
@@ -28,8 +30,8 @@ export interface Claim {
 type Query = postgres.PendingQuery<postgres.Row[]>;
 
 export interface Work {
-  /** Without it, the position stays. */
-  readonly position?: string;
+  /** If it is empty, the position stays. */
+  readonly position: string;
   readonly statements: readonly (Statement | Query)[];
   /** 0 for a step whose time grows with a table. */
   readonly timeoutMs: number;
@@ -96,27 +98,28 @@ const advanceSql = `
   ) select 1 / count(*) as "fails if another router has written" from advanced`;
 
 export class Ledger {
-  readonly mirror: string;
-  readonly origin: string;
   position = "";
   /** True if writes fire no triggers, so foreign keys are not checked. */
   isReplica = false;
   readonly #sql: Sql;
+  readonly #session: MirrorSession;
+  readonly #origin: string;
   #writes = 0;
 
-  private constructor(sql: Sql, mirror: string, origin: string) {
+  private constructor(sql: Sql, session: MirrorSession, origin: string) {
     this.#sql = sql;
-    this.mirror = mirror;
-    this.origin = origin;
+    this.#session = session;
+    this.#origin = origin;
   }
 
-  /** `committed` is the last position that the mirror is known to have written. A restored target has a lower one. */
   static async open(
     sql: Sql,
-    mirror: string,
+    session: MirrorSession,
     origin: string,
-    committed: string,
   ): Promise<Ledger> {
+    const { name: mirror, history } = session;
+    // A restored target has a lower position than the last one that the mirror is known to have written.
+    const committed = await history.load(origin);
     if (!await hasLedger(sql)) {
       const [schema] =
         await sql`select from pg_namespace where nspname = 'conveyor'`;
@@ -130,15 +133,16 @@ export class Ledger {
     if (row!.position < committed) {
       await sql`update conveyor.mirror_tables set lost_changes = true where mirror = ${mirror}`;
     }
-    const ledger = new Ledger(sql, mirror, origin);
+    const ledger = new Ledger(sql, session, origin);
     ledger.position = row!.position;
     ledger.#writes = Number(row!.writes);
     ledger.isReplica = await mayBeReplica(sql);
+    history.wrote(ledger.position);
     return ledger;
   }
 
   /** Runs the work in one transaction, with one round trip. */
-  async commit({ position = "", statements, timeoutMs }: Work): Promise<void> {
+  async commit({ position, statements, timeoutMs }: Work): Promise<void> {
     const queries = this.#queries(statements);
     await this.#advance(
       this.#sql,
@@ -211,13 +215,13 @@ export class Ledger {
     before: readonly Query[],
     after: readonly Query[],
   ): Promise<void> {
-    const { mirror, origin } = this;
+    const { name, history } = this.#session;
     const position = reached > this.position ? reached : this.position;
     const update = this.#query(
       advanceSql,
       position,
-      mirror,
-      origin,
+      name,
+      this.#origin,
       this.#writes,
     );
     await sql.batch([...before, update, ...after]).catch((error) => {
@@ -227,6 +231,7 @@ export class Ledger {
     });
     this.position = position;
     this.#writes++;
+    history.wrote(position);
   }
 
   #query(text: string, ...values: readonly unknown[]): Query {
@@ -242,6 +247,20 @@ export async function hasLedger(sql: Sql): Promise<boolean> {
   const [row] =
     await sql`select to_regclass('conveyor.mirrors') is not null as found`;
   return row!.found;
+}
+
+export async function requireLedgerRights(sql: Sql): Promise<void> {
+  const [row] = await sql`
+    select coalesce(
+        has_schema_privilege(to_regnamespace('conveyor'), 'create'),
+        has_database_privilege(current_database(), 'create')
+      ) as "mayCreate",
+      format('create schema conveyor authorization %I', current_user) as mend`;
+  if (row!.mayCreate) return;
+  throw mirrorStop(
+    'A mirror keeps its position in the schema "conveyor", and the user may not create it. ' +
+      `Grant CREATE on the database, or run there: ${row!.mend}`,
+  );
 }
 
 export async function claimOf(

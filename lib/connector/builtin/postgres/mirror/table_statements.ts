@@ -4,12 +4,11 @@
  */
 import type { BatchView } from "../../../../data/batch_view.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
-import type { SourceColumn } from "../../../../data/table_change.ts";
 import { NetRows, RowState } from "../../../../mirror/changes/net_rows.ts";
 import {
   omitted,
-  type Operation,
-  RowReader,
+  type RowOperation,
+  type RowReader,
 } from "../../../../mirror/changes/rows.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { postgresCopyPieceBytes, postgresKeptBytesMax } from "../limits.ts";
@@ -37,18 +36,19 @@ export interface Copy {
 
 /** A table of the source with its target, which has all the columns and an index for the key. */
 export interface TablePair {
-  readonly columns: readonly SourceColumn[];
-  readonly key: readonly string[];
+  readonly reader: RowReader;
   readonly target: TargetTable;
   readonly keyIndex: UniqueKey;
   /** During a copy, the table with the keys of the rows that are older than the copy. */
   readonly oldKeys: string | undefined;
+  /** True if the table had rows when its running copy began, also under another key. */
+  readonly hasOldRows: boolean;
   /** True if the mirror's writes fire no triggers. */
   readonly isReplica: boolean;
 }
 
 export class TableStatements {
-  readonly reader: RowReader;
+  readonly #reader: RowReader;
   readonly #batch: BatchView;
   readonly #pair: TablePair;
   /** The target of each column of the reader. */
@@ -64,20 +64,20 @@ export class TableStatements {
     this.#batch = batch;
     this.#pair = pair;
     this.#makesRoom = makesRoom;
-    this.reader = new RowReader(batch, pair.columns, pair.key);
-    this.#net = new NetRows(batch.view, this.reader);
+    this.#reader = pair.reader;
+    this.#net = new NetRows(batch.view, this.#reader);
     const named = new Map(pair.target.columns.map((each) => [each.name, each]));
-    this.#columns = this.reader.names.map((name) => named.get(name)!);
+    this.#columns = this.#reader.names.map((name) => named.get(name)!);
     this.#written = [...this.#columns.keys()].filter((n) =>
       !this.#columns[n]!.isGenerated
     );
   }
 
   /** Adds the change that the reader has just read. */
-  add(op: Exclude<Operation, "truncate">): void {
+  add(op: RowOperation): void {
     if (this.#net.add(op)) return;
     this.#flush();
-    this.#net = new NetRows(this.#batch.view, this.reader);
+    this.#net = new NetRows(this.#batch.view, this.#reader);
     this.#move();
   }
 
@@ -91,7 +91,7 @@ export class TableStatements {
     const text = `copy ${this.#pair.target.sqlName} (${
       this.#names(this.#written)
     }) from stdin`;
-    const { after: cells, isJson } = this.reader;
+    const { after: cells, isJson } = this.#reader;
     const row = { source: this.#batch, cells, columns: this.#written, isJson };
     return {
       text,
@@ -102,15 +102,12 @@ export class TableStatements {
 
   /**
    * Replaces the row that the reader has just read. COPY takes it in pieces, while the library would copy
-   * a parameter twice. Undefined if that would lose a value of the target's row.
+   * a parameter twice. Undefined if the change needs the target's row.
    */
   replacement(): Copy | undefined {
-    const { after, hasOmitted, hasNewKey, unknownField } = this.reader;
+    const { after, hasOmitted, hasNewKey } = this.#reader;
     const { target, oldKeys } = this.#pair;
-    if (
-      hasOmitted || hasNewKey || unknownField !== undefined ||
-      target.columns.length > this.#columns.length
-    ) return undefined;
+    if (hasOmitted || hasNewKey) return undefined;
     for (const table of oldKeys ? [alone(target), oldKeys] : [alone(target)]) {
       this.#delete(table, { cells: after, width: 0 }, [0]);
     }
@@ -161,7 +158,7 @@ export class TableStatements {
 
   #delete(table: string, from: CellRows, rows: readonly number[]): void {
     if (rows.length === 0) return;
-    const { text, arrays } = this.#values(from, rows, this.reader.key);
+    const { text, arrays } = this.#values(from, rows, this.#reader.key);
     this.#statements.push({
       text: `delete from ${table} t using ${text} v where ${
         this.#sameKey("t", "v")
@@ -180,7 +177,7 @@ export class TableStatements {
       text: `insert into ${this.#pair.target.sqlName} as t (${
         this.#names(columns)
       }) overriding system value ${text} on conflict (${
-        this.#names(this.reader.key)
+        this.#names(this.#reader.key)
       }) do ${settings ? `update set ${settings}` : "nothing"}`,
       arrays,
     });
@@ -188,7 +185,7 @@ export class TableStatements {
 
   /** Gives a row its new key and keeps its omitted values. A repeat finds no row, and changes nothing. */
   #move(): void {
-    const { before, after, key } = this.reader;
+    const { before, after, key } = this.#reader;
     const { target, oldKeys } = this.#pair;
     const oldRow = { cells: before, width: 0 };
     const newRow = { cells: after, width: 0 };
@@ -246,7 +243,7 @@ export class TableStatements {
   ): Required<Statement> {
     const out = new ByteWriter();
     const ends = columns.map((n) => {
-      writeArray(out, this.#batch, from, rows, n, this.reader.isJson[n]!);
+      writeArray(out, this.#batch, from, rows, n, this.#reader.isJson[n]!);
       return out.length;
     });
     const list = columns.map((n, k) =>
@@ -268,7 +265,7 @@ export class TableStatements {
   #settings(columns: readonly number[], row: string): string {
     return columns
       .filter((n) =>
-        !(this.#columns[n]!.isAlwaysIdentity && this.reader.key.includes(n))
+        !(this.#columns[n]!.isAlwaysIdentity && this.#reader.key.includes(n))
       )
       .map((n) => `${this.#names([n])} = ${row}.${this.#names([n])}`).join();
   }

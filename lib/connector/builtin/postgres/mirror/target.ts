@@ -1,0 +1,131 @@
+/** The target of `postgres` with `mirror: true`. It writes by its ledger, which each transaction advances. */
+import type { Notice } from "../../../../data/table_change.ts";
+import type { ChangeCursor } from "../../../../mirror/cursor.ts";
+import type { MirrorSession } from "../../../../mirror/session.ts";
+import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
+import type { MirrorTarget, TableCopy } from "../../../../mirror/target.ts";
+import type { SourceTables, TableName } from "../../../contract.ts";
+import {
+  databaseIdOf,
+  disconnect,
+  serverFault,
+  type Sql,
+} from "../database.ts";
+import type { SinkOptions } from "../definition.ts";
+import { matcherOf } from "../table_patterns.ts";
+import {
+  claimOf,
+  hasLedger,
+  Ledger,
+  mayBeReplica,
+  Overtaken,
+  requireLedgerRights,
+} from "./ledger.ts";
+import { PostgresCopy } from "./table_copy.ts";
+import { readTarget, sqlNameOf, targetOf } from "./target_table.ts";
+import { Transactions } from "./transactions.ts";
+
+export class PostgresTarget implements MirrorTarget {
+  readonly sharedWayOut = 'Use {{schema}} and {{table}} in the option "table"';
+  /** Both are set during a write. */
+  ledger!: Ledger;
+  transactions!: Transactions;
+  /** True if writes fire no triggers, so foreign keys are not checked. */
+  isReplica = false;
+  /** Grows when the tables must be read again. */
+  epoch = 0;
+  /** The batches that do without COPY, because the last one met an existing row. */
+  copyPause = 0;
+  readonly #options: SinkOptions;
+  #hasLedger = true;
+  /** Undefined if the ledger must be read. */
+  #origin: string | undefined;
+
+  constructor(
+    readonly session: MirrorSession,
+    options: SinkOptions,
+    readonly sql: Sql,
+  ) {
+    this.#options = options;
+  }
+
+  labelOf(table: TableName): string {
+    return `the target ${sqlNameOf(targetOf(this.#options.table, table))}`;
+  }
+
+  async check(source: SourceTables | undefined): Promise<void> {
+    const { sql } = this;
+    this.#hasLedger = await hasLedger(sql);
+    if (!this.#hasLedger) await requireLedgerRights(sql);
+    if (!source) return;
+    this.isReplica = await mayBeReplica(sql);
+    if (source.database !== await databaseIdOf(sql)) return;
+    for (const table of source.tables) {
+      const target = targetOf(this.#options.table, table);
+      if (wouldRead(source, target)) throw loopStop(table, target);
+    }
+  }
+
+  async find(source: TableName, notice?: Notice): Promise<TableCopy> {
+    const { sql } = this, name = targetOf(this.#options.table, source);
+    const sqlName = sqlNameOf(name), sourceName = sqlNameOf(source);
+    if (notice?.kind === "table") {
+      const isWritten = sqlName === sourceName ||
+        (await claimOf(sql, sourceName))?.mirror === this.session.name;
+      if (isWritten && notice.database === await databaseIdOf(sql)) {
+        throw loopStop(source, name);
+      }
+    }
+    const table = await readTarget(sql, sqlName);
+    const claim = this.#hasLedger ? await claimOf(sql, sqlName) : undefined;
+    return new PostgresCopy(this, source, name, table, claim);
+  }
+
+  async write(
+    changes: ChangeCursor,
+    apply: () => Promise<void>,
+  ): Promise<void> {
+    const { origin } = changes.table;
+    this.transactions = new Transactions(this, changes);
+    this.copyPause--;
+    for (;;) {
+      try {
+        if (this.#origin !== origin) {
+          this.ledger = await Ledger.open(this.sql, this.session, origin);
+          this.isReplica = this.ledger.isReplica;
+          this.#origin = origin;
+          this.epoch++;
+        }
+        if (await this.transactions.attempt(apply)) return;
+      } catch (error) {
+        if (error instanceof Overtaken) this.#origin = undefined;
+        else throw serverFault(this.#options, error);
+      }
+    }
+  }
+
+  hasPassed(): boolean {
+    return this.transactions.hasPassed();
+  }
+
+  close(): Promise<void> {
+    return disconnect(this.sql);
+  }
+}
+
+function wouldRead(
+  { tables, patterns, excluded }: SourceTables,
+  { schema, name }: TableName,
+): boolean {
+  return tables.some((each) => each.schema === schema && each.name === name) ||
+    matcherOf(patterns)(schema, name) && !matcherOf(excluded)(schema, name);
+}
+
+function loopStop(source: TableName, target: TableName): Error {
+  return mirrorStop(
+    `Cannot mirror table ${tableLabel(source)} to ${
+      tableLabel(target)
+    }: the source reads that table of the same database, so each change would come back without end. ` +
+      'Choose another database, or a "table" that the source does not read',
+  );
+}

@@ -1,0 +1,226 @@
+/**
+ * Commits the changes of one batch, in order. The changes between two notices are one transaction, in which
+ * each key is written once. If the server refuses that, as when two rows swap a unique value, the
+ * changes are applied in halves. A change that is refused alone stops the mirror.
+ */
+import postgres from "postgres";
+import { ConveyorError } from "../../../../base/errors.ts";
+import {
+  MalformedChange,
+  type RowOperation,
+} from "../../../../mirror/changes/rows.ts";
+import type { ChangeCursor } from "../../../../mirror/cursor.ts";
+import { tableLabel } from "../../../../mirror/stops.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import { isTemporary, wordsOf } from "../database.ts";
+import {
+  postgresCopyPauseBatches,
+  postgresCopyRowsMin,
+  postgresKeptBytesMax,
+} from "../limits.ts";
+import { type TablePair, TableStatements } from "./table_statements.ts";
+import type { PostgresTarget } from "./target.ts";
+import { readTarget, sqlNameOf } from "./target_table.ts";
+
+/** The server has refused a transaction. The cursor is back at its first change. */
+class Refused extends Error {}
+
+const uniqueViolation = "23505";
+
+export class Transactions {
+  readonly #target: PostgresTarget;
+  readonly #changes: ChangeCursor;
+  /** The open transaction, with the indexes of its first and last record. */
+  readonly #tables = new Map<TablePair, TableStatements>();
+  #first = -1;
+  #last = -1;
+  #lastPositionAt = 0;
+  #wasCopied = false;
+  /** The most records of the next transaction. */
+  #size: number;
+  #hasFailed = false;
+
+  constructor(target: PostgresTarget, changes: ChangeCursor) {
+    this.#target = target;
+    this.#changes = changes;
+    this.#size = changes.batch.count;
+  }
+
+  /** Runs the engine's loop. False if it must run again, with smaller transactions. */
+  async attempt(apply: () => Promise<void>): Promise<boolean> {
+    try {
+      await apply().catch(async (error) => {
+        // The changes before a record that stops the mirror are written.
+        if (error instanceof ConveyorError) await this.commit();
+        throw error;
+      });
+      return true;
+    } catch (error) {
+      if (error instanceof Refused) return false;
+      throw error;
+    }
+  }
+
+  /** A buffer can repeat records in the middle of a batch. */
+  hasPassed(): boolean {
+    return this.#first < 0
+      ? this.#changes.isBefore(this.#target.ledger.position)
+      : this.#changes.isBeforeDigits(this.#lastPositionAt);
+  }
+
+  add(pair: TablePair, op: RowOperation): Promise<void> | undefined {
+    const { batch, index, isCopied } = this.#changes, isFirst = this.#first < 0;
+    if (this.#hasFailed) return this.#add(pair, op);
+    if (
+      isFirst && op !== "delete" &&
+      batch.payload(index).length > postgresKeptBytesMax
+    ) return this.#replaceLarge(pair, op);
+    return isCopied && (isFirst || !this.#wasCopied) && op === "insert" &&
+        this.#startsCopy(pair)
+      ? this.#copyRows(pair)
+      : this.#add(pair, op);
+  }
+
+  async truncate(texts: readonly string[]): Promise<void> {
+    await this.commit();
+    const { session, ledger } = this.#target, changes = this.#changes;
+    const statements = texts.map((text) => ({ text }));
+    await session.takeTime(
+      `truncating table ${tableLabel(changes.table)}`,
+      ledger.commit({ position: changes.position, statements, timeoutMs: 0 }),
+    ).catch((error) => {
+      throw isRefusal(error) ? changes.refusal(reasonOf(error)) : error;
+    });
+  }
+
+  /** After an error, the cursor is at the first change of the transaction. */
+  async commit(): Promise<void> {
+    const changes = this.#changes, first = this.#first, last = this.#last;
+    if (first < 0) return;
+    const statements = [...this.#tables.values()].flatMap((it) => it.finish());
+    const position = changes.positionIn(this.#lastPositionAt);
+    this.#tables.clear();
+    this.#first = -1;
+    try {
+      const { timeoutMs } = changes;
+      await this.#target.ledger.commit({ position, statements, timeoutMs });
+      this.#size = Math.min(changes.batch.count, 2 * this.#size);
+    } catch (error) {
+      changes.moveTo(first);
+      if (!isRefusal(error)) throw error;
+      if (this.#hasFailed) {
+        if (first === last) throw changes.refusal(reasonOf(error));
+        this.#size = last - first + 1 >> 1;
+      } else if (error.code !== uniqueViolation) {
+        // The target may have been migrated.
+        this.#target.epoch++;
+      }
+      this.#hasFailed = true;
+      throw new Refused();
+    }
+  }
+
+  #add(pair: TablePair, op: RowOperation): Promise<void> | undefined {
+    const { batch, index, positionAt, isCopied } = this.#changes;
+    let table = this.#tables.get(pair);
+    if (!table) {
+      table = new TableStatements(batch, pair, this.#hasFailed);
+      this.#tables.set(pair, table);
+    }
+    table.add(op);
+    if (this.#first < 0) this.#first = index;
+    this.#last = index;
+    this.#lastPositionAt = positionAt;
+    this.#wasCopied = isCopied;
+    return index - this.#first + 1 >= this.#size ? this.commit() : undefined;
+  }
+
+  /** Writes a large row with little memory, if that loses no value. */
+  async #replaceLarge(pair: TablePair, op: RowOperation): Promise<void> {
+    const { batch, position, timeoutMs } = this.#changes;
+    const { sql, ledger } = this.#target;
+    // The target may have got a column of its own.
+    const table = await readTarget(sql, pair.target.sqlName);
+    const copy = table?.columns.length === pair.reader.names.length &&
+      new TableStatements(batch, pair, false).replacement();
+    try {
+      if (copy) return await ledger.commitCopy(copy, () => position, timeoutMs);
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+    }
+    await this.#add(pair, op);
+  }
+
+  /** True if many rows of a chunk start at the cursor, and the target probably lacks them. */
+  #startsCopy({ hasOldRows, reader }: TablePair): boolean {
+    const changes = this.#changes, { batch, index, table } = changes;
+    const last = index + postgresCopyRowsMin - 1;
+    if (hasOldRows || reader.hasOmitted) return false;
+    if (this.#target.copyPause > 0 || last >= batch.count) return false;
+    const isLong = changes.read(last) && changes.isCopied &&
+      changes.table === table;
+    changes.moveTo(index);
+    return isLong;
+  }
+
+  /** Sends rows with COPY while it reads them, so the server works meanwhile. */
+  async #copyRows(pair: TablePair): Promise<void> {
+    await this.commit();
+    const changes = this.#changes, { reader } = pair;
+    const { batch, table, index: from, timeoutMs } = changes;
+    let i = from, lastPositionAt = changes.positionAt;
+    const readNext = (): boolean => {
+      if (
+        i === batch.count || !changes.read(i) || changes.table !== table ||
+        !changes.isCopied || changes.notice ||
+        changes.isBeforeDigits(lastPositionAt) || !isWholeInsert(pair, i)
+      ) return false;
+      lastPositionAt = changes.positionAt;
+      i++;
+      return true;
+    };
+    try {
+      await this.#target.ledger.commitCopy(
+        new TableStatements(batch, pair, false).copy(readNext),
+        () => changes.positionIn(lastPositionAt),
+        timeoutMs,
+      );
+      changes.moveTo(i - 1);
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      this.#target.copyPause = postgresCopyPauseBatches;
+      changes.moveTo(from).operation(reader);
+      await this.#add(pair, "insert");
+    }
+  }
+}
+
+function isWholeInsert({ reader }: TablePair, i: number): boolean {
+  try {
+    return reader.read(i) === "insert" && !reader.hasOmitted &&
+      reader.unknownField === undefined;
+  } catch (error) {
+    if (error instanceof MalformedChange) return false;
+    throw error;
+  }
+}
+
+function isRefusal(error: unknown): error is postgres.PostgresError {
+  return error instanceof postgres.PostgresError &&
+    error.severity !== "FATAL" &&
+    !isTemporary(error);
+}
+
+function reasonOf(error: postgres.PostgresError): string {
+  const { code, schema_name, table_name, column_name } = error;
+  const mend = code === "23502" && table_name && column_name
+    ? `Run at the target: alter table ${
+      sqlNameOf({ schema: schema_name!, name: table_name })
+    } alter ${identifier(column_name)} drop not null`
+    : "The mirror goes on when the target is mended";
+  // The detail of a failed check has the whole row, which a viewer of the status must not see.
+  const words = code === uniqueViolation
+    ? wordsOf(error)
+    : `${error.message} (SQLSTATE ${code})`;
+  return `${words.replace(/\.$/, "")}. ${mend}`;
+}

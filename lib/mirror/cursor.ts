@@ -1,0 +1,61 @@
+/** The place of a mirror in its batch. The engine and the target share it. */
+import type { ConveyorError } from "../base/errors.ts";
+import type { BatchView } from "../data/batch_view.ts";
+import { shownKeyBytesMax } from "../records/limits.ts";
+import { ChangeReader } from "./changes/change_reader.ts";
+import {
+  MalformedChange,
+  type Operation,
+  type RowReader,
+} from "./changes/rows.ts";
+import { mirrorStop, tableLabel } from "./stops.ts";
+
+export class ChangeCursor extends ChangeReader {
+  index = 0;
+
+  /** `timeoutMs` is the time for the batch. */
+  constructor(batch: BatchView, readonly timeoutMs: number) {
+    super(batch);
+  }
+
+  /** Stops the mirror if record `i` has lost its position or its table. */
+  moveTo(i: number): this {
+    if (this.read(this.index = i)) return this;
+    throw mirrorStop(
+      `The mirror stops at a record of the type ${
+        JSON.stringify(this.batch.recordType(i))
+      }, which lacks the metadata "conveyor.position" or "conveyor.table". ` +
+        "Let each service before the mirror keep the metadata",
+    );
+  }
+
+  /** Reads the payload. Stops the mirror if it is no change. */
+  operation(reader: RowReader): Operation {
+    try {
+      return reader.read(this.index);
+    } catch (error) {
+      throw this.blame(error);
+    }
+  }
+
+  /** Turns a MalformedChange into the refusal of this record. Other errors stay as they are. */
+  blame(error: unknown): unknown {
+    return error instanceof MalformedChange
+      ? this.refusal(
+        `${error.message}. Mend the function or service that made it`,
+      )
+      : error;
+  }
+
+  /** The error that stops the mirror at this record. `reason` ends with the way out. */
+  refusal(reason: string): ConveyorError {
+    const key = this.batch.key(this.index);
+    const shown = new TextDecoder().decode(key.subarray(0, shownKeyBytesMax)) +
+      (key.length > shownKeyBytesMax ? "…" : "");
+    return mirrorStop(
+      `The mirror stops at a change of table ${tableLabel(this.table)}${
+        shown && ` with the key ${shown}`
+      }: ${reason}`,
+    );
+  }
+}

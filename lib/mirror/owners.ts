@@ -1,0 +1,51 @@
+/** Decides which places of a target a mirror may write. `apply` and the running stage share the rules. */
+import type { SourceTables, TableName } from "../connector/contract.ts";
+import type { MirrorSession } from "./session.ts";
+import { mirrorStop, tableLabel } from "./stops.ts";
+import type { MirrorTarget, TableCopy } from "./target.ts";
+
+/** The checks of `apply`. Returns warnings. */
+export async function checkMirror(
+  session: MirrorSession,
+  target: MirrorTarget,
+  source: SourceTables | undefined,
+): Promise<readonly string[]> {
+  const warnings = [...await target.check(source) ?? []];
+  const taken = new Map<string, TableName>();
+  let isNew = true;
+  for (const table of source?.tables ?? []) {
+    const label = target.labelOf(table), other = taken.get(label);
+    if (other) throw mirrorStop(sharedCopy(target, other, table));
+    taken.set(label, table);
+    const copy = await target.find(table);
+    await requireOwnable(session, copy);
+    warnings.push(...await copy.check?.() ?? []);
+    if (copy.isOwn) isNew = false;
+  }
+  if (source?.hasRun && taken.size > 0 && isNew) {
+    warnings.push(
+      `The target has none of the tables, and the source does not repeat a copy that it has made. Run: conveyor recopy ${session.stage.pipelineId}`,
+    );
+  }
+  return warnings;
+}
+
+/** Throws unless the mirror owns the place, or may take it. */
+export async function requireOwnable(
+  { replacesRows }: MirrorSession,
+  copy: TableCopy,
+): Promise<void> {
+  const refusal = copy.otherOwner ??
+    (replacesRows ? undefined : await copy.foreignRows());
+  if (refusal) throw mirrorStop(refusal);
+}
+
+export function sharedCopy(
+  target: MirrorTarget,
+  one: TableName,
+  other: TableName,
+): string {
+  return `The tables ${tableLabel(one)} and ${tableLabel(other)} both have ${
+    target.labelOf(other)
+  }. ${target.sharedWayOut}`;
+}

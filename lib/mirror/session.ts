@@ -1,0 +1,29 @@
+/** What the engine and the target know about their stage. A session lasts as long as one connection. */
+import type { StageContext } from "../connector/contract.ts";
+import { History } from "./history.ts";
+import type { MirrorOptions } from "./options.ts";
+
+export class MirrorSession {
+  /** `pipeline/stage`. It stays if the pipeline is deleted and applied again. */
+  readonly name: string;
+  readonly replacesRows: boolean;
+  longStep: string | undefined;
+
+  constructor(
+    { replace_rows }: MirrorOptions,
+    readonly stage: StageContext,
+    readonly history: History = new History(stage),
+  ) {
+    this.name = `${stage.pipelineId}/${stage.stageId}`;
+    this.replacesRows = replace_rows;
+  }
+
+  /**
+   * Waits for a step whose time grows with a table: `truncating table "t"`. Such a step goes on after the
+   * timeout of its batch, and the retry waits for it.
+   */
+  takeTime<T>(step: string, work: Promise<T>): Promise<T> {
+    this.longStep = step;
+    return work.finally(() => this.longStep = undefined);
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * What the engine needs from the server that keeps a mirror. A target says what it finds and does what it
+ * is asked. The engine decides whether a table is written, skipped or refused.
+ *
+ * A target that can give each row a version only needs a `MirrorStore`.
+ */
+import type { SourceTables, TableName } from "../connector/contract.ts";
+import type { Notice, TableNotice } from "../data/table_change.ts";
+import type { RowOperation, RowReader } from "./changes/rows.ts";
+import type { ChangeCursor } from "./cursor.ts";
+
+type Soon<T> = T | Promise<T>;
+
+/** One connection. It gets one call at a time, and is closed after an error. */
+export interface MirrorTarget {
+  /** Names the copy of a table in a sentence: `the index "a"`. Tables with the same label share a copy. */
+  labelOf(table: TableName): string;
+  /** What to do if two tables have the same label. */
+  readonly sharedWayOut: string;
+  /** For `apply`. Throws if the server or the login cannot work. Returns warnings. */
+  check(source: SourceTables | undefined): Promise<readonly string[] | void>;
+  /** Reads the copy of a table, which may be missing. `notice` is the one that comes next. */
+  find(table: TableName, notice?: Notice): Promise<TableCopy>;
+  /**
+   * Runs `apply`, which passes on the records from the cursor on that have one origin. Resolves when they
+   * are durable. If `apply` fails, the target may move the cursor back and run it again.
+   */
+  write(changes: ChangeCursor, apply: () => Promise<void>): Promise<void>;
+  /** True if the target is known to have the record at the cursor. Any other repeat must be harmless. */
+  hasPassed?(changes: ChangeCursor): boolean;
+  /** Is called if a write gets no answer in time. The server may still carry it out. */
+  onTimeout?(): void;
+  close(): Soon<void>;
+}
+
+/** The place of one table at the target. Each method with a cursor is about the record there. */
+export interface TableCopy {
+  /** The engine keeps a copy between batches, until this is true or a notice comes. */
+  readonly isStale: boolean;
+  /** True if this mirror has taken the place. */
+  readonly isOwn: boolean;
+  /** The message for a place that belongs to another mirror or table. */
+  readonly otherOwner: string | undefined;
+  /** The message for a place with rows that no mirror wrote. */
+  foreignRows(): Soon<string | undefined>;
+  /** Says in a sentence without a full stop why rows are missing that the source does not send again. */
+  loss(changes: ChangeCursor): Soon<string | undefined>;
+  /** For `apply`. Throws if the mirror could not write here. Returns warnings. */
+  check?(): Promise<readonly string[] | void>;
+  /** Takes the place, and creates or migrates it. The notice can be older than what the target has. */
+  fit(changes: ChangeCursor, notice: TableNotice): Promise<void>;
+  /** All rows of the table follow. */
+  beginCopy?(changes: ChangeCursor): Promise<void>;
+  /** Removes the rows that were not written since this position. */
+  sweep(changes: ChangeCursor, since: string): Promise<void>;
+  open(changes: ChangeCursor): Soon<TableWriter>;
+}
+
+/** Takes the changes of one table. The engine drops it after `flush`. */
+export interface TableWriter {
+  /** The engine reads each change with it. */
+  readonly reader: RowReader;
+  /**
+   * Takes the change that the reader has just read. It runs for each row, so it returns a promise only if
+   * it must wait. It may take the next records too, and then leaves the cursor at the last one.
+   */
+  add(op: RowOperation): Promise<void> | undefined;
+  truncate(): Promise<void>;
+  /** Gives `reader` a column for a field that a function has added. */
+  addField(name: string): Soon<void>;
+  /** Writes what it has taken. It may also write the changes of other tables. */
+  flush(): Promise<void>;
+}

@@ -1,0 +1,102 @@
+/** Collects the changes of one table, and writes them to a `MirrorStore` as whole rows with versions. */
+import { type Cells, type RowOperation, RowReader } from "../changes/rows.ts";
+import type { ChangeCursor } from "../cursor.ts";
+import { mirrorReadBytesMax, mirrorReadKeysMax } from "../limits.ts";
+import type { TableWriter } from "../target.ts";
+import type { Key } from "./store.ts";
+import type { StoreCopy } from "./store_copy.ts";
+import type { StoreTarget } from "./store_driver.ts";
+import {
+  keysToRead,
+  type NewRow,
+  planWrites,
+  type RowChange,
+} from "./write_plan.ts";
+
+export class StoreWriter implements TableWriter {
+  reader: RowReader;
+  readonly #target: StoreTarget;
+  readonly #copy: StoreCopy;
+  readonly #changes: ChangeCursor;
+  #pending: RowChange[] = [];
+
+  constructor(target: StoreTarget, copy: StoreCopy, changes: ChangeCursor) {
+    this.#target = target;
+    this.#copy = copy;
+    this.#changes = changes;
+    this.reader = new RowReader(changes.batch, copy.source);
+  }
+
+  add(op: RowOperation): undefined {
+    const { index: record, position } = this.#changes;
+    const { before, after, hasNewKey, hasOmitted } = this.reader;
+    const version = this.#copy.versionAt(position);
+    this.#target.reach(position, op === "delete" || hasNewKey);
+    this.#pending.push(
+      op === "delete" ? { record, version, key: this.#keyIn(before) } : {
+        record,
+        version,
+        key: this.#keyIn(after),
+        oldKey: hasNewKey ? this.#keyIn(before) : undefined,
+        values: this.#copy.columns.map((_, n) => this.#textAt(after, n)),
+        isPartial: hasOmitted,
+      },
+    );
+  }
+
+  truncate(): Promise<void> {
+    this.#pending = [];
+    return this.#copy.sweep(this.#changes, this.#changes.position);
+  }
+
+  async addField(name: string): Promise<void> {
+    await this.flush();
+    await this.#copy.addField(this.#changes.table, name);
+    this.reader = new RowReader(this.#changes.batch, this.#copy.source);
+  }
+
+  async flush(): Promise<void> {
+    const target = this.#target, { store } = target;
+    const { name, source, columns } = this.#copy, changes = this.#pending;
+    this.#pending = [];
+    for (let at = 0; at < changes.length;) {
+      let slice = changes.slice(at), keys = keysToRead(slice);
+      if (keys.length > target.keysInRead) {
+        keys = keysToRead(slice = slice.slice(0, target.keysInRead));
+      }
+      const bytesMax = keys.length > 1 ? mirrorReadBytesMax : Infinity;
+      const stored = keys.length === 0
+        ? []
+        : await store.read(name, source, columns, keys, bytesMax);
+      target.keysInRead = stored
+        ? Math.min(Math.ceil(1.2 * target.keysInRead), mirrorReadKeysMax)
+        : Math.ceil(keys.length / 4);
+      if (!stored) continue;
+      const { count, moved, others } = planWrites(slice, stored);
+      for (const rows of [moved, others]) {
+        if (rows.length === 0) continue;
+        const result = await store.write(name, source, columns, rows);
+        if (typeof result !== "bigint") {
+          throw this.#changes.moveTo((result.row as NewRow).record).refusal(
+            `${result.reason}. Mend ${
+              target.labelOf(source)
+            }, and the mirror goes on`,
+          );
+        }
+        target.marks.wrote(source, result);
+      }
+      at += count;
+    }
+  }
+
+  #keyIn(cells: Cells): Key {
+    return this.reader.key.map((n) => this.#textAt(cells, n)!);
+  }
+
+  #textAt(cells: Cells, n: number): string | null | undefined {
+    const text = this.reader.textAt(cells, n);
+    return typeof text === "string"
+      ? this.#target.store.storedText(this.#copy.source.columns[n]!, text)
+      : text;
+  }
+}
