@@ -1,7 +1,7 @@
 /**
  * Goal: each recipe of `docs/recipes.md` works as written, for a new user. Method: the tarball is
  * packed and installed once. Each recipe runs in an empty folder with an empty HOME, and a file of
- * `recipes/` checks what arrived. This needs npm's registry.
+ * `checks/` checks what arrived. This needs npm's registry.
  *
  * After `--`, a heading chooses one recipe, and `checkout` runs the sources instead of the tarball.
  */
@@ -16,15 +16,31 @@ import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { Shell } from "../../fixtures/process/shell.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { checks as avro } from "./checks/avro.ts";
+import { checks as dedupe } from "./checks/dedupe.ts";
+import { checks as deploy } from "./checks/deploy.ts";
+import { checks as functions } from "./checks/functions.ts";
+import { checks as lookups } from "./checks/lookups.ts";
+import { checks as nightly } from "./checks/nightly.ts";
+import { checks as parquet } from "./checks/parquet.ts";
+import { checks as telemetry } from "./checks/telemetry.ts";
+import { checks as trial } from "./checks/trial.ts";
 
 const developer = new Shell(checkout);
 const sections = sectionsOf(
   Deno.readTextFileSync(`${checkout}/docs/recipes.md`),
 );
-const checks: RecipeChecks = {};
-for (const { name } of Deno.readDirSync(`${import.meta.dirname}/checks`)) {
-  Object.assign(checks, (await import(`./checks/${name}`)).checks);
-}
+const checks: RecipeChecks = {
+  ...avro,
+  ...dedupe,
+  ...deploy,
+  ...functions,
+  ...lookups,
+  ...nightly,
+  ...parquet,
+  ...telemetry,
+  ...trial,
+};
 const chosen = Deno.args.filter((word) => sections.has(word));
 
 Deno.test("each recipe of the manual has a check", () => {

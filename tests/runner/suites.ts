@@ -1,0 +1,82 @@
+/**
+ * Says to which suite each test file belongs. A file that needs a server of `.ci/servers` is in
+ * `connectors`, a file of `slowFiles` is in `long`, and all others are in `quick`.
+ */
+import { neededServers } from "./needed_servers.ts";
+
+export type Suite = "quick" | "long" | "connectors";
+
+/** The files without a server that are too slow for the quick suite. Each run prints its slowest files. */
+export const slowFiles: readonly string[] = [
+  "connectors/hosting/hosting",
+  "connectors/pipelines/dedupe",
+  "integration/certificates",
+  "integration/cluster_removal",
+  "integration/compile",
+  "integration/control_kills",
+  "integration/conveyor",
+  "integration/ctl_cluster",
+  "integration/ctl_process",
+  "integration/dashboard",
+  "integration/dead_letters",
+  "integration/demo",
+  "integration/deploy_folder",
+  "integration/flow_kills",
+  "integration/function_pipeline",
+  "integration/function_sandbox",
+  "integration/grow",
+  "integration/killed_server",
+  "integration/manual",
+  "integration/met_stray",
+  "integration/mutated_calls",
+  "integration/npm_package",
+  "integration/once",
+  "integration/pending_sink",
+  "integration/proxies",
+  "integration/pull_cluster",
+  "integration/pull_kills",
+  "integration/raft_process",
+  "integration/readme",
+  "integration/references",
+  "integration/replay_from_source",
+  "integration/router_backup",
+  "integration/router_cluster",
+  "integration/server_process",
+  "integration/sidecar_kills",
+  "integration/sidecar_moves",
+  "integration/sidecar_process",
+  "integration/silent_connections",
+  "integration/single_fields",
+  "integration/stalled_reader",
+  "integration/tls_cluster",
+  "integration/token_cluster",
+  "integration/trace",
+  "integration/whole_records",
+  "lib/metadata/consensus/grpc_transport_process",
+  "lib/metadata/store/kv_process",
+  "lib/records/dead_letters/letters_process",
+  "releases/programs",
+].map((name) => `tests/${name}_test.ts`);
+
+export function suiteOf(file: string): Suite {
+  if (neededServers(file).length > 0) return "connectors";
+  return slowFiles.includes(file) ? "long" : "quick";
+}
+
+/** The test files in a folder, including its subfolders. */
+export function testsIn(folder: string): string[] {
+  return Array.from(Deno.readDirSync(folder)).flatMap((entry) => {
+    const path = `${folder}/${entry.name}`;
+    if (entry.isDirectory) return testsIn(path);
+    return path.endsWith("_test.ts") ? [path] : [];
+  }).sort();
+}
+
+/** The tests of one connector: its unit tests, its own folder, and its runs of the acceptance suite. */
+export function testsOfConnector(name: string): string[] {
+  return testsIn("tests").filter((file) =>
+    file.startsWith(`tests/lib/connector/builtin/${name}/`) ||
+    file.startsWith(`tests/connectors/${name}/`) ||
+    file.startsWith("tests/contract/") && file.endsWith(`/${name}_test.ts`)
+  );
+}
