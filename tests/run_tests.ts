@@ -25,6 +25,9 @@ import {
 
 const denoTest = ["test", "-A", "--quiet", "--no-check"];
 
+/** A slow file runs a whole cluster, and some of them check how long it takes to recover. */
+const partsAtOnce: Record<Suite, number> = { quick: 6, connectors: 3, long: 2 };
+
 /** The examples in comments and in the manual. */
 const examples: Run = {
   name: "the examples",
@@ -48,8 +51,7 @@ function runFiles(
     args: [...denoTest, "tests/runner/part.ts", ...args],
     env: { TEST_FILES: files.join("\n") },
   }));
-  // A file of the other suites starts several processes itself.
-  const atOnce = files.every((file) => suiteOf(file) === "quick") ? 6 : 2;
+  const atOnce = Math.min(...files.map((file) => partsAtOnce[suiteOf(file)]));
   return runAll([...others, ...runs], atOnce);
 }
 

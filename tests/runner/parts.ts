@@ -29,8 +29,13 @@ export function partsOf(files: readonly string[]): Part[] {
     files.filter((file) => !runsAlone(file)),
     (file) => dirname(file).split("/").slice(0, folderDepthMax).join("/"),
   );
+  const alone = files.filter(runsAlone);
+  const acceptance = alone.filter((file) => file.startsWith("tests/contract/"));
   return [
-    ...files.filter(runsAlone).map((file) => ({ name: file, files: [file] })),
+    ...[...new Set([...acceptance, ...alone])].map((file) => ({
+      name: file,
+      files: [file],
+    })),
     ...Array.from(folders, ([name, files]) => ({ name, files }))
       .sort((a, b) => b.files.length - a.files.length),
   ];
