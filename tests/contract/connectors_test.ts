@@ -4,7 +4,8 @@ import { rolesOf } from "../../lib/connector/definition.ts";
 import { subjectsIn } from "./acceptance/accept.ts";
 
 Deno.test("every connector has a subject for each of its roles in tests/contract/connectors", async () => {
-  const feeding = builtins.filter(({ source }) => source?.feedsMirror)
+  const feeding = builtins
+    .filter(({ source }) => source?.options.type.fields["existing_rows"])
     .map(({ name }) => name);
   for (const connector of builtins) {
     const { name, sink } = connector;

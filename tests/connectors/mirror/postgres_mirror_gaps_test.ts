@@ -16,7 +16,7 @@ testOrSkip(postgresMissing, "a mirror that lacks rows", async (t) => {
   const others = items.replaceAll("items", "others");
 
   await t.step("stops if it goes back to tables that it had left", async () => {
-    await using trial = await start("left");
+    await using trial = await start("former");
     const sink = { table: "first.{{table}}" };
     await trial.source.unsafe(items);
     await trial.apply({ sink });
@@ -25,12 +25,12 @@ testOrSkip(postgresMissing, "a mirror that lacks rows", async (t) => {
     );
     await trial.apply();
     await trial.source`delete from items where id = 1`;
-    await trial.stopped("copy", "Run: conveyor recopy left");
-    await router.ctl("recopy", "left");
+    await trial.stopped("copy", "Run: conveyor recopy former");
+    await router.ctl("recopy", "former");
     await trial.equal();
     await trial.apply({ sink });
     await trial.source`delete from items where id = 2`;
-    await trial.stopped("copy", "Run: conveyor recopy left");
+    await trial.stopped("copy", "Run: conveyor recopy former");
   });
 
   await t.step(
