@@ -16,6 +16,7 @@ const layers: readonly (readonly string[])[] = [
   ["lib/cli/"],
   ["lib/sidecar/"],
   ["lib/router/"],
+  ["lib/plan/"],
   ["lib/connector/", "lib/mirror/"],
   ["lib/function/"],
   ["lib/formats/"],

@@ -17,7 +17,8 @@ export const recordFields: Option<ReadonlyMap<string, RecordField>> = checked(
   mapping(recordField),
   ({ size }, path, faults) => {
     if (size > 0) return;
-    faults.addDescription(path, "must have at least one name, found none");
+    const rule = "must have at least one name";
+    faults.addDescription(path, { rule, found: "none" });
   },
 );
 
@@ -25,4 +26,11 @@ export function hasIdempotencyKey(
   fields: ReadonlyMap<string, RecordField> | undefined,
 ): boolean {
   return [...fields?.values() ?? []].includes(fieldNamed("idempotency_key")!);
+}
+
+/** True if columns with these values read the payload as JSON. By default they get its fields. */
+export function readsJson(
+  columns: ReadonlyMap<string, RecordField> | undefined,
+): boolean {
+  return columns?.values().some(({ jsonPath }) => jsonPath) ?? true;
 }

@@ -5,8 +5,8 @@
 import { durationRule, readDuration } from "../../proto/time_text.ts";
 import { nearest } from "../base/nearest.ts";
 import { msOf } from "../base/wire_time.ts";
-import { Faults } from "../records/pipeline/faults.ts";
-import { hasReference } from "./host/secret_references.ts";
+import { type Breach, Faults } from "../records/pipeline/faults.ts";
+import { hasReference } from "./references/secret_references.ts";
 
 /** A type of value in the options of a connector. */
 export interface Option<T> {
@@ -133,17 +133,12 @@ export function secret<T>(field: Field<T>): Field<T> {
     read: (value, path, faults) => {
       const own = new Faults();
       const found = field.read(value, path, own);
-      for (const fault of own.list()) {
-        faults.addDescription(fault.field, withoutValue(fault.description));
+      for (const fault of own.withoutValues()) {
+        faults.addDescription(fault.field, fault.description);
       }
       return found;
     },
   };
-}
-
-/** The rule in the description of a fault. */
-export function withoutValue(description: string): string {
-  return description.replace(/, found .*/s, "");
 }
 
 /** `parse` returns undefined for a value that breaks the rule. */
@@ -218,8 +213,12 @@ export function url(...schemes: readonly string[]): Option<string> {
   );
 }
 
-/** The `host:port` of a URL. `port` is the default of a scheme other than http and https. */
+/**
+ * The `host:port` of a URL. `port` is the default of a scheme other than http and https. A text that
+ * becomes a URL only with its secrets stands for itself.
+ */
 export function hostOf(url: string, port = 80): string {
+  if (!URL.canParse(url)) return url;
   const { hostname, port: own, protocol } = new URL(url);
   return `${hostname}:${own || (protocol === "https:" ? 443 : port)}`;
 }
@@ -312,7 +311,7 @@ export function mapping<T>(item: Option<T>): Option<ReadonlyMap<string, T>> {
  */
 export function group<F extends Fields>(
   fields: F,
-  conflict?: (options: ValuesOf<F>) => string | undefined,
+  conflict?: (options: ValuesOf<F>) => Breach | undefined,
 ): Group<ValuesOf<F>> {
   const known = Object.keys(fields);
   const read: Option<ValuesOf<F>>["read"] = (value, path, faults) => {

@@ -31,6 +31,7 @@ import type {
   SinkPort,
   TransformPort,
 } from "../records/flow/ports.ts";
+import { withStages } from "../records/pipeline/pipeline.ts";
 import type {
   CompiledPipeline,
   CompiledStage,
@@ -116,14 +117,9 @@ export class PipelineTrial implements AsyncDisposable {
   ): Promise<PipelineTrial> {
     await using stack = new AsyncDisposableStack();
     const trial = stack.use(new PipelineTrial(pipeline));
-    const stages = pipeline.stages.map((each) => trial.#serve(each, options));
+    const served = withStages(pipeline, (each) => trial.#serve(each, options));
     for (const each of trial.#functions) await each.check();
-    trial.#flow.setPipeline({
-      ...pipeline,
-      stages,
-      sources: stages.filter((stage) => stage.kind === "source"),
-      sinks: stages.filter((stage) => stage.kind === "sink"),
-    });
+    trial.#flow.setPipeline(served);
     stack.move();
     return trial;
   }

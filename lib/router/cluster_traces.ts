@@ -3,16 +3,6 @@
  * router asks all others. It looks at offsets first and at dead letters last. So a record that
  * becomes a dead letter meanwhile is never reported as just settled.
  */
-import { Code, ConveyorError } from "../base/errors.ts";
-import { requiredString } from "../base/options.ts";
-import type { RouterPlace } from "../metadata/consensus/other_routers.ts";
-import type { CallContext, Handlers } from "../net/rpc/handler.ts";
-import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
-import { progressName } from "../records/flow/admission/progress_name.ts";
-import type { Places } from "../records/flow/admission/record_places.ts";
-import type { Flow } from "../records/flow/flow.ts";
-import { mergedPlaces } from "../records/traces/merged_places.ts";
-import { TraceHandler, traceService } from "../records/traces/trace_handler.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import {
   RecordState,
@@ -21,9 +11,19 @@ import {
   type TraceRecordRequest,
 } from "../../proto/messages/trace.ts";
 import { rawMethod } from "../../proto/service.ts";
+import { Code, ConveyorError } from "../base/errors.ts";
+import { requiredString } from "../base/options.ts";
+import type { RouterPlace } from "../metadata/consensus/other_routers.ts";
+import type { CallContext, Handlers } from "../net/rpc/handler.ts";
+import { configOf } from "../plan/stored_plan.ts";
+import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
+import { progressName } from "../records/flow/admission/progress_name.ts";
+import type { Places } from "../records/flow/admission/record_places.ts";
+import type { Flow } from "../records/flow/flow.ts";
+import { mergedPlaces } from "../records/traces/merged_places.ts";
+import { TraceHandler, traceService } from "../records/traces/trace_handler.ts";
 import { askRouters } from "./ask_routers.ts";
 import { askSidecars, type SidecarQuestion } from "./ask_sidecars.ts";
-import { configOf } from "./handlers/admin_handler.ts";
 import { traceTimeoutMs as timeoutMs } from "./limits.ts";
 
 const { traceRecord } = traceService.methods;

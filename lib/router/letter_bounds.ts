@@ -1,8 +1,7 @@
 /** Where the dead letters of a pipeline are stored, and how many. */
-import type { LetterBounds } from "../records/flow/ports.ts";
-import { configOf } from "./handlers/admin_handler.ts";
-import { compilePipeline } from "../records/pipeline/pipeline.ts";
 import type { State } from "../metadata/state/state.ts";
+import { storedPlan } from "../plan/stored_plan.ts";
+import type { LetterBounds } from "../records/flow/ports.ts";
 
 /** For a pipeline that was deleted. */
 const builtIn: LetterBounds = {
@@ -16,6 +15,5 @@ export function letterBoundsOf(
   pipelineId: string,
 ): LetterBounds {
   const pipeline = pipelines.get(pipelineId);
-  const result = pipeline && compilePipeline(configOf(pipeline), true);
-  return result?.kind === "valid" ? result.pipeline.deadLetter : builtIn;
+  return (pipeline && storedPlan(pipeline).pipeline)?.deadLetter ?? builtIn;
 }

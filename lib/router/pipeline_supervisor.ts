@@ -2,22 +2,20 @@
  * Keeps this node in line with the replicated state. Enabled pipelines run in their present
  * version. The flow learns of changed services, and of offsets that other nodes commit.
  */
-import type { Clock } from "../base/clock.ts";
-import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
-import { Code, ConveyorError } from "../base/errors.ts";
-import type { Flow } from "../records/flow/flow.ts";
-import { offsetLookupTimeoutMs, pipelinesSliceMs } from "./limits.ts";
-import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
-import { runnableConfig } from "../connector/host/hosted_config.ts";
-import { withMirrorStops } from "../connector/host/mirror_paths.ts";
-import { withOverwrites } from "../connector/host/replay_warnings.ts";
-import { hostedCountIn } from "../metadata/state/pipeline_outline.ts";
-import { warnOfCollisions, warnOfDisabled } from "./hosted/hosted_lifecycle.ts";
-import { configOf } from "./handlers/admin_handler.ts";
 import type { Pipeline } from "../../proto/messages/state.ts";
+import type { Clock } from "../base/clock.ts";
+import { Code, ConveyorError } from "../base/errors.ts";
 import { sameBytes } from "../base/same_bytes.ts";
 import type { Scheduler } from "../base/scheduler.ts";
+import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
+import { hostedCountIn } from "../metadata/state/pipeline_outline.ts";
 import type { StateEvent } from "../metadata/state/types.ts";
+import { runnable } from "../plan/compile.ts";
+import { storedPlan } from "../plan/stored_plan.ts";
+import type { Flow } from "../records/flow/flow.ts";
+import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
+import { warnOfCollisions, warnOfDisabled } from "./hosted/hosted_lifecycle.ts";
+import { offsetLookupTimeoutMs, pipelinesSliceMs } from "./limits.ts";
 
 export interface PipelinesPort extends
   Pick<
@@ -221,7 +219,7 @@ export class PipelineSupervisor {
     const { pipelineId, enabled } = pipeline;
     if (!enabled) {
       if (hostedCountIn(pipeline.config) > 0) {
-        warnOfDisabled(configOf(pipeline));
+        warnOfDisabled(storedPlan(pipeline));
       }
       return this.#stop(pipelineId);
     }
@@ -229,13 +227,13 @@ export class PipelineSupervisor {
     if (before && isSame(before, pipeline)) return;
     const compiled = runnablePipeline(
       pipelineId,
-      () => runnableConfig(configOf(pipeline)),
+      () => runnable(storedPlan(pipeline)),
     );
     if (compiled === undefined) return this.#stop(pipelineId);
     this.#running.set(pipelineId, pipeline);
-    this.#pipelines.setPipeline(withOverwrites(withMirrorStops(compiled)));
+    this.#pipelines.setPipeline(compiled);
     if (hostedCountIn(pipeline.config) > 0) {
-      warnOfCollisions(configOf(pipeline), this.#replicated.state.pipelines);
+      warnOfCollisions(storedPlan(pipeline), this.#replicated.state.pipelines);
     }
   }
 

@@ -4,21 +4,22 @@
  * Records that do not settle in time return to their senders, which still have them. A disabled
  * pipeline drains without a time limit, as no other sidecar would finish it.
  */
-import { Code, ConveyorError } from "../base/errors.ts";
-import type { Flow } from "../records/flow/flow.ts";
-import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
-import { disabledPipelinesKeptMax } from "./limits.ts";
-import { log } from "../base/log.ts";
-import { placedPipeline } from "../records/pipeline/placed_pipeline.ts";
-import type { Scheduler } from "../base/scheduler.ts";
-import { sameBytes } from "../base/same_bytes.ts";
 import { codecOf } from "../../proto/codec.ts";
-import { schema } from "../../proto/schema.ts";
 import type { PipelineConfig } from "../../proto/messages/router.ts";
 import type {
   PipelineAssignment,
   SidecarCommand,
 } from "../../proto/messages/sidecar.ts";
+import { schema } from "../../proto/schema.ts";
+import { Code, ConveyorError } from "../base/errors.ts";
+import { log } from "../base/log.ts";
+import { sameBytes } from "../base/same_bytes.ts";
+import type { Scheduler } from "../base/scheduler.ts";
+import type { Flow } from "../records/flow/flow.ts";
+import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
+import { compilePipeline } from "../records/pipeline/pipeline.ts";
+import { placedPipeline } from "../records/pipeline/placed_pipeline.ts";
+import { disabledPipelinesKeptMax } from "./limits.ts";
 import type { RoutingTable } from "./routing_table.ts";
 
 const configCodec = codecOf<PipelineConfig>(
@@ -116,7 +117,10 @@ export class AssignedPipelines {
   #assign(assignment: PipelineAssignment): void {
     const { flow, table } = this.#parts;
     const { pipelineId, pipelineVersion: version, stages } = assignment;
-    const compiled = runnablePipeline(pipelineId, () => configIn(assignment));
+    const compiled = runnablePipeline(
+      pipelineId,
+      () => compilePipeline(configIn(assignment), true),
+    );
     if (compiled === undefined) return this.revoke(pipelineId, true);
     this.#cancelTimeout(pipelineId);
     this.#disabled.delete(pipelineId);

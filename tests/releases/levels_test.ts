@@ -4,12 +4,12 @@
  */
 import { assertEquals } from "@std/assert";
 import { builtins } from "../../lib/connector/builtin/connectors.ts";
-import { namesOf, rolesOf } from "../../lib/connector/definition.ts";
 import {
   type NamedConnector,
   readOptions,
-} from "../../lib/connector/host/connector_options.ts";
-import { pipelineLevel } from "../../lib/connector/host/pipeline_level.ts";
+} from "../../lib/connector/connector_options.ts";
+import { namesOf, rolesOf } from "../../lib/connector/definition.ts";
+import { Plan } from "../../lib/plan/plan.ts";
 import { Faults } from "../../lib/records/pipeline/faults.ts";
 import { StageType } from "../../proto/messages/router.ts";
 import { schema } from "../../proto/schema.ts";
@@ -35,9 +35,8 @@ const stageTypes = {
 };
 
 function levelOfStage(stage: object): number {
-  return pipelineLevel(
-    configCodec.decode(configCodec.encode({ stages: [stage] })),
-  );
+  return new Plan(configCodec.decode(configCodec.encode({ stages: [stage] })))
+    .level;
 }
 
 function levelOf({ name, role, options }: NamedConnector): number {

@@ -9,7 +9,6 @@ import {
 } from "../../../lib/base/errors.ts";
 import { invariant } from "../../../lib/base/invariant.ts";
 import { Faults } from "../../../lib/records/pipeline/faults.ts";
-import { compilePipeline } from "../../../lib/records/pipeline/pipeline.ts";
 import type { CompiledPipeline } from "../../../lib/records/pipeline/types.ts";
 import { readText } from "../files.ts";
 import { FormNodes } from "../pipeline_file/form_nodes.ts";
@@ -48,16 +47,15 @@ export async function readCases(file: string): Promise<readonly Case[]> {
   refuseFaults();
 
   const path = top.file ?? file.replace(casesSuffix, "$1");
-  const configs = (await loadPipelines(path, await readText(path)))
-    .map(({ config }) => config);
-  if (configs.length === 0) {
+  const plans = (await loadPipelines(path, await readText(path)))
+    .map(({ plan }) => ({ id: plan.config.id, plan }));
+  if (plans.length === 0) {
     faults.addDescription("", `${quote(path)} must contain a pipeline`);
   }
-  const config = read.choice(top.pipeline, "pipeline", configs);
+  const chosen = read.choice(top.pipeline, "pipeline", plans);
   refuseFaults();
-  const compiled = compilePipeline(config!);
-  invariant(compiled.kind !== "invalid", "a checked pipeline does not compile");
-  const { pipeline } = compiled;
+  const { pipeline } = chosen!.plan;
+  invariant(pipeline !== undefined, "a checked pipeline does not compile");
 
   const cases = top.cases.map((each, at) => ({
     ...read.case(each, `cases[${at}]`, pipeline),

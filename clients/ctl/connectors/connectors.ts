@@ -65,7 +65,7 @@ function optionsOf(name: string): Findings {
 function fieldsByRole(connector: Connector): ReadonlyMap<string, Fields> {
   return new Map(
     rolesOf(connector).map((role) => [
-      buffers.includes(connector) ? "buffer" : role,
+      buffers.some((each) => each === connector) ? "buffer" : role,
       connector[role]!.options.type.fields,
     ]),
   );

@@ -1,5 +1,6 @@
 /** Warns before a replay into a sink in which an old record can overwrite newer data. */
-import { warningsBehind } from "../../../lib/connector/host/replay_warnings.ts";
+import { Plan } from "../../../lib/plan/plan.ts";
+import { warningsBehind } from "../../../lib/plan/replay_checks.ts";
 import type { DeadLetterCount } from "../../../proto/messages/dead_letters.ts";
 import type { Call } from "../command.ts";
 
@@ -18,7 +19,7 @@ export async function replayWarnings(
     const starts = fromSource
       ? config.stages.map(({ id }) => id)
       : letters.map(({ stageId }) => stageId);
-    warnings.push(...warningsBehind(config, starts));
+    warnings.push(...warningsBehind(new Plan(config), starts));
   }
   return warnings;
 }

@@ -6,16 +6,12 @@ import {
   Code,
   invalidArgument,
   notAccepted,
-  quote,
 } from "../../../lib/base/errors.ts";
-import { invariant } from "../../../lib/base/invariant.ts";
 import { configureLog } from "../../../lib/base/log.ts";
 import { onEndSignal } from "../../../lib/base/platform.ts";
 import { msOf } from "../../../lib/base/wire_time.ts";
 import type { Flags } from "../../../lib/cli/flags.ts";
-import { endlessFaults } from "../../../lib/connector/host/endless_stages.ts";
-import { runnableConfig } from "../../../lib/connector/host/hosted_config.ts";
-import { compilePipeline } from "../../../lib/records/pipeline/pipeline.ts";
+import { endlessFaults, removalFaults } from "../../../lib/plan/once_checks.ts";
 import { BorrowedPlaces } from "../../../lib/router/local/borrowed_places.ts";
 import { LocalRouter } from "../../../lib/router/local/local_router.ts";
 import {
@@ -41,11 +37,17 @@ export async function runOnce(call: Call): Promise<void> {
     throw notAccepted("--replay", 'with --data-dir, use "letters replay"');
   }
   const waitMs = waitOf(flags);
-  const file = await runnableFile(call);
-  const compiled = compilePipeline(runnableConfig(file.config), true);
-  invariant(compiled.kind === "valid", "a checked pipeline does not compile");
-  const { pipeline } = compiled, { id: pipelineId } = pipeline;
-  if (dataDir === undefined && replayed === undefined) requireNoRemoval(file);
+  const { plan, refusal } = await chosenPipeline(call);
+  const endless = endlessFaults(plan);
+  if (endless.length > 0) throw refusal(endless);
+  const isBorrowing = dataDir === undefined && replayed === undefined;
+  const removals = isBorrowing ? removalFaults(plan) : [];
+  if (removals.length > 0) throw refusal(removals);
+  // The pipeline runs whatever its `enabled` says. Nothing would read a buffer during a replay.
+  const buffer = replayed ? undefined : plan.config.buffer;
+  const config = { ...plan.config, buffer, enabled: true };
+  const pipeline = (buffer ? plan.running : plan).pipeline!;
+  const { id: pipelineId } = pipeline;
 
   await using stack = new AsyncDisposableStack();
   const line = stack.use(new ProgressLine());
@@ -63,8 +65,8 @@ export async function runOnce(call: Call): Promise<void> {
       reads: replayed === undefined ? pipelineId : undefined,
     }),
   );
-  if (dataDir === undefined && replayed === undefined) {
-    const places = new BorrowedPlaces(pipeline, router.records.host);
+  if (isBorrowing) {
+    const places = new BorrowedPlaces(plan, router.records.host);
     await places.requireFree(options);
     borrowed.push(...places.names);
     stack.defer(async () => {
@@ -73,7 +75,7 @@ export async function runOnce(call: Call): Promise<void> {
   }
   const admin = new AdminClient(router.transport);
   const letters = new DeadLetterClient(router.transport);
-  await store(call, admin, file);
+  await store(call, admin, { config, refusal });
   await router.records.supervisor.caughtUp();
 
   const run = new OnceRun(router, pipeline, options);
@@ -95,35 +97,10 @@ export async function runOnce(call: Call): Promise<void> {
   });
 }
 
-/** The pipeline runs whatever its `enabled` says. Nothing would read a buffer during a replay. */
-async function runnableFile(call: Call): Promise<FilePipeline> {
-  const file = await chosenPipeline(call), { config, refusal } = file;
-  const faults = endlessFaults(config);
-  if (faults.length > 0) throw refusal(faults);
-  const buffer = call.flags.text("replay") ? undefined : config.buffer;
-  return { ...file, config: { ...config, buffer, enabled: true } };
-}
-
-/** A kill would lose the dead letters in the temporary folder, and their files would be gone. */
-function requireNoRemoval({ config, refusal }: FilePipeline): void {
-  const faults = config.stages.flatMap(({ id, connector }, at) =>
-    connector?.name === "file" &&
-      JSON.parse(connector.options || "{}").when_done
-      ? [{
-        field: `stages[${at}]`,
-        description: `(${
-          quote(id)
-        }) has "when_done", so a kill would lose the dead letters of removed files. Add --data-dir FOLDER`,
-      }]
-      : []
-  );
-  if (faults.length > 0) throw refusal(faults);
-}
-
 async function store(
   call: Call,
   admin: AdminClient,
-  file: FilePipeline,
+  file: Pick<FilePipeline, "config" | "refusal">,
 ): Promise<void> {
   // The user has only run a file, so the audit line of this change would be noise.
   configureLog({ level: "WARN" });

@@ -22,7 +22,7 @@ import {
   mayImportOnlyTypes,
   needsBundle,
 } from "../../../lib/cli/function_imports.ts";
-import { checkPipeline } from "../../../lib/connector/host/hosted_config.ts";
+import { type Plan, planOf } from "../../../lib/plan/plan.ts";
 import { codecOf } from "../../../proto/codec.ts";
 import type {
   ConnectorConfig,
@@ -39,6 +39,8 @@ export const pipelineType = schema.lookupType("conveyor.router.PipelineConfig");
 
 /** A pipeline read from a file. */
 export interface FilePipeline {
+  readonly plan: Plan;
+  /** The configuration of `plan`. */
   readonly config: PipelineConfig;
   /** By stage, the `file` of its function as it is written. */
   readonly functionFiles: readonly (string | undefined)[];
@@ -76,7 +78,8 @@ export async function loadPipelines(
       }
     }
     if (faults.length > 0) throw pipeline.refusal(faults);
-    loaded.push({ ...pipeline, config: { ...pipeline.config, stages } });
+    const plan = pipeline.plan.withStages(stages);
+    loaded.push({ ...pipeline, plan, config: plan.config });
   }
   return loaded;
 }
@@ -240,12 +243,12 @@ function readPipeline(
     requireGrant,
   );
   if (read.kind === "faulty") return refusal(read.faults);
-  const { config, faults } = checkPipeline(read.message);
+  const plan = planOf(read.message), { config, faults } = plan;
   const all = config.id === "" ? [noId, ...faults] : faults;
   if (all.length > 0) return refusal(all);
   const { stages } = form as { stages: { function?: { file?: string } }[] };
   const functionFiles = stages.map((stage) => stage.function?.file);
-  return { config, functionFiles, refusal };
+  return { plan, config, functionFiles, refusal };
 }
 
 /**

@@ -6,7 +6,7 @@
 import { Enum, type Field, MapField, Type } from "protobufjs";
 import { type FieldViolation, messageOf } from "../../../lib/base/errors.ts";
 import { nearest } from "../../../lib/base/nearest.ts";
-import { hasReference } from "../../../lib/connector/host/secret_references.ts";
+import { hasReference } from "../../../lib/connector/references/secret_references.ts";
 import { Faults } from "../../../lib/records/pipeline/faults.ts";
 import { codecOf, type MessageInit } from "../../../proto/codec.ts";
 import { messageDepthMax } from "../../../proto/limits.ts";

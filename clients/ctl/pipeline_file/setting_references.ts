@@ -7,7 +7,7 @@ import { readVariable } from "../../../lib/base/platform.ts";
 import {
   type Reference,
   replaceReferences,
-} from "../../../lib/connector/host/secret_references.ts";
+} from "../../../lib/connector/references/secret_references.ts";
 import { readBeside } from "../files.ts";
 
 /** Throws for a reference that may not be read. */

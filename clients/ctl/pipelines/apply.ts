@@ -7,8 +7,9 @@ import {
 } from "../../../lib/base/errors.ts";
 import { denoVersion } from "../../../lib/base/platform.ts";
 import { hasDeno, runInDeno } from "../../../lib/cli/deno_launcher.ts";
-import { keyWarnings } from "../../../lib/connector/host/key_collisions.ts";
 import { hostedCount } from "../../../lib/metadata/state/pipeline_outline.ts";
+import { keyWarnings } from "../../../lib/plan/key_collisions.ts";
+import { Plan } from "../../../lib/plan/plan.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { AdminClient, ChangePipelineOptions } from "../../admin_client.ts";
 import type { Call, Command } from "../command.ts";
@@ -126,7 +127,8 @@ export async function applied(
   const stored = (await admin.getPipeline(config.id))?.config;
   if (stored && isUnchanged(stored, config)) {
     const all = hostedCount(stored) > 0 ? await admin.listPipelines(true) : [];
-    for (const warning of keyWarnings(stored, all)) {
+    const plans = all.map((each) => new Plan(each));
+    for (const warning of keyWarnings(new Plan(stored), plans)) {
       options.onWarning?.(warning);
     }
     return "unchanged";

@@ -5,7 +5,6 @@ import {
   type FieldViolation,
 } from "../../../lib/base/errors.ts";
 import { denoVersion } from "../../../lib/base/platform.ts";
-import { connectorWarnings } from "../../../lib/connector/host/hosted_config.ts";
 import { hostedName } from "../../../lib/metadata/state/pipeline_outline.ts";
 import { Faults } from "../../../lib/records/pipeline/faults.ts";
 import { functionSettings } from "../../../lib/records/pipeline/function_settings.ts";
@@ -17,8 +16,8 @@ export async function dryRun(
   { say, note, fail }: Call,
   pipelines: readonly FilePipeline[],
 ): Promise<void> {
-  for (const { config, refusal } of pipelines) {
-    const warnings = [...connectorWarnings(config)];
+  for (const { plan, config, refusal } of pipelines) {
+    const warnings = [...plan.warnings];
     const faults: FieldViolation[] = [];
     for (const [at, { id, function: written }] of config.stages.entries()) {
       if (written === undefined) continue;

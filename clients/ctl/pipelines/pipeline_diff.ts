@@ -1,5 +1,5 @@
 /** Compares the pipeline of a file with the stored one, in the form that `get` prints. */
-import { withKeysOf } from "../../../lib/connector/host/key_collisions.ts";
+import { withKeysOf } from "../../../lib/plan/key_collisions.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { writeForm } from "../../forms/write_form.ts";
 import { render } from "../output.ts";

@@ -3,7 +3,7 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { Code, ConveyorError, notAccepted } from "../../../lib/base/errors.ts";
 import { print } from "../../../lib/base/platform.ts";
-import { createdBy } from "../../../lib/connector/host/hosted_config.ts";
+import { Plan } from "../../../lib/plan/plan.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { AdminClient } from "../../admin_client.ts";
 import type { Call } from "../command.ts";
@@ -20,11 +20,11 @@ export async function listPruned(
   const pruned = stored.filter(({ id }) => !ids.has(id));
   const users = new Map(
     wanted.flatMap((config) =>
-      createdBy(config).map((each) => [each, config.id])
+      new Plan(config).created.map((each) => [each, config.id])
     ),
   );
   for (const config of pruned) {
-    const created = createdBy(config);
+    const created = new Plan(config).created;
     const shared = created.find((each) => users.has(each));
     if (shared !== undefined) {
       throw new ConveyorError(

@@ -138,7 +138,7 @@ export function readRecords(
       flags.text("format"),
       isSet ? known : inputFormat(known),
       options,
-      hasFinishedRecords ? undefined : source?.events,
+      hasFinishedRecords ? undefined : source?.loadRowReader,
     ),
     recordMaker(flags, path, source),
     path === "-" ? "standard input" : `"${path}"`,
@@ -212,7 +212,7 @@ async function* rowsOf(
   flag: string | undefined,
   format: InputFormat,
   options: ReadOptions,
-  events: SourceReading["events"],
+  loadRowReader: SourceReading["loadRowReader"],
 ): AsyncGenerator<readonly InputRow[]> {
   const iterator = chunks[Symbol.asyncIterator]();
   const next = async () => (await iterator.next()).value ?? none;
@@ -226,11 +226,8 @@ async function* rowsOf(
     requireDeno("read zstd from a pipe", "conveyor push --file");
   }
   const readAt = () => unread.pop() ?? next();
-  if (events) {
-    const { eventRows } = await import(
-      "../../../lib/connector/builtin/file/event_rows.ts"
-    );
-    return yield* eventRows(path, events, options, readAt);
+  if (loadRowReader) {
+    return yield* (await loadRowReader())(path, options, readAt);
   }
   const steps = readWholeFile(new RowReader(format, options, rows), readAt);
   for await (const _ of steps) yield rows.take();

@@ -8,7 +8,6 @@ import {
 import { invariant } from "../../../lib/base/invariant.ts";
 import { denoVersion, print } from "../../../lib/base/platform.ts";
 import { runInDeno } from "../../../lib/cli/deno_launcher.ts";
-import { compilePipeline } from "../../../lib/records/pipeline/pipeline.ts";
 import type { Call, Command } from "../command.ts";
 import {
   chosen,
@@ -55,10 +54,8 @@ async function run(call: Call): Promise<void> {
     );
   }
   const lineOf = recordLine(flags);
-  const { config } = await chosenPipeline(call);
-  const compiled = compilePipeline(config);
-  invariant(compiled.kind !== "invalid", "a checked pipeline does not compile");
-  const { pipeline } = compiled;
+  const { config, plan: { pipeline } } = await chosenPipeline(call);
+  invariant(pipeline !== undefined, "a checked pipeline does not compile");
   const source = chosen(flags, "source", pipeline.sources);
   const { hosted } = source.selector;
   const input = readRecords(

@@ -1,6 +1,7 @@
 /** Finds how a source stage reads its input, so that `run` and `push` can read a file alike. */
-import type { FileSourceOptions } from "../../../lib/connector/builtin/file/definition.ts";
-import { readOptions } from "../../../lib/connector/host/connector_options.ts";
+import { specOf } from "../../../lib/connector/builtin/connectors.ts";
+import { readOptions } from "../../../lib/connector/connector_options.ts";
+import type { Facts } from "../../../lib/connector/facts.ts";
 import {
   formatOfName,
   type ReadFormat,
@@ -18,13 +19,11 @@ export interface SourceReading {
   readonly recordType: string;
   /** True if each record has the metadata `file` and `line`. */
   readonly readsFiles: boolean;
-  /** The options of a `file` source with `format: container` or `multiline`. */
-  readonly events: FileSourceOptions | undefined;
+  readonly loadRowReader: Facts["loadRowReader"];
 }
 
 interface SourceOptions extends ReadOptions {
   readonly format?: string;
-  readonly multiline?: object;
   readonly path?: string;
   readonly suffix?: string;
   readonly record_type: string;
@@ -38,7 +37,10 @@ export function sourceReading(
   const connector = { name, role: "source", options: text || "{}" } as const;
   const options = readOptions(connector, "", faults) as SourceOptions;
   if (!faults.none || !("skip_lines" in options)) return undefined;
-  const readsFiles = name === "file" || name === "s3";
+  const { readsFiles = false, loadRowReader } = specOf(connector)!.facts(
+    options,
+    { pipelineId: "", stageId: "" },
+  );
   return {
     options,
     format: options.records_at === undefined
@@ -47,9 +49,7 @@ export function sourceReading(
     namedFormat: shownFormat(options.suffix ?? options.path ?? ""),
     recordType: options.record_type,
     readsFiles,
-    events: options.multiline || options.format === "container"
-      ? options as FileSourceOptions
-      : undefined,
+    loadRowReader,
   };
 }
 

@@ -9,7 +9,7 @@ import {
 } from "../../../lib/base/errors.ts";
 import { log } from "../../../lib/base/log.ts";
 import type { CallContext } from "../../../lib/net/rpc/handler.ts";
-import { configOf } from "../../../lib/router/handlers/admin_handler.ts";
+import { configOf } from "../../../lib/plan/stored_plan.ts";
 import {
   type RouterParts,
   routerParts,

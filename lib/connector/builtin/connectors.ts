@@ -1,9 +1,16 @@
 /** The connectors that come with the package. */
-import { type Connector, namesOf } from "../definition.ts";
+import type { Role } from "../contract.ts";
+import {
+  type BufferConnector,
+  type Connector,
+  namesOf,
+  type Spec,
+} from "../definition.ts";
 import { withGapOption } from "../source/gap_option.ts";
 import { clickhouse } from "./clickhouse/definition.ts";
 import { elasticsearch } from "./elasticsearch/definition.ts";
 import { file } from "./file/definition.ts";
+import { pollingFunction } from "./function/definition.ts";
 import { generate } from "./generate/definition.ts";
 import { http } from "./http/definition.ts";
 import { jetstream } from "./jetstream/definition.ts";
@@ -36,10 +43,26 @@ export const connectors: readonly Connector[] = [
 ].map(withGapOption);
 
 /** The connectors that `buffer` can name. */
-export const buffers: readonly Connector[] = [jetstream].map(withGapOption);
+export const buffers: readonly BufferConnector[] = [withGapOption(jetstream)];
 
 export const builtins: readonly Connector[] = [...connectors, ...buffers];
 
 export function connectorNamed(name: string): Connector | undefined {
   return builtins.find((each) => namesOf(each).includes(name));
+}
+
+export function specOf(
+  { name, role }: { readonly name: string; readonly role: Role },
+): Spec | undefined {
+  const isFunction = name === pollingFunction.name;
+  return (isFunction ? pollingFunction : connectorNamed(name))?.[role];
+}
+
+/**
+ * Says where a source resumes. Each connector is asked, because an update or a deletion can have removed
+ * the one that wrote the cursor. The cursor of a service can hold a secret, and has no words.
+ */
+export function wordsOf(cursor: string): string | undefined {
+  return [...builtins, pollingFunction]
+    .map(({ source }) => source?.words?.(cursor)).find(Boolean);
 }

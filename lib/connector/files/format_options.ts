@@ -9,6 +9,7 @@ import {
   readFormats,
   type WriteOptions,
 } from "../../formats/format.ts";
+import type { Breach } from "../../records/pipeline/faults.ts";
 import {
   choice,
   flag,
@@ -156,9 +157,14 @@ export function binaryConflict(
 
 export function columnsConflict(
   { format, columns }: WriteOptions & { readonly format: string },
-): string | undefined {
+): Breach | undefined {
   if (isTable(format) === (columns !== undefined)) return undefined;
-  return isTable(format)
-    ? `needs "columns" for the format ${format}`
-    : `has "columns", which need the format csv or tsv, found "${format}"`;
+  if (isTable(format)) return `needs "columns" for the format ${format}`;
+  const rule = 'has "columns", which need the format csv or tsv';
+  return { rule, found: `"${format}"` };
+}
+
+/** True if a sink can write only JSON payloads in this format. */
+export function needsJson(format: string): boolean {
+  return format !== "raw" && format !== "text";
 }

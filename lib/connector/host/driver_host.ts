@@ -8,6 +8,8 @@ import type {
   ReadRequest,
   SettledRanges,
 } from "../../records/pull/local_source.ts";
+import { specOf } from "../builtin/connectors.ts";
+import { resolvedOptions } from "../connector_options.ts";
 import type {
   Driver,
   Finder,
@@ -23,11 +25,10 @@ import type {
 import type { CursorStore } from "../cursor/cursor_store.ts";
 import type { Inspector } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
-import { resolvedOptions } from "./connector_options.ts";
 import type { SourceGaps } from "./gap_gate.ts";
 import { movedBytesMin, writeTimeoutShare } from "./limits.ts";
 import { Link, type LinkPort } from "./link.ts";
-import { listenOption, portWarnings } from "./listen_port.ts";
+import { portWarnings } from "./listen_port.ts";
 import { loadDriver } from "./load_driver.ts";
 import type { LookupCalls } from "./lookup_calls.ts";
 import { SourceReads } from "./source_reads.ts";
@@ -105,13 +106,14 @@ export class DriverHost implements DriverCalls {
   async check(
     { source, sinks, holdsPort }: CheckRequest,
   ): Promise<readonly string[]> {
-    const { driver, options, stage, hide } = this.#loaded;
+    const { driver, options, setup, stage, hide } = this.#loaded;
+    const { listens } = specOf(setup)!.facts(options, stage);
     const after = sinks.map((each) =>
       resolvedOptions({ ...each, role: "sink" })
     );
     return [
       ...await driver.check?.(options, stage, source, after) ?? [],
-      ...holdsPort ? [] : portWarnings(listenOption(options)),
+      ...holdsPort ? [] : portWarnings(listens),
     ].map(hide);
   }
 

@@ -1,8 +1,9 @@
 /** Imports the driver that a stage's options ask for. */
 import { isMirror } from "../../mirror/options.ts";
+import { specOf } from "../builtin/connectors.ts";
+import type { NamedConnector } from "../connector_options.ts";
 import type { Driver, StageName } from "../contract.ts";
 import { hasSchema } from "../schemas/options.ts";
-import { type NamedConnector, specOf } from "./connector_options.ts";
 
 const schemas = new URL("../schemas/driver.ts", import.meta.url);
 
@@ -19,6 +20,6 @@ export async function loadDriver(
   }
   const { withDecoding, withEncoding } = await import(schemas.href);
   return connector.role === "sink"
-    ? withEncoding(driver, spec.subjectStart!(options, connector))
+    ? withEncoding(driver, spec.facts(options, connector).subjectStart!)
     : withDecoding(driver);
 }

@@ -25,7 +25,7 @@ import type {
   SourceInspector,
 } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
-import type { Secrets } from "./secret_references.ts";
+import type { Secrets } from "../references/secret_references.ts";
 
 /** The methods of a Worker. */
 export interface WorkerCalls {

@@ -1,5 +1,7 @@
 /** The options that all HTTP connectors share. */
 import type { Compression } from "../../formats/format.ts";
+import type { Breach } from "../../records/pipeline/faults.ts";
+import type { Facts } from "../facts.ts";
 import { loginConflict, loginFields } from "../login/login_option.ts";
 import { pem, tls } from "../login/tls_option.ts";
 import {
@@ -8,6 +10,7 @@ import {
   choice,
   type Field,
   group,
+  hostOf,
   integer,
   mapping,
   optional,
@@ -16,6 +19,7 @@ import {
   text,
   type ValuesOf,
 } from "../option.ts";
+import { loopBy, type Place, serverAt } from "../place.ts";
 import { requestBytes, requestBytesMax } from "./limits.ts";
 
 export const httpUrl = text(
@@ -83,7 +87,7 @@ export const basicLoginFields = {
 
 export type ClientOptions = ValuesOf<ClientFields & typeof loginFields>;
 
-export function clientConflict(options: ClientOptions): string | undefined {
+export function clientConflict(options: ClientOptions): Breach | undefined {
   return loginConflict(options) ?? tlsConflict(options.url, options.tls);
 }
 
@@ -91,18 +95,33 @@ export function clientConflict(options: ClientOptions): string | undefined {
 export function tlsConflict(
   url: string | undefined,
   tls: object | undefined,
-): string | undefined {
+): Breach | undefined {
+  const rule = 'has "tls", which needs a URL that begins with https://';
   return tls && url?.startsWith("http://")
-    ? 'has "tls", which needs a URL that begins with https://, found http://'
+    ? { rule, found: "http://" }
     : undefined;
 }
 
-export function portCannotGoBack(): string {
-  return "a port keeps no records, so ask their senders to send them again";
+/** The facts of a source that listens on a port, at `path` or at all paths. */
+export function portFacts(listen: string, path?: string): Facts {
+  const local = listen.replace(/^(0\.0\.0\.0|\[::\]):/, "127.0.0.1:");
+  return {
+    listens: listen,
+    reads: {
+      servers: [serverAt(local)],
+      loopWith: ({ name }) =>
+        (path ?? name) === name && loopBy("listen", listen),
+    },
+    cannotGoBack:
+      "a port keeps no records, so ask their senders to send them again",
+    endless: "it listens on a port, and can only wait",
+  };
 }
 
-export function portIsEndless(): string {
-  return "it listens on a port, and can only wait";
+/** The place of a sink that sends requests. Undefined if a secret hides it. */
+export function urlPlace(url: string): Place | undefined {
+  if (!URL.canParse(url)) return undefined;
+  return { servers: [serverAt(hostOf(url))], name: new URL(url).pathname };
 }
 
 export const listenFields = {

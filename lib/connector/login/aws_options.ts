@@ -2,7 +2,8 @@
  * The options that log in to AWS: keys, or a role. A role names its token file and its endpoint, so the
  * operator grants it like any other file and host. No variable, profile or metadata service is a default.
  */
-import type { Uses } from "../definition.ts";
+import type { Breach } from "../../records/pipeline/faults.ts";
+import type { Uses } from "../facts.ts";
 import { headerValue, httpUrl } from "../http/http_options.ts";
 import {
   group,
@@ -61,15 +62,17 @@ export type AwsLogin = ValuesOf<typeof awsLoginFields> & {
 
 export function awsLoginConflict(
   login: ValuesOf<typeof awsLoginFields>,
-): string | undefined {
+): Breach | undefined {
   const has = (name: keyof typeof login) => login[name] !== undefined;
   const ways =
     (["access_key_id", "web_identity", "container_credentials"] as const)
       .filter(has);
   if (ways.length !== 1) {
-    return `must have one of "access_key_id", "web_identity" and "container_credentials", found ${
-      ways.map((name) => `"${name}"`).join(" and ") || "none"
-    }`;
+    return {
+      rule:
+        'must have one of "access_key_id", "web_identity" and "container_credentials"',
+      found: ways.map((name) => `"${name}"`).join(" and ") || "none",
+    };
   }
   if (has("access_key_id")) {
     return has("secret_access_key")

@@ -1,6 +1,6 @@
 /** The options of connectors whose messages can be Avro, Protobuf or JSON with a schema. */
 import { schemaTypes } from "../../formats/message_codec.ts";
-import type { Uses } from "../definition.ts";
+import type { Uses } from "../facts.ts";
 import {
   basicLoginFields,
   clientConflict,

@@ -12,7 +12,7 @@ export function gapField(byDefault: OnGap): Field<OnGap | undefined> {
 }
 
 /** Adds the option to a source with `onGap`. A buffer has one set of options for both roles. */
-export function withGapOption(connector: Connector): Connector {
+export function withGapOption<C extends Connector>(connector: C): C {
   const { source, sink } = connector;
   if (source?.onGap === undefined) return connector;
   const options = withField(source.options, gapField(source.onGap));

@@ -1,7 +1,8 @@
 /** The options of the sinks that write records as rows of an SQL table, and the rules between them. */
 import type { RecordField } from "../../data/field.ts";
 import { mirrorConflict, type MirrorOptions } from "../../mirror/options.ts";
-import { hasIdempotencyKey, recordFields } from "../field_option.ts";
+import type { Facts } from "../facts.ts";
+import { hasIdempotencyKey, readsJson, recordFields } from "../field_option.ts";
 import { choice, type Field, flag, list, optional, text } from "../option.ts";
 
 export interface RowOptions {
@@ -82,18 +83,16 @@ export function tableConflict(
     : undefined;
 }
 
-export function replayWarning(
-  { on_conflict, version }: RowOptions,
-): string | undefined {
-  return on_conflict === "update" && !version
-    ? 'has on_conflict: update without "version", so a replayed record may overwrite a newer row'
-    : undefined;
-}
-
-/** `place` names the table. Undefined if no column takes the idempotency key. */
-export function keyScopeOf(
-  { columns }: RowOptions,
-  place: string,
-): string | undefined {
-  return hasIdempotencyKey(columns) ? place : undefined;
+/** `table` names the table in messages. */
+export function tableFacts(
+  { columns, on_conflict, version }: RowOptions,
+  table: string,
+): Facts {
+  return {
+    needsJson: readsJson(columns),
+    keyScope: hasIdempotencyKey(columns) ? table : undefined,
+    overwrites: on_conflict === "update" && !version
+      ? 'has on_conflict: update without "version", so a replayed record may overwrite a newer row'
+      : undefined,
+  };
 }

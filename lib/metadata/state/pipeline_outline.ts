@@ -75,14 +75,6 @@ export function dedupeStagesIn(config: Uint8Array): readonly string[] {
 
 const dedupeStages = new WeakMap<Uint8Array, readonly string[]>();
 
-/** The configurations that have a connector, a function or a buffer. */
-export function hostedConfigs(
-  pipelines: readonly Pick<Pipeline, "config">[],
-): readonly PipelineConfig[] {
-  return pipelines.filter(({ config }) => hostedCountIn(config) > 0)
-    .map(({ config }) => codec.decode(config));
-}
-
 export function isHosted(stage: Stage): boolean {
   return stage.connector !== undefined || stage.function !== undefined ||
     stage.dedupe !== undefined;

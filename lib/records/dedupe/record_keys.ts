@@ -101,10 +101,8 @@ function memberNamed(bytes: Uint8Array, name: ByteWriter): number {
 export function identityReader(
   { sources }: CompiledPipeline,
 ): (view: RecordView, i: number) => number {
-  const byContent = sources.flatMap(({ id, selector: { hosted } }) =>
-    hosted?.kind === "connector" && ["http", "function"].includes(hosted.name)
-      ? [id, id + readerSuffix]
-      : []
+  const byContent = sources.flatMap(({ id, keysByContent }) =>
+    keysByContent ? [id, id + readerSuffix] : []
   );
   const byKey = new Set(
     sources.filter(({ id, selector: { hosted } }) =>

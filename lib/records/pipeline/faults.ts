@@ -6,9 +6,12 @@
 import { type FieldViolation, quote } from "../../base/errors.ts";
 import { pipelineFaultsMax } from "../limits.ts";
 
+/** A broken rule. `found` shows the value, which can be a secret. A text alone shows none. */
+export type Breach = string | { readonly rule: string; readonly found: string };
+
 /** The errors found so far. */
 export class Faults {
-  readonly #found: FieldViolation[] = [];
+  readonly #found: (readonly [field: string, breach: Breach])[] = [];
   readonly #isStored: boolean;
   #count = 0;
 
@@ -29,7 +32,7 @@ export class Faults {
 
   /** Adds an error: the value `found` in this field breaks `rule`. */
   add(field: string, rule: string, found: unknown): void {
-    this.addDescription(field, `${rule}, found ${quote(found)}`);
+    this.addDescription(field, { rule, found: quote(found) });
   }
 
   /**
@@ -41,17 +44,30 @@ export class Faults {
   }
 
   /** Adds an error that is not about a single value. */
-  addDescription(field: string, description: string): void {
-    if (++this.#count <= pipelineFaultsMax) {
-      this.#found.push({ field, description });
-    }
+  addDescription(field: string, breach: Breach): void {
+    if (++this.#count <= pipelineFaultsMax) this.#found.push([field, breach]);
   }
 
   /** All errors, in the order found. */
   list(): readonly FieldViolation[] {
-    const more = this.#count - this.#found.length;
-    if (more === 0) return this.#found;
-    return [...this.#found, {
+    return this.#described(({ rule, found }) => `${rule}, found ${found}`);
+  }
+
+  /** The same with the rules alone. */
+  withoutValues(): readonly FieldViolation[] {
+    return this.#described(({ rule }) => rule);
+  }
+
+  #described(
+    describe: (breach: Exclude<Breach, string>) => string,
+  ): readonly FieldViolation[] {
+    const errors = this.#found.map(([field, breach]) => ({
+      field,
+      description: typeof breach === "string" ? breach : describe(breach),
+    }));
+    const more = this.#count - errors.length;
+    if (more === 0) return errors;
+    return [...errors, {
       field: "",
       description: `${more} more errors: fix these to see them`,
     }];

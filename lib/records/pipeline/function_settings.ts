@@ -23,6 +23,9 @@ import type {
   PollOptions,
 } from "./types.ts";
 
+/** The name of the connector that runs a function with `every`. */
+export const pollingName = "function";
+
 export function functionSettings(
   config: FunctionConfig,
   path: string,
@@ -87,7 +90,7 @@ export function pollSettings(
   };
   return {
     kind: "connector",
-    name: "function",
+    name: pollingName,
     role: "source",
     options: JSON.stringify(options),
   };

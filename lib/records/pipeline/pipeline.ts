@@ -2,13 +2,13 @@
  * Validates and compiles a pipeline. All errors are reported at once, each with the path of the
  * field, the rule, and the bad value. So a user can fix them in one round.
  */
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { FieldViolation } from "../../base/errors.ts";
 import {
   deadLetterAgeMsMax,
   pipelineEdgesMax,
   pipelineStagesMax,
 } from "../limits.ts";
-import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { ConditionCompiler } from "./condition.ts";
 import { Faults } from "./faults.ts";
 import {
@@ -92,14 +92,28 @@ export function compilePipeline(
     kind: "valid",
     pipeline: {
       id: config.id,
-      stages,
-      sources: stages.filter((stage) => stage.kind === "source"),
-      sinks: stages.filter((stage) => stage.kind === "sink"),
+      ...byKind(stages),
       order: topologicalOrder(compiler.edgeTargets)!,
       unrouted,
       deadLetter,
       metadataKeys: conditions.metadataKeys,
     },
+  };
+}
+
+/** The pipeline with each of its stages changed. */
+export function withStages(
+  pipeline: CompiledPipeline,
+  change: (stage: CompiledStage) => CompiledStage,
+): CompiledPipeline {
+  return { ...pipeline, ...byKind(pipeline.stages.map(change)) };
+}
+
+function byKind(stages: readonly CompiledStage[]) {
+  return {
+    stages,
+    sources: stages.filter((stage) => stage.kind === "source"),
+    sinks: stages.filter((stage) => stage.kind === "sink"),
   };
 }
 

@@ -3,6 +3,7 @@
  * forward their records and have no output here. The other stages keep their indexes and settings.
  */
 import { relayBatchRecords } from "../limits.ts";
+import { withStages } from "./pipeline.ts";
 import type { CompiledPipeline, CompiledStage, RelayStage } from "./types.ts";
 
 /** Replaces the stages for which `isElsewhere` is true by relay stages, except sources. */
@@ -10,14 +11,11 @@ export function placedPipeline(
   pipeline: CompiledPipeline,
   isElsewhere: (stageId: string) => boolean,
 ): CompiledPipeline {
-  const stages = pipeline.stages.map((stage): CompiledStage =>
-    stage.kind !== "source" && isElsewhere(stage.id) ? relayOf(stage) : stage
+  return withStages(
+    pipeline,
+    (stage) =>
+      stage.kind !== "source" && isElsewhere(stage.id) ? relayOf(stage) : stage,
   );
-  return {
-    ...pipeline,
-    stages,
-    sinks: stages.filter((stage) => stage.kind === "sink"),
-  };
 }
 
 function relayOf(stage: CompiledStage): RelayStage {

@@ -43,6 +43,8 @@ export interface StageSettings {
   readonly stopsAtFailure?: boolean;
   /** True for a sink that replaces rows by a field. A late record could overwrite a newer one there. */
   readonly overwrites?: boolean;
+  /** True for a sink that each router opens without waiting for a record. */
+  readonly worksBetweenWrites?: boolean;
   readonly routes: StageRoutes;
 }
 
@@ -51,6 +53,8 @@ export interface SourceStage extends StageSettings {
   readonly kind: "source";
   /** For a connector, the indexes of the next stages that may get its unreadable records. */
   readonly unreadableTo?: readonly number[];
+  /** True for a connector that gives equal content equal idempotency keys. */
+  readonly keysByContent?: boolean;
 }
 
 /** A stage that changes, splits or filters records. */

@@ -4,11 +4,11 @@
  */
 import { type Stage, StageType } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
+import { configOf } from "../../plan/stored_plan.ts";
 import {
   bufferEdges,
   withBufferStages,
 } from "../../records/pipeline/buffer_stages.ts";
-import { configOf } from "../handlers/admin_handler.ts";
 import { layoutOf } from "./graph_layout.ts";
 import type { EdgeRow, PipelineGraph, StageRow } from "./types.ts";
 

@@ -4,9 +4,9 @@ import { writeForm } from "../../../clients/forms/write_form.ts";
 import { schema } from "../../../proto/schema.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { versionAt } from "../../metadata/state/history.ts";
+import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
-import { configOf } from "../handlers/admin_handler.ts";
-import { configCodec } from "../hosted/open_gaps.ts";
+import { configOf } from "../../plan/stored_plan.ts";
 import { fileLineCharsMax } from "./limits.ts";
 import type { Query } from "./query.ts";
 import type { PipelineText } from "./types.ts";
@@ -25,7 +25,7 @@ export function pipelineText(state: State, query: Query): PipelineText {
   }
   const config = present?.version === version
     ? configOf(present)
-    : configCodec.decode(bytes);
+    : storedConfig(bytes)!;
   const lines = stringify(writeForm(pipelineType, config), { lineWidth: 0 })
     .split("\n").map((line) =>
       line.length > fileLineCharsMax

@@ -19,14 +19,14 @@ import { type Method, rawMethod, serviceOf } from "../../../proto/service.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
 import { msOf } from "../../base/wire_time.ts";
-import { warningsBehind } from "../../connector/host/replay_warnings.ts";
-import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
 import {
   otherRouters,
   type RouterPlace,
 } from "../../metadata/consensus/other_routers.ts";
 import type { ConnectOptions } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
+import { warningsBehind } from "../../plan/replay_checks.ts";
+import { storedPlan } from "../../plan/stored_plan.ts";
 import {
   type DeadLetterHandler,
   deadLetterService,
@@ -97,8 +97,7 @@ export class Places {
   /** The warnings for a replay of dead letters from these stages. */
   replayWarnings(pipelineId: string, stages: readonly string[]): string[] {
     const stored = this.#parts.replicated.state.pipelines.get(pipelineId);
-    const config = stored && storedConfig(stored.config);
-    return config ? warningsBehind(config, stages) : [];
+    return stored ? warningsBehind(storedPlan(stored), stages) : [];
   }
 
   /** All routers, and the live sidecars. Closes the connections to processes that have left. */

@@ -4,23 +4,21 @@
  * taken, a version is outdated) are in the response body, as existing clients expect. Unknown ids
  * and malformed requests are errors of the call.
  */
-import { codecOf, type MessageInit } from "../../../proto/codec.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
 import type {
-  PipelineConfig,
   PipelineStatus,
   RouterAdminMethods,
   StageStatus,
 } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
-import { schema } from "../../../proto/schema.ts";
 import { type Service, serviceOf } from "../../../proto/service.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import { requiredString } from "../../base/options.ts";
 import { timestampOf } from "../../base/wire_time.ts";
-import { pipelineLevel } from "../../connector/host/pipeline_level.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { commandLevel } from "../../metadata/state/command_levels.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import { configOf, storedPlan } from "../../plan/stored_plan.ts";
 import type { ClusterLags } from "../cluster_lags.ts";
 import { mirrorStatuses } from "../hosted/copy_reports.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
@@ -28,7 +26,7 @@ import { gapsByStage, openGaps } from "../hosted/open_gaps.ts";
 import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
 import { audit, authorOf } from "./audit.ts";
 import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
-import { checkedConfig, checkHosted, versionOf } from "./pipeline_checks.ts";
+import { checkedPlan, checkHosted, versionOf } from "./pipeline_checks.ts";
 import {
   drained,
   pendingMessages,
@@ -41,10 +39,6 @@ import { nameFrom, requestIdOf } from "./request_id.ts";
 /** RouterAdmin, for the gRPC server. */
 export const adminService: Service<RouterAdminMethods> = serviceOf(
   "conveyor.router.RouterAdmin",
-);
-
-const configCodec = codecOf<PipelineConfig>(
-  schema.lookupType("conveyor.router.PipelineConfig"),
 );
 
 /** The pipelines that run on this node. */
@@ -91,12 +85,12 @@ export class AdminHandler implements AdminHandlers {
     { config, restoredVersion },
     context,
   ) => {
-    const checked = checkedConfig(config);
+    const checked = checkedPlan(config);
     const requestId = requestIdOf(context);
-    const pipelineId = checked.id || nameFrom(requestId);
-    const named = { ...checked, id: pipelineId };
+    const pipelineId = checked.config.id || nameFrom(requestId);
+    const named = checked.named(pipelineId);
     const { pipelines } = this.#replicated.state;
-    const { bytes, warnings } = await checkHosted(
+    const { bytes, level, warnings } = await checkHosted(
       named,
       pipelines,
       this.#hosted,
@@ -108,8 +102,8 @@ export class AdminHandler implements AdminHandlers {
           createPipeline: {
             pipelineId,
             config: bytes,
-            enabled: named.enabled,
-            leastLevel: pipelineLevel(named),
+            enabled: named.config.enabled,
+            leastLevel: level,
             author: authorOf(context),
             restoredVersion: versionOf("restored_version", restoredVersion),
           },
@@ -133,23 +127,23 @@ export class AdminHandler implements AdminHandlers {
     context,
   ) => {
     requiredString("pipeline_id", pipelineId);
-    const checked = checkedConfig(config);
-    if (checked.id !== "" && checked.id !== pipelineId) {
+    const checked = checkedPlan(config);
+    if (checked.config.id !== "" && checked.config.id !== pipelineId) {
       throw invalidArgument(
         "config.id",
         `must be "${pipelineId}", the pipeline to update, or be empty`,
-        checked.id,
+        checked.config.id,
       );
     }
-    const named = { ...checked, id: pipelineId };
+    const named = checked.named(pipelineId);
     const { pipelines } = await this.#replicated.upToDate(context.signal);
-    const { bytes, warnings } = await checkHosted(
+    const { bytes, level, warnings } = await checkHosted(
       named,
       pipelines,
       this.#hosted,
     );
     const before = pipelines.get(pipelineId);
-    if (before) await this.#hosted.update(named, configOf(before));
+    if (before) await this.#hosted.update(named, storedPlan(before));
     try {
       const { pipeline } = await this.#replicated.change(
         `update pipeline "${pipelineId}"`,
@@ -157,8 +151,8 @@ export class AdminHandler implements AdminHandlers {
           updatePipeline: {
             pipelineId,
             config: bytes,
-            enabled: checked.enabled,
-            leastLevel: pipelineLevel(named),
+            enabled: named.config.enabled,
+            leastLevel: level,
             author: authorOf(context),
             restoredVersion: versionOf("restored_version", restoredVersion),
             expectedVersion: versionOf("expected_version", expectedVersion),
@@ -188,7 +182,7 @@ export class AdminHandler implements AdminHandlers {
     requiredString("pipeline_id", pipelineId);
     const { pipelines } = await this.#replicated.upToDate(context.signal);
     const stored = pipelines.get(pipelineId);
-    const config = stored && configOf(stored);
+    const plan = stored && storedPlan(stored);
     if (!force) {
       await using search = this.#pending.search(pipelineId);
       const found = await pendingNow(search, context);
@@ -203,8 +197,8 @@ export class AdminHandler implements AdminHandlers {
           'disable it with "drain" first, or use "force"';
         return { success: false, error };
       }
-      const held = config && !config.enabled
-        ? await this.#hosted.holds(config)
+      const held = plan && !plan.config.enabled
+        ? await this.#hosted.holds(plan)
         : [];
       if (held.length > 0) {
         const error =
@@ -224,7 +218,7 @@ export class AdminHandler implements AdminHandlers {
       await this.#hosted.gaps.remove(pipelineId, context.signal);
       return {
         success: true,
-        warnings: config && await this.#hosted.remove(config),
+        warnings: plan && await this.#hosted.remove(plan),
       };
     } catch (error) {
       return { success: false, error: domainRefusal(error) };
@@ -272,7 +266,7 @@ export class AdminHandler implements AdminHandlers {
   ) => {
     await this.#setEnabled(pipelineId, true, context);
     const stored = this.#replicated.state.pipelines.get(pipelineId);
-    const warnings = stored && await this.#hosted.kept(configOf(stored));
+    const warnings = stored && await this.#hosted.kept(storedPlan(stored));
     return { success: true, warnings };
   };
 
@@ -369,12 +363,6 @@ function firstPage(
     bytes += pipeline.config.length;
   }
   return { page, nextPageToken: "" };
-}
-
-/** The configuration in the state. */
-export function configOf(pipeline: Readonly<Pipeline>): PipelineConfig {
-  const config = configCodec.decode(pipeline.config);
-  return { ...config, enabled: pipeline.enabled };
 }
 
 /** Converts a refusal to the text for the response body. Other errors are thrown. */

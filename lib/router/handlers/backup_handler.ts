@@ -17,8 +17,6 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { requiredString } from "../../base/options.ts";
-import { createdBy } from "../../connector/host/hosted_config.ts";
-import { pipelineLevel } from "../../connector/host/pipeline_level.ts";
 import {
   BackupCheck,
   type CheckedBackup,
@@ -36,10 +34,11 @@ import type { ReplicatedState } from "../../metadata/consensus/replicated_state.
 import { backupPieceBytes } from "../../metadata/limits.ts";
 import { restoreLevel } from "../../metadata/state/command_levels.ts";
 import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
-import { hostedConfigs } from "../../metadata/state/pipeline_outline.ts";
 import { snapshotVersion } from "../../metadata/state/snapshot_writer.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import { Plan } from "../../plan/plan.ts";
+import { hostedPlans } from "../../plan/stored_plan.ts";
 import { audit } from "./audit.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { sendParts } from "./restore_parts.ts";
@@ -235,9 +234,9 @@ function removalBy({ pipelineIds }: CheckedBackup, state: State): Removal {
   );
   return {
     removedPipelines: removed.map(({ pipelineId }) => pipelineId),
-    warnings: hostedConfigs(removed).flatMap((config) =>
-      createdBy(config).map((created) =>
-        `The restore leaves ${created} of pipeline "${config.id}" on its server: remove it there, or delete the pipeline before the restore`
+    warnings: hostedPlans(removed).flatMap(({ config, created }) =>
+      created.map((each) =>
+        `The restore leaves ${each} of pipeline "${config.id}" on its server: remove it there, or delete the pipeline before the restore`
       )
     ),
   };
@@ -332,5 +331,8 @@ function secondsOf(ms: number): bigint {
 
 function levelOfBackup({ configs, hasHistory }: CheckedBackup): number {
   const readable = configs.flatMap((config) => storedConfig(config) ?? []);
-  return restoreLevel(readable.map(pipelineLevel), hasHistory);
+  return restoreLevel(
+    readable.map((config) => new Plan(config).level),
+    hasHistory,
+  );
 }

@@ -13,37 +13,37 @@ import type {
 } from "../../../proto/messages/checkpoint.ts";
 import type { Watermark } from "../../../proto/messages/common.ts";
 import { type Service, serviceOf } from "../../../proto/service.ts";
-import { type Clock, systemClock } from "../../base/clock.ts";
-import { CommandBatcher } from "../../metadata/consensus/command_batcher.ts";
-import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import { cursorIn, cursorKey } from "../../connector/cursor/cursor_store.ts";
-import { resetRefusal } from "../../connector/host/hosted_config.ts";
-import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
 import { abortable } from "../../base/abortable.ts";
-import { progressName } from "../../records/flow/admission/progress_name.ts";
+import { type Clock, systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
-import type { Flow } from "../../records/flow/flow.ts";
-import { checkpointBytesMax } from "../../metadata/limits.ts";
 import { requiredString } from "../../base/options.ts";
-import type { Handlers } from "../../net/rpc/handler.ts";
-import type { PartitionOffset } from "../../metadata/state/offset_tables.ts";
-import type { State } from "../../metadata/state/state.ts";
-import { gapKeysPrefix } from "../hosted/gap_checkpoints.ts";
-import { GlobalWatermark } from "./global_watermark.ts";
+import { timestampOf } from "../../base/wire_time.ts";
+import { cursorIn, cursorKey } from "../../connector/cursor/cursor_store.ts";
+import { CommandBatcher } from "../../metadata/consensus/command_batcher.ts";
 import {
   commitOffsets,
   type OffsetCommit,
   type OffsetOutcome,
   raiseWatermarks,
 } from "../../metadata/consensus/offset_changes.ts";
-import { nameFrom, requestIdOf } from "./request_id.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { checkpointBytesMax } from "../../metadata/limits.ts";
+import type { PartitionOffset } from "../../metadata/state/offset_tables.ts";
+import type { State } from "../../metadata/state/state.ts";
+import type { Handlers } from "../../net/rpc/handler.ts";
+import { resetRefusal } from "../../plan/replay_checks.ts";
+import { hostedPlans } from "../../plan/stored_plan.ts";
+import { progressName } from "../../records/flow/admission/progress_name.ts";
+import type { Flow } from "../../records/flow/flow.ts";
+import { gapKeysPrefix } from "../hosted/gap_checkpoints.ts";
 import { audit } from "./audit.ts";
+import { GlobalWatermark } from "./global_watermark.ts";
+import { nameFrom, requestIdOf } from "./request_id.ts";
 import {
   answerForPartition,
   answerForSource,
   type OffsetQuestion,
 } from "./source_offsets_answer.ts";
-import { timestampOf } from "../../base/wire_time.ts";
 
 /** CheckpointService, for the gRPC server. */
 export const checkpointService: Service<CheckpointServiceMethods> = serviceOf(
@@ -355,9 +355,8 @@ function requireWayBack(
   { pipelines }: Pick<State, "pipelines">,
   sourceId: string,
 ): void {
-  for (const { pipelineId, config: bytes } of pipelines.list()) {
-    const config = sourceId.startsWith(`${pipelineId}/`) && storedConfig(bytes);
-    const reason = config && resetRefusal(config, sourceId);
+  for (const plan of hostedPlans(pipelines.list())) {
+    const reason = resetRefusal(plan, sourceId);
     if (!reason) continue;
     throw new ConveyorError(
       Code.FailedPrecondition,

@@ -8,18 +8,15 @@ import {
   type FieldViolation,
   invalidArgument,
 } from "../../base/errors.ts";
-import { checkPipeline } from "../../connector/host/hosted_config.ts";
-import {
-  keyWarnings,
-  withOwnKeys,
-} from "../../connector/host/key_collisions.ts";
 import { pipelineBytesMax } from "../../metadata/limits.ts";
 import {
-  hostedConfigs,
   hostedCount,
   hostedCountIn,
 } from "../../metadata/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
+import { keyWarnings, withOwnKeys } from "../../plan/key_collisions.ts";
+import { type Plan, planOf } from "../../plan/plan.ts";
+import { hostedPlans, storedPlan } from "../../plan/stored_plan.ts";
 import { nameWarnings } from "../../records/pipeline/name_warnings.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { hostedStagesMax } from "../limits.ts";
@@ -28,10 +25,10 @@ const codec = codecOf<PipelineConfig>(
   schema.lookupType("conveyor.router.PipelineConfig"),
 );
 
-/** The long form of a configuration that compiles. */
-export function checkedConfig(
+/** The plan of a configuration without faults. */
+export function checkedPlan(
   written: PipelineConfig | undefined,
-): PipelineConfig {
+): Plan {
   if (written === undefined) {
     throw invalidArgument("config", "must be set", written);
   }
@@ -40,17 +37,24 @@ export function checkedConfig(
     const rule = `must take at most ${pipelineBytesMax} bytes`;
     throw invalidArgument("config", rule, length);
   }
-  const { config, faults } = checkPipeline(written);
-  refuse(config, faults);
-  return config;
+  const plan = planOf(written);
+  refuse(plan.config, plan.faults);
+  return plan;
 }
 
-/** Checks the connectors and functions of a pipeline. Returns the bytes to store, and all warnings. */
+/** Checks the connectors and functions of a pipeline. Returns the bytes to store, their level, and all warnings. */
 export async function checkHosted(
-  config: PipelineConfig,
+  plan: Plan,
   pipelines: PipelinesView,
   hosted: Pick<HostedLifecycle, "check">,
-): Promise<{ readonly bytes: Uint8Array; readonly warnings: string[] }> {
+): Promise<
+  {
+    readonly bytes: Uint8Array;
+    readonly level: number;
+    readonly warnings: string[];
+  }
+> {
+  const { config } = plan;
   const own = hostedCount(config);
   const total = own &&
     pipelines.list().filter(({ pipelineId }) => pipelineId !== config.id)
@@ -60,14 +64,15 @@ export async function checkHosted(
       `must have at most ${hostedStagesMax} connectors and functions with all other pipelines`;
     throw invalidArgument("stages", rule, total);
   }
-  const bytes = pipelines.get(config.id)?.config;
-  const before = bytes && codec.decode(bytes);
-  const { faults, warnings } = await hosted.check(config, before);
+  const present = pipelines.get(config.id);
+  const before = present && storedPlan(present);
+  const { faults, warnings } = await hosted.check(plan, before);
   refuse(config, faults);
-  const stored = own > 0 ? hostedConfigs(pipelines.list()) : [];
-  const keyed = withOwnKeys(config, before, stored);
+  const stored = own > 0 ? hostedPlans(pipelines.list()) : [];
+  const keyed = withOwnKeys(plan, before, stored);
   return {
-    bytes: codec.encode(keyed),
+    bytes: codec.encode(keyed.config),
+    level: keyed.level,
     warnings: [
       ...nameWarnings(config),
       ...keyWarnings(keyed, stored),

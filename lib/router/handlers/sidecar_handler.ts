@@ -23,21 +23,21 @@ import {
 } from "../../../proto/messages/sidecar.ts";
 import { LeaseKind, type Sidecar } from "../../../proto/messages/state.ts";
 import { type Service, serviceOf } from "../../../proto/service.ts";
-import type { LeaseKeeper } from "../../metadata/consensus/lease_keeper.ts";
-import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { dialUrl } from "../../base/address_forms.ts";
 import { requiredString } from "../../base/options.ts";
-import type { CallContext } from "../../net/rpc/handler.ts";
+import { durationOf, timestampOf } from "../../base/wire_time.ts";
+import type { LeaseKeeper } from "../../metadata/consensus/lease_keeper.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { refusalError } from "../../metadata/state/answer.ts";
-import { checkedSidecar } from "../../metadata/state/sidecar_rules.ts";
 import type { PendingCommands } from "../../metadata/state/assignments.ts";
+import { checkedSidecar } from "../../metadata/state/sidecar_rules.ts";
 import type { StateEvent } from "../../metadata/state/types.ts";
-import { configOf } from "./admin_handler.ts";
+import type { CallContext } from "../../net/rpc/handler.ts";
+import { configOf } from "../../plan/stored_plan.ts";
 import { isReplaced } from "./is_replaced.ts";
 import { leaseTtlOf } from "./lease_ttl.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { newerThan, requireHeld } from "./sidecar_holder.ts";
-import { durationOf, timestampOf } from "../../base/wire_time.ts";
 
 /** SidecarCoordinator, for the gRPC server. */
 export const sidecarService: Service<SidecarCoordinatorMethods> = serviceOf(

@@ -1,7 +1,6 @@
 /** SourceAdmin: an operator accepts the gaps of sources, and copies or verifies their mirrors. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
-  PipelineConfig,
   SourceAdminMethods,
   VerifyRequest,
   VerifyResponse,
@@ -10,10 +9,11 @@ import { type Service, serviceOf } from "../../../proto/service.ts";
 import { requiredString } from "../../base/options.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import type { Plan } from "../../plan/plan.ts";
+import { storedPlan } from "../../plan/stored_plan.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { gapsByStage } from "../hosted/open_gaps.ts";
 import { noPipeline } from "../hosted/replicated_gaps.ts";
-import { configOf } from "./admin_handler.ts";
 import { audit } from "./audit.ts";
 
 /** SourceAdmin, for the gRPC server. */
@@ -37,8 +37,8 @@ export class SourceAdminHandler implements SourceAdminHandlers {
     context,
   ) => {
     const { signal } = context;
-    const config = await this.#configOf(pipelineId, signal);
-    const open = await this.#hosted.acceptGaps(config, stageId, signal);
+    const plan = await this.#planOf(pipelineId, signal);
+    const open = await this.#hosted.acceptGaps(plan, stageId, signal);
     audit(context, "gaps accept", { pipeline: pipelineId });
     return { accepted: gapsByStage(open) };
   };
@@ -48,8 +48,8 @@ export class SourceAdminHandler implements SourceAdminHandlers {
     context,
   ) => {
     const { signal } = context;
-    const config = await this.#configOf(pipelineId, signal);
-    const copied = await this.#hosted.recopy(config, { tables }, signal);
+    const plan = await this.#planOf(pipelineId, signal);
+    const copied = await this.#hosted.recopy(plan, { tables }, signal);
     audit(context, "recopy", { pipeline: pipelineId, tables: copied.length });
     return { tables: copied };
   };
@@ -58,16 +58,16 @@ export class SourceAdminHandler implements SourceAdminHandlers {
     request: VerifyRequest,
     { signal }: CallContext,
   ): AsyncGenerator<MessageInit<VerifyResponse>> {
-    const config = await this.#configOf(request.pipelineId, signal);
-    yield* this.#hosted.verify(config, request, signal);
+    const plan = await this.#planOf(request.pipelineId, signal);
+    yield* this.#hosted.verify(plan, request, signal);
   }
 
-  async #configOf(
+  async #planOf(
     pipelineId: string,
     signal: AbortSignal,
-  ): Promise<PipelineConfig> {
+  ): Promise<Plan> {
     requiredString("pipeline_id", pipelineId);
     const { pipelines } = await this.#replicated.upToDate(signal);
-    return configOf(pipelines.get(pipelineId) ?? noPipeline(pipelineId));
+    return storedPlan(pipelines.get(pipelineId) ?? noPipeline(pipelineId));
   }
 }

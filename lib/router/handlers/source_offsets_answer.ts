@@ -15,7 +15,7 @@ import {
   sequenceAfter,
 } from "../../metadata/state/position_page.ts";
 import type { State } from "../../metadata/state/state.ts";
-import { cursorsInWords } from "../hosted/cursor_words.ts";
+import { cursorsInWords } from "../hosted/replicated_cursors.ts";
 import { offsetsPerTurn } from "../limits.ts";
 
 const codec = codecOf<GetOffsetResponse>(

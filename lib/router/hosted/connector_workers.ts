@@ -13,7 +13,6 @@ import { systemScheduler } from "../../base/scheduler.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import type { Spec } from "../../connector/definition.ts";
 import { Link } from "../../connector/host/link.ts";
-import type { Secrets } from "../../connector/host/secret_references.ts";
 import {
   requireWorkerPermissions,
   startThread,
@@ -25,6 +24,7 @@ import type {
   WorkerCalls,
 } from "../../connector/host/worker_calls.ts";
 import type { Obstacle } from "../../records/flow/failure.ts";
+import type { Secrets } from "../../connector/references/secret_references.ts";
 import { connectorPingMs, emptyWorkerMs, groupWorkersMax } from "../limits.ts";
 import type { Grants } from "./grants.ts";
 

@@ -22,7 +22,7 @@ import {
   processPermits,
 } from "../../base/permissions.ts";
 import { isInside } from "../../connector/files/granted_path.ts";
-import type { Reference } from "../../connector/host/secret_references.ts";
+import type { Reference } from "../../connector/references/secret_references.ts";
 
 /**
  * What the connectors of pipelines may use. `"*"` grants everything of its kind. The default of each

@@ -4,8 +4,6 @@
  */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
-  ConnectorConfig,
-  PipelineConfig,
   VerifyRequest,
   VerifyResponse,
 } from "../../../proto/messages/router.ts";
@@ -23,30 +21,27 @@ import type {
   SourceTables,
   StageName,
 } from "../../connector/contract.ts";
-import { bufferUpdateFaults } from "../../connector/host/buffer_checks.ts";
-import {
-  resolvedOptions,
-  specOf,
-} from "../../connector/host/connector_options.ts";
-import {
-  connectorWarnings,
-  createdBy,
-  runnableConfig,
-} from "../../connector/host/hosted_config.ts";
-import { keyWarnings } from "../../connector/host/key_collisions.ts";
-import { hasPortOf } from "../../connector/host/listen_port.ts";
-import { mirrorSource } from "../../connector/host/mirror_paths.ts";
 import type { DriverCalls } from "../../connector/host/worker_calls.ts";
 import { HostedFunction } from "../../function/hosted_function.ts";
-import {
-  hostedConfigs,
-  hostedCount,
-  hostedName,
-} from "../../metadata/state/pipeline_outline.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import { recopyWayOut } from "../../mirror/options.ts";
-import { runnablePipeline } from "../../records/flow/pipelines/runnable_pipeline.ts";
-import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
+import {
+  bufferUpdateFaults,
+  needsEmptyBuffer,
+} from "../../plan/buffer_checks.ts";
+import { ownSinks } from "../../plan/edge_checks.ts";
+import {
+  creatorsOf,
+  holdsPort,
+  type HostedStage,
+  hostedStages,
+  mirrorFeeds,
+} from "../../plan/hosted_stages.ts";
+import { keyWarnings } from "../../plan/key_collisions.ts";
+import { mirrorSource } from "../../plan/mirror_paths.ts";
+import type { Plan } from "../../plan/plan.ts";
+import { hostedPlans } from "../../plan/stored_plan.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
 import {
   applyStepMs,
@@ -58,8 +53,6 @@ import { HostedConnector } from "./hosted_connector.ts";
 import { acceptGaps, type MirrorCopies, recopy } from "./mirror_copies.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
-
-type HostedStage = ConnectorStage | StageName & FunctionSettings;
 
 export interface Findings {
   /** Reasons to refuse the pipeline. */
@@ -88,23 +81,22 @@ export class HostedLifecycle {
 
   /** Checks a valid pipeline against its servers. `before` is the version that it replaces. */
   async check(
-    config: PipelineConfig,
-    before?: PipelineConfig,
+    plan: Plan,
+    before?: Plan,
   ): Promise<Findings> {
     const found = await Promise.all(
-      stagesOf(config).map((stage) => this.#check(config, stage, before)),
+      hostedStages(plan).map((stage) => this.#check(plan, stage, before)),
     );
-    const stranding = before
-      ? await bufferUpdateFaults(before, config, () => this.holds(before))
+    const [held] = before && needsEmptyBuffer(before, plan)
+      ? await this.holds(before)
       : [];
-    const kept = createdBy(config);
-    const left = before
-      ? createdBy(before).filter((each) => !kept.includes(each))
-      : [];
+    const stranding = before ? bufferUpdateFaults(before, plan, held) : [];
+    const left =
+      before?.created.filter((each) => !plan.created.includes(each)) ?? [];
     return {
       faults: [...found.flatMap(({ faults }) => faults), ...stranding],
       warnings: [
-        ...connectorWarnings(config),
+        ...plan.warnings,
         ...found.flatMap(({ warnings }) => warnings),
         ...left.map((each) =>
           `The pipeline no longer uses ${each}: remove it from its server`
@@ -114,11 +106,11 @@ export class HostedLifecycle {
   }
 
   /** Lets each source whose options change prepare its server. A failure is left to the running source. */
-  async update(config: PipelineConfig, before: PipelineConfig): Promise<void> {
-    await this.#reportAdded(config, before);
+  async update(plan: Plan, before: Plan): Promise<void> {
+    await this.#reportAdded(plan, before);
     const earlier = sourcesThatCreate(before);
     await Promise.all(
-      sourcesThatCreate(config).map(async (stage) => {
+      sourcesThatCreate(plan).map(async (stage) => {
         const { options = stage.options } = earlier.find(({ stageId, name }) =>
           stageId === stage.stageId && name === stage.name
         ) ?? {};
@@ -131,11 +123,11 @@ export class HostedLifecycle {
   }
 
   /** Waits until the servers keep new data for the sources of a stored pipeline, or warns. */
-  async kept(config: PipelineConfig): Promise<readonly string[]> {
+  async kept(plan: Plan): Promise<readonly string[]> {
     if (this.#host.local) return [];
-    const waitMs = config.enabled ? keptWaitMs : 0;
+    const waitMs = plan.config.enabled ? keptWaitMs : 0;
     const found = await Promise.all(
-      sourcesThatCreate(config).map(async (stage) => {
+      sourcesThatCreate(plan).map(async (stage) => {
         const warning = await this.#step(stage, "kept", waitMs, applyStepMs)
           .catch((error) => `Changes may not be kept yet. ${messageOf(error)}`);
         return warning ? [`Stage ${quote(stage.stageId)}: ${warning}`] : [];
@@ -145,24 +137,24 @@ export class HostedLifecycle {
   }
 
   recopy(
-    config: PipelineConfig,
+    plan: Plan,
     wanted: Recopy,
     signal: AbortSignal,
   ): Promise<readonly string[]> {
-    return recopy(this.#copies(config), wanted, signal);
+    return recopy(this.#copies(plan), wanted, signal);
   }
 
   acceptGaps(
-    config: PipelineConfig,
+    plan: Plan,
     stageId: string,
     signal: AbortSignal,
   ): Promise<readonly OpenGaps[]> {
-    return acceptGaps(this.#copies(config), stageId, signal);
+    return acceptGaps(this.#copies(plan), stageId, signal);
   }
 
   /** Compares the mirrors of a pipeline with their sources, until `signal` aborts. */
   async *verify(
-    config: PipelineConfig,
+    plan: Plan,
     request: VerifyRequest,
     signal: AbortSignal,
   ): AsyncGenerator<MessageInit<VerifyResponse>> {
@@ -174,16 +166,16 @@ export class HostedLifecycle {
         );
       }
       const { verifyPipeline } = await import("./verify_pipeline.ts");
-      yield* verifyPipeline(config, request, this.#host, signal);
+      yield* verifyPipeline(plan, request, this.#host, signal);
     } finally {
       this.#verifyRuns--;
     }
   }
 
   /** Describes the records that a deletion would destroy. */
-  holds(config: PipelineConfig): Promise<readonly string[]> {
+  holds(plan: Plan): Promise<readonly string[]> {
     return this.#eachCreator(
-      config,
+      plan,
       (stage, created) =>
         this.#step(stage, "holds").catch((error) =>
           `${created} may hold records (${messageOf(error)})`
@@ -192,14 +184,14 @@ export class HostedLifecycle {
   }
 
   /** Removes what the connectors created. Returns a warning for each thing that stays. */
-  remove(config: PipelineConfig): Promise<readonly string[]> {
+  remove(plan: Plan): Promise<readonly string[]> {
     return this.#eachCreator(
-      config,
+      plan,
       (stage, created) =>
         this.#step(stage, "remove").catch((error) => {
           const reason = messageOf(error);
           log.warn("Cannot remove what a deleted pipeline created", {
-            pipeline: config.id,
+            pipeline: plan.config.id,
             created,
             reason,
           });
@@ -208,55 +200,55 @@ export class HostedLifecycle {
     );
   }
 
-  #copies(config: PipelineConfig): MirrorCopies {
-    const sources = mirrorSources(config).map((stage) =>
+  #copies(plan: Plan): MirrorCopies {
+    const sources = mirrorFeeds(plan).map((stage) =>
       [
         stage.stageId,
         (wanted: Recopy) => this.#step(stage, "recopy", wanted),
       ] as const
     );
-    return { config, gaps: this.gaps, sources: new Map(sources) };
+    return { plan, gaps: this.gaps, sources: new Map(sources) };
   }
 
   /** A mirror that comes back has its old tables, so nothing else shows what it has missed. */
   async #reportAdded(
-    config: PipelineConfig,
-    before: PipelineConfig,
+    plan: Plan,
+    before: Plan,
   ): Promise<void> {
-    const feeding = mirrorSources(before).map(({ stageId }) => stageId);
-    for (const stage of feeding.length > 0 ? stagesOf(config) : []) {
+    const feeding = mirrorFeeds(before).map(({ stageId }) => stageId);
+    for (const stage of feeding.length > 0 ? hostedStages(plan) : []) {
       if (
         stage.kind !== "connector" || mirrorSource(before, stage.stageId) ||
-        !feeding.includes(mirrorSource(config, stage.stageId)!) ||
-        !(await this.#tablesFor(config, stage))?.hasRun
+        !feeding.includes(mirrorSource(plan, stage.stageId)!) ||
+        !(await this.#tablesFor(plan, stage))?.hasRun
       ) continue;
       await this.gaps.keep(stage, 0, {
         id: crypto.randomUUID(),
         what:
           "The mirror was added to a running source, and lacks its earlier changes",
-        wayOut: recopyWayOut(config.id),
+        wayOut: recopyWayOut(plan.config.id),
         onGap: "continue",
       });
     }
   }
 
   async #eachCreator(
-    config: PipelineConfig,
+    plan: Plan,
     step: (
       stage: ConnectorStage,
       created: string,
     ) => Promise<string | undefined>,
   ): Promise<readonly string[]> {
     const found = await Promise.all(
-      creatorsOf(config).map((each) => step(...each)),
+      creatorsOf(plan).map(({ stage, created }) => step(stage, created)),
     );
     return [...new Set(found.filter((each) => each !== undefined))];
   }
 
   async #check(
-    config: PipelineConfig,
+    plan: Plan,
     stage: HostedStage,
-    before: PipelineConfig | undefined,
+    before: Plan | undefined,
   ): Promise<Findings> {
     const about = (text: string): string =>
       `Stage ${quote(stage.stageId)}: ${text}`;
@@ -267,9 +259,9 @@ export class HostedLifecycle {
           stage,
           "check",
           {
-            source: await this.#tablesFor(config, stage),
-            sinks: sinksAfter(config, stage),
-            holdsPort: !!before?.enabled && hasPortOf(stage, stagesOf(before)),
+            source: await this.#tablesFor(plan, stage),
+            sinks: ownSinks(plan, stage.stageId),
+            holdsPort: !!before && holdsPort(before, plan, stage),
           },
         );
       return { faults: [], warnings: warnings.map(about) };
@@ -278,8 +270,8 @@ export class HostedLifecycle {
       if (!refusals.has(code)) {
         return { faults: [], warnings: [about(`not checked. ${message}`)] };
       }
-      const at = config.stages.findIndex(({ id }) => id === stage.stageId);
-      const kind = config.stages[at]?.function ? "function" : stage.kind;
+      const at = plan.config.stages.findIndex(({ id }) => id === stage.stageId);
+      const kind = plan.config.stages[at]?.function ? "function" : stage.kind;
       // Only the buffer adds stages.
       const field = at < 0 ? "buffer" : `stages[${at}].${kind}`;
       return {
@@ -291,11 +283,11 @@ export class HostedLifecycle {
 
   /** The tables of a mirror's source. The check of that source reports why it does not answer. */
   async #tablesFor(
-    config: PipelineConfig,
+    plan: Plan,
     { stageId }: ConnectorStage,
   ): Promise<SourceTables | undefined> {
-    const sourceId = mirrorSource(config, stageId);
-    const source = stagesOf(config).find((each) => each.stageId === sourceId);
+    const sourceId = mirrorSource(plan, stageId);
+    const source = hostedStages(plan).find((each) => each.stageId === sourceId);
     if (source?.kind !== "connector") return undefined;
     return await this.#step(source, "tables").catch(() => undefined);
   }
@@ -316,10 +308,10 @@ export class HostedLifecycle {
 }
 
 /** A replication slot that nobody reads fills the disk of its server. */
-export function warnOfDisabled(config: PipelineConfig): void {
-  for (const created of createdBy(config)) {
+export function warnOfDisabled(plan: Plan): void {
+  for (const created of plan.created) {
     log.warn("Disabled pipeline takes room on a server: enable or delete it", {
-      pipeline: config.id,
+      pipeline: plan.config.id,
       created,
     });
   }
@@ -327,11 +319,14 @@ export function warnOfDisabled(config: PipelineConfig): void {
 
 /** A pipeline of an earlier release is not applied again, so its warnings go into the log. */
 export function warnOfCollisions(
-  config: PipelineConfig,
+  plan: Plan,
   pipelines: PipelinesView,
 ): void {
-  for (const reason of keyWarnings(config, hostedConfigs(pipelines.list()))) {
-    log.warn("Idempotency keys can collide", { pipeline: config.id, reason });
+  for (const reason of keyWarnings(plan, hostedPlans(pipelines.list()))) {
+    log.warn("Idempotency keys can collide", {
+      pipeline: plan.config.id,
+      reason,
+    });
   }
 }
 
@@ -348,53 +343,8 @@ async function checkFunction(
   return [];
 }
 
-/** The stages of the same connector behind an edge without a condition. Routing rules can end a loop too. */
-function sinksAfter(
-  { stages, edges }: PipelineConfig,
-  { stageId, name }: ConnectorStage,
-): readonly ConnectorConfig[] {
-  if (stages.find(({ id }) => id === stageId)?.routingRules.length) return [];
-  return edges.flatMap(({ fromStage, toStage, condition }) => {
-    if (fromStage !== stageId || condition) return [];
-    const stage = stages.find(({ id }) => id === toStage);
-    const connector = stage && connectorOf(stage);
-    return connector?.name === name && connector.role === "sink"
-      ? [stage!.connector!]
-      : [];
-  });
-}
-
-function stagesOf(config: PipelineConfig): readonly HostedStage[] {
-  const { id: pipelineId } = config;
-  if (hostedCount(config) === 0) return [];
-  const { stages = [] } =
-    runnablePipeline(pipelineId, () => runnableConfig(config)) ?? {};
-  return stages.flatMap(({ id: stageId, selector: { hosted } }) =>
-    hosted && hosted.kind !== "dedupe"
-      ? [{ ...hosted, pipelineId, stageId }]
-      : []
-  );
-}
-
-/** The stages that create something on a server, each with the name of that thing. */
-function creatorsOf(
-  config: PipelineConfig,
-): readonly (readonly [ConnectorStage, string])[] {
-  return stagesOf(config).flatMap((stage) => {
-    if (stage.kind === "function") return [];
-    const created = specOf(stage)?.creates?.(resolvedOptions(stage), stage);
-    return created === undefined ? [] : [[stage, created] as const];
-  });
-}
-
-function sourcesThatCreate(config: PipelineConfig): readonly ConnectorStage[] {
-  return creatorsOf(config).map(([stage]) => stage).filter(({ role }) =>
+function sourcesThatCreate(plan: Plan): readonly ConnectorStage[] {
+  return creatorsOf(plan).map(({ stage }) => stage).filter(({ role }) =>
     role === "source"
-  );
-}
-
-function mirrorSources(config: PipelineConfig): readonly ConnectorStage[] {
-  return sourcesThatCreate(config).filter((stage) =>
-    specOf(stage)?.feedsMirror?.(resolvedOptions(stage))
   );
 }

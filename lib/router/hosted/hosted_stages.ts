@@ -7,7 +7,6 @@
 import { Code, UnansweredError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
-import { readOptions, specOf } from "../../connector/host/connector_options.ts";
 import { HostedFunction } from "../../function/hosted_function.ts";
 import { releaseBytes } from "../../net/runtime/release_bytes.ts";
 import type {
@@ -15,7 +14,6 @@ import type {
   InstanceRequest,
   ServiceInstance,
 } from "../../records/flow/ports.ts";
-import { Faults } from "../../records/pipeline/faults.ts";
 import type {
   CompiledPipeline,
   ServiceSelection,
@@ -29,7 +27,7 @@ import { usefulBytes, usefulRecords } from "./useful_bytes.ts";
 interface Called {
   readonly work: HostedSink | HostedFunction;
   readonly pipelineId: string;
-  readonly selector: ServiceSelection;
+  worksBetweenWrites?: boolean;
   openCalls: number;
   cancelStop?: () => void;
 }
@@ -70,22 +68,21 @@ export class HostedStages {
       source.usefulRecords = usefulRecords(pipeline);
       this.#sources.set(keyOf(selector), source);
     }
-    for (const { id: stageId, selector } of stages) {
-      if (this.#isClosed || !worksBetweenWrites(selector)) continue;
+    for (const { id: stageId, selector, worksBetweenWrites } of stages) {
+      if (this.#isClosed || !worksBetweenWrites) continue;
       const key = keyOf(selector);
       const called = this.#called.get(key) ??
         this.#start(key, { pipelineId, stageId, selector });
       called.cancelStop?.();
+      called.worksBetweenWrites = true;
       (called.work as HostedSink).open();
     }
   }
 
   /** Waits for the work that sinks do between their writes. A server may stay away for `waitMs`. */
   async finish(waitMs: number): Promise<void> {
-    for (const { work, selector } of this.#called.values()) {
-      if (worksBetweenWrites(selector)) {
-        await (work as HostedSink).finish(waitMs);
-      }
+    for (const { work, worksBetweenWrites } of this.#called.values()) {
+      if (worksBetweenWrites) await (work as HostedSink).finish(waitMs);
     }
   }
 
@@ -161,7 +158,7 @@ export class HostedStages {
     const work = hosted.kind === "function"
       ? new HostedFunction(selector.serviceName, hosted, this.#host)
       : new HostedSink({ ...hosted, pipelineId, stageId }, this.#host);
-    const called = { work, pipelineId, selector, openCalls: 0 };
+    const called = { work, pipelineId, openCalls: 0 };
     this.#called.set(key, called);
     return called;
   }
@@ -198,16 +195,6 @@ export class HostedStages {
     this.#called.delete(key);
     this.#sources.delete(key);
   }
-}
-
-function worksBetweenWrites({ hosted }: ServiceSelection): boolean {
-  if (hosted?.kind !== "connector") return false;
-  const spec = specOf(hosted);
-  if (!spec?.worksBetweenWrites) return false;
-  // A router of another version may have stored options that this version refuses.
-  const faults = new Faults();
-  const options = readOptions(hosted, "connector", faults);
-  return faults.none && spec.worksBetweenWrites(options);
 }
 
 /** Each version of a pipeline has its own selectors. */

@@ -1,13 +1,13 @@
 /** Asks the sources of a pipeline's mirrors for new copies. A gap on the way to a mirror always needs one. */
-import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { asConveyorError, Code } from "../../base/errors.ts";
 import type { Recopy } from "../../connector/contract.ts";
-import { mirrorStages } from "../../connector/host/mirror_paths.ts";
+import { mirrorStages } from "../../plan/mirror_paths.ts";
+import type { Plan } from "../../plan/plan.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 
 export interface MirrorCopies {
-  readonly config: PipelineConfig;
+  readonly plan: Plan;
   readonly gaps: ReplicatedGaps;
   /** For each source that feeds a mirror, by its id: sends a request, and returns its tables. */
   readonly sources: ReadonlyMap<
@@ -22,11 +22,11 @@ export async function recopy(
   wanted: Recopy,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const { config, gaps, sources } = copies;
+  const { plan, gaps, sources } = copies;
   const tables = await request(copies, wanted);
   if (wanted.keys) return tables;
-  const mended = mirrorStages(config).union(sources);
-  const open = (await gaps.open(config.id, "", signal))
+  const mended = mirrorStages(plan).union(sources);
+  const open = (await gaps.open(plan.config.id, "", signal))
     .filter(({ stageId }) => mended.has(stageId));
   if (open.length === 0) return tables;
   // A gap can concern any table.
@@ -43,10 +43,10 @@ export async function acceptGaps(
   stageId: string,
   signal: AbortSignal,
 ): Promise<readonly OpenGaps[]> {
-  const { config, gaps, sources } = copies;
-  const open = await gaps.open(config.id, stageId, signal);
+  const { plan, gaps, sources } = copies;
+  const open = await gaps.open(plan.config.id, stageId, signal);
   // A source copies its tables by itself when it passes a gap. A buffer or a mirror cannot.
-  const behind = mirrorStages(config).difference(sources);
+  const behind = mirrorStages(plan).difference(sources);
   if (open.some(({ stageId }) => behind.has(stageId))) {
     await request(copies, { tables: [] });
   }

@@ -1,16 +1,10 @@
 /** The gaps that no operator has accepted yet, as the status, the log, the metric and the dashboard show them. */
-import { type Codec, codecOf } from "../../../proto/codec.ts";
-import type {
-  PipelineConfig,
-  Stage,
-  StageGaps,
-} from "../../../proto/messages/router.ts";
-import { schema } from "../../../proto/schema.ts";
+import type { Stage, StageGaps } from "../../../proto/messages/router.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import type { OnGap, StageName } from "../../connector/contract.ts";
 import { chosenOnGap } from "../../connector/source/gap_option.ts";
 import type { Metric } from "../../monitor/sample.ts";
-import { withBufferStages } from "../../records/pipeline/buffer_stages.ts";
+import { storedPlan } from "../../plan/stored_plan.ts";
 import { gapsListedMax } from "../limits.ts";
 import {
   type AcceptedEntry,
@@ -27,10 +21,6 @@ export interface OpenGaps extends StageName {
   /** The entry that accepts these gaps, and no later ones. */
   readonly acceptance: AcceptedEntry;
 }
-
-export const configCodec: Codec<PipelineConfig> = codecOf<PipelineConfig>(
-  schema.lookupType("conveyor.router.PipelineConfig"),
-);
 
 /** The stages with open gaps, of one pipeline or of all. */
 export function openGaps(state: GapState, pipelineId?: string): OpenGaps[] {
@@ -126,6 +116,6 @@ export function stageIn(
   { pipelines }: GapState,
   { pipelineId, stageId }: StageName,
 ): Stage | undefined {
-  const config = configCodec.decode(pipelines.get(pipelineId)!.config);
-  return withBufferStages(config).stages.find(({ id }) => id === stageId);
+  const { config } = storedPlan(pipelines.get(pipelineId)!).running;
+  return config.stages.find(({ id }) => id === stageId);
 }

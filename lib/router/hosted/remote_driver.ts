@@ -5,19 +5,17 @@ import { log } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import type { StageMemory, StageName } from "../../connector/contract.ts";
+import { specOf } from "../../connector/builtin/connectors.ts";
+import { resolvedOptions } from "../../connector/connector_options.ts";
 import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
-import {
-  resolvedOptions,
-  specOf,
-} from "../../connector/host/connector_options.ts";
 import { Link } from "../../connector/host/link.ts";
-import type { Secrets } from "../../connector/host/secret_references.ts";
 import type {
   DriverCalls,
   OfRead,
   RouterCalls,
 } from "../../connector/host/worker_calls.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
+import type { Secrets } from "../../connector/references/secret_references.ts";
 import type { FunctionHost } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { reportName } from "../../mirror/copy_report.ts";
@@ -242,7 +240,8 @@ function requireGrants(
   grants: Grants,
 ): void {
   const options = resolvedOptions(stage, secrets);
-  const { hosts = [], paths = [] } = specOf(stage)!.uses(options);
+  const { hosts = [], paths = [] } =
+    specOf(stage)!.facts(options, stage).uses ?? {};
   for (const host of hosts) grants.requireHost(host);
   for (const path of paths) grants.requirePath(path);
 }

@@ -1,4 +1,5 @@
 /** The cursors of hosted sources, in the replicated state. */
+import { wordsOf } from "../../connector/builtin/connectors.ts";
 import {
   checkpointOf,
   cursorIn,
@@ -7,6 +8,7 @@ import {
 } from "../../connector/cursor/cursor_store.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import type { State } from "../../metadata/state/state.ts";
 
 export function replicatedCursors(replicated: ReplicatedState): CursorStore {
   const current = () =>
@@ -26,4 +28,23 @@ export function replicatedCursors(replicated: ReplicatedState): CursorStore {
       );
     },
   };
+}
+
+/** Where each partition of a source resumes, in words. A partition that was reset has none. */
+export function cursorsInWords(
+  state: Pick<State, "checkpoints" | "position">,
+  sourceId: string,
+): Map<number, string> {
+  const later = state.checkpoints.under(`${sourceId}/`)
+    .map(({ serviceId }) => parseInt(serviceId.slice(sourceId.length + 1)));
+  const found = new Map<number, string>();
+  for (const partition of [0, ...later.filter((each) => each > 0)]) {
+    const saved = cursorIn(
+      state.checkpoints.get(cursorKey(sourceId, partition)),
+    );
+    const { epoch = 0 } = state.position(sourceId, partition) ?? {};
+    const words = saved?.epoch === epoch && wordsOf(saved.cursor ?? "");
+    if (words) found.set(partition, words);
+  }
+  return found;
 }

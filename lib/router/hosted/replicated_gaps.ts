@@ -12,12 +12,13 @@ import { pause } from "../../base/pause.ts";
 import type { ReadGap, StageName } from "../../connector/contract.ts";
 import { cursorKey } from "../../connector/cursor/cursor_store.ts";
 import { digest } from "../../connector/digest.ts";
-import { mirrorStages } from "../../connector/host/mirror_paths.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import { chosenOnGap } from "../../connector/source/gap_option.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { recopyWayOut } from "../../mirror/options.ts";
+import { mirrorStages } from "../../plan/mirror_paths.ts";
+import { storedPlan } from "../../plan/stored_plan.ts";
 import { gapAcceptedLookMs, gapRemovalsAtOnce } from "../limits.ts";
 import {
   type AcceptedEntry,
@@ -29,7 +30,7 @@ import {
   gapKeysOf,
 } from "./gap_checkpoints.ts";
 import { noGaps, openPart, type StoredGap, withGap } from "./gap_list.ts";
-import { configCodec, type OpenGaps, openGaps, stageIn } from "./open_gaps.ts";
+import { type OpenGaps, openGaps, stageIn } from "./open_gaps.ts";
 
 export class ReplicatedGaps {
   readonly #replicated: ReplicatedState;
@@ -48,14 +49,14 @@ export class ReplicatedGaps {
   ): Promise<void> {
     const signal = AbortSignal.timeout(cursorTimeoutMs);
     const { pipelines, checkpoints } = await this.#replicated.upToDate(signal);
-    const { createdAtMs, config } = pipelines.get(pipelineId) ??
-      noPipeline(pipelineId);
+    const pipeline = pipelines.get(pipelineId) ?? noPipeline(pipelineId);
+    const { createdAtMs } = pipeline;
     const stage = hostedName(pipelineId, stageId);
     const cursor = checkpoints.get(cursorKey(stage, partition));
     if (isLikeRemoval && cursor && cursor.createdAtMs < createdAtMs) return;
     const key = gapKey({ pipelineId, stageId }, partition);
     // A mirror that went on would look healthy and be wrong.
-    const ofMirror = mirrorStages(configCodec.decode(config)).has(stageId) && {
+    const ofMirror = mirrorStages(storedPlan(pipeline)).has(stageId) && {
       onGap: "stop" as const,
       wayOut: recopyWayOut(pipelineId),
     };

@@ -1,16 +1,14 @@
 /** Reads the secrets that a connector or a function refers to, on the router that hosts it. */
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
-import {
-  type NamedConnector,
-  specOf,
-} from "../../connector/host/connector_options.ts";
-import { withNumbers } from "../../connector/host/number_references.ts";
+import { specOf } from "../../connector/builtin/connectors.ts";
+import type { NamedConnector } from "../../connector/connector_options.ts";
+import { withNumbers } from "../../connector/references/number_references.ts";
 import {
   type Reference,
   referencesIn,
   type Secrets,
   withSecrets,
-} from "../../connector/host/secret_references.ts";
+} from "../../connector/references/secret_references.ts";
 import type { FunctionSecrets } from "../../function/sandbox/protocol.ts";
 import { secretBytesMax } from "../limits.ts";
 import type { Grants } from "./grants.ts";

@@ -9,8 +9,6 @@ import type {
   VerifyResponse,
 } from "../../../proto/messages/router.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import { runnableConfig } from "../../connector/host/hosted_config.ts";
-import { pathsOf } from "../../connector/host/mirror_paths.ts";
 import type { InspectorCalls } from "../../connector/host/worker_calls.ts";
 import { HostedFunction } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
@@ -23,23 +21,24 @@ import {
   expectedRows,
   type RowFunction,
 } from "../../mirror/verify/row_functions.ts";
-import { runnablePipeline } from "../../records/flow/pipelines/runnable_pipeline.ts";
+import { pathsOf } from "../../plan/mirror_paths.ts";
+import type { Plan } from "../../plan/plan.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
 import { verifyCallMs } from "../limits.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 import type { ConnectorHost } from "./remote_driver.ts";
 
 export async function* verifyPipeline(
-  config: PipelineConfig,
+  plan: Plan,
   { stageId, repair }: VerifyRequest,
   host: ConnectorHost,
   signal: AbortSignal,
 ): AsyncGenerator<MessageInit<VerifyResponse>> {
-  const run: Run = { config, host, signal, stops: [] };
+  const run: Run = { config: plan.config, host, signal, stops: [] };
   try {
     const mirrors = new Map<string, MirrorParts>();
     // A mirror that cannot be compared is refused before the others take their time.
-    for (const path of checkedPaths(config, stageId)) {
+    for (const path of checkedPaths(plan, stageId)) {
       mirrors.set(path.at(-1)!.id, await partsOf(path, run));
     }
     for (const [stageId, parts] of mirrors) {
@@ -54,24 +53,23 @@ export async function* verifyPipeline(
 
 /** For each mirror to verify, the stages from its source to itself. */
 function checkedPaths(
-  config: PipelineConfig,
+  plan: Plan,
   stageId: string,
 ): readonly (readonly CompiledStage[])[] {
-  const { id } = config;
+  const { id, enabled } = plan.config;
   const refusal = (reason: string): ConveyorError =>
     new ConveyorError(
       Code.FailedPrecondition,
       `Cannot verify pipeline ${quote(id)}: ${reason}`,
     );
-  const pipeline = runnablePipeline(id, () => runnableConfig(config));
-  const paths = (pipeline ? pathsOf(pipeline) : [])
+  const paths = pathsOf(plan.running)
     .filter(({ mirror }) => !stageId || mirror.id === stageId);
   if (paths.length === 0) {
     throw refusal(
       `it has no stage ${stageId && `${quote(stageId)} `}with mirror: true`,
     );
   }
-  if (!config.enabled) {
+  if (!enabled) {
     throw refusal(`it is disabled. Run: conveyor enable ${id}`);
   }
   return paths.map(({ mirror, path }) => {

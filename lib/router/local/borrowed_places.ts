@@ -11,52 +11,40 @@ import {
   quote,
 } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
-import {
-  resolvedOptions,
-  specOf,
-} from "../../connector/host/connector_options.ts";
+import { type Creator, creatorsOf } from "../../plan/hosted_stages.ts";
+import type { Plan } from "../../plan/plan.ts";
 import { failureOf } from "../../records/flow/failure.ts";
 import { writerSuffix } from "../../records/pipeline/buffer_stages.ts";
-import type { CompiledPipeline } from "../../records/pipeline/types.ts";
 import { HostedConnector } from "../hosted/hosted_connector.ts";
 import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
 import { connectorStepMs, lastingTroubleMs } from "../limits.ts";
 import { errorOf, interrupted, type OnceOptions } from "./once_run.ts";
 import { isLasting } from "./stall.ts";
 
-interface Place {
-  readonly stage: ConnectorStage;
-  readonly name: string;
-}
-
 export class BorrowedPlaces {
-  readonly #places: readonly Place[];
+  readonly #places: readonly Creator[];
   readonly #host: ConnectorHost;
 
-  constructor({ id, stages }: CompiledPipeline, host: ConnectorHost) {
+  constructor(plan: Plan, host: ConnectorHost) {
     this.#host = host;
-    this.#places = stages.flatMap(({ id: stageId, kind, selector }) => {
-      if (selector.hosted?.kind !== "connector") return [];
-      if (kind !== "source" && !stageId.endsWith(writerSuffix)) return [];
-      const stage = { ...selector.hosted, pipelineId: id, stageId };
-      const name = specOf(stage)?.creates?.(resolvedOptions(stage), stage);
-      return name === undefined ? [] : [{ stage, name }];
-    });
+    this.#places = creatorsOf(plan).filter(({ stage: { role, stageId } }) =>
+      role === "source" || stageId.endsWith(writerSuffix)
+    );
   }
 
   get names(): readonly string[] {
-    return this.#places.map(({ name }) => name);
+    return this.#places.map(({ created }) => created);
   }
 
   /** Rejects with FailedPrecondition if a server has one of them already. */
   async requireFree(options: OnceOptions): Promise<void> {
-    for (const { stage, name } of this.#places) {
+    for (const { stage, created } of this.#places) {
       if (!await this.#exists(stage, options)) continue;
       throw new ConveyorError(
         Code.FailedPrecondition,
         `Cannot run stage ${
           quote(stage.stageId)
-        } without --data-dir: ${name} exists already, and the run would remove it. ` +
+        } without --data-dir: ${created} exists already, and the run would remove it. ` +
           "If a router or a data directory uses it, give this pipeline another id. If a killed run has left it, remove it",
       );
     }
@@ -65,9 +53,9 @@ export class BorrowedPlaces {
   /** Returns a warning for each place that stays. */
   async remove(): Promise<readonly string[]> {
     const warnings = await Promise.all(
-      this.#places.map(({ stage, name }) =>
+      this.#places.map(({ stage, created }) =>
         this.#step(stage, "remove").catch((error) =>
-          `Cannot remove ${name}, so remove it by hand: ${messageOf(error)}`
+          `Cannot remove ${created}, so remove it by hand: ${messageOf(error)}`
         )
       ),
     );

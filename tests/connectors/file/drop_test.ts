@@ -161,7 +161,7 @@ Deno.test("move_to keeps folders, overwrites nothing, and says why it fails", ()
     assertEquals(namesIn(dirname(file)), []);
     assertEquals(source.files.skipped, undefined);
     const options = optionsOf(fileSource, { path, when_done: { move_to } });
-    assert(fileSource.uses(options).paths!.includes(move_to));
+    assert(fileSource.facts(options, stageOf()).uses!.paths!.includes(move_to));
     await assertRejects(
       () => driver.check!(options, stageOf()),
       Error,

@@ -1,12 +1,12 @@
 /** The proxy lowers the versions that the broker lists, and the real broker answers the older requests. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
+import { wordsOf } from "../../../lib/connector/builtin/connectors.ts";
 import {
   kafkaPartitionFetchBytes,
   kafkaUnwatchedMs,
 } from "../../../lib/connector/builtin/kafka/limits.ts";
 import { viewOf } from "../../../lib/data/byte_writer.ts";
-import { wordsOf } from "../../../lib/router/hosted/cursor_words.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { Reading, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { numbers, payloadsOf } from "../../fixtures/drivers/open_reader.ts";

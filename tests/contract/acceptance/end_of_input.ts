@@ -2,8 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { AdminClient } from "../../../clients/admin_client.ts";
 import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
-import { endlessFaults } from "../../../lib/connector/host/endless_stages.ts";
-import { compilePipeline } from "../../../lib/records/pipeline/pipeline.ts";
+import { endlessFaults } from "../../../lib/plan/once_checks.ts";
 import { BorrowedPlaces } from "../../../lib/router/local/borrowed_places.ts";
 import { LocalRouter } from "../../../lib/router/local/local_router.ts";
 import { OnceRun } from "../../../lib/router/local/once_run.ts";
@@ -29,29 +28,28 @@ export async function assertEnds(
     in: { connector: { [trial.connector]: origin.options } },
     out: { connector: sink },
   }, { id: trial.id, enabled: true });
-  const { config } = readPipelines("p", folder.lines("p.yaml").join("\n"))[0]!;
-  assertEquals(endlessFaults(config).length, origin.listens ? 1 : 0);
-  const compiled = compilePipeline(config);
-  if (origin.listens || compiled.kind !== "valid") return;
+  const { plan } = readPipelines("p", folder.lines("p.yaml").join("\n"))[0]!;
+  assertEquals(endlessFaults(plan).length, origin.listens ? 1 : 0);
+  if (origin.listens) return;
 
   await using router = await LocalRouter.start({
     dataDir: `${folder.path}/data`,
     creates: true,
     reads: trial.id,
   });
-  const places = new BorrowedPlaces(compiled.pipeline, router.records.host);
+  const places = new BorrowedPlaces(plan, router.records.host);
   const options = {
     waitMs: 60_000,
     signal: new AbortController().signal,
     progress: () => {},
   };
-  const run = () => new OnceRun(router, compiled.pipeline, options).read();
+  const run = () => new OnceRun(router, plan.pipeline!, options).read();
   const arrived = (): string[] =>
     folder.lines("out.jsonl").flatMap((line) =>
       trial.receiver.rowsIn(bytesOf(line))
     );
   await places.requireFree(options);
-  await new AdminClient(router.transport).putPipeline(config);
+  await new AdminClient(router.transport).putPipeline(plan.config);
   await router.records.supervisor.caughtUp();
   if (origin.keepsAfterRead) await run();
   await origin.put(rows.slice(0, -3));

@@ -1,7 +1,7 @@
 /** Defines `clickhouse`. */
 import { mirrorConflict, mirrorFields } from "../../../mirror/options.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
-import { recordFields } from "../../field_option.ts";
+import { readsJson, recordFields } from "../../field_option.ts";
 import {
   basicLoginFields,
   clientConflict,
@@ -87,11 +87,13 @@ export const clickHouseSink: Spec<ClickHouseOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/store.ts", import.meta.url)),
-  uses: ({ url }) => ({ hosts: [hostOf(url)] }),
-  // Each insert makes a part on the server's disk, so inserts must be few and large.
-  batch: () => bulkBatch(1_000),
-  keyScope: ({ table, mirror }) =>
-    mirror ? undefined : `the ClickHouse table "${table}"`,
+  facts: ({ url, table, mirror, columns }) => ({
+    uses: { hosts: [hostOf(url)] },
+    needsJson: readsJson(columns),
+    // Each insert makes a part on the server's disk, so inserts must be few and large.
+    batch: bulkBatch(1_000),
+    keyScope: mirror ? undefined : `the ClickHouse table "${table}"`,
+  }),
 };
 
 export const clickhouse: Connector = {

@@ -79,13 +79,14 @@ export const elasticsearchSink: Spec<ElasticsearchOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/store.ts", import.meta.url)),
-  uses: ({ url }) => ({ hosts: [hostOf(url)] }),
-  replayWarning: ({ id, on_conflict }) =>
-    id && on_conflict !== "nothing"
+  facts: ({ url, id, index, mirror, on_conflict }) => ({
+    uses: { hosts: [hostOf(url)] },
+    needsJson: true,
+    overwrites: id && on_conflict !== "nothing"
       ? 'replaces documents by "id", so a replayed record may overwrite a newer document'
       : undefined,
-  keyScope: ({ id, index, mirror }) =>
-    id || mirror ? undefined : `the index "${index}"`,
+    keyScope: id || mirror ? undefined : `the index "${index}"`,
+  }),
 };
 
 export const elasticsearch: Connector = {

@@ -1,11 +1,12 @@
 /** Defines `file`. */
-import { dirname } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import {
   type BinaryName,
   binaryNames,
   isBinary,
 } from "../../../formats/binary_format.ts";
 import {
+  extensionOf,
   type Format,
   formatOfName,
   formats,
@@ -13,12 +14,17 @@ import {
   inputFormat,
   readFormats,
 } from "../../../formats/format.ts";
+import { textPattern } from "../../../records/pipeline/text_pattern.ts";
+import { countIn, plural, wordsBy } from "../../cursor/words.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import type { Facts } from "../../facts.ts";
 import {
   binaryConflict,
   columnsConflict,
   compressionFields,
+  fileCompression,
   formatChoice,
+  needsJson,
   readFields,
   writeFields,
 } from "../../files/format_options.ts";
@@ -135,7 +141,8 @@ const sourceOptions = group({
   }
   const found = records_at === undefined ? format : "json";
   if (multiline && found !== "text" && found !== "container") {
-    return `has "multiline", which needs the format text or container, found "${found}"`;
+    const rule = 'has "multiline", which needs the format text or container';
+    return { rule, found: `"${found}"` };
   }
   if (format === "container" && (records_at ?? encoding) !== undefined) {
     const name = encoding === undefined ? "records_at" : "encoding";
@@ -154,10 +161,8 @@ export const fileSource: Spec<FileSourceOptions> = {
   options: sourceOptions,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  // A rotated file has another name in the same folder. The file can be a link to another folder.
-  uses: ({ path, when_done }) => ({
-    paths: [baseFolder(path), path, when_done?.move_to ?? []].flat(),
-  }),
+  facts: sourceFacts,
+  words: wordsBy([/^file:(\S*)(.*)$/, filesWords]),
 };
 
 const sinkOptions = group({
@@ -205,13 +210,7 @@ export type FileSinkOptions = ValueOf<typeof sinkOptions>;
 export const fileSink: Spec<FileSinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  uses: (options) =>
-    withSchemaUses(options, {
-      paths: [sinkFolder(options), ...options.path ? [options.path] : []],
-    }),
-  batch: (options) =>
-    options.folder === undefined ? {} : bulkBatch(1_000, options),
-  worksBetweenWrites: ({ merge }) => merge !== undefined,
+  facts: sinkFacts,
 };
 
 export const file: Connector = {
@@ -220,6 +219,62 @@ export const file: Connector = {
   source: fileSource,
   sink: fileSink,
 };
+
+/** Files have no server. */
+const servers = ["local"];
+const eventRows = new URL("./event_rows.ts", import.meta.url);
+
+function sourceFacts(options: FileSourceOptions): Facts {
+  const { path, follow, format, when_done } = options;
+  const wayOut = `write to a place that "${path}" does not match`;
+  return {
+    // A rotated file has another name in the same folder. The file can be a link to another folder.
+    uses: { paths: [baseFolder(path), path, when_done?.move_to ?? []].flat() },
+    reads: {
+      servers,
+      loopWith: ({ name }) =>
+        resolve(dirname(path)) === resolve(dirname(name)) &&
+        textPattern(basename(path))(basename(name)) &&
+        // Without `follow`, the records come back only at the next start.
+        { wayOut, isCertain: follow },
+    },
+    gives: format === "text" ? "text" : "data",
+    readsFiles: true,
+    removesFilesBy: when_done && "when_done",
+    loadRowReader: hasEvents(options)
+      ? async () => (await import(eventRows.href)).eventRows.bind(null, options)
+      : undefined,
+  };
+}
+
+function sinkFacts(options: FileSinkOptions): Facts {
+  const { folder, path, merge } = options, format = sinkFormat(options);
+  const name = path ??
+    `${folder}/0${extensionOf(format, fileCompression(options))}`;
+  return {
+    uses: withSchemaUses(options, {
+      paths: [sinkFolder(options), path ?? []].flat(),
+    }),
+    writes: { servers, name },
+    needsJson: needsJson(format),
+    batch: folder === undefined ? {} : bulkBatch(1_000, options),
+    worksBetweenWrites: merge !== undefined,
+  };
+}
+
+/** A cursor knows a file by its inode, and not by its name. */
+function filesWords(spans: string, bookmarks: string): string {
+  const begun = bookmarks.split(" ").slice(1).map((each) => each.split(":"))
+    .filter(([, , byte]) => byte !== "0");
+  const sum = (at: number, noun: string): string =>
+    plural(begun.reduce((sum, parts) => sum + Number(parts[at]), 0), noun);
+  const closed = countIn(spans), files = plural(begun.length, "file");
+  const parts = [
+    closed > 0 && plural(closed, "whole file"),
+    begun.length > 0 && `${sum(3, "line")} (${sum(2, "byte")}) of ${files}`,
+  ].filter(Boolean).join(", and ");
+  return parts ? `after ${parts}` : "at the start of the files";
+}
 
 /** True if a record can have several lines of a log. */
 export function hasEvents({ format, multiline }: FileSourceOptions): boolean {

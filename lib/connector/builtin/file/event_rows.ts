@@ -14,8 +14,8 @@ type Time = ContainerLine["eventTime"] | undefined;
 
 /** Each row has the number of its first line. The end of the input ends the last event. */
 export async function* eventRows(
-  path: string,
   source: FileSourceOptions,
+  path: string,
   options: ReadOptions,
   readAt: ReadAt,
 ): AsyncGenerator<readonly (Row & { readonly time: Time })[]> {

@@ -2,7 +2,9 @@
  * Defines the source behind a function with `every`. No pipeline file names this connector:
  * `connectorOf` makes its options from the checked settings of the function.
  */
+import { pollingName } from "../../../records/pipeline/function_settings.ts";
 import type { PollOptions } from "../../../records/pipeline/types.ts";
+import { wordsBy } from "../../cursor/words.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 
 const source: Spec<PollOptions> = {
@@ -11,12 +13,17 @@ const source: Spec<PollOptions> = {
     read: (value) => value as PollOptions,
   },
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  uses: ({ network: { hosts } }) => ({ hosts }),
+  facts: ({ network: { hosts } }) => ({
+    uses: { hosts },
+    keysFrom: "stage and content",
+  }),
+  // The function's own cursor can hold a secret.
+  words: wordsBy([/^function:(\d+):/, (count) => `after page ${count}`]),
   startsProcesses: true,
 };
 
 export const pollingFunction: Connector = {
-  name: "function",
+  name: pollingName,
   summary: "Calls a function at intervals.",
   source,
 };

@@ -1,4 +1,5 @@
 /** Defines `generate`. */
+import { wordsBy } from "../../cursor/words.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import { group, integer, optional, text, type ValueOf } from "../../option.ts";
 
@@ -43,8 +44,11 @@ export const generateSource: Spec<GenerateOptions> = {
   options,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  uses: () => ({}),
-  endless: ({ count }) => count === Infinity ? 'it has no "count"' : undefined,
+  facts: ({ count, template }) => ({
+    gives: isJson(template.replace(placeholder, "1")) ? "data" : "text",
+    endless: count === Infinity ? 'it has no "count"' : undefined,
+  }),
+  words: wordsBy([/^generate:(\d+)$/, (count) => `after record ${count}`]),
 };
 
 export const generate: Connector = {
@@ -52,3 +56,12 @@ export const generate: Connector = {
   summary: "Makes records from a template.",
   source: generateSource,
 };
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}

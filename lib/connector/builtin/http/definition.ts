@@ -4,10 +4,10 @@ import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import {
   columnsConflict,
   formatChoice,
+  needsJson,
   readFields,
   writeFields,
 } from "../../files/format_options.ts";
-import { hasReference } from "../../host/secret_references.ts";
 import {
   basicLoginFields,
   clientConflict,
@@ -16,8 +16,8 @@ import {
   compressionField,
   headerName,
   listenFields,
-  portCannotGoBack,
-  portIsEndless,
+  portFacts,
+  urlPlace,
 } from "../../http/http_options.ts";
 import { oauthField, oauthHosts } from "../../login/oauth_option.ts";
 import {
@@ -30,6 +30,7 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
+import { hasReference } from "../../references/secret_references.ts";
 import {
   hasSchema,
   schemaConflict,
@@ -87,9 +88,12 @@ export type HttpSourceOptions = ValueOf<typeof sourceOptions>;
 export const httpSource: Spec<HttpSourceOptions> = {
   options: sourceOptions,
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  uses: (options) => withSchemaUses(options, { hosts: [options.listen] }),
-  cannotGoBack: portCannotGoBack,
-  endless: portIsEndless,
+  facts: (options) => ({
+    ...portFacts(options.listen, options.path),
+    uses: withSchemaUses(options, { hosts: [options.listen] }),
+    // The key of a webhook comes from its request alone.
+    keysFrom: "content",
+  }),
 };
 
 const sinkOptions = group(
@@ -146,13 +150,17 @@ export type HttpSinkOptions = ValueOf<typeof sinkOptions>;
 export const httpSink: Spec<HttpSinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  uses: (options) =>
-    withSchemaUses(options, {
-      hosts: [hostOf(options.url), ...oauthHosts(options.oauth)],
+  facts: ({ url, oauth, format, ...options }, { pipelineId }) => ({
+    uses: withSchemaUses(options, {
+      hosts: [hostOf(url), ...oauthHosts(oauth)],
     }),
-  subjectStart: (_, { pipelineId }) => pipelineId,
-  keyScope: ({ url }) =>
-    hasReference(url) ? "an HTTP server" : `the server ${hostOf(url)}`,
+    writes: urlPlace(url),
+    needsJson: needsJson(format),
+    subjectStart: pipelineId,
+    keyScope: hasReference(url)
+      ? "an HTTP server"
+      : `the server ${hostOf(url)}`,
+  }),
 };
 
 export const http: Connector = {

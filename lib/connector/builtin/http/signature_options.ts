@@ -1,5 +1,4 @@
 /** The option `signature` of the source and the sink. */
-import { hasReference } from "../../host/secret_references.ts";
 import { headerName } from "../../http/http_options.ts";
 import {
   choice,
@@ -12,6 +11,7 @@ import {
   text,
   type ValuesOf,
 } from "../../option.ts";
+import { hasReference } from "../../references/secret_references.ts";
 import { signatureAgeMs, signatureAgeMsMax } from "./limits.ts";
 
 const scheme = choice("hmac", "stripe", "slack", "standard");

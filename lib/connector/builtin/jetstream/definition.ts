@@ -1,5 +1,7 @@
 /** Defines the durable buffer `jetstream`. Its sink writes the stream, and its source reads it. */
-import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import { storedAt, wordsBy } from "../../cursor/words.ts";
+import { type BufferConnector, driverAt, type Spec } from "../../definition.ts";
+import type { Uses } from "../../facts.ts";
 import {
   flag,
   group,
@@ -14,6 +16,7 @@ import {
 import {
   connectionConflict,
   connectionFields,
+  nats,
   natsLibraries,
   streamName,
 } from "../nats/definition.ts";
@@ -66,25 +69,41 @@ export const bufferReader: Spec<BufferOptions> = {
   options,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  uses: ({ servers, monitoring }) => ({
-    hosts: [...servers, ...monitoring.map((each) => hostOf(each))],
-  }),
+  facts: (options) => ({ uses: uses(options) }),
+  words: wordsBy(
+    [/^buffer \d+ 0 /, () => "at the start of the buffer"],
+    [
+      /^buffer \d+ (\d+) (\d+) (\d+)/,
+      (number, ns, left) =>
+        `${left === "0" ? "after" : "in"} batch ${number} of the buffer${
+          storedAt(ns)
+        }`,
+    ],
+  ),
 };
 
 export const bufferWriter: Spec<BufferOptions> = {
   ...bufferReader,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  creates: ({ stream }) => `stream "${stream}"`,
-  batch: () => ({
-    maxRecords: 4 * bufferMessageRecords,
-    maxBytes: 4 * bufferMessageBytes,
+  facts: (options) => ({
+    uses: uses(options),
+    creates: `stream "${options.stream}"`,
+    batch: {
+      maxRecords: 4 * bufferMessageRecords,
+      maxBytes: 4 * bufferMessageBytes,
+    },
   }),
 };
 
-export const jetstream: Connector = {
+export const jetstream: BufferConnector = {
   name: "jetstream",
   summary: "Keeps the records of a pipeline in a NATS JetStream stream.",
+  forStages: nats.name,
   libraries: natsLibraries,
   source: bufferReader,
   sink: bufferWriter,
 };
+
+function uses({ servers, monitoring }: BufferOptions): Uses {
+  return { hosts: [...servers, ...monitoring.map((each) => hostOf(each))] };
+}

@@ -3,12 +3,10 @@ import { readTimestamp } from "../../../../proto/time_text.ts";
 import { msOf } from "../../../base/wire_time.ts";
 import { fieldNamed, type RecordField } from "../../../data/field.ts";
 import { mirrorConflict, mirrorFields } from "../../../mirror/options.ts";
-import {
-  type Connector,
-  driverAt,
-  type Spec,
-  type Uses,
-} from "../../definition.ts";
+import type { Breach } from "../../../records/pipeline/faults.ts";
+import { plural, wordsBy } from "../../cursor/words.ts";
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import type { Uses } from "../../facts.ts";
 import { recordField } from "../../field_option.ts";
 import {
   awsLoginConflict,
@@ -34,6 +32,7 @@ import {
   type ValueOf,
   type ValuesOf,
 } from "../../option.ts";
+import { type Loop, loopBy, serverAt } from "../../place.ts";
 import {
   keyedSchemaFields,
   schemaConflict,
@@ -45,6 +44,7 @@ import {
   isTemplate,
   isTopic,
   placeholdersIn,
+  readsTopic,
   topicField,
   topicRule,
 } from "./topic_names.ts";
@@ -88,11 +88,12 @@ const cluster = {
   ),
 };
 
-function loginConflict(options: ValuesOf<typeof cluster>): string | undefined {
+function loginConflict(options: ValuesOf<typeof cluster>): Breach | undefined {
   const logins = (["sasl", "oauth", "msk_iam"] as const)
     .filter((name) => options[name]);
   if (logins.length > 1) {
-    return `must have at most one login, found "${logins.join('" and "')}"`;
+    const found = `"${logins.join('" and "')}"`;
+    return { rule: "must have at most one login", found };
   }
   if (options.msk_iam && !options.tls) {
     return 'has "msk_iam", which needs "tls": add tls: {}';
@@ -102,9 +103,9 @@ function loginConflict(options: ValuesOf<typeof cluster>): string | undefined {
   }
   const name = [...options.oauth_extensions?.keys() ?? []]
     .find((name) => name === "auth" || !/^[A-Za-z]+$/.test(name));
-  return name === undefined
-    ? undefined
-    : `must have names of letters other than "auth" in "oauth_extensions", found "${name}"`;
+  const rule =
+    'must have names of letters other than "auth" in "oauth_extensions"';
+  return name === undefined ? undefined : { rule, found: `"${name}"` };
 }
 
 const sourceOptions = group({
@@ -227,13 +228,15 @@ const sinkOptions: Group<SinkOptions> = {
 function templateConflict(
   topic: string,
   { registry, value_schema, key_schema }: SchemaOptions,
-): string | undefined {
+): Breach | undefined {
   const wrong = placeholdersIn(topic).find((name) => !fieldNamed(name));
   if (wrong === "schema" || wrong === "table") {
     return `has {{${wrong}}} in "topic", which needs mirror: true`;
   }
   if (wrong !== undefined) {
-    return `must have parts of the record in "topic", such as {{json.kind}} or {{metadata.kafka.topic}}, found {{${wrong}}}`;
+    const rule =
+      'must have parts of the record in "topic", such as {{json.kind}} or {{metadata.kafka.topic}}';
+    return { rule, found: `{{${wrong}}}` };
   }
   return registry &&
       (!value_schema?.subject || key_schema && !key_schema.subject)
@@ -276,16 +279,28 @@ export const kafkaSource: Spec<SourceOptions> = {
   options: sourceOptions,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  uses,
+  facts: (options) => ({
+    uses: uses(options),
+    reads: {
+      servers: options.brokers.map(serverAt),
+      loopWith: ({ name }) => loopWith(options, name),
+    },
+  }),
+  words: wordsBy(
+    [/^kafka:.*@[-\d~.]+:(\d+)$/, (offset) => `at offset ${offset}`],
+    [/^([\w.-]+=kafka:.*)$/, topicsWords],
+  ),
 };
 export const kafkaSink: Spec<SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
-  uses,
-  subjectStart: ({ topic }) => topic,
-  keyScope: ({ topic, idempotency_header: header }) =>
-    header && `the topic "${topic}"`,
+  facts: (options) => ({
+    uses: uses(options),
+    writes: { servers: options.brokers.map(serverAt), name: options.topic },
+    subjectStart: options.topic,
+    keyScope: options.idempotency_header && `the topic "${options.topic}"`,
+  }),
 };
 
 export const kafka: Connector = {
@@ -303,4 +318,24 @@ function uses(options: TopicOptions & SchemaOptions): Uses {
     hosts: [...brokers, ...oauthHosts(oauth), ...hosts],
     paths,
   });
+}
+
+/** A template is tried with its placeholders as text, which only a `*` matches. */
+function loopWith(source: SourceOptions, topic: string): Loop | false {
+  if (topic === "{{metadata.kafka.topic}}") return loopBy("topic", topic);
+  if (!readsTopic(source, topic)) return false;
+  const isCertain = !topic.includes("{{");
+  return source.topics
+    ? { wayOut: 'add the topics of the sink to "exclude"', isCertain }
+    : loopBy("topic", topic, isCertain);
+}
+
+function topicsWords(entries: string): string {
+  const places = entries.split(" ").map((entry) =>
+    entry.replace(/^(.*)=.*:(\d+)$/, "$2 of $1")
+  );
+  const more = places.splice(3).length;
+  return `at offset ${places.join(", ")}${
+    more > 0 ? `, and in ${plural(more, "more topic")}` : ""
+  }`;
 }

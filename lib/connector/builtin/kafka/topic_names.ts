@@ -5,6 +5,7 @@ import {
   fieldText,
   type RecordField,
 } from "../../../data/field.ts";
+import { textPattern } from "../../../records/pipeline/text_pattern.ts";
 
 export const topicRule = 'must have 1 to 249 letters, digits, ".", "_" and "-"';
 
@@ -23,23 +24,10 @@ export function readsTopic(
   { topic, topics, exclude = [] }: TopicChoice,
   name: string,
 ): boolean {
-  const isMatch = (pattern: string) => matches(pattern, name);
+  const isMatch = (pattern: string) => textPattern(pattern)(name);
   return topics
     ? topics.some(isMatch) && !exclude.some(isMatch)
     : name === topic;
-}
-
-/** `*` in the pattern stands for any text. A regular expression could take minutes for many of them. */
-function matches(pattern: string, name: string): boolean {
-  const [first = "", ...middle] = pattern.split("*"), last = middle.pop();
-  if (last === undefined) return name === pattern;
-  let at = first.length;
-  for (const part of middle) {
-    at = name.indexOf(part, at);
-    if (at < 0) return false;
-    at += part.length;
-  }
-  return name.startsWith(first) && name.slice(at).endsWith(last);
 }
 
 const placeholder = /\{\{([^{}]*)\}\}/g;

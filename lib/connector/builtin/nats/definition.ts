@@ -1,4 +1,5 @@
 /** Defines `nats`. */
+import { storedAt, wordsBy } from "../../cursor/words.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import { recordField } from "../../field_option.ts";
 import { loginConflict, loginFields } from "../../login/login_option.ts";
@@ -104,19 +105,32 @@ export function filterOf({ subject, subject_suffix }: NatsSinkOptions): string {
   return subject_suffix ? `${subject}.>` : subject;
 }
 
+/** Only the server knows the subjects of a stream, so the driver finds a loop. */
 export const natsSource: Spec<NatsSourceOptions> = {
   options: sourceOptions,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  uses: (options) => withSchemaUses(options, { hosts: options.servers }),
+  facts: (options) => ({
+    uses: withSchemaUses(options, { hosts: options.servers }),
+  }),
+  words: wordsBy(
+    [/^nats (\S+) \d+ \S+ start$/, (name) => `at the start of stream ${name}`],
+    [
+      /^nats (\S+) \d+ \S+ (\d+) (\d+)$/,
+      (name, number, ns) =>
+        `after message ${number} of stream ${name}${storedAt(ns)}`,
+    ],
+  ),
 };
 
 export const natsSink: Spec<NatsSinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  uses: (options) => withSchemaUses(options, { hosts: options.servers }),
-  subjectStart: ({ subject }) => subject,
-  keyScope: ({ subject }) => `the subject "${subject}"`,
+  facts: (options) => ({
+    uses: withSchemaUses(options, { hosts: options.servers }),
+    subjectStart: options.subject,
+    keyScope: `the subject "${options.subject}"`,
+  }),
 };
 
 export const nats: Connector = {

@@ -1,14 +1,13 @@
 /** Defines `otlp`. */
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
-import { hasReference } from "../../host/secret_references.ts";
 import {
   headersField,
   httpsField,
   httpUrl,
   listenFields,
-  portCannotGoBack,
-  portIsEndless,
+  portFacts,
   tlsConflict,
+  urlPlace,
 } from "../../http/http_options.ts";
 import {
   choice,
@@ -20,6 +19,7 @@ import {
   required,
   type ValueOf,
 } from "../../option.ts";
+import { hasReference } from "../../references/secret_references.ts";
 
 export const signals = ["traces", "metrics", "logs"] as const;
 export type Signal = typeof signals[number];
@@ -48,9 +48,14 @@ export type OtlpSourceOptions = ValueOf<typeof sourceOptions>;
 export const otlpSource: Spec<OtlpSourceOptions> = {
   options: sourceOptions,
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  uses: ({ listen }) => ({ hosts: [listen] }),
-  cannotGoBack: portCannotGoBack,
-  endless: portIsEndless,
+  facts: ({ listen, split }) => ({
+    ...portFacts(listen),
+    uses: { hosts: [listen] },
+    gives: split ? undefined : {
+      protocol: "OTLP requests as protobuf",
+      wayOut: 'set "split: true" at the source, or use the sink "otlp"',
+    },
+  }),
 };
 
 const sinkOptions = group({
@@ -90,7 +95,11 @@ export type OtlpSinkOptions = ValueOf<typeof sinkOptions>;
 export const otlpSink: Spec<OtlpSinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  uses: ({ url }) => ({ hosts: [hostOf(url)] }),
+  facts: ({ url }) => ({
+    uses: { hosts: [hostOf(url)] },
+    writes: urlPlace(url),
+    needsProtocol: "OTLP requests as protobuf or JSON",
+  }),
 };
 
 export const otlp: Connector = {

@@ -2,12 +2,9 @@
 import { crc32c } from "../../../base/crc32c.ts";
 import { mirrorFields } from "../../../mirror/options.ts";
 import type { StageName } from "../../contract.ts";
-import {
-  type Connector,
-  driverAt,
-  type Spec,
-  type Uses,
-} from "../../definition.ts";
+import { wordsBy } from "../../cursor/words.ts";
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import type { Uses } from "../../facts.ts";
 import { tls } from "../../login/tls_option.ts";
 import {
   flag,
@@ -20,14 +17,12 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
+import { loopBy, serverOf } from "../../place.ts";
 import { queryField } from "../../sql/lookup_options.ts";
-import {
-  keyScopeOf,
-  replayWarning,
-  rowFields,
-  tableConflict,
-} from "../../sql/options.ts";
-import { hasParts, hasWildcard } from "./table_patterns.ts";
+import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
+import { hasParts, hasWildcard, matcherOf } from "./table_patterns.ts";
+
+const port = 5432;
 
 /** These parameters of a URL name hosts and files, which `uses` would not report. */
 const refusedParameters = ["host", "port", "sslrootcert", "sslcert", "sslkey"];
@@ -148,32 +143,50 @@ export const postgresSink: Spec<SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
-  uses,
-  replayWarning,
-  keyScope: (options) =>
-    keyScopeOf(
-      options,
-      `the table "${options.table.replace(/^public\./, "")}"`,
-    ),
+  facts: (options) => {
+    const { url, table, mirror } = options;
+    return {
+      ...tableFacts(options, `the table "${table.replace(/^public\./, "")}"`),
+      uses: uses(options),
+      // A mirror asks the servers whether it is in a loop.
+      writes: mirror
+        ? undefined
+        : { servers: [serverOf(url, port)], name: table },
+    };
+  },
 };
 
 export const postgresSource: Spec<SourceOptions> = {
   options: sourceOptions,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  feedsMirror: ({ existing_rows }) => existing_rows,
-  uses,
-  cannotGoBack: ({ existing_rows }) =>
-    existing_rows
+  facts: (options, stage) => ({
+    uses: uses(options),
+    creates: `replication slot "${slotOf(options, stage)}"`,
+    reads: {
+      servers: [serverOf(options.url, port)],
+      loopWith: ({ name }) =>
+        readsTable(options, name) && loopBy("table", name, false),
+    },
+    gives: "data",
+    feedsMirror: options.existing_rows,
+    cannotGoBack: options.existing_rows
       ? undefined
       : "a replication slot forgets the changes that were delivered. To copy the rows of the tables, set existing_rows: true",
-  creates: (options, stage) => `replication slot "${slotOf(options, stage)}"`,
+  }),
+  words: wordsBy([
+    /(?:^|\n)postgres:\d+:\d+:.*:(\w+)@(\d+):(\d+):\d+$/,
+    (slot, commit, change) =>
+      `${change === "0" ? "at" : "in the transaction that commits at"} LSN ${
+        lsnText(BigInt(commit))
+      } of slot ${slot}`,
+  ]),
 };
 
 export const postgresLookup: Spec<LookupOptions> = {
   options: since(3, lookupOptions),
   load: driverAt(new URL("./lookup.ts", import.meta.url)),
-  uses,
+  facts: (options) => ({ uses: uses(options) }),
 };
 
 export const postgres: Connector = {
@@ -198,9 +211,23 @@ export function slotOf(
 }
 
 export function addressOf({ url }: ServerOptions): string {
-  return hostOf(url, 5432);
+  return hostOf(url, port);
 }
 
 function uses(options: ServerOptions): Uses {
   return { hosts: [addressOf(options)] };
+}
+
+/** A name without a schema is usually in "public". */
+function readsTable(
+  { tables, exclude }: SourceOptions,
+  table: string,
+): boolean {
+  const name = ["public", ...table.replaceAll('"', "").split(".")];
+  return matcherOf(tables)(...name) && !matcherOf(exclude)(...name);
+}
+
+function lsnText(lsn: bigint): string {
+  return [lsn >> 32n, lsn & 0xffff_ffffn]
+    .map((half) => half.toString(16).toUpperCase()).join("/");
 }

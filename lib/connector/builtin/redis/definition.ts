@@ -1,11 +1,8 @@
 /** Defines `redis`. */
 import type { StageName } from "../../contract.ts";
-import {
-  type Connector,
-  driverAt,
-  type Spec,
-  type Uses,
-} from "../../definition.ts";
+import { wordsBy } from "../../cursor/words.ts";
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import type { Uses } from "../../facts.ts";
 import {
   hasIdempotencyKey,
   recordField,
@@ -25,6 +22,7 @@ import {
   url,
   type ValueOf,
 } from "../../option.ts";
+import { loopBy, serverOf } from "../../place.ts";
 import {
   hasSchema,
   schemaConflict,
@@ -105,21 +103,38 @@ export const redisSource: Spec<RedisSourceOptions> = {
   options: sourceOptions,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  uses,
-  creates: ({ stream }, stage) =>
-    `consumer group "${groupPrefix(stage)}…" of Redis stream "${stream}"`,
+  facts: (options, stage) => ({
+    uses: uses(options),
+    creates: `consumer group "${
+      groupPrefix(stage)
+    }…" of Redis stream "${options.stream}"`,
+    reads: {
+      servers: [serverOf(options.url, redisPort)],
+      loopWith: ({ name }) => name === options.stream && loopBy("stream", name),
+    },
+  }),
+  words: wordsBy(
+    [/^redis \S+ 0-0\b/, () => "at the start of the stream"],
+    [/^redis \S+ (\d+-\d+)/, (id) => `after entry ${id}`],
+  ),
 };
 
 export const redisSink: Spec<RedisSinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  uses,
-  creates: ({ stream }, stage) => `Redis key "${keysName(stream, stage)}"`,
-  subjectStart: ({ stream }) => stream,
-  keyScope: ({ stream, fields }, stage) =>
-    hasIdempotencyKey(fields)
-      ? `the stream "${stream}"`
-      : `the Redis key "${keysName(stream, stage)}"`,
+  facts: (options, stage) => {
+    const { url, stream, fields } = options;
+    const keys = `Redis key "${keysName(stream, stage)}"`;
+    return {
+      uses: uses(options),
+      creates: keys,
+      writes: { servers: [serverOf(url, redisPort)], name: stream },
+      subjectStart: stream,
+      keyScope: `the ${
+        hasIdempotencyKey(fields) ? `stream "${stream}"` : keys
+      }`,
+    };
+  },
 };
 
 export const redis: Connector = {

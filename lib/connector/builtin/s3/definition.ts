@@ -1,17 +1,17 @@
 /** Defines `s3`. */
 import { binaryNames } from "../../../formats/binary_format.ts";
-import { formats } from "../../../formats/format.ts";
-import {
-  type Connector,
-  driverAt,
-  type Spec,
-  type Uses,
-} from "../../definition.ts";
+import { extensionOf, formats } from "../../../formats/format.ts";
+import type { Breach } from "../../../records/pipeline/faults.ts";
+import { countIn, plural, wordsBy } from "../../cursor/words.ts";
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import type { Uses } from "../../facts.ts";
 import {
   binaryConflict,
   columnsConflict,
   compressionFields,
+  fileCompression,
   formatChoice,
+  needsJson,
   readFields,
   writeFields,
 } from "../../files/format_options.ts";
@@ -43,6 +43,7 @@ import {
   type ValueOf,
   type ValuesOf,
 } from "../../option.ts";
+import { serverOf } from "../../place.ts";
 import { fileSchemaField, withSchemaUses } from "../../schemas/options.ts";
 import { bulkBatch } from "../../sink/bulk_batch.ts";
 import { datedName } from "../../sink/dated_name.ts";
@@ -100,9 +101,11 @@ function uses(options: BucketOptions): Uses {
   return { hosts: [hostOf(bucketUrl(options)), ...hosts], paths };
 }
 
-function bucketConflict(options: BucketOptions): string | undefined {
+function bucketConflict(options: BucketOptions): Breach | undefined {
   if (options.customer_key && options.endpoint?.startsWith("http://")) {
-    return 'has "customer_key", which needs an "endpoint" that begins with https://, found http://';
+    const rule =
+      'has "customer_key", which needs an "endpoint" that begins with https://';
+    return { rule, found: "http://" };
   }
   return awsLoginConflict(options) ??
     tlsConflict(options.endpoint, options.tls);
@@ -161,11 +164,18 @@ export type S3SinkOptions = ValueOf<typeof sinkOptions>;
 export const s3Sink: Spec<S3SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  uses: (options) => withSchemaUses(options, uses(options)),
-  batch: (options) => bulkBatch(5_000, options),
-  worksBetweenWrites: ({ merge }) => merge !== undefined,
-  keyScope: (_, { pipelineId, stageId }) =>
-    `the objects of "${pipelineId}/${stageId}"`,
+  facts: (options, { pipelineId, stageId }) => ({
+    uses: withSchemaUses(options, uses(options)),
+    writes: {
+      servers: [serverOf(bucketUrl(options))],
+      name: options.prefix,
+      ending: extensionOf(options.format, fileCompression(options)),
+    },
+    needsJson: needsJson(options.format),
+    batch: bulkBatch(5_000, options),
+    worksBetweenWrites: options.merge !== undefined,
+    keyScope: `the objects of "${pipelineId}/${stageId}"`,
+  }),
 };
 
 const sourceOptions = group({
@@ -194,7 +204,21 @@ export const s3Source: Spec<S3SourceOptions> = {
   options: sourceOptions,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  uses,
+  facts: (options) => ({
+    uses: uses(options),
+    reads: {
+      servers: [serverOf(bucketUrl(options))],
+      loopWith: ({ name, ending = "" }) =>
+        name.startsWith(options.prefix) && ending.endsWith(options.suffix) && {
+          wayOut:
+            `give the source a "prefix" that "${name}" does not begin with`,
+          isCertain: true,
+        },
+    },
+    gives: options.format === "text" ? "text" : "data",
+    readsFiles: true,
+  }),
+  words: wordsBy([/^s3:(\S+) \S+ (\S*)(?: \S+ \d+ (\d+))?$/, objectsWords]),
 };
 
 export const s3: Connector = {
@@ -204,3 +228,11 @@ export const s3: Connector = {
   source: s3Source,
   sink: s3Sink,
 };
+
+function objectsWords(spans: string, versions: string, line?: string): string {
+  const read = versions.split(",").filter((each) => /[^!]$/.test(each));
+  const whole = plural(countIn(spans) + read.length, "whole object");
+  return line === undefined
+    ? `after ${whole}`
+    : `after ${whole}, and ${plural(Number(line), "line")} of the next`;
+}

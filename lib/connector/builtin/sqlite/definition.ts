@@ -1,12 +1,8 @@
 /** Defines `sqlite`. */
 import { dirname, normalize } from "node:path";
 import { mirrorFields } from "../../../mirror/options.ts";
-import {
-  type Connector,
-  driverAt,
-  type Spec,
-  type Uses,
-} from "../../definition.ts";
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import type { Uses } from "../../facts.ts";
 import {
   group,
   optional,
@@ -16,12 +12,7 @@ import {
   type ValueOf,
 } from "../../option.ts";
 import { queryField } from "../../sql/lookup_options.ts";
-import {
-  keyScopeOf,
-  replayWarning,
-  rowFields,
-  tableConflict,
-} from "../../sql/options.ts";
+import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
 import { sqliteBatchBytes, sqliteBatchRecords } from "./limits.ts";
 
 const path = required(
@@ -52,20 +43,20 @@ export const sqliteSink: Spec<SinkOptions> = {
   options: since(3, sinkOptions),
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/store.ts", import.meta.url)),
-  uses,
-  batch: () => ({ maxRecords: sqliteBatchRecords, maxBytes: sqliteBatchBytes }),
-  replayWarning,
-  keyScope: (options) =>
-    keyScopeOf(
+  facts: (options) => ({
+    ...tableFacts(
       options,
       `the table "${options.table}" of "${normalize(options.path)}"`,
     ),
+    uses: uses(options),
+    batch: { maxRecords: sqliteBatchRecords, maxBytes: sqliteBatchBytes },
+  }),
 };
 
 export const sqliteLookup: Spec<LookupOptions> = {
   options: since(3, lookupOptions),
   load: driverAt(new URL("./lookup.ts", import.meta.url)),
-  uses,
+  facts: (options) => ({ uses: uses(options) }),
 };
 
 export const sqlite: Connector = {

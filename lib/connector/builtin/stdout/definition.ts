@@ -4,6 +4,7 @@ import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import {
   columnsConflict,
   formatChoice,
+  needsJson,
   writeFields,
 } from "../../files/format_options.ts";
 import { group, optional, type ValueOf } from "../../option.ts";
@@ -20,7 +21,7 @@ export type StdoutOptions = ValueOf<typeof options>;
 export const stdoutSink: Spec<StdoutOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  uses: () => ({}),
+  facts: ({ format }) => ({ needsJson: needsJson(format) }),
   oneWorker: true,
 };
 

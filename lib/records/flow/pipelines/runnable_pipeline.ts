@@ -1,20 +1,19 @@
 /** Compiles pipelines that the cluster has stored. */
 import { messageOf } from "../../../base/errors.ts";
 import { log } from "../../../base/log.ts";
-import type { PipelineConfig } from "../../../../proto/messages/router.ts";
-import { compilePipeline } from "../../pipeline/pipeline.ts";
+import type { PipelineResult } from "../../pipeline/pipeline.ts";
 import type { CompiledPipeline } from "../../pipeline/types.ts";
 
 /**
  * Compiles a stored pipeline. If it is invalid here, logs the reason and returns undefined. This happens if a router
- * with another version accepted it. `configOf` may throw.
+ * with another version accepted it. `compile` may throw.
  */
 export function runnablePipeline(
   pipelineId: string,
-  configOf: () => PipelineConfig,
+  compile: () => PipelineResult,
 ): CompiledPipeline | undefined {
   try {
-    const result = compilePipeline(configOf(), true);
+    const result = compile();
     if (result.kind === "valid") return { ...result.pipeline, id: pipelineId };
     log.error(
       "Cannot run pipeline: it is invalid in this version of the router",

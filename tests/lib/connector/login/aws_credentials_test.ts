@@ -83,7 +83,8 @@ for (const way of ["web_identity", "container_credentials"]) {
 Deno.test("a role needs the grants of its host and its token", () => {
   const web_identity = { role_arn: "a", token_file: "/run/token" };
   assertEquals(
-    s3Sink.uses(optionsOf(s3Sink, { bucket: "shop", web_identity })),
+    s3Sink.facts(optionsOf(s3Sink, { bucket: "shop", web_identity }), stageOf())
+      .uses,
     {
       hosts: [
         "shop.s3.us-east-1.amazonaws.com:443",

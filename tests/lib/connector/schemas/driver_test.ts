@@ -363,13 +363,14 @@ Deno.test("the options of schemas name what does not fit, and what they use", ()
     assert(faults.list()[0]?.description.includes(words), words);
   }
   assertEquals(
-    kafkaSource.uses(
+    kafkaSource.facts(
       optionsOf(kafkaSource, {
         ...place,
         registry,
         key_schema: { file: "k.avsc" },
       }),
-    ),
+      stageOf(),
+    ).uses,
     { hosts: ["127.0.0.1:1", "registry:443"], paths: ["k.avsc"] },
   );
 });

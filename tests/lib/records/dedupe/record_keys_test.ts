@@ -6,7 +6,6 @@ import {
 } from "../../../../lib/records/dedupe/record_keys.ts";
 import { RecordView } from "../../../../proto/record_view.ts";
 import { batchCodec, batchOf } from "../../../fixtures/drivers/batches.ts";
-import { validPipeline } from "../../../fixtures/flow/pipelines.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const keyOf = (json: string, names = ["json.a"]) =>
@@ -64,14 +63,14 @@ Deno.test("keyReader() says why a record has no key", () => {
 });
 
 Deno.test("identityReader() knows a connector's record by its idempotency key, and other records by their number", () => {
-  const { config } = readPipelines(
+  const { plan } = readPipelines(
     "p.yaml",
     `{ id: p, edges: [file -> out, hook -> out, push -> out], stages: [
       { id: file, connector: { file: { path: a.csv } } },
       { id: hook, connector: { http: { listen: "127.0.0.1:1" } } },
       { id: push, source: push }, { id: out, sink: out }] }`,
   )[0]!;
-  const identityOf = identityReader(validPipeline(config));
+  const identityOf = identityReader(plan.pipeline!);
   const identity = (sourceId: string, sequenceNumber: bigint, key: string) => {
     const id = { sourceId, sequenceNumber, idempotencyKey: bytes(key) };
     const batch = batchCodec.encode({ records: [{ id }] });

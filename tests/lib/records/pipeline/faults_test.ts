@@ -32,3 +32,13 @@ Deno.test("Faults applies only the rules of the first release to a stored pipeli
     assertEquals(faults.list().length, isStored ? 1 : 2);
   }
 });
+
+Deno.test("Faults.withoutValues() keeps the whole rule, and drops the value", () => {
+  const faults = new Faults();
+  faults.add("a", "must be lost, found or new", "secret");
+  faults.addDescription("b", { rule: "must be one", found: "two" });
+  assertEquals(faults.withoutValues(), [
+    { field: "a", description: "must be lost, found or new" },
+    { field: "b", description: "must be one" },
+  ]);
+});

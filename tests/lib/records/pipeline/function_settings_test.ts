@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { referencesIn } from "../../../../lib/connector/host/secret_references.ts";
+import { referencesIn } from "../../../../lib/connector/references/secret_references.ts";
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 import {
   functionSettings,

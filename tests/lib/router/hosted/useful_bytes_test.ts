@@ -1,14 +1,12 @@
 import { assertEquals } from "@std/assert";
 import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
-import { runnableConfig } from "../../../../lib/connector/host/hosted_config.ts";
 import {
   usefulBytes,
   usefulRecords,
 } from "../../../../lib/router/hosted/useful_bytes.ts";
-import { validPipeline } from "../../../fixtures/flow/pipelines.ts";
 
 function pipelineWith(sink: string) {
-  const [{ config } = {}] = readPipelines(
+  const [{ plan } = {}] = readPipelines(
     "orders.yaml",
     `
 id: orders
@@ -18,7 +16,7 @@ stages:
   - { id: out, ${sink} }
 edges: [in -> keep -> out]`,
   );
-  return validPipeline(runnableConfig(config!));
+  return plan!.pipeline!;
 }
 
 const mibFor = (sink: string) => usefulBytes(pipelineWith(sink)) / 2 ** 20;

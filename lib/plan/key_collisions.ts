@@ -7,16 +7,13 @@ import {
   type PipelineConfig,
   type Stage,
   StageType,
-} from "../../../proto/messages/router.ts";
-import { quote } from "../../base/errors.ts";
-import {
-  hostedCount,
-  hostedName,
-} from "../../metadata/state/pipeline_outline.ts";
-import { Faults } from "../../records/pipeline/faults.ts";
-import { reachable, reachableTwice } from "../../records/pipeline/graph.ts";
-import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
-import { readOptions, specOf } from "./connector_options.ts";
+} from "../../proto/messages/router.ts";
+import { quote } from "../base/errors.ts";
+import { hostedCount, hostedName } from "../metadata/state/pipeline_outline.ts";
+import { reachable, reachableTwice } from "../records/pipeline/graph.ts";
+import { connectorOf } from "../records/pipeline/hosted_settings.ts";
+import type { Plan } from "./plan.ts";
+import type { PlannedStage } from "./reading.ts";
 
 /** A sink stage that passes on the keys of its sources unchanged. */
 interface KeyedSink {
@@ -30,13 +27,15 @@ interface KeyedSink {
 /** The origin of a stage that selects its sources by group or labels, or that pulls from a stage. */
 const anyOrigin = "";
 
-/** The form of `config` to store. It replaces `before`, and `stored` has the cluster's pipelines. */
+/** The form of a pipeline to store. It replaces `before`, and `stored` has the cluster's pipelines. */
 export function withOwnKeys(
-  config: PipelineConfig,
-  before: PipelineConfig | undefined,
-  stored: readonly PipelineConfig[],
-): PipelineConfig {
-  const carried = withKeysOf(before, config);
+  plan: Plan,
+  before: Plan | undefined,
+  stored: readonly Plan[],
+): Plan {
+  const carried = plan.withStages(
+    withKeysOf(before?.config, plan.config).stages,
+  );
   const written = before ? keyedSinks(before) : [];
   const collided = before ? collisions(before, stored) : [];
   // A stage that has moved to another target is new there. But if it collided before, the target may only have a new name.
@@ -44,14 +43,13 @@ export function withOwnKeys(
     written.some((each) => each.name === name && each.scope === scope) ||
     collided.some((each) => each.name === name);
   const marked = collisions(carried, stored).filter((sink) => !keepsKeys(sink));
-  return {
-    ...carried,
-    stages: carried.stages.map((stage) =>
+  return carried.withStages(
+    carried.config.stages.map((stage) =>
       marked.some((each) => each.stage === stage)
         ? { ...stage, ownKeys: true }
         : stage
     ),
-  };
+  );
 }
 
 /** `config`, in which each sink that does not set `own_keys` has the value of `before`. */
@@ -68,12 +66,12 @@ export function withKeysOf(
   return { ...config, stages };
 }
 
-/** One warning for each stage of `config` whose keys collide. */
+/** One warning for each stage of `plan` whose keys collide. */
 export function keyWarnings(
-  config: PipelineConfig,
-  stored: readonly PipelineConfig[],
+  plan: Plan,
+  stored: readonly Plan[],
 ): readonly string[] {
-  return collisions(config, stored).map(({ stage, scope, rival }) =>
+  return collisions(plan, stored).map(({ stage, scope, rival }) =>
     `Stage ${
       quote(stage.id)
     }: its idempotency keys can collide in ${scope} with those of ${
@@ -84,14 +82,16 @@ export function keyWarnings(
 }
 
 function collisions(
-  config: PipelineConfig,
-  stored: readonly PipelineConfig[],
+  plan: Plan,
+  stored: readonly Plan[],
 ): readonly (KeyedSink & { readonly rival?: string })[] {
-  const own = keyedSinks(config);
+  const own = keyedSinks(plan);
   if (own.length === 0) return [];
   const all = [
     ...own,
-    ...stored.filter(({ id }) => id !== config.id).flatMap(keyedSinks),
+    ...stored.filter(({ config }) => config.id !== plan.config.id).flatMap(
+      keyedSinks,
+    ),
   ];
   return own.flatMap((sink) => {
     const { stage, scope, origins } = sink;
@@ -114,9 +114,9 @@ function mayShare(origin: string, others: readonly string[]): boolean {
   );
 }
 
-function keyedSinks(config: PipelineConfig): readonly KeyedSink[] {
-  const { id: pipelineId, stages, edges, buffer } = config;
-  if (hostedCount(config) === 0) return [];
+function keyedSinks(plan: Plan): readonly KeyedSink[] {
+  const { id: pipelineId, stages, edges, buffer } = plan.config;
+  if (hostedCount(plan.config) === 0) return [];
   const indexes = new Map(stages.map(({ id }, at) => [id, at]));
   const next = stages.map((): number[] => []);
   for (const { fromStage, toStage } of edges) {
@@ -124,7 +124,7 @@ function keyedSinks(config: PipelineConfig): readonly KeyedSink[] {
   }
   const sources = stages.flatMap((stage, at) =>
     stage.stageType !== StageType.Source ? [] : [{
-      origin: originOf(pipelineId, stage),
+      origin: originOf(pipelineId, plan.stages[at]!),
       isHosted: connectorOf(stage) !== undefined,
       once: reachable(next, [at]),
       twice: reachableTwice(next, at),
@@ -132,7 +132,7 @@ function keyedSinks(config: PipelineConfig): readonly KeyedSink[] {
   );
   return stages.flatMap((stage, at) => {
     if (stage.stageType !== StageType.Sink || stage.ownKeys) return [];
-    const scope = scopeOf(pipelineId, stage);
+    const scope = scopeOf(plan.stages[at]!);
     // Between two services the key is their own matter.
     const reaching = sources.filter(({ once, isHosted }) =>
       once.has(at) && (isHosted || stage.connector)
@@ -151,24 +151,15 @@ function keyedSinks(config: PipelineConfig): readonly KeyedSink[] {
 
 function originOf(
   pipelineId: string,
-  { id, connector, serviceSelector }: Stage,
+  { id, facts, config: { connector, serviceSelector } }: PlannedStage,
 ): string {
-  // The key of a webhook comes from its request alone. Other connectors put their stage into it.
-  if (connector?.name === "http") return "/http";
+  if (facts.keysFrom === "content") return `/${connector!.name}`;
   if (connector) return hostedName(pipelineId, id);
   const name = serviceSelector?.serviceName ?? "";
   return name.includes("/") ? anyOrigin : name;
 }
 
-function scopeOf(pipelineId: string, stage: Stage): string | undefined {
-  const connector = connectorOf(stage);
-  if (connector === undefined) {
-    const name = stage.serviceSelector?.serviceName;
-    return name ? `the service ${quote(name)}` : undefined;
-  }
-  const faults = new Faults();
-  const options = readOptions(connector, "", faults);
-  return faults.none
-    ? specOf(connector)?.keyScope?.(options, { pipelineId, stageId: stage.id })
-    : undefined;
+function scopeOf({ config, facts }: PlannedStage): string | undefined {
+  const name = config.serviceSelector?.serviceName;
+  return name ? `the service ${quote(name)}` : facts.keyScope;
 }

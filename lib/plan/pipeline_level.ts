@@ -2,33 +2,35 @@
  * Derives the command level of a pipeline from its settings. A router of a lower level would refuse or
  * misread one of them, so the cluster stores the pipeline only when each member has this level.
  */
-import type { PipelineConfig, Stage } from "../../../proto/messages/router.ts";
-import { hostedLevel } from "../../metadata/state/command_levels.ts";
-import { isHosted } from "../../metadata/state/pipeline_outline.ts";
-import { withBufferStages } from "../../records/pipeline/buffer_stages.ts";
-import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
-import type { OptionType } from "../option.ts";
-import { specOf } from "./connector_options.ts";
-import { hasReference, referencesOf } from "./secret_references.ts";
+import type { OptionType } from "../connector/option.ts";
+import {
+  hasReference,
+  referencesOf,
+} from "../connector/references/secret_references.ts";
+import { hostedLevel } from "../metadata/state/command_levels.ts";
+import { isHosted } from "../metadata/state/pipeline_outline.ts";
+import type { Plan } from "./plan.ts";
+import type { PlannedStage } from "./reading.ts";
 
 /** The level from which routers know `dedupe`, `own_keys`, and the `hosts`, `every` and `secrets` of functions. */
 const laterStagesLevel = 3;
 /** The level from which routers know the defaults of references, and references in numbers. */
 const laterReferencesLevel = 3;
 
-export function pipelineLevel(config: PipelineConfig): number {
-  return highest(withBufferStages(config).stages.map(stageLevel));
+export function pipelineLevel({ running }: Plan): number {
+  return highest(running.stages.map(stageLevel));
 }
 
-function stageLevel(stage: Stage): number {
+function stageLevel({ config: stage, spec }: PlannedStage): number {
   const { hosts = [], every, secrets = {} } = stage.function ?? {};
   const isLater = stage.dedupe || stage.ownKeys || every || hosts.length > 0 ||
     Object.keys(secrets).length > 0;
-  const connector = connectorOf(stage);
-  const type = connector && specOf(connector)?.options.type;
   return Math.max(
     isLater ? laterStagesLevel : isHosted(stage) ? hostedLevel : 0,
-    type ? valueLevel(JSON.parse(connector.options || "{}"), type) : 0,
+    valueLevel(
+      JSON.parse(stage.connector?.options || "{}"),
+      spec?.options.type,
+    ),
   );
 }
 

@@ -1,15 +1,13 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
-import { connectorWarnings } from "../../../../lib/connector/host/hosted_config.ts";
-import type { PipelineConfig } from "../../../../proto/messages/router.ts";
+import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { ownSinks } from "../../../lib/plan/edge_checks.ts";
+import { planFrom } from "../../fixtures/plans.ts";
 
 const read = (source: string, sink: string, edges = "in -> out", more = "") =>
-  connectorWarnings(
-    readPipelines(
-      "a.yaml",
-      `{ id: a, stages: [{ id: in, connector: { ${source} } }, { id: out, connector: { ${sink} } }, ${more}], edges: [${edges}] }`,
-    )[0]!.config as PipelineConfig,
-  ).join();
+  readPipelines(
+    "a.yaml",
+    `{ id: a, stages: [{ id: in, connector: { ${source} } }, { id: out, connector: { ${sink} } }, ${more}], edges: [${edges}] }`,
+  )[0]!.plan.warnings.join();
 
 Deno.test("a pipeline is refused if a sink writes into its own source", () => {
   const s3 = (more: string) =>
@@ -131,27 +129,6 @@ Deno.test("a pipeline gets a warning if its payloads may not fit the sink", () =
   assertEquals(read("generate: {}", json), "");
 });
 
-Deno.test("a pipeline gets a warning for a password in a URL, which does not show it", () => {
-  const warned = (login: string) =>
-    read(
-      "generate: {}",
-      `postgres: { url: "postgres://${login}db:1/a", table: a }`,
-    );
-  const inQuery = (value: string) =>
-    read(
-      "generate: {}",
-      `clickhouse: { url: "http://db:1/?password=${value}", table: a }`,
-    );
-  assertMatch(inQuery("lovelace"), /has a password/);
-  assertEquals(inQuery("${env:P}"), "");
-  for (const login of ["ada:lovelace@", ":lovelace@", "${env:U}:lovelace@"]) {
-    assertMatch(warned(login), /^(?!.*lovelace).*has a password/);
-  }
-  for (const login of ["", "ada@", "ada:${env:P}@", "${file:/a}@"]) {
-    assertEquals(warned(login), "");
-  }
-});
-
 Deno.test("a loop behind routing rules gets a warning, as the rules can end it", () => {
   const redis = 'connector: { redis: { url: "redis://127.0.0.1", stream: a } }';
   const [file] = readPipelines(
@@ -166,7 +143,25 @@ stages:
 edges: [in -> out]`,
   );
   assertMatch(
-    connectorWarnings(file!.config as PipelineConfig).join(),
+    file!.plan.warnings.join(),
     /may write into its own source/,
+  );
+});
+
+Deno.test("ownSinks() has the sinks of the same connector that get every record", () => {
+  const nats = (options: string) =>
+    `connector: { nats: { servers: ["127.0.0.1:1"], ${options} } }`;
+  const plan = planFrom(
+    {
+      in: nats("stream: s"),
+      all: nats("subject: all"),
+      some: nats("subject: some"),
+      log: "connector: log",
+    },
+    "in -> all, in -> log, { from_stage: in, to_stage: some, condition: { record_type: a } }",
+  );
+  assertEquals(
+    ownSinks(plan, "in").map(({ options }) => JSON.parse(options).subject),
+    ["all"],
   );
 });

@@ -1,13 +1,12 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import type { FieldViolation } from "../../../../lib/base/errors.ts";
-import { bufferUpdateFaults } from "../../../../lib/connector/host/buffer_checks.ts";
-import { checkPipeline } from "../../../../lib/connector/host/hosted_config.ts";
-import type { PipelineConfig } from "../../../../proto/messages/router.ts";
+import type { FieldViolation } from "../../../lib/base/errors.ts";
 import {
-  edge,
-  pipelineConfig,
-  stage,
-} from "../../../fixtures/flow/pipelines.ts";
+  bufferUpdateFaults,
+  needsEmptyBuffer,
+} from "../../../lib/plan/buffer_checks.ts";
+import { planOf } from "../../../lib/plan/plan.ts";
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import { edge, pipelineConfig, stage } from "../../fixtures/flow/pipelines.ts";
 
 function buffered(
   more = {},
@@ -27,7 +26,7 @@ function textOf(faults: readonly FieldViolation[]): string {
   );
 }
 
-Deno.test("checkPipeline() names the faults of a buffer", () => {
+Deno.test("planOf() names the faults of a buffer", () => {
   const source = stage("in", "source");
   const bySource = {
     not: { condition: { expression: 'record.source_id == "a"' } },
@@ -59,20 +58,16 @@ Deno.test("checkPipeline() names the faults of a buffer", () => {
     [pipelineConfig({ stages: [source, asStage] }), /must not be a buffer/],
   ];
   for (const [config, pattern] of cases) {
-    assertMatch(textOf(checkPipeline(config).faults), pattern);
+    assertMatch(textOf(planOf(config).faults), pattern);
   }
 });
 
-Deno.test("bufferUpdateFaults() allows a new layout only for a drained buffer", async () => {
-  const faults = async (
-    drain: boolean,
-    after: PipelineConfig,
-    ...held: string[]
-  ) =>
-    textOf(
-      await bufferUpdateFaults(buffered({ drain }), after, () =>
-        Promise.resolve(held)),
-    );
+Deno.test("bufferUpdateFaults() allows a new layout only for a drained buffer", () => {
+  const faults = (drain: boolean, config: PipelineConfig, held?: string) => {
+    const before = planOf(buffered({ drain })), after = planOf(config);
+    const found = needsEmptyBuffer(before, after) ? held : undefined;
+    return textOf(bufferUpdateFaults(before, after, found));
+  };
   const layouts = [
     pipelineConfig(),
     buffered({ partitions: 5 }),
@@ -81,13 +76,13 @@ Deno.test("bufferUpdateFaults() allows a new layout only for a drained buffer", 
     buffered({}, { stages: [stage("renamed", "source")] }),
   ];
   for (const after of layouts) {
-    assertMatch(await faults(false, after), /"drain: true"/);
-    assertMatch(await faults(true, after, "7 bytes"), /7 bytes/);
-    assertEquals(await faults(true, after), "");
+    assertMatch(faults(false, after), /"drain: true"/);
+    assertMatch(faults(true, after, "7 bytes"), /7 bytes/);
+    assertEquals(faults(true, after), "");
   }
   const harmless = buffered(
     { partitions: 4, servers: ["127.0.0.1:2", "127.0.0.1:1"] },
     { stages: [stage("in", "source"), stage("added", "source")] },
   );
-  assertEquals(await faults(false, harmless, "7 bytes"), "");
+  assertEquals(faults(false, harmless, "7 bytes"), "");
 });

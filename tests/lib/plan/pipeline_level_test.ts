@@ -1,14 +1,17 @@
 import { assertEquals } from "@std/assert";
-import { pipelineLevel } from "../../../../lib/connector/host/pipeline_level.ts";
-import type { MessageInit } from "../../../../proto/codec.ts";
+import { pipelineLevel } from "../../../lib/plan/pipeline_level.ts";
+import { Plan } from "../../../lib/plan/plan.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
 import {
   type PipelineConfig,
   StageType,
-} from "../../../../proto/messages/router.ts";
-import { configCodec } from "../../../fixtures/flow/pipelines.ts";
+} from "../../../proto/messages/router.ts";
+import { configCodec } from "../../fixtures/flow/pipelines.ts";
 
 function levelOf(config: MessageInit<PipelineConfig>): number {
-  return pipelineLevel(configCodec.decode(configCodec.encode(config)));
+  return pipelineLevel(
+    new Plan(configCodec.decode(configCodec.encode(config))),
+  );
 }
 
 function levelOfStage(

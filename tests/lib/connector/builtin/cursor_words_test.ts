@@ -1,6 +1,6 @@
 /** The acceptance suite checks the words for real cursors. These are the forms that it does not reach. */
 import { assertEquals } from "@std/assert";
-import { wordsOf } from "../../../../lib/router/hosted/cursor_words.ts";
+import { wordsOf } from "../../../../lib/connector/builtin/connectors.ts";
 
 Deno.test("wordsOf() says where a connector resumes", () => {
   const expected = {

@@ -1,10 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
-import {
-  keyWarnings,
-  withOwnKeys,
-} from "../../../../lib/connector/host/key_collisions.ts";
-import type { PipelineConfig } from "../../../../proto/messages/router.ts";
+import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { keyWarnings, withOwnKeys } from "../../../lib/plan/key_collisions.ts";
+import type { Plan } from "../../../lib/plan/plan.ts";
 
 const url = "http://127.0.0.1:1";
 const on = (name: string, options: object) => ({
@@ -16,10 +13,10 @@ const file = on("file", { path: "in.csv" });
 const shop = { source: "shop" };
 const change = { function: "export default (r) => r" };
 
-function pipeline(stages: object, edges: string[], id = "p"): PipelineConfig {
+function pipeline(stages: object, edges: string[], id = "p"): Plan {
   const list = Object.entries(stages).map(([id, stage]) => ({ id, ...stage }));
   return readPipelines("p", JSON.stringify({ id, stages: list, edges }))[0]!
-    .config;
+    .plan;
 }
 
 const fork = (a: object, b: object, source: object = file) =>
@@ -28,9 +25,9 @@ const line = (source: object, a: object, id = "p") =>
   pipeline({ in: source, a }, ["in -> a"], id);
 
 /** The stages that get `own_keys`. */
-function marked(config: PipelineConfig, ...stored: PipelineConfig[]): string {
-  const before = stored.find(({ id }) => id === config.id);
-  return withOwnKeys(config, before, stored).stages
+function marked(plan: Plan, ...stored: Plan[]): string {
+  const before = stored.find(({ config }) => config.id === plan.config.id);
+  return withOwnKeys(plan, before, stored).config.stages
     .flatMap(({ id, ownKeys }) => ownKeys ? [id] : []).join();
 }
 
@@ -98,4 +95,9 @@ Deno.test("withOwnKeys() keeps the keys of a stage that has written to its targe
   assertEquals(keyWarnings(withOwnKeys(both, one, [one]), [one]), []);
   assertEquals(marked(both, fork(index("x"), index("y"))), "b");
   assertEquals(marked(one, withOwnKeys(both, undefined, [])), "a");
+});
+
+Deno.test("withOwnKeys() raises the level of a pipeline if it marks a stage", () => {
+  const both = fork(index("x"), index("x"));
+  assertEquals([both.level, withOwnKeys(both, undefined, []).level], [2, 3]);
 });

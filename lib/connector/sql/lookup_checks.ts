@@ -1,8 +1,8 @@
 /** Compares the `key_fields` of a lookup stage with the query of its connector. */
 import type { Faults } from "../../records/pipeline/faults.ts";
 import { recordField } from "../field_option.ts";
-import { parametersIn } from "../sql/lookup_query.ts";
-import { hasReference } from "./secret_references.ts";
+import { hasReference } from "../references/secret_references.ts";
+import { parametersIn } from "./lookup_query.ts";
 
 /** `path` is that of the stage's `lookup`. A query from a secret is checked when it is resolved. */
 export function checkKeyFields(

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import {
   referencesIn,
   withSecrets,
-} from "../../../../lib/connector/host/secret_references.ts";
+} from "../../../../lib/connector/references/secret_references.ts";
 
 Deno.test("withSecrets() keeps a secret inside of its text, and does not resolve it again", () => {
   const json = '{"a":["x ${env:A}"],"${env:KEY}":"${file:/b}"}';

@@ -1,9 +1,5 @@
 import { assertEquals } from "@std/assert";
 import {
-  withAssumedNumbers,
-  withNumbers,
-} from "../../../../lib/connector/host/number_references.ts";
-import {
   duration,
   group,
   integer,
@@ -11,6 +7,10 @@ import {
   required,
   text,
 } from "../../../../lib/connector/option.ts";
+import {
+  withAssumedNumbers,
+  withNumbers,
+} from "../../../../lib/connector/references/number_references.ts";
 
 const { type } = group({
   name: required(text(), ""),

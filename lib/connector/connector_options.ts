@@ -1,21 +1,15 @@
-/** Finds the spec of a connector, and reads its options. */
-import { Code, ConveyorError } from "../../base/errors.ts";
-import { Faults } from "../../records/pipeline/faults.ts";
-import type { ConnectorSettings } from "../../records/pipeline/types.ts";
-import { connectorNamed, connectors } from "../builtin/connectors.ts";
-import { pollingFunction } from "../builtin/function/definition.ts";
-import { namesOf, type Spec } from "../definition.ts";
-import { unknownName, withoutValue } from "../option.ts";
-import { checkKeyFields } from "./lookup_checks.ts";
-import { withAssumedNumbers } from "./number_references.ts";
-import { type Secrets, withSecrets } from "./secret_references.ts";
+/** Reads the options of a connector, for a plan and for its driver. */
+import { Code, ConveyorError } from "../base/errors.ts";
+import { Faults } from "../records/pipeline/faults.ts";
+import type { ConnectorSettings } from "../records/pipeline/types.ts";
+import { connectorNamed, connectors, specOf } from "./builtin/connectors.ts";
+import { namesOf } from "./definition.ts";
+import { unknownName } from "./option.ts";
+import { withAssumedNumbers } from "./references/number_references.ts";
+import { type Secrets, withSecrets } from "./references/secret_references.ts";
+import { checkKeyFields } from "./sql/lookup_checks.ts";
 
 export type NamedConnector = Omit<ConnectorSettings, "kind">;
-
-export function specOf({ name, role }: NamedConnector): Spec | undefined {
-  const isFunction = name === pollingFunction.name;
-  return (isFunction ? pollingFunction : connectorNamed(name))?.[role];
-}
 
 /** Reads the options of the connector at `path`. Without `secrets`, references stay as they are. */
 export function readOptions(
@@ -69,8 +63,8 @@ export function resolvedOptions(
     checkKeyFields(connector.lookup.keyFields, options, "lookup", faults);
   }
   if (faults.none) return options;
-  const rules = faults.list().map(({ field, description }) =>
-    `${field} ${withoutValue(description)}`
+  const rules = faults.withoutValues().map(({ field, description }) =>
+    `${field} ${description}`
   );
   throw new ConveyorError(Code.FailedPrecondition, rules.join("; "));
 }

@@ -1,11 +1,6 @@
-import { assertEquals, assertThrows } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
-import {
-  checkPipeline,
-  runnableConfig,
-} from "../../../../lib/connector/host/hosted_config.ts";
-import { withMirrorStops } from "../../../../lib/connector/host/mirror_paths.ts";
-import { validPipeline } from "../../../fixtures/flow/pipelines.ts";
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { runnable } from "../../../lib/plan/compile.ts";
 
 const url = 'url: "postgres://127.0.0.1/a"';
 const source = `{ postgres: { ${url}, tables: [a], existing_rows: true } }`;
@@ -29,7 +24,7 @@ function read(changes: Partial<typeof usual>) {
       { id: mask, ${work}, ${mask} },
       { id: out, connector: { postgres: { ${url}, mirror: true, ${sink} } } },
       { id: log, connector: { log: {} }, parallelism: 2 }] }`,
-  )[0]!.config;
+  )[0]!.plan;
 }
 
 Deno.test("a mirror is refused unless it gets every change of one source in order", () => {
@@ -37,7 +32,7 @@ Deno.test("a mirror is refused unless it gets every change of one source in orde
     "{ from_stage: in, to_stage: mask, condition: { record_type: a } }";
   for (
     const [changes, fault] of [
-      [{ source: "{ generate: {} }" }, "existing_rows: true"],
+      [{ source: "{ generate: {} }" }, '"postgres" source with existing_rows'],
       [{ source: source.replace("true", "false") }, "existing_rows: true"],
       [{ mask: "parallelism: 2" }, "parallelism must be 1"],
       [{ work: "dedupe: { key: key, within: 1h }" }, "needs every change"],
@@ -52,9 +47,10 @@ Deno.test("a mirror is refused unless it gets every change of one source in orde
   ) assertThrows(() => read(changes), Error, fault);
 });
 
-Deno.test("withMirrorStops() marks only the stages that lead to a mirror, also through a buffer", () => {
-  const { config } = checkPipeline(read({ top: buffer("partitions: 1") }));
-  const { stages } = withMirrorStops(validPipeline(runnableConfig(config)));
+Deno.test("runnable() marks only the stages that lead to a mirror, also through a buffer", () => {
+  const result = runnable(read({ top: buffer("partitions: 1") }));
+  assert(result.kind === "valid");
+  const { stages } = result.pipeline;
   assertEquals(
     stages.filter((stage) => stage.stopsAtFailure).map(({ id }) => id),
     ["in", "in.to-buffer", "in.from-buffer", "mask", "out"],

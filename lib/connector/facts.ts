@@ -1,0 +1,82 @@
+/**
+ * What a connector says about one stage, by its options alone. `lib/plan/` decides from these facts, and
+ * names no connector. Texts become parts of messages.
+ */
+import type { MessageInit } from "../../proto/codec.ts";
+import type { BatchPolicy } from "../../proto/messages/router.ts";
+import type { ReadOptions } from "../formats/format.ts";
+import type { Row } from "../formats/row_list.ts";
+import type { ReadAt } from "../formats/whole_file.ts";
+import type { Place, ReadPlace } from "./place.ts";
+
+export interface Facts extends SourceFacts, SinkFacts {
+  /** The operator must have allowed all of these. The router checks that with resolved secrets. */
+  readonly uses?: Uses;
+  /**
+   * Names what the connector creates on its server: `replication slot "orders"`. Only then are the
+   * driver's `update`, `kept`, `exists`, `holds` and `remove` called.
+   */
+  readonly creates?: string;
+}
+
+/** The hosts and files that a connector uses. */
+export interface Uses {
+  /** Each `host:port` that it dials or listens on. */
+  readonly hosts?: readonly string[];
+  /** Files and folders that it reads or writes on the router's machine. */
+  readonly paths?: readonly string[];
+}
+
+interface SourceFacts {
+  readonly reads?: ReadPlace;
+  /** The address on which it receives records. */
+  readonly listens?: string;
+  /** Its payloads, if the options show them. With `data` they can be JSON or text. */
+  readonly gives?: "data" | "text" | Protocol | undefined;
+  /** Set if equal content gets equal idempotency keys. With `content`, that holds across its stages. */
+  readonly keysFrom?: "content" | "stage and content";
+  /** True if its records have what a mirror needs. The option for that is `existing_rows`. */
+  readonly feedsMirror?: boolean;
+  /** Why it cannot read its records again, and the way out. `ctl offsets reset` is then refused. */
+  readonly cannotGoBack?: string | undefined;
+  /** Why it cannot read `until` now. `conveyor once` is then refused. */
+  readonly endless?: string | undefined;
+  /** True if each record has the metadata `file` and `line`. */
+  readonly readsFiles?: boolean;
+  /** The option by which it removes the files that it has read. */
+  readonly removesFilesBy?: string | undefined;
+  /** Set if it reads files in a way that `lib/formats/` lacks. `run` and `push` then read alike. */
+  readonly loadRowReader?: (() => Promise<OwnRowReader>) | undefined;
+}
+
+/** Payloads that are no JSON, and what to do if a sink needs JSON. */
+interface Protocol {
+  readonly protocol: string;
+  readonly wayOut: string;
+}
+
+export type OwnRowReader = (
+  path: string,
+  options: ReadOptions,
+  readAt: ReadAt,
+) => AsyncGenerator<readonly Row[]>;
+
+interface SinkFacts {
+  readonly writes?: Place | undefined;
+  readonly needsJson?: boolean;
+  /** Names the only payloads that it takes. */
+  readonly needsProtocol?: string;
+  /** The batches of a stage that sets none. */
+  readonly batch?: MessageInit<BatchPolicy>;
+  /** Names the place in which its records must have different idempotency keys: `the index "orders"`. */
+  readonly keyScope?: string | undefined;
+  /** What harm an old record can do there. The text follows the name of the stage. */
+  readonly overwrites?: string | undefined;
+  /** With `schemaFields`: the name of its default subjects, without `-key` and `-value`. */
+  readonly subjectStart?: string;
+  /**
+   * True if it has work besides its writes, which a crash can leave unfinished. Each router then opens
+   * it without waiting for a record.
+   */
+  readonly worksBetweenWrites?: boolean;
+}

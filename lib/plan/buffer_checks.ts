@@ -1,0 +1,117 @@
+/** The rules for a pipeline with a durable buffer, and for its updates. */
+import type { PipelineConfig } from "../../proto/messages/router.ts";
+import { type FieldViolation, quote } from "../base/errors.ts";
+import { buffers } from "../connector/builtin/connectors.ts";
+import { sourceIdsOf } from "../records/pipeline/buffer_stages.ts";
+import { ConditionCompiler } from "../records/pipeline/condition.ts";
+import { Faults } from "../records/pipeline/faults.ts";
+import type { Plan } from "./plan.ts";
+
+/** Behind a buffer, these fields of a record are those of the buffer's reader. */
+const idFields = ["source_id", "partition", "sequence"] as const;
+
+export function bufferFaults(plan: Plan): readonly FieldViolation[] {
+  const asStage = new Faults(), ofGraph = new Faults();
+  for (const { config: { connector }, index } of plan.stages) {
+    const buffer = buffers.find(({ name }) => name === connector?.name);
+    if (buffer === undefined) continue;
+    asStage.add(
+      `stages[${index}].connector`,
+      `must not be a buffer: the connector for streams is "${buffer.forStages}"`,
+      buffer.name,
+    );
+  }
+  if (plan.config.buffer && plan.pipeline) {
+    checkConditions(plan.config, ofGraph);
+    checkAddedStages(plan, ofGraph);
+  }
+  return [asStage, plan.reading.bufferFaults, ofGraph]
+    .flatMap((faults) => faults.list());
+}
+
+function checkConditions(
+  { stages, edges }: PipelineConfig,
+  faults: Faults,
+): void {
+  const compiler = new ConditionCompiler(faults);
+  const conditions = [
+    ...edges.map(({ condition }, at) => ({
+      condition,
+      path: `edges[${at}].condition`,
+    })),
+    ...stages.flatMap(({ routingRules }, stage) =>
+      routingRules.map(({ condition }, at) => ({
+        condition,
+        path: `stages[${stage}].routing_rules[${at}].condition`,
+      }))
+    ),
+  ];
+  for (const { condition, path } of conditions) {
+    const { reads } = compiler.compile(condition, path);
+    const field = idFields.find((each) => reads.has(each));
+    if (field === undefined) continue;
+    faults.addDescription(
+      path,
+      `must not read record.${field}, which the buffer replaces: set "id_metadata: true" on the buffer, and read record.metadata["conveyor.${field}"]`,
+    );
+  }
+}
+
+/** The ids of the added stages can be taken or too long. */
+function checkAddedStages(
+  { running: { compiled } }: Plan,
+  faults: Faults,
+): void {
+  if (compiled.kind === "valid") return;
+  const { field, description } = compiled.faults[0]!;
+  faults.addDescription(
+    "buffer",
+    `adds two stages after each source, and then ${field} ${description}`,
+  );
+}
+
+/** True if the update is safe only if the buffer is empty. Its server knows that. */
+export function needsEmptyBuffer(before: Plan, after: Plan): boolean {
+  return !!before.reading.buffer?.drain && !!layoutChange(before, after);
+}
+
+/**
+ * Refuses an update that would leave buffered records unread or out of order. An empty buffer is not
+ * enough, because sources can write to it until the update has reached every router. So it must also
+ * have `drain` set. `held` describes the records in such a buffer.
+ */
+export function bufferUpdateFaults(
+  before: Plan,
+  after: Plan,
+  held: string | undefined,
+): readonly FieldViolation[] {
+  const change = layoutChange(before, after);
+  if (!change || before.reading.buffer!.drain && held === undefined) return [];
+  const advice = held === undefined
+    ? 'first apply the present pipeline with "drain: true" on its buffer'
+    : `${held}; apply again when they are delivered`;
+  return [{
+    field: "buffer",
+    description:
+      `must be drained before ${change}: ${advice}, or discard the records with "ctl delete --force"`,
+  }];
+}
+
+function layoutChange(before: Plan, after: Plan): string | undefined {
+  const old = before.reading.buffer, next = after.reading.buffer;
+  if (old === undefined) return undefined;
+  if (next === undefined) return "it is removed";
+  for (const name of ["stream", "partitions"] as const) {
+    if (old[name] !== next[name]) {
+      return `"${name}" changes from ${quote(old[name])} to ${
+        quote(next[name])
+      }`;
+    }
+  }
+  if (!old.servers.some((server) => next.servers.includes(server))) {
+    return 'all its "servers" change';
+  }
+  const kept = sourceIdsOf(after.config);
+  const gone = [...sourceIdsOf(before.config)].find((id) => !kept.has(id));
+  return gone && `source stage ${quote(gone)} is renamed or removed`;
+}

@@ -1,0 +1,65 @@
+/** Compiles a pipeline with what its connectors say about their stages. */
+import { codecOf } from "../../proto/codec.ts";
+import type { BatchPolicy, Stage } from "../../proto/messages/router.ts";
+import { schema } from "../../proto/schema.ts";
+import { isMirror, mirrorBatch } from "../mirror/options.ts";
+import {
+  compilePipeline,
+  type PipelineResult,
+  withStages,
+} from "../records/pipeline/pipeline.ts";
+import { mirrorStages } from "./mirror_paths.ts";
+import type { Plan } from "./plan.ts";
+import type { PlannedStage } from "./reading.ts";
+
+const batchCodec = codecOf<BatchPolicy>(
+  schema.lookupType("conveyor.router.BatchPolicy"),
+);
+
+export function compileWithFacts(
+  { config, stages }: Plan,
+  isStored: boolean,
+): PipelineResult {
+  const batched = { ...config, stages: stages.map(withBatch) };
+  const result = compilePipeline(batched, isStored);
+  if (result.kind === "invalid") return result;
+  const pipeline = withStages(result.pipeline, (stage) => {
+    const { facts } = stages[stage.index]!;
+    return {
+      ...stage,
+      ...facts.keysFrom && { keysByContent: true },
+      ...facts.overwrites && { overwrites: true },
+      ...facts.worksBetweenWrites && { worksBetweenWrites: true },
+    };
+  });
+  return { kind: "valid", pipeline };
+}
+
+/** The graph that a router runs. The stages before and at a mirror stop at a record that fails. */
+export function runnable({ running }: Plan): PipelineResult {
+  const { compiled, stages, reading } = running;
+  // A router of another version may have stored options that this version refuses. They can be a mirror's.
+  if (stages.some(({ spec, options }) => spec?.loadMirror && !options)) {
+    return { kind: "invalid", faults: reading.faults.withoutValues() };
+  }
+  if (compiled.kind === "invalid") return compiled;
+  const stopping = mirrorStages(running);
+  const pipeline = withStages(
+    compiled.pipeline,
+    (stage) =>
+      stopping.has(stage.id) ? { ...stage, stopsAtFailure: true } : stage,
+  );
+  return { kind: "valid", pipeline };
+}
+
+/** A stage that sets only the size of its batches keeps the linger of its connector. */
+function withBatch({ config, options, facts }: PlannedStage): Stage {
+  const defaults = facts.batch ?? (isMirror(options) ? mirrorBatch : undefined);
+  if (defaults === undefined || config.batch?.linger) return config;
+  // Encoding and decoding fills in the missing fields.
+  const batch = batchCodec.decode(batchCodec.encode(defaults));
+  return {
+    ...config,
+    batch: { ...config.batch ?? batch, linger: batch.linger },
+  };
+}

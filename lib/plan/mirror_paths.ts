@@ -1,0 +1,148 @@
+/**
+ * The rules for the way to a mirror. A mirror skips each change that is older than its position, so it
+ * needs every record of one source, in order.
+ */
+import { type FieldViolation, quote } from "../base/errors.ts";
+import { connectors } from "../connector/builtin/connectors.ts";
+import { isMirror } from "../mirror/options.ts";
+import {
+  readerSuffix,
+  writerSuffix,
+} from "../records/pipeline/buffer_stages.ts";
+import { Faults } from "../records/pipeline/faults.ts";
+import { reachable, reversed } from "../records/pipeline/graph.ts";
+import { targetsOf } from "../records/pipeline/route.ts";
+import type { CompiledStage } from "../records/pipeline/types.ts";
+import type { Plan } from "./plan.ts";
+import type { PlannedStage } from "./reading.ts";
+
+export interface MirrorPath {
+  readonly mirror: CompiledStage;
+  /** The stages from the mirror back to its source. */
+  readonly path: readonly CompiledStage[];
+}
+
+/** The id of the source that leads to this stage. Undefined unless the stage is a mirror. */
+export function mirrorSource(plan: Plan, stageId: string): string | undefined {
+  return pathsOf(plan).find(({ mirror }) => mirror.id === stageId)?.path.at(-1)
+    ?.id;
+}
+
+/** The ids of the mirrors and of the stages before them, with those of the buffer. */
+export function mirrorStages({ running }: Plan): ReadonlySet<string> {
+  return new Set(
+    pathsOf(running).flatMap(({ path }) => path.map(({ id }) => id)),
+  );
+}
+
+export function mirrorFaults(plan: Plan): readonly FieldViolation[] {
+  const { config, stages, reading } = plan, faults = new Faults();
+  for (const { mirror, path } of pathsOf(plan)) {
+    const why = `on the way to the mirror ${quote(mirror.id)}`;
+    const ids = new Set(path.map(({ id }) => id));
+    for (const stage of path) {
+      checkStage(stage, why, faults);
+      if (isSource(stage)) checkSource(stages[stage.index]!, mirror, faults);
+    }
+    let edges = 0;
+    config.edges.forEach(({ toStage, condition }, at) => {
+      if (!ids.has(toStage)) return;
+      edges++;
+      if (!condition) return;
+      faults.addDescription(
+        `edges[${at}].condition`,
+        `must not be set ${why}, because a condition that fails would skip a change: drop rows in a function`,
+      );
+    });
+    if (edges >= path.length || path.filter(isSource).length > 1) {
+      faults.addDescription(
+        `stages[${mirror.index}]`,
+        "is a mirror, which needs its changes in order: let one chain of edges lead to it from one source",
+      );
+    }
+    const { partitions = 1 } = reading.buffer ?? {};
+    if (partitions === 1) continue;
+    const rule = `must be 1 ${why}, which needs all changes in order`;
+    faults.add(`buffer.${config.buffer!.name}.partitions`, rule, partitions);
+  }
+  return faults.list();
+}
+
+function checkStage(
+  stage: CompiledStage,
+  why: string,
+  faults: Faults,
+): void {
+  const at = `stages[${stage.index}]`;
+  const { parallelism, onUnavailable, selector, routes } = stage;
+  const inOrder = `${why}, which needs all changes in order`;
+  if (routes.kind === "rules") {
+    faults.addDescription(
+      `${at}.routing_rules`,
+      `must not be set ${why}, because a rule would keep changes from it: use edges`,
+    );
+  }
+  if (isSource(stage)) return;
+  if (selector.hosted?.kind === "dedupe") {
+    faults.addDescription(
+      `${at}.dedupe`,
+      `must not be set ${why}, which needs every change and skips repeats by itself`,
+    );
+  }
+  if (parallelism > 1) {
+    faults.add(`${at}.parallelism`, `must be 1 ${inOrder}`, parallelism);
+  }
+  if (onUnavailable !== "block") {
+    faults.add(
+      `${at}.on_unavailable`,
+      `must be block ${inOrder}`,
+      onUnavailable,
+    );
+  }
+  if (selector.loadBalance === "consistent_hash") {
+    faults.addDescription(
+      `${at}.service_selector.load_balance`,
+      `must not be consistent_hash ${inOrder}`,
+    );
+  }
+}
+
+/** The options of a connector can have faults of their own, and then they say nothing. */
+function checkSource(
+  { index, spec, options, facts }: PlannedStage,
+  mirror: CompiledStage,
+  faults: Faults,
+): void {
+  if (spec && (!options || facts.feedsMirror)) return;
+  const names = connectors.filter(({ source }) =>
+    source?.options.type.fields.existing_rows
+  ).map(({ name }) => `"${name}"`).join(" or ");
+  faults.addDescription(
+    `stages[${index}]`,
+    `must be a ${names} source with existing_rows: true, because it leads to the mirror ${
+      quote(mirror.id)
+    }`,
+  );
+}
+
+/** Empty if the graph has a fault. */
+export function pathsOf(plan: Plan): readonly MirrorPath[] {
+  const { stages = [] } = plan.pipeline ?? {};
+  const mirrors = stages.filter(({ index }) =>
+    isMirror(plan.stages[index]!.options)
+  );
+  if (mirrors.length === 0) return [];
+  const earlier = reversed(stages.map(({ id, routes }) => {
+    if (!id.endsWith(writerSuffix)) return targetsOf(routes);
+    const reader = id.slice(0, -writerSuffix.length) + readerSuffix;
+    return stages.flatMap(({ id, index }) => id === reader ? [index] : []);
+  }));
+  return mirrors.map((mirror) => ({
+    mirror,
+    path: Array.from(reachable(earlier, [mirror.index]), (at) => stages[at]!),
+  }));
+}
+
+function isSource({ kind }: CompiledStage): boolean {
+  return kind === "source";
+}

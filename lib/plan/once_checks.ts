@@ -1,0 +1,35 @@
+/** Finds the stages that `conveyor once` must not run. */
+import { type FieldViolation, quote } from "../base/errors.ts";
+import type { Plan } from "./plan.ts";
+
+const wayOut = 'Use "conveyor serve" for this pipeline';
+const needsService = "it needs a service, and the run has no port for one";
+
+/** The stages with which the run would wait forever. */
+export function endlessFaults(
+  { compiled, stages }: Plan,
+): readonly FieldViolation[] {
+  if (compiled.kind !== "valid") return compiled.faults;
+  const { pipeline } = compiled;
+  const faults = pipeline.stages.flatMap(({ id, index, selector }) => {
+    const reason = selector.hosted
+      ? stages[index]!.facts.endless
+      : needsService;
+    const description = `(${quote(id)}) cannot run once: ${reason}. ${wayOut}`;
+    return reason ? [{ field: `stages[${index}]`, description }] : [];
+  });
+  const description = `cannot run once: ${needsService}. ${wayOut}`;
+  return pipeline.deadLetter.sinkService === ""
+    ? faults
+    : [...faults, { field: "dead_letter", description }];
+}
+
+/** For a run without a data directory. A kill would lose the dead letters in its temporary folder, and their files would be gone. */
+export function removalFaults({ stages }: Plan): readonly FieldViolation[] {
+  return stages.filter(({ facts }) => facts.removesFilesBy).map((stage) => ({
+    field: `stages[${stage.index}]`,
+    description: `(${
+      quote(stage.id)
+    }) has "${stage.facts.removesFilesBy}", so a kill would lose the dead letters of removed files. Add --data-dir FOLDER`,
+  }));
+}

@@ -1,0 +1,94 @@
+/** Reads the options of a pipeline's connectors, and asks each connector for the facts of its stage. */
+import type { PipelineConfig, Stage } from "../../proto/messages/router.ts";
+import { buffers, specOf } from "../connector/builtin/connectors.ts";
+import { readOptions } from "../connector/connector_options.ts";
+import type { BufferOptions, Spec } from "../connector/definition.ts";
+import type { Facts } from "../connector/facts.ts";
+import { unknownName } from "../connector/option.ts";
+import { checkKeyFields } from "../connector/sql/lookup_checks.ts";
+import { Faults } from "../records/pipeline/faults.ts";
+import { pollingName } from "../records/pipeline/function_settings.ts";
+import { connectorOf } from "../records/pipeline/hosted_settings.ts";
+
+export interface Reading {
+  /** In the order of the configuration. */
+  readonly stages: readonly PlannedStage[];
+  /** The faults in the options of the stages. */
+  readonly faults: Faults;
+  /** After a fault of the buffer, its options can lack values. */
+  readonly buffer: BufferOptions | undefined;
+  readonly bufferFaults: Faults;
+}
+
+export interface PlannedStage {
+  readonly index: number;
+  readonly id: string;
+  readonly config: Stage;
+  /** Set if the stage has a known connector. */
+  readonly spec?: Spec | undefined;
+  /** Set if the options of the connector are valid. Secrets are not resolved. */
+  readonly options?: unknown;
+  /** Empty without `options`. */
+  readonly facts: Facts;
+}
+
+export function readingOf(config: PipelineConfig): Reading {
+  const faults = new Faults(), bufferFaults = new Faults();
+  return {
+    stages: config.stages.map((stage, index) =>
+      readStage(config.id, stage, index, faults)
+    ),
+    faults,
+    buffer: readBuffer(config, bufferFaults),
+    bufferFaults,
+  };
+}
+
+function readStage(
+  pipelineId: string,
+  config: Stage,
+  index: number,
+  faults: Faults,
+): PlannedStage {
+  const { id } = config, path = `stages[${index}]`;
+  const connector = connectorOf(config);
+  const spec = connector && specOf(connector);
+  const plain = { index, id, config, spec, facts: {} };
+  if (connector === undefined) return plain;
+  if (config.connector?.name === pollingName) {
+    const advice =
+      'is no connector: write "function:" in place of "connector:"';
+    faults.addDescription(`${path}.connector.${pollingName}`, advice);
+    return { ...plain, options: {} };
+  }
+  const before = faults.count;
+  const options = readOptions(connector, `${path}.connector`, faults);
+  const isValid = faults.count === before;
+  if (connector.role === "lookup" && options) {
+    const { keyFields = [] } = config.lookup ?? {};
+    checkKeyFields(keyFields, options, `${path}.lookup`, faults);
+  }
+  if (!isValid) return plain;
+  const facts = spec!.facts(options, { pipelineId, stageId: id });
+  return { ...plain, options, facts };
+}
+
+function readBuffer(
+  { buffer }: PipelineConfig,
+  faults: Faults,
+): BufferOptions | undefined {
+  if (buffer === undefined) return undefined;
+  const path = `buffer.${buffer.name}`, names = buffers.map(({ name }) => name);
+  if (!names.includes(buffer.name)) {
+    faults.addDescription(path, unknownName("a buffer", buffer.name, names));
+    return undefined;
+  }
+  const options = readOptions({ ...buffer, role: "sink" }, "buffer", faults);
+  const { partitions } = faults.none && JSON.parse(buffer.options) || {};
+  if (typeof partitions === "string") {
+    const rule =
+      "must be written as a number, because all routers must have the same";
+    faults.add(`${path}.partitions`, rule, partitions);
+  }
+  return options as BufferOptions | undefined;
+}

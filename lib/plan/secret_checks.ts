@@ -1,0 +1,47 @@
+/** Finds the secrets of a pipeline that have no reference, and the references that nobody resolves. */
+import { type FieldViolation, quote } from "../base/errors.ts";
+import { hasReference } from "../connector/references/secret_references.ts";
+import type { Plan } from "./plan.ts";
+import type { PlannedStage } from "./reading.ts";
+
+/** A secret without a reference would be stored. The fault does not show it. */
+export function secretFaults({ stages }: Plan): FieldViolation[] {
+  return stages.flatMap(({ config, index }) =>
+    Object.entries(config.function?.secrets ?? {})
+      .filter(([, text]) => !hasReference(text)).map(([name]) => ({
+        field: `stages[${index}].function.secrets[${JSON.stringify(name)}]`,
+        description:
+          "must have ${env:NAME} or ${file:PATH}, because the cluster stores this text",
+      }))
+  );
+}
+
+export function secretWarnings({ stages }: Plan): string[] {
+  return [
+    ...stages.filter(({ spec }) => !spec).flatMap(configWarnings),
+    ...stages.filter(hasPassword).map(({ id }) =>
+      `Stage ${
+        quote(id)
+      } has a password in a URL, which "ctl get" and backups show: write \${env:NAME} or \${file:PATH} in its place`
+    ),
+  ];
+}
+
+/** A transform has always got its `config` as it is written, and stored pipelines rely on that. */
+function configWarnings({ id, config: stage }: PlannedStage): string[] {
+  const wayOut = stage.function
+    ? ': move it to "secrets" of the function, and read context.secrets'
+    : "";
+  return Object.entries(stage.config).filter(([, text]) => hasReference(text))
+    .map(([name]) =>
+      `Stage ${quote(id)} gets the reference in config ${
+        quote(name)
+      } as text, not its value${wayOut}`
+    );
+}
+
+function hasPassword({ config: { connector } }: PlannedStage): boolean {
+  // A reference becomes a slash, which no password of a URL has.
+  const options = connector?.options.replace(/\$\{[^}]*\}/g, "/") ?? "";
+  return /:\/\/([^:@"]*:[^/@"\s]+@|[^"\s]*[?&]password=[^/&"])/.test(options);
+}

@@ -1,0 +1,33 @@
+/** The configuration and the plan of a pipeline in the replicated state. */
+import { codecOf } from "../../proto/codec.ts";
+import type { PipelineConfig } from "../../proto/messages/router.ts";
+import type { Pipeline } from "../../proto/messages/state.ts";
+import { schema } from "../../proto/schema.ts";
+import { hostedCountIn } from "../metadata/state/pipeline_outline.ts";
+import { Plan } from "./plan.ts";
+
+const codec = codecOf<PipelineConfig>(
+  schema.lookupType("conveyor.router.PipelineConfig"),
+);
+
+/** The state replaces the object of a pipeline at each change. */
+const plans = new WeakMap<Readonly<Pipeline>, Plan>();
+
+export function configOf(pipeline: Readonly<Pipeline>): PipelineConfig {
+  return { ...codec.decode(pipeline.config), enabled: pipeline.enabled };
+}
+
+/** Each version of a pipeline is read once. */
+export function storedPlan(pipeline: Readonly<Pipeline>): Plan {
+  let plan = plans.get(pipeline);
+  if (!plan) plans.set(pipeline, plan = new Plan(configOf(pipeline)));
+  return plan;
+}
+
+/** The plans of the pipelines that have a connector, a function or a buffer. */
+export function hostedPlans(
+  pipelines: readonly Readonly<Pipeline>[],
+): readonly Plan[] {
+  return pipelines.filter(({ config }) => hostedCountIn(config) > 0)
+    .map(storedPlan);
+}
