@@ -11,6 +11,13 @@ export function mirrorStop(message: string, cause?: unknown): ConveyorError {
   return new ConveyorError(Code.FailedPrecondition, message, { cause });
 }
 
+/** `reason` ends with the way out. */
+export function tableStop(table: TableName, reason: string): ConveyorError {
+  return mirrorStop(
+    `The mirror stops at table ${tableLabel(table)}: ${reason}`,
+  );
+}
+
 export function tableLabel({ schema, name }: TableName): string {
   return JSON.stringify(`${schema}.${name}`);
 }

@@ -13,6 +13,8 @@ type Soon<T> = T | Promise<T>;
 
 /** One connection. It gets one call at a time, and is closed after an error. */
 export interface MirrorTarget {
+  /** Names the server in errors. */
+  readonly serverName: string;
   /** Names the copy of a table in a sentence: `the index "a"`. Tables with the same label share a copy. */
   labelOf(table: TableName): string;
   /** What to do if two tables have the same label. */

@@ -14,11 +14,10 @@ import { MirrorSession } from "./session.ts";
 import { mirrorStop } from "./stops.ts";
 import type { MirrorTarget } from "./target.ts";
 
-/** `server` names the server in errors. `connect` is called again after each error. */
+/** `connect` is called again after each error. */
 export function mirrorWriter(
   options: MirrorOptions,
   stage: StageContext,
-  server: string,
   connect: (session: MirrorSession) => MirrorTarget,
 ): Writer {
   const history = new History(stage);
@@ -53,18 +52,18 @@ export function mirrorWriter(
       } finally {
         waiting.abort();
       }
-      const { longStep } = own.session;
+      const { session: { longStep }, target: { serverName } } = own;
       if (longStep) {
         throw new ConveyorError(
           Code.Unavailable,
-          `${server} is still ${longStep}`,
+          `${serverName} is still ${longStep}`,
         );
       }
       own.target.onTimeout?.();
       await close(own);
       throw new ConveyorError(
         batch.count > 1 ? Code.DeadlineExceeded : Code.Unavailable,
-        `${server} did not answer within ${timeoutMs} ms`,
+        `${serverName} did not answer within ${timeoutMs} ms`,
       );
     },
     close: async () => void await Promise.all([close(), history.close()]),

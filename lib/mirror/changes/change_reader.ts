@@ -1,7 +1,9 @@
 // Pure: no I/O, no clock, no randomness.
 /** Reads the position, the table and the notice of each record from its metadata. */
 import { textIn } from "../../../proto/text_cache.ts";
+import { isText, sameRange } from "../../base/same_bytes.ts";
 import type { BatchView, EntryVisitor } from "../../data/batch_view.ts";
+import { viewOf } from "../../data/byte_writer.ts";
 import {
   changeEntry,
   type Notice,
@@ -69,13 +71,13 @@ export class ChangeReader {
 
   readonly #visit: EntryVisitor = (nameStart, nameEnd, start, end) => {
     const { bytes, view } = this.batch;
-    if (isName(view, nameStart, nameEnd, names.position)) {
+    if (isText(view, nameStart, nameEnd, names.position)) {
       if (end - start === positionDigits) this.positionAt = start;
-    } else if (isName(view, nameStart, nameEnd, names.table)) {
+    } else if (isText(view, nameStart, nameEnd, names.table)) {
       this.#readTable(start, end - start);
-    } else if (isName(view, nameStart, nameEnd, names.copied)) {
+    } else if (isText(view, nameStart, nameEnd, names.copied)) {
       this.isCopied = true;
-    } else if (isName(view, nameStart, nameEnd, names.notice)) {
+    } else if (isText(view, nameStart, nameEnd, names.notice)) {
       this.notice = JSON.parse(textIn(bytes, start, end));
     }
   };
@@ -83,7 +85,11 @@ export class ChangeReader {
   #readTable(start: number, size: number): void {
     const { bytes, view } = this.batch, tables = this.#tables;
     let known = this.#known;
-    for (let n = 0; !known || !describes(known, view, start, size); n++) {
+    for (
+      let n = 0;
+      known?.size !== size || !sameRange(view, start, view, known.start, size);
+      n++
+    ) {
       known = tables[n] ??= {
         start,
         size,
@@ -112,43 +118,5 @@ const names = {
 };
 
 function bytesOf(text: string): DataView {
-  return new DataView(new TextEncoder().encode(text).buffer);
-}
-
-function describes(
-  known: KnownTable,
-  view: DataView,
-  start: number,
-  size: number,
-): boolean {
-  return known.size === size && isSame(view, start, view, known.start, size);
-}
-
-function isName(
-  view: DataView,
-  start: number,
-  end: number,
-  name: DataView,
-): boolean {
-  return end - start === name.byteLength &&
-    isSame(view, start, name, 0, end - start);
-}
-
-function isSame(
-  a: DataView,
-  aStart: number,
-  b: DataView,
-  bStart: number,
-  size: number,
-): boolean {
-  let i = 0;
-  for (; i + 8 <= size; i += 8) {
-    if (a.getBigInt64(aStart + i, true) !== b.getBigInt64(bStart + i, true)) {
-      return false;
-    }
-  }
-  for (; i < size; i++) {
-    if (a.getUint8(aStart + i) !== b.getUint8(bStart + i)) return false;
-  }
-  return true;
+  return viewOf(new TextEncoder().encode(text));
 }

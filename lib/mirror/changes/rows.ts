@@ -4,6 +4,7 @@
  * have rewritten the payload, so any order and spacing of its members is read.
  */
 import { textIn } from "../../../proto/text_cache.ts";
+import { isText } from "../../base/same_bytes.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { viewOf } from "../../data/byte_writer.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../data/json_scan.ts";
@@ -270,24 +271,4 @@ function memberNamed(view: DataView, label: DataView): number {
     at >= 0 && !isText(view, outer.nameStarts[at]!, outer.nameEnds[at]!, label)
   ) at--;
   return at;
-}
-
-function isText(
-  view: DataView,
-  start: number,
-  end: number,
-  text: DataView,
-): boolean {
-  const size = end - start;
-  if (size !== text.byteLength) return false;
-  let i = 0;
-  for (; i + 8 <= size; i += 8) {
-    if (view.getBigInt64(start + i, true) !== text.getBigInt64(i, true)) {
-      return false;
-    }
-  }
-  for (; i < size; i++) {
-    if (view.getUint8(start + i) !== text.getUint8(i)) return false;
-  }
-  return true;
 }

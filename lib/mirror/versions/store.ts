@@ -6,6 +6,8 @@ import type { TableName } from "../../connector/contract.ts";
 import type { SourceColumn, SourceTable } from "../../data/table_change.ts";
 
 export interface MirrorStore extends Disposable {
+  /** Names the server in errors. */
+  readonly serverName: string;
   /** The word for a target, which is also the option with the template of its name. */
   readonly noun: "table" | "index";
   /** Only for a target that forgets the versions of deleted rows. */
@@ -30,9 +32,7 @@ export interface MirrorStore extends Disposable {
   fit(target: string, source: SourceTable, claim: Claim): Promise<string[]>;
   /** The rows that have these keys, in any order. Undefined if they have more than `bytesMax`. */
   read(
-    target: string,
-    source: SourceTable,
-    columns: readonly string[],
+    table: StoreTable,
     keys: readonly Key[],
     bytesMax: number,
   ): Promise<readonly StoredRow[] | undefined>;
@@ -41,19 +41,21 @@ export interface MirrorStore extends Disposable {
    * rows may be stored.
    */
   write(
-    target: string,
-    source: SourceTable,
-    columns: readonly string[],
+    table: StoreTable,
     rows: readonly StoredRow[],
   ): Promise<bigint | Refusal>;
   /** Deletes each row with a lower version. The deletes get this version. Returns a mark. */
-  removeBelow(
-    target: string,
-    source: SourceTable,
-    version: bigint,
-  ): Promise<bigint>;
+  removeBelow(table: StoreTable, version: bigint): Promise<bigint>;
   /** False if the target has lost that write. Marks grow with later writes, and 0 stands for none. */
   hasMark(target: string, mark: bigint): Promise<boolean>;
+}
+
+/** A table of the source with its target. */
+export interface StoreTable {
+  readonly target: string;
+  readonly source: SourceTable;
+  /** The columns that a row has its values in. They can include some that only the target has. */
+  readonly columns: readonly string[];
 }
 
 /** Keeps a position up to which a mirror has written everything, its last delete included. */

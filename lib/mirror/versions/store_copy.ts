@@ -7,31 +7,30 @@ import type { ChangeCursor } from "../cursor.ts";
 import { mirrorOriginGapBytes, mirrorTargetAgeMs } from "../limits.ts";
 import { tableLabel } from "../stops.ts";
 import type { TableCopy, TableWriter } from "../target.ts";
-import type { Claim } from "./store.ts";
+import type { Claim, StoreTable } from "./store.ts";
 import type { StoreTarget } from "./store_driver.ts";
 import { StoreWriter } from "./store_writer.ts";
 
-export class StoreCopy implements TableCopy {
-  readonly name: string;
+export class StoreCopy implements TableCopy, StoreTable {
+  readonly target: string;
   /** The source's table with the fields that a function has added. Set once the target fits it. */
   source!: SourceTable;
-  /** Its columns, and then those that only the target has. Each row keeps its values in these. */
   columns: readonly string[] = [];
-  readonly #target: StoreTarget;
+  readonly #parent: StoreTarget;
   readonly #table: TableName;
   readonly #foundMs = systemClock.monotonicMs();
   #claim: Claim | undefined;
 
-  constructor(target: StoreTarget, table: TableName, claim: Claim | undefined) {
-    this.#target = target;
+  constructor(parent: StoreTarget, table: TableName, claim: Claim | undefined) {
+    this.#parent = parent;
     this.#table = table;
     this.#claim = claim;
-    this.name = target.store.targetOf(table);
+    this.target = parent.store.targetOf(table);
   }
 
   get isOwn(): boolean {
     const claim = this.#claim, { schema, name } = this.#table;
-    return claim?.mirror === this.#target.session.name &&
+    return claim?.mirror === this.#parent.session.name &&
       claim.source[0] === schema && claim.source[1] === name;
   }
 
@@ -42,7 +41,7 @@ export class StoreCopy implements TableCopy {
   get otherOwner(): string | undefined {
     if (!this.#claim || this.isOwn) return undefined;
     const { mirror, source: [schema, name] } = this.#claim;
-    const { noun } = this.#target.store;
+    const { noun } = this.#parent.store;
     return `Cannot mirror table ${
       tableLabel(this.#table)
     } to the ${this.#label}: stage ${mirror} keeps the copy of ${
@@ -51,8 +50,8 @@ export class StoreCopy implements TableCopy {
   }
 
   async foreignRows(): Promise<string | undefined> {
-    const { store } = this.#target;
-    if (this.#claim || await store.highestVersion(this.name) === undefined) {
+    const { store } = this.#parent;
+    if (this.#claim || await store.highestVersion(this.target) === undefined) {
       return undefined;
     }
     return `The ${this.#label} has rows that this mirror did not write, and a copy would remove them. ` +
@@ -69,7 +68,7 @@ export class StoreCopy implements TableCopy {
     ) {
       return `The ${this.#label} is missing, or has not got the rows that the source has copied`;
     }
-    return await this.#target.marks.isIntact(table, isCopied)
+    return await this.#parent.marks.isIntact(table, isCopied)
       ? undefined
       : `The ${this.#label} has lost changes, as after a restore`;
   }
@@ -80,7 +79,7 @@ export class StoreCopy implements TableCopy {
       table,
       claim?.origin === table.origin ? claim : await this.#newClaim(changes),
     );
-    if (!hasCopy) this.#target.marks.forget(table);
+    if (!hasCopy) this.#parent.marks.forget(table);
   }
 
   beginCopy({ table }: ChangeCursor): Promise<void> {
@@ -88,19 +87,19 @@ export class StoreCopy implements TableCopy {
   }
 
   async sweep({ table, position }: ChangeCursor, since: string): Promise<void> {
-    const { store, marks, session } = this.#target;
+    const { store, marks, session } = this.#parent;
     if (!this.source) await this.#fit(table, this.#claim!);
-    this.#target.reach(position, true);
+    this.#parent.reach(position, true);
     const mark = await session.takeTime(
       `removing old rows of table ${tableLabel(table)}`,
-      store.removeBelow(this.name, this.source, this.versionAt(since)),
+      store.removeBelow(this, this.versionAt(since)),
     );
     marks.wrote(table, mark);
   }
 
   async open(changes: ChangeCursor): Promise<TableWriter> {
     if (!this.source) await this.#fit(changes.table, this.#claim!);
-    return new StoreWriter(this.#target, this, changes);
+    return new StoreWriter(this.#parent, this, changes);
   }
 
   addField(table: SourceTable, name: string): Promise<void> {
@@ -116,16 +115,16 @@ export class StoreCopy implements TableCopy {
   }
 
   get #label(): string {
-    return `${this.#target.store.noun} ${JSON.stringify(this.name)}`;
+    return `${this.#parent.store.noun} ${JSON.stringify(this.target)}`;
   }
 
   /** The versions of a new origin lie above all that the target has or has had. */
   async #newClaim({ table, position }: ChangeCursor): Promise<Claim> {
-    const { store, session } = this.#target, old = this.#claim;
+    const { store, session } = this.#parent, old = this.#claim;
     const lastDelete = old &&
       await store.deletes?.position(session.name, old.origin);
     const highest = greater(
-      await store.highestVersion(this.name) ?? 0n,
+      await store.highestVersion(this.target) ?? 0n,
       lastDelete ? this.versionAt(lastDelete) : 0n,
     );
     // The last 32 bits count inside a transaction, and stay as they are.
@@ -147,7 +146,7 @@ export class StoreCopy implements TableCopy {
     );
     const source = withFields(table, fields ?? []),
       claim = { ...given, fields };
-    const others = await this.#target.store.fit(this.name, source, claim);
+    const others = await this.#parent.store.fit(this.target, source, claim);
     this.#claim = claim;
     this.source = source;
     this.columns = [...source.columns.map(([name]) => name), ...others];

@@ -14,11 +14,15 @@ import { mirrorWriter } from "../writer.ts";
 import { Marks } from "./marks.ts";
 import type { MirrorStore } from "./store.ts";
 import { StoreCopy } from "./store_copy.ts";
+import type { StoreListing } from "./store_inspector.ts";
 
-/** `serverOf` names the server in errors. */
-export function storeDriver<Options extends MirrorOptions>(
-  storeOf: (options: Options, stage: StageContext) => MirrorStore,
-  serverOf: (options: Options) => string,
+/** Without `listingOf`, `verify` refuses the mirror. */
+export function storeDriver<
+  Options extends MirrorOptions,
+  Store extends MirrorStore,
+>(
+  storeOf: (options: Options, stage: StageContext) => Store,
+  listingOf?: (store: Store) => StoreListing | Promise<StoreListing>,
 ): SinkDriver<Options> {
   return {
     check: async (options, stage, source) => {
@@ -34,13 +38,20 @@ export function storeDriver<Options extends MirrorOptions>(
       mirrorWriter(
         options,
         stage,
-        serverOf(options),
         (session) => new StoreTarget(session, storeOf(options, stage)),
       ),
+    ...listingOf && {
+      inspect: async (options, stage) => {
+        const { storeInspector } = await import("./store_inspector.ts");
+        const store = storeOf(options, stage);
+        return storeInspector(store, await listingOf(store));
+      },
+    },
   };
 }
 
 export class StoreTarget implements MirrorTarget {
+  readonly serverName: string;
   readonly sharedWayOut: string;
   readonly marks: Marks;
   /** Shrinks while rows are so large that a read has too many bytes. */
@@ -51,6 +62,7 @@ export class StoreTarget implements MirrorTarget {
   #hasDeleted = false;
 
   constructor(readonly session: MirrorSession, readonly store: MirrorStore) {
+    this.serverName = store.serverName;
     this.sharedWayOut =
       `Use {{schema}} and {{table}} in the option "${store.noun}", or exclude one of them`;
     this.marks = new Marks(store, session.history);

@@ -8,8 +8,8 @@ import type { BatchView } from "../../data/batch_view.ts";
 import type { SourceColumn, SourceTable } from "../../data/table_change.ts";
 import { isFloat } from "../../table/data_type.ts";
 import { columnType } from "../../table/postgres_types.ts";
-import { ExpectedRows } from "../verify/expected.ts";
 import { mirrorReadBytesMax, mirrorReadKeysMax } from "../limits.ts";
+import { ExpectedRows } from "../verify/expected.ts";
 import type { MirrorStore, StoredRow } from "./store.ts";
 
 /** What only `verify` needs of a store. */
@@ -61,7 +61,11 @@ async function compare(
   for (let at = 0, count = mirrorReadKeysMax; names && at < keys.length;) {
     const some = keys.slice(at, at + count);
     const bytesMax = some.length > 1 ? mirrorReadBytesMax : Infinity;
-    const found = await store.read(target, table, names, some, bytesMax);
+    const found = await store.read(
+      { target, source: table, columns: names },
+      some,
+      bytesMax,
+    );
     if (found) at += some.length;
     else count = Math.ceil(some.length / 4);
     for (const row of found ?? []) stored.set(JSON.stringify(row.key), row);

@@ -57,7 +57,7 @@ export class StoreWriter implements TableWriter {
 
   async flush(): Promise<void> {
     const target = this.#target, { store } = target;
-    const { name, source, columns } = this.#copy, changes = this.#pending;
+    const table = this.#copy, changes = this.#pending;
     this.#pending = [];
     for (let at = 0; at < changes.length;) {
       let slice = changes.slice(at), keys = keysToRead(slice);
@@ -67,7 +67,7 @@ export class StoreWriter implements TableWriter {
       const bytesMax = keys.length > 1 ? mirrorReadBytesMax : Infinity;
       const stored = keys.length === 0
         ? []
-        : await store.read(name, source, columns, keys, bytesMax);
+        : await store.read(table, keys, bytesMax);
       target.keysInRead = stored
         ? Math.min(Math.ceil(1.2 * target.keysInRead), mirrorReadKeysMax)
         : Math.ceil(keys.length / 4);
@@ -75,15 +75,15 @@ export class StoreWriter implements TableWriter {
       const { count, moved, others } = planWrites(slice, stored);
       for (const rows of [moved, others]) {
         if (rows.length === 0) continue;
-        const result = await store.write(name, source, columns, rows);
+        const result = await store.write(table, rows);
         if (typeof result !== "bigint") {
           throw this.#changes.moveTo((result.row as NewRow).record).refusal(
             `${result.reason}. Mend ${
-              target.labelOf(source)
+              target.labelOf(table.source)
             }, and the mirror goes on`,
           );
         }
-        target.marks.wrote(source, result);
+        target.marks.wrote(table.source, result);
       }
       at += count;
     }

@@ -1,25 +1,16 @@
 /** Reads a ClickHouse mirror for `verify`, as `FINAL` shows it. */
 import { inspectionKeys } from "../../../../mirror/limits.ts";
-import { storeInspector } from "../../../../mirror/versions/store_inspector.ts";
-import type { MirrorInspector } from "../../../inspection.ts";
-import type { ClickHouseOptions } from "../definition.ts";
+import type { StoreListing } from "../../../../mirror/versions/store_inspector.ts";
 import { identifier, literal } from "./layout.ts";
 import type { ClickHouseStore } from "./store.ts";
 
-export function clickHouseInspector(
-  store: ClickHouseStore,
-  { database }: ClickHouseOptions,
-): MirrorInspector {
+export function listingOf(store: ClickHouseStore): StoreListing {
   const { server } = store;
-  return storeInspector(store, {
+  return {
     readable: async (target, columns) => {
-      const found = (await server.rows<[string]>(
-        `SELECT name FROM system.columns WHERE database = ${
-          literal(database)
-        } AND table = ${literal(target)}`,
-      ))!.flat();
-      return found.length > 0
-        ? columns.filter((name) => found.includes(name))
+      const found = await store.describe(target);
+      return found.size > 0
+        ? columns.filter((name) => found.has(name))
         : undefined;
     },
     keys: async (target, { key }, after) => {
@@ -38,7 +29,7 @@ export function clickHouseInspector(
         next: isLast ? undefined : JSON.stringify(keys.at(-1)),
       };
     },
-  });
+  };
 }
 
 /** The primary index does not answer a comparison of tuples. */

@@ -5,13 +5,14 @@
 import { Code, ConveyorError } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
-import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
+import { mirrorStop, tableStop } from "../../../../mirror/stops.ts";
 import type {
   Claim,
   Key,
   MirrorStore,
   Refusal,
   StoredRow,
+  StoreTable,
 } from "../../../../mirror/versions/store.ts";
 import { storeDriver } from "../../../../mirror/versions/store_driver.ts";
 import type { SinkDriver, TableName } from "../../../contract.ts";
@@ -31,17 +32,10 @@ import {
 } from "./layout.ts";
 import { MirrorServer } from "./server.ts";
 
-export const driver: SinkDriver<ClickHouseOptions> = {
-  ...storeDriver(
-    (options, { log }) => new ClickHouseStore(options, log),
-    ({ url }) => new URL(url).origin,
-  ),
-  inspect: async (options) =>
-    (await import("./inspector.ts")).clickHouseInspector(
-      new ClickHouseStore(options),
-      options,
-    ),
-};
+export const driver: SinkDriver<ClickHouseOptions> = storeDriver(
+  (options, { log }) => new ClickHouseStore(options, log),
+  async (store) => (await import("./inspector.ts")).listingOf(store),
+);
 
 interface Column {
   readonly type: string;
@@ -54,17 +48,19 @@ interface Column {
 type Columns = ReadonlyMap<string, Column>;
 
 export class ClickHouseStore implements MirrorStore {
+  readonly serverName: string;
   readonly noun = "table";
   readonly storedText = storedText;
   readonly server: MirrorServer;
   readonly #options: ClickHouseOptions;
-  readonly #log: Log | undefined;
+  readonly #log: Log;
   /** The columns of each table, as they were read last. */
   readonly #tables = new Map<string, Columns>();
 
-  constructor(options: ClickHouseOptions, log?: Log) {
+  constructor(options: ClickHouseOptions, log: Log) {
     this.#options = options;
     this.#log = log;
+    this.serverName = new URL(options.url).origin;
     this.server = new MirrorServer(options);
   }
 
@@ -90,12 +86,12 @@ export class ClickHouseStore implements MirrorStore {
   }
 
   async claimOf(target: string): Promise<Claim | undefined> {
-    const { comment } = (await this.#describe(target)).get(versionColumn) ?? {};
+    const { comment } = (await this.describe(target)).get(versionColumn) ?? {};
     return comment?.startsWith('{"mirror":') ? JSON.parse(comment) : undefined;
   }
 
   async highestVersion(target: string): Promise<bigint | undefined> {
-    const columns = await this.#describe(target);
+    const columns = await this.describe(target);
     if (columns.size === 0) return undefined;
     const version = columns.has(versionColumn) ? versionColumn : "0";
     const rows = await this.server.rows<[string]>(
@@ -112,10 +108,10 @@ export class ClickHouseStore implements MirrorStore {
     claim: Claim,
   ): Promise<string[]> {
     const table = this.sqlNameOf(target);
-    let found = await this.#describe(target);
+    let found = await this.describe(target);
     if (found.size === 0) {
       await this.#migrate(source, createStatement(table, source));
-      found = await this.#describe(target);
+      found = await this.describe(target);
     }
     await this.#requireEngine(target, source, found);
     const changes = source.columns.flatMap((column) => {
@@ -128,8 +124,9 @@ export class ClickHouseStore implements MirrorStore {
       }
       const inner = innerType(type);
       if (!holderOf(inner)) {
-        throw mirrorStop(
-          `The mirror stops at table ${tableLabel(source)}: the type ${type} ` +
+        throw tableStop(
+          source,
+          `the type ${type} ` +
             `of the target may change values. Run: ALTER TABLE ${table} ${
               modification(name, type, wanted)
             }`,
@@ -154,9 +151,7 @@ export class ClickHouseStore implements MirrorStore {
   }
 
   async read(
-    target: string,
-    { key }: SourceTable,
-    columns: readonly string[],
+    { target, source: { key }, columns }: StoreTable,
     keys: readonly Key[],
     bytesMax: number,
   ): Promise<StoredRow[] | undefined> {
@@ -177,9 +172,7 @@ export class ClickHouseStore implements MirrorStore {
   }
 
   async write(
-    target: string,
-    source: SourceTable,
-    columns: readonly string[],
+    { target, source, columns }: StoreTable,
     rows: readonly StoredRow[],
   ): Promise<bigint | Refusal> {
     const inKey = columns.map((name) => source.key.indexOf(name));
@@ -208,8 +201,7 @@ export class ClickHouseStore implements MirrorStore {
   }
 
   async removeBelow(
-    target: string,
-    { key }: SourceTable,
+    { target, source: { key } }: StoreTable,
     version: bigint,
   ): Promise<bigint> {
     const table = this.sqlNameOf(target), names = key.map(identifier);
@@ -290,7 +282,7 @@ export class ClickHouseStore implements MirrorStore {
     await this.#migrate(source, `ALTER TABLE ${table} ${changes.join(", ")}`);
     for (const change of changes) {
       if (!/^MODIFY.*String\)*$/s.test(change)) continue;
-      this.#log?.warn(
+      this.#log.warn(
         "Column of a mirror became text, to keep its values exact",
         {
           table,
@@ -298,14 +290,15 @@ export class ClickHouseStore implements MirrorStore {
         },
       );
     }
-    await this.#describe(target);
+    await this.describe(target);
   }
 
   async #migrate(source: SourceTable, statement: string): Promise<void> {
     await this.server.run(statement).catch((error: ConveyorError) => {
       if (error.code === Code.Unavailable) throw error;
-      throw mirrorStop(
-        `The mirror stops at table ${tableLabel(source)}: ${error.message}. ` +
+      throw tableStop(
+        source,
+        `${error.message}. ` +
           `Mend that, or run at the target: ${statement}`,
       );
     });
@@ -329,8 +322,9 @@ export class ClickHouseStore implements MirrorStore {
       sorted.every(([name]) => source.key.includes(name));
     if (fits) return;
     const table = this.sqlNameOf(target);
-    throw mirrorStop(
-      `The mirror stops at table ${tableLabel(source)}: ${table} has another ` +
+    throw tableStop(
+      source,
+      `${table} has another ` +
         `key, engine or version than a copy needs. Rename or drop it, and the mirror runs: ${
           createStatement(table, source)
         }`,
@@ -338,7 +332,7 @@ export class ClickHouseStore implements MirrorStore {
   }
 
   /** Empty if the table is missing. */
-  async #describe(target: string): Promise<Columns> {
+  async describe(target: string): Promise<Columns> {
     const rows = await this.server.rows<
       [string, string, string, string, string]
     >(

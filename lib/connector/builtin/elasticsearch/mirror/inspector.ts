@@ -1,10 +1,10 @@
 /** Reads an Elasticsearch mirror for `verify`. Only a scroll lists all ids on each version of the server. */
 import type { SourceTable } from "../../../../data/table_change.ts";
 import { inspectionKeys } from "../../../../mirror/limits.ts";
-import { storeInspector } from "../../../../mirror/versions/store_inspector.ts";
+import type { StoreListing } from "../../../../mirror/versions/store_inspector.ts";
 import { isInteger } from "../../../../table/data_type.ts";
 import { columnType } from "../../../../table/postgres_types.ts";
-import type { MirrorInspector, RowKey } from "../../../inspection.ts";
+import type { RowKey } from "../../../inspection.ts";
 import { inspectionScrollMinutes } from "../limits.ts";
 import { documentId, fieldOf } from "./layout.ts";
 import type { ElasticsearchStore } from "./store.ts";
@@ -21,9 +21,7 @@ interface Page {
 
 const scroll = `${inspectionScrollMinutes}m`;
 
-export function elasticsearchInspector(
-  store: ElasticsearchStore,
-): MirrorInspector {
+export function listingOf(store: ElasticsearchStore): StoreListing {
   const { server } = store;
   let open: string | undefined;
   /** The server also frees a scroll after its time. */
@@ -42,7 +40,7 @@ export function elasticsearchInspector(
       _source: key.map(fieldOf),
     });
   };
-  return storeInspector(store, {
+  return {
     readable: async (target, columns) =>
       await server.ask<object>("GET", `${encodeURIComponent(target)}/_alias`) &&
       columns,
@@ -64,7 +62,7 @@ export function elasticsearchInspector(
       return { keys, strays, next: open };
     },
     close,
-  });
+  };
 }
 
 /** Undefined if the mirror gives no row this id. Only `_source` has the key of an id that is a digest. */

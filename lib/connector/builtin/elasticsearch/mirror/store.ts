@@ -8,7 +8,7 @@ import {
   type SourceTable,
   versionOf,
 } from "../../../../data/table_change.ts";
-import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
+import { mirrorStop, tableLabel, tableStop } from "../../../../mirror/stops.ts";
 import type {
   Claim,
   DeleteLog,
@@ -16,6 +16,7 @@ import type {
   MirrorStore,
   Refusal,
   StoredRow,
+  StoreTable,
 } from "../../../../mirror/versions/store.ts";
 import { storeDriver } from "../../../../mirror/versions/store_driver.ts";
 import type { SinkDriver, TableName } from "../../../contract.ts";
@@ -35,16 +36,10 @@ import {
 } from "./layout.ts";
 import { errorOf, MirrorServer } from "./server.ts";
 
-export const driver: SinkDriver<ElasticsearchOptions> = {
-  ...storeDriver(
-    (options) => new ElasticsearchStore(options),
-    ({ url }) => new URL(url).origin,
-  ),
-  inspect: async (options) =>
-    (await import("./inspector.ts")).elasticsearchInspector(
-      new ElasticsearchStore(options),
-    ),
-};
+export const driver: SinkDriver<ElasticsearchOptions> = storeDriver(
+  (options) => new ElasticsearchStore(options),
+  async (store) => (await import("./inspector.ts")).listingOf(store),
+);
 
 const logIndex = "conveyor-mirrors";
 
@@ -67,6 +62,7 @@ interface Hits {
 type Fields = Readonly<Record<string, string | null | undefined>>;
 
 export class ElasticsearchStore implements MirrorStore {
+  readonly serverName: string;
   readonly noun = "index";
   readonly storedText = storedText;
   readonly timeoutWarning =
@@ -107,6 +103,7 @@ export class ElasticsearchStore implements MirrorStore {
 
   constructor(options: ElasticsearchOptions) {
     this.#options = options;
+    this.serverName = new URL(options.url).origin;
     this.server = new MirrorServer(options);
   }
 
@@ -172,10 +169,9 @@ export class ElasticsearchStore implements MirrorStore {
           settings: { "mapping.total_fields.limit": 5_000 },
         })).catch((error: ConveyorError) => {
           if (error.code === Code.Unavailable) throw error;
-          throw mirrorStop(
-            `The mirror stops at table ${
-              tableLabel(source)
-            }: ${error.message}. ` +
+          throw tableStop(
+            source,
+            `${error.message}. ` +
               `Mend the index ${
                 JSON.stringify(target)
               }, and the mirror goes on`,
@@ -186,9 +182,7 @@ export class ElasticsearchStore implements MirrorStore {
   }
 
   async read(
-    target: string,
-    _source: SourceTable,
-    columns: readonly string[],
+    { target, columns }: StoreTable,
     keys: readonly Key[],
     bytesMax: number,
   ): Promise<StoredRow[] | undefined> {
@@ -225,9 +219,7 @@ export class ElasticsearchStore implements MirrorStore {
   }
 
   async write(
-    target: string,
-    source: SourceTable,
-    columns: readonly string[],
+    { target, source, columns }: StoreTable,
     rows: readonly StoredRow[],
   ): Promise<bigint | Refusal> {
     const labels = columns.map((name) => `${JSON.stringify(fieldOf(name))}:`);
@@ -252,8 +244,7 @@ export class ElasticsearchStore implements MirrorStore {
 
   /** Deletes by id and with a version, which `_delete_by_query` cannot do. */
   async removeBelow(
-    target: string,
-    source: SourceTable,
+    { target, source }: StoreTable,
     version: bigint,
   ): Promise<bigint> {
     const newer = { range: { [positionField]: { gte: hexOf(version) } } };

@@ -35,7 +35,6 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
     return mirrorWriter(
       options,
       stage,
-      `Kafka at ${options.brokers.join(", ")}`,
       (session) =>
         new KafkaTarget(
           session,

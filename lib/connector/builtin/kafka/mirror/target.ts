@@ -47,6 +47,7 @@ export interface Reports {
 }
 
 export class KafkaTarget implements MirrorTarget, Mirror {
+  readonly serverName: string;
   readonly sharedWayOut =
     'Use {{schema}} and {{table}} in the option "topic", or exclude one table';
   readonly options: SinkOptions;
@@ -64,6 +65,7 @@ export class KafkaTarget implements MirrorTarget, Mirror {
     readonly reports: Reports,
     readonly avro?: AvroMessages,
   ) {
+    this.serverName = `Kafka at ${options.brokers.join(", ")}`;
     this.options = withTemplate(options);
     this.stage = session.stage;
     this.client = new TopicClient(this.options);

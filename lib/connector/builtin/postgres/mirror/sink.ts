@@ -3,7 +3,7 @@ import { checkMirror } from "../../../../mirror/owners.ts";
 import { MirrorSession } from "../../../../mirror/session.ts";
 import { mirrorWriter } from "../../../../mirror/writer.ts";
 import type { SinkDriver } from "../../../contract.ts";
-import { connect, serverOf, withDatabase } from "../database.ts";
+import { connect, withDatabase } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { PostgresTarget } from "./target.ts";
 
@@ -23,7 +23,6 @@ export const driver: SinkDriver<SinkOptions> = {
     mirrorWriter(
       options,
       stage,
-      serverOf(options),
       (session) => new PostgresTarget(session, options, connect(options)),
     ),
 };

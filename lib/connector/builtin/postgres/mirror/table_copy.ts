@@ -11,7 +11,7 @@ import type {
 } from "../../../../data/table_change.ts";
 import { RowReader } from "../../../../mirror/changes/rows.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
-import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
+import { mirrorStop, tableLabel, tableStop } from "../../../../mirror/stops.ts";
 import type { TableCopy, TableWriter } from "../../../../mirror/target.ts";
 import type { TableName } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
@@ -122,8 +122,9 @@ export class PostgresCopy implements TableCopy {
       if (!(error instanceof postgres.PostgresError) || isTemporary(error)) {
         throw error;
       }
-      throw mirrorStop(
-        `The mirror stops at table ${tableLabel(source)}: ${wordsOf(error)}. ` +
+      throw tableStop(
+        source,
+        `${wordsOf(error)}. ` +
           `Mend that, or run at the target: ${migrations.join("; ")}`,
       );
     });
@@ -196,7 +197,7 @@ export class PostgresCopy implements TableCopy {
         ...source,
         columns: [...source.columns, ...this.#added],
       });
-    const writer: TablePair & TableWriter = {
+    const writer: TablePair & TableWriter & { reader: RowReader } = {
       reader: newReader(),
       target: table,
       keyIndex: requireKeyIndex(source, table),
@@ -223,7 +224,7 @@ export class PostgresCopy implements TableCopy {
           );
         }
         this.#added.push([field, column.plainType]);
-        Object.assign(writer, { reader: newReader() });
+        writer.reader = newReader();
       },
     };
     return writer;

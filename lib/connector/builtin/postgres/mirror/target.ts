@@ -9,6 +9,7 @@ import {
   databaseIdOf,
   disconnect,
   serverFault,
+  serverOf,
   type Sql,
 } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
@@ -26,6 +27,7 @@ import { readTarget, sqlNameOf, targetOf } from "./target_table.ts";
 import { Transactions } from "./transactions.ts";
 
 export class PostgresTarget implements MirrorTarget {
+  readonly serverName: string;
   readonly sharedWayOut = 'Use {{schema}} and {{table}} in the option "table"';
   /** Both are set during a write. */
   ledger!: Ledger;
@@ -47,6 +49,7 @@ export class PostgresTarget implements MirrorTarget {
     readonly sql: Sql,
   ) {
     this.#options = options;
+    this.serverName = serverOf(options);
   }
 
   labelOf(table: TableName): string {

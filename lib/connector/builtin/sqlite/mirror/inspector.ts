@@ -1,15 +1,15 @@
 /** Reads a SQLite mirror for `verify`. */
 import type { SourceTable } from "../../../../data/table_change.ts";
 import { inspectionKeys } from "../../../../mirror/limits.ts";
-import { storeInspector } from "../../../../mirror/versions/store_inspector.ts";
-import type { KeyPage, MirrorInspector } from "../../../inspection.ts";
+import type { StoreListing } from "../../../../mirror/versions/store_inspector.ts";
+import type { KeyPage } from "../../../inspection.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { textOf, type Value, valueOf } from "./layout.ts";
 import type { SqliteStore } from "./store.ts";
 
-export function sqliteInspector(store: SqliteStore): MirrorInspector {
+export function listingOf(store: SqliteStore): StoreListing {
   const { database } = store;
-  return storeInspector(store, {
+  return {
     readable: async (target, columns) => {
       if (!database.exists) return undefined;
       const found = await database.read(() => store.affinities(target));
@@ -18,7 +18,7 @@ export function sqliteInspector(store: SqliteStore): MirrorInspector {
         : undefined;
     },
     keys: (...page) => database.read(() => keysOf(store, ...page)),
-  });
+  };
 }
 
 function keysOf(

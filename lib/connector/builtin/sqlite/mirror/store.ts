@@ -6,7 +6,7 @@ import { quote } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
 import { targetName } from "../../../../mirror/options.ts";
-import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
+import { tableStop } from "../../../../mirror/stops.ts";
 import type {
   Claim,
   DeleteLog,
@@ -14,6 +14,7 @@ import type {
   MirrorStore,
   Refusal,
   StoredRow,
+  StoreTable,
 } from "../../../../mirror/versions/store.ts";
 import { storeDriver } from "../../../../mirror/versions/store_driver.ts";
 import type { SinkDriver, StageContext, TableName } from "../../../contract.ts";
@@ -32,16 +33,10 @@ import {
   versionText,
 } from "./layout.ts";
 
-export const driver: SinkDriver<SinkOptions> = {
-  ...storeDriver(
-    (options, stage) => new SqliteStore(options, stage),
-    ({ path }) => labelOf(path),
-  ),
-  inspect: async (options, stage) =>
-    (await import("./inspector.ts")).sqliteInspector(
-      new SqliteStore(options, stage),
-    ),
-};
+export const driver: SinkDriver<SinkOptions> = storeDriver(
+  (options, stage) => new SqliteStore(options, stage),
+  async (store) => (await import("./inspector.ts")).listingOf(store),
+);
 
 const ledger = `
   create table if not exists _conveyor_claims (target text collate nocase primary key, claim text not null);
@@ -50,6 +45,7 @@ const ledger = `
 const versionDefinition = `${versionColumn} text not null default ''`;
 
 export class SqliteStore implements MirrorStore {
+  readonly serverName: string;
   readonly noun = "table";
   readonly storedText = storedText;
   readonly database: Database;
@@ -72,6 +68,7 @@ export class SqliteStore implements MirrorStore {
   constructor({ path, table }: SinkOptions, stage: StageContext) {
     // Tables are copied one after the other, so a foreign key would refuse rows.
     this.database = new Database(path, stage, "create", "foreign_keys = off");
+    this.serverName = labelOf(path);
     this.#template = table || "{{schema}}_{{table}}";
     this.#log = stage.log;
   }
@@ -147,10 +144,9 @@ export class SqliteStore implements MirrorStore {
         !primary.columns.includes(name) || misfits.includes(name)
       )
     ) {
-      throw mirrorStop(
-        `The mirror stops at table ${tableLabel(source)}: ${
-          quote(target)
-        } has ` +
+      throw tableStop(
+        source,
+        `${quote(target)} has ` +
           `another key than a copy needs. Rename or drop it, and the mirror runs: ${creation}`,
       );
     }
@@ -169,9 +165,7 @@ export class SqliteStore implements MirrorStore {
   }
 
   read(
-    target: string,
-    { key }: SourceTable,
-    columns: readonly string[],
+    { target, source: { key }, columns }: StoreTable,
     keys: readonly Key[],
     bytesMax: number,
   ): Promise<readonly StoredRow[] | undefined> {
@@ -199,9 +193,7 @@ export class SqliteStore implements MirrorStore {
   }
 
   write(
-    target: string,
-    { key }: SourceTable,
-    columns: readonly string[],
+    { target, source: { key }, columns }: StoreTable,
     rows: readonly StoredRow[],
   ): Promise<bigint | Refusal> {
     return Promise.try(() =>
@@ -209,11 +201,7 @@ export class SqliteStore implements MirrorStore {
     );
   }
 
-  async removeBelow(
-    target: string,
-    _source: SourceTable,
-    version: bigint,
-  ): Promise<bigint> {
+  async removeBelow({ target }: StoreTable, version: bigint): Promise<bigint> {
     await this.#run(
       `delete from ${identifier(target)} where ${versionColumn} < ?`,
       versionText(version),
