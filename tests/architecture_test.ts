@@ -3,6 +3,8 @@
  * each file.
  */
 import { assert, assertEquals } from "@std/assert";
+import { builtins } from "../lib/connector/builtin/connectors.ts";
+import { namesOf } from "../lib/connector/definition.ts";
 
 const root = new URL("../", import.meta.url);
 
@@ -17,7 +19,12 @@ const layers: readonly (readonly string[])[] = [
   ["lib/sidecar/"],
   ["lib/router/"],
   ["lib/plan/"],
-  ["lib/connector/", "lib/mirror/"],
+  ["lib/connector/host/"],
+  ["lib/connector/connector_options.ts"],
+  ["lib/connector/builtin/"],
+  ["lib/connector/sql/"],
+  ["lib/mirror/"],
+  ["lib/connector/"],
   ["lib/function/"],
   ["lib/formats/"],
   ["lib/table/"],
@@ -42,8 +49,28 @@ const layers: readonly (readonly string[])[] = [
 ];
 /** All files in these folders are pure. Other pure files say so in their first line. */
 const pureFolders =
-  /^lib\/(data|table|metadata\/(raft|registry|state)|records\/pipeline|net\/http2\/(hpack|protocol))\//;
+  /^lib\/(data|table|plan|metadata\/(raft|registry|state)|records\/pipeline|net\/http2\/(hpack|protocol))\//;
 const pureLine = "// Pure";
+/** A plan also calls the definitions of connectors. They have no test of their own each, so they do not count as pure. */
+const definitions =
+  /^lib\/(connector\/(builtin\/connectors|connector_options|option|sql\/lookup_checks)|mirror\/options)\.ts$/;
+const builtinFolder = "lib/connector/builtin/";
+/** These names of connectors are also plain words. They count only if code compares a name with them. */
+const plainNames = ["file", "generate", "http", "log", "stdout"];
+/** The texts outside of their folders that may name a connector, by the start of a path. */
+const namedOutside: readonly (readonly [path: string, text: RegExp])[] = [
+  // Names in the metadata of records, which buffers and dead letters store.
+  ["lib/", /"(kafka\.tombstone|postgres\.lsn)"/],
+  // The field's term, and an example in a message.
+  ["lib/", /tombstone of Kafka/],
+  ["clients/forms/short_forms.ts", /such as \{ kafka:/],
+  // Mirrors store and send the types of columns by their names in PostgreSQL.
+  ["lib/", /\/postgres_types\.ts"/],
+  // Other uses of a product or a protocol: Deno KV's file, the first bytes of a file, the router's own spans.
+  ["lib/metadata/store/", /node:sqlite/],
+  ["lib/formats/encoding.ts", /SQLite/],
+  ["lib/records/traces/", /otlp/i],
+];
 const reExporters = [
   "mod.ts",
   "lib/net/runtime/grpc.ts",
@@ -55,6 +82,8 @@ const linesMax = 400;
 interface Import {
   readonly target: string;
   readonly typeOnly: boolean;
+  /** True for an `import()`. */
+  readonly isLate: boolean;
 }
 
 interface Source {
@@ -84,8 +113,10 @@ function importsOf(path: string, text: string): Import[] {
   const statements = text.matchAll(
     /^(?:import|export)\s+(type\s+)?(?:[^;"']*?\sfrom\s+)?["']([^"']+)["']/gm,
   );
-  return [...statements].map(([, type, specifier]) => ({
+  const calls = text.matchAll(/(typeof )?\bimport\(\s*"([^"]+)"/g);
+  return [...statements, ...calls].map(([all, type, specifier]) => ({
     typeOnly: type !== undefined,
+    isLate: all.includes("import("),
     target: specifier!.startsWith(".")
       ? new URL(specifier!, new URL(path, root)).href.slice(root.href.length)
       : specifier!,
@@ -101,6 +132,10 @@ function layerOf(path: string): number {
 
 function isPure({ path, text }: Source): boolean {
   return pureFolders.test(path) || text.startsWith(pureLine);
+}
+
+function codeLines(text: string): string[] {
+  return text.split("\n").filter((line) => !/^\s*(\/\/|\/?\*)/.test(line));
 }
 
 /** The violations of all files, one per line. */
@@ -124,7 +159,7 @@ Deno.test("architecture every file has a layer, and imports nothing from above",
   );
 });
 
-Deno.test("architecture there are no import cycles", () => {
+Deno.test("architecture no values are imported in a circle", () => {
   const targets = new Map(
     sources.map(({ path, imports }) => [
       path,
@@ -137,6 +172,10 @@ Deno.test("architecture there are no import cycles", () => {
       return [[...trail.slice(trail.indexOf(path)), path].join(" -> ")];
     }
     if (done.has(path)) return [];
+    // A circle through a file that this test has not read would go unnoticed.
+    if (path.endsWith(".ts") && !targets.has(path)) {
+      return [`${path} is not read`];
+    }
     const found = (targets.get(path) ?? []).flatMap((next) =>
       visit(next, [...trail, path])
     );
@@ -144,6 +183,44 @@ Deno.test("architecture there are no import cycles", () => {
     return found;
   };
   assertEquals(sources.flatMap(({ path }) => visit(path, [])), []);
+});
+
+Deno.test("architecture only the list of connectors is imported from their folder", () => {
+  assertEquals(
+    faults(({ path, imports }) =>
+      imports.filter(({ target }) =>
+        target.startsWith(builtinFolder) && !path.startsWith(builtinFolder) &&
+        target !== `${builtinFolder}connectors.ts`
+      ).map(({ target }) => `imports ${target}`)
+    ),
+    [],
+  );
+});
+
+Deno.test("architecture no code outside of their folder names a connector", () => {
+  const own = builtins.flatMap(namesOf).filter((name) =>
+    !plainNames.includes(name)
+  );
+  const plain = `"(${plainNames.join("|")})"`;
+  const naming = [
+    new RegExp(`(?i:${own.join("|")})(ql)?(?![a-z\\d])`),
+    new RegExp(`\\bname [!=]== ${plain}`),
+    new RegExp(`${plain}.*\\.(includes|has)\\([\\w.?]*\\bname\\)`),
+  ];
+  const used = new Set<unknown>();
+  const found = faults(({ path, text }) => {
+    if (path.startsWith(builtinFolder) || generated.test(path)) return [];
+    return codeLines(text).filter((line) => {
+      if (!naming.some((each) => each.test(line))) return false;
+      const exception = namedOutside.find(([start, words]) =>
+        path.startsWith(start) && words.test(line)
+      );
+      used.add(exception);
+      return exception === undefined;
+    }).map((line) => `names a connector: ${line.trim().slice(0, 100)}`);
+  });
+  assertEquals(found, []);
+  assertEquals(namedOutside.filter((each) => !used.has(each)), []);
 });
 
 Deno.test("architecture one file imports grpc-js, and only lib/net/ uses it", () => {
@@ -173,8 +250,7 @@ Deno.test("architecture pure files do not wait, and have no I/O, clock or random
   assertEquals(
     faults((source) => {
       if (!isPure(source)) return [];
-      return source.text.split("\n")
-        .filter((line) => !/^\s*(\/\/|\/?\*)/.test(line) && banned.test(line))
+      return codeLines(source.text).filter((line) => banned.test(line))
         .map((line) => `is pure, but says: ${line.trim()}`);
     }),
     [],
@@ -191,7 +267,8 @@ Deno.test("architecture pure files call only pure files, lib/base/ and proto/", 
     faults((source) =>
       isPure(source)
         ? source.imports.filter(({ target, typeOnly }) =>
-          target.endsWith(".ts") && !typeOnly && !callable.has(target)
+          target.endsWith(".ts") && !typeOnly && !callable.has(target) &&
+          !(source.path.startsWith("lib/plan/") && definitions.test(target))
         ).map(({ target }) => `is pure, but imports ${target}`)
         : []
     ),
@@ -212,8 +289,8 @@ Deno.test("architecture clients, ctl and the kit reach Deno through one file, so
   // Code that needs Deno is loaded with `import()`, which this walk does not follow.
   for (const path of portable) {
     const imports = sources.find((source) => source.path === path)?.imports;
-    for (const { target, typeOnly } of imports ?? []) {
-      if (!typeOnly) {
+    for (const { target, typeOnly, isLate } of imports ?? []) {
+      if (!typeOnly && !isLate) {
         portable.add(target);
       }
     }
@@ -221,10 +298,8 @@ Deno.test("architecture clients, ctl and the kit reach Deno through one file, so
   assert(portable.delete(door));
   assertEquals(
     faults(({ path, text }) =>
-      (portable.has(path) ? text.split("\n") : [])
-        .filter((line) =>
-          !/^\s*(\/\/|\/?\*)/.test(line) && /\bDeno\.\w/.test(line)
-        )
+      (portable.has(path) ? codeLines(text) : [])
+        .filter((line) => /\bDeno\.\w/.test(line))
         .map((line) => `must use ${door} or a node: module for: ${line.trim()}`)
     ),
     [],

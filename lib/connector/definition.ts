@@ -14,11 +14,16 @@ export interface Connector {
   readonly summary: string;
   /** The npm packages that only its drivers import. deno.json has their versions. */
   readonly libraries?: readonly string[];
+  /** For the errors of these libraries that say nothing to a user. */
+  readonly explanations?: readonly Explanation[];
   readonly source?: Spec;
   readonly sink?: Spec;
   /** Its options have a `query`, with a parameter for each of the stage's `key_fields`. */
   readonly lookup?: Spec;
 }
+
+/** The words of a library's error, and the sentence that is added to them. */
+export type Explanation = readonly [RegExp, string];
 
 /** Describes a connector in one role. */
 export interface Spec<Options = unknown> {

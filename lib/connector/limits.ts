@@ -7,7 +7,5 @@
 export const warnedNamesMax = 1_000;
 /** The length of such a name. A longer name is cut in the warning. */
 export const warnedNameCharsMax = 200;
-/** The same for `once`, whose few Workers are always busy. It saves a tenth of the CPU time. */
-export const busyWorkerYoungMib = 24;
 /** Time to load or save a cursor. After it the attempt fails. */
 export const cursorTimeoutMs = 5_000;

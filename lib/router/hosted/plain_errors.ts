@@ -1,7 +1,8 @@
 // Pure: no I/O, no clock, no randomness.
 /** Explains the errors of sockets, name lookups and TLS, which each library words in its own way. */
+import type { Explanation } from "../../connector/definition.ts";
 
-const explanations: readonly (readonly [RegExp, string])[] = [
+const explanations: readonly Explanation[] = [
   [
     /ECONNREFUSED|connection refused/i,
     "Nothing listens at this address: check the host and the port, and that the server runs",
@@ -26,18 +27,14 @@ const explanations: readonly (readonly [RegExp, string])[] = [
     /InvalidContentType|wrong version number/i,
     "The server does not use TLS on this port: check the port, or turn TLS off",
   ],
-  [
-    /Unknown RESP type/,
-    "The server is not Redis: check the port",
-  ],
-  [
-    /write CONNECTION_CLOSED/,
-    "The server has closed the connection. If that lasts, check the port",
-  ],
 ];
 
-/** Keeps the library's words, as people search for them. Idempotent. */
-export function explained(message: string): string {
-  const [, text] = explanations.find(([words]) => words.test(message)) ?? [];
+/** Keeps the library's words, as people search for them. `own` has those of one connector. Idempotent. */
+export function explained(
+  message: string,
+  own: readonly Explanation[] = [],
+): string {
+  const [, text] =
+    [...explanations, ...own].find(([words]) => words.test(message)) ?? [];
   return !text || message.includes(text) ? message : `${message}. ${text}`;
 }

@@ -4,9 +4,9 @@ import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
 import { secretHider } from "../../base/secret_hider.ts";
-import type { StageMemory, StageName } from "../../connector/contract.ts";
-import { specOf } from "../../connector/builtin/connectors.ts";
+import { connectorNamed, specOf } from "../../connector/builtin/connectors.ts";
 import { resolvedOptions } from "../../connector/connector_options.ts";
+import type { StageMemory, StageName } from "../../connector/contract.ts";
 import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
 import { Link } from "../../connector/host/link.ts";
 import type {
@@ -63,7 +63,7 @@ export class RemoteDriver implements Tenant {
   readonly secrets: Secrets;
   readonly #worker: ConnectorWorker;
   readonly #link: Link<RouterCalls, DriverCalls>;
-  readonly #hide: (message: string) => string;
+  readonly #explain: (message: string) => string;
   readonly #loaded: Promise<void>;
   readonly crashed: (crash: Crash) => void;
   /** The receivers of the open reads, by their numbers. */
@@ -82,7 +82,9 @@ export class RemoteDriver implements Tenant {
     onCrash: (error: ConveyorError, crash: Crash) => void,
   ) {
     const name = hostedName(stage.pipelineId, stage.stageId);
-    const hide = this.#hide = secretHider(secrets);
+    const hide = secretHider(secrets);
+    const { explanations } = connectorNamed(stage.name) ?? {};
+    this.#explain = (message) => explained(hide(message), explanations);
     this.secrets = secrets;
     try {
       requireGrants(stage, secrets, grants);
@@ -221,7 +223,7 @@ export class RemoteDriver implements Tenant {
     // The reason of a crash is hidden already.
     if (thrown instanceof ObstacleError) return thrown;
     const { code, message, retryDelayMs } = asConveyorError(thrown);
-    return new ConveyorError(code, explained(this.#hide(message)), {
+    return new ConveyorError(code, this.#explain(message), {
       retryDelayMs,
     });
   }

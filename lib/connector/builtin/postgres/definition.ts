@@ -194,6 +194,10 @@ export const postgres: Connector = {
   summary:
     "Reads the changes of PostgreSQL tables, writes rows, and looks them up.",
   libraries: ["postgres"],
+  explanations: [[
+    /write CONNECTION_CLOSED/,
+    "The server has closed the connection. If that lasts, check the port",
+  ]],
   source: postgresSource,
   sink: postgresSink,
   lookup: postgresLookup,

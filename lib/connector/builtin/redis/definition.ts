@@ -141,6 +141,10 @@ export const redis: Connector = {
   name: "redis",
   summary: "Reads and writes a Redis stream.",
   libraries: ["ioredis"],
+  explanations: [[
+    /Unknown RESP type/,
+    "The server is not Redis: check the port",
+  ]],
   source: redisSource,
   sink: redisSink,
 };

@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
+import { redis } from "../../../../lib/connector/builtin/redis/definition.ts";
 import { explained } from "../../../../lib/router/hosted/plain_errors.ts";
 
 Deno.test("explained() adds the way out to the words of a library, once", () => {
@@ -6,6 +7,9 @@ Deno.test("explained() adds the way out to the words of a library, once", () => 
   assertMatch(refused, /^connect ECONNREFUSED 127.0.0.1:1. Nothing listens/);
   assertEquals(explained(refused), refused);
   assertMatch(explained("invalid peer certificate: UnknownIssuer"), /tls.ca/);
-  assertMatch(explained('Unknown RESP type 72 "H"'), /not Redis/);
+  assertMatch(
+    explained('Unknown RESP type 72 "H"', redis.explanations),
+    /not Redis/,
+  );
   assertEquals(explained("no such table"), "no such table");
 });
