@@ -13,7 +13,7 @@ import {
   pipelineLettersMax,
 } from "../limits.ts";
 import { integerOption, requiredString } from "../../base/options.ts";
-import { systemScheduler } from "../../base/scheduler.ts";
+import { type Scheduler, systemScheduler } from "../../base/scheduler.ts";
 import {
   checkOwner,
   decodeIdentity,
@@ -65,6 +65,8 @@ export interface OpenKvDeadLettersOptions {
   readonly ageMs?: number;
   /** @default the clock of the machine */
   readonly clock?: Clock;
+  /** @default the timers of the runtime */
+  readonly scheduler?: Scheduler;
 }
 
 /** Opens the store. StorageError if it cannot be used; its message says what to do. */
@@ -127,7 +129,7 @@ export async function openKvDeadLetters(
       ageMs,
       sinks: options.sinks,
       clock: options.clock ?? systemClock,
-      scheduler: systemScheduler,
+      scheduler: options.scheduler ?? systemScheduler,
     });
   } catch (error) {
     kv.close();
