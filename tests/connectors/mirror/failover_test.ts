@@ -7,7 +7,8 @@ import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { postgres18Missing, PostgresServer } from "../servers/postgres.ts";
+import { PostgresServer } from "../servers/postgres.ts";
+import { postgres18Missing } from "../servers/postgres18.ts";
 
 testOrSkip(postgres18Missing, "a mirror survives", async (t) => {
   await using first = await PostgresServer.start(18);

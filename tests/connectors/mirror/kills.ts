@@ -9,11 +9,8 @@ import { assertEquals } from "@std/assert";
 import { seededRandom } from "../../../lib/base/random.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
-import {
-  postgres18Missing,
-  postgresMissing,
-  PostgresServer,
-} from "../servers/postgres.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { postgres18Missing } from "../servers/postgres18.ts";
 import { difference, targets } from "./targets.ts";
 import { Workload } from "./workload.ts";
 

@@ -5,11 +5,8 @@ import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
-import {
-  postgres18Missing,
-  postgresMissing,
-  PostgresServer,
-} from "../servers/postgres.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { postgres18Missing } from "../servers/postgres18.ts";
 import { serversFolder } from "../servers/server_program.ts";
 import { createEveryType, insertEveryValue } from "./all_types.ts";
 import { Trial } from "./trial.ts";

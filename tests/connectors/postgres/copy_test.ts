@@ -9,11 +9,8 @@ import { Code } from "../../../lib/base/errors.ts";
 import { driver } from "../../../lib/connector/builtin/postgres/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import {
-  postgres18Missing,
-  postgresMissing,
-  PostgresServer,
-} from "../servers/postgres.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { postgres18Missing } from "../servers/postgres18.ts";
 import { CopyTrial } from "./copy.ts";
 
 testOrSkip(postgresMissing, "postgres copy", (t) => steps(t));

@@ -9,7 +9,8 @@ import {
 } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { postgres18Missing, PostgresServer } from "../servers/postgres.ts";
+import { PostgresServer } from "../servers/postgres.ts";
+import { postgres18Missing } from "../servers/postgres18.ts";
 import { openSource } from "./slot.ts";
 
 testOrSkip(postgres18Missing, "postgres source after edits", async (t) => {

@@ -18,11 +18,8 @@ import {
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
-import {
-  postgres18Missing,
-  postgresMissing,
-  PostgresServer,
-} from "../servers/postgres.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { postgres18Missing } from "../servers/postgres18.ts";
 import { openSource } from "./slot.ts";
 
 const aftersOf = (records: CursorRecord[]) =>

@@ -14,12 +14,7 @@ export const postgresMissing: string | undefined = programs
   ? undefined
   : "PostgreSQL is not installed; run .ci/servers/postgres";
 
-const home18 = `${serversFolder}/postgres18`;
-
-export const postgres18Missing: string | undefined =
-  existsSync(`${home18}/installed`)
-    ? undefined
-    : "PostgreSQL 18 is not installed; run .ci/servers/postgres18";
+export const home18 = `${serversFolder}/postgres18`;
 
 const initdbArgs = [
   ...["--username=postgres", "--pwfile=password", "--auth=scram-sha-256"],

@@ -1,9 +1,9 @@
 /** `postgres` against Debian's PostgreSQL and version 18. An outage is a crash of the server. */
 import {
-  postgres18Missing,
   postgresMissing,
   PostgresServer,
 } from "../../connectors/servers/postgres.ts";
+import { postgres18Missing } from "../../connectors/servers/postgres18.ts";
 import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
 import { rowOf } from "../acceptance/rows.ts";
