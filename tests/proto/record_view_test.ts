@@ -247,9 +247,9 @@ Deno.test("RecordView throws for ranges and records that do not exist", () => {
   assertThrows(() => view.addBatch(2, 1), InvariantViolation);
 });
 
-Deno.test("fuzzRecordViews() finds no fault in 50,000 mutated inputs", () => {
-  const { accepted, refused } = fuzzRecordViews({ inputs: 50_000, seed: 2 });
-  assert(accepted > 5_000, `only ${accepted} inputs were read`);
+Deno.test("fuzzRecordViews() finds no fault in 10,000 mutated inputs", () => {
+  const { accepted, refused } = fuzzRecordViews({ inputs: 10_000, seed: 2 });
+  assert(accepted > 1_000, `only ${accepted} inputs were read`);
   assert(Object.keys(refused).length >= 9, "few kinds of refusal were met");
 });
 

@@ -5,8 +5,8 @@
  */
 import { pathToFileURL } from "node:url";
 
-/** Much longer than the slowest test takes on a busy machine. */
-const testLimitMs = 5 * 60_000;
+/** Much longer than the slowest test takes on a busy machine: an acceptance run with all its steps. */
+const testLimitMs = 10 * 60_000;
 
 const register = Deno.test;
 

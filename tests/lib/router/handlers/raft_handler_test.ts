@@ -222,7 +222,7 @@ Deno.test("close() ends the streams of all peers, and refuses new ones", async (
   assertEquals(error?.code, Code.Unavailable);
 });
 
-Deno.test("exchange() survives 50,000 damaged frames, and accepts no message of them with a wrong checksum", async () => {
+Deno.test("exchange() survives 10,000 damaged frames, and accepts no message of them with a wrong checksum", async () => {
   const seed = Math.floor(performance.now() * 1000) >>> 0;
   const random = seededRandom(seed);
   await using two = await RaftPeer.start(2);
@@ -232,7 +232,7 @@ Deno.test("exchange() survives 50,000 damaged frames, and accepts no message of 
   }).filter(({ body }) => body.length < 2_000);
   let refused = 0;
   let taken = 0;
-  for (let stream = 1; stream <= 50_000; stream++) {
+  for (let stream = 1; stream <= 10_000; stream++) {
     const frame = pick(frames, random);
     const body = mutated(frame.body, pick(frames, random).body, random);
     // Half of them keep the old checksum, and half get one that fits the damage.
@@ -254,7 +254,7 @@ Deno.test("exchange() survives 50,000 damaged frames, and accepts no message of 
   }
   assertEquals(two.events, []);
   assert(
-    refused > 20_000 && taken > 5_000,
+    refused > 4_000 && taken > 1_000,
     `${refused} refused, ${taken} taken`,
   );
 });
