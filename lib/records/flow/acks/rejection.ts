@@ -93,11 +93,6 @@ const sentences: Readonly<Record<Rejection, string>> = {
     "another producer pushes to this partition of the source: give each replica a source_id or partitions of its own",
 };
 
-/** The same as `isLasting`, for a source that has only the text of the reason. */
-export function isLastingMessage(message: string): boolean {
-  return [...lasting].some((reason) => sentences[reason] === message);
-}
-
 /** The text for RecordAck.error_message. */
 export function rejectionMessage(reason: Rejection): string {
   return sentences[reason];
