@@ -71,7 +71,7 @@ export class PostgresCopy implements TableCopy {
 
   async foreignRows(): Promise<string | undefined> {
     const table = this.#table;
-    if (this.#claim || !table || !await hasRows(this.#target.sql, table)) {
+    if (this.#claim || !table || !await this.#hasRows(table)) {
       return undefined;
     }
     return `Table ${table.sqlName} of the target has rows that this mirror did not write, and a copy would remove them. ` +
@@ -113,7 +113,7 @@ export class PostgresCopy implements TableCopy {
     this.#epoch = undefined;
     const migrations = await migrationsFor(sql, wanted, this.#table);
     if (claim && !claim.lost_changes && migrations.length === 0) return;
-    await this.#change("migrating", "", [
+    await this.#change("", [
       ...migrations.map((text) => ({ text })),
       sql`insert into conveyor.mirror_tables as t (target, source, mirror)
         values (${sqlNameOf(target)}, ${sqlNameOf(source)}, ${session.name})
@@ -135,7 +135,7 @@ export class PostgresCopy implements TableCopy {
     if (claim.origin === source.origin && position <= claim.since!) return;
     requireKeyIndex(source, table);
     const oldKeys = oldKeysOf(claim), key = source.key.map(identifier);
-    const hasOld = await hasRows(sql, table);
+    const hasOld = await this.#hasRows(table);
     const texts = [
       `drop table if exists ${oldKeys}`,
       ...hasOld
@@ -146,7 +146,7 @@ export class PostgresCopy implements TableCopy {
         ]
         : [],
     ];
-    await this.#change("noting the old rows of", position, [
+    await this.#change(position, [
       ...texts.map((text) => ({ text })),
       sql`update conveyor.mirror_tables
         set origin = ${source.origin}, since = ${position}, lost_changes = false,
@@ -170,7 +170,7 @@ export class PostgresCopy implements TableCopy {
     const text = `delete from ${
       alone(table)
     } t using ${oldKeys} o where ${same}`;
-    await this.#change("removing the old rows of", position, [
+    await this.#change(position, [
       ...isOfThisCopy ? [{ text }] : [],
       { text: `drop table ${oldKeys}` },
       sql`update conveyor.mirror_tables set old_key = null where id = ${claim.id}`,
@@ -230,17 +230,16 @@ export class PostgresCopy implements TableCopy {
     return writer;
   }
 
-  #change(
-    doing: string,
-    position: string,
-    statements: Work["statements"],
-  ): Promise<void> {
-    const { session, ledger } = this.#target;
+  #change(position: string, statements: Work["statements"]): Promise<void> {
+    const target = this.#target;
     this.#epoch = undefined;
-    return session.takeTime(
-      `${doing} table ${tableLabel(this.#source)}`,
-      ledger.commit({ position, statements, timeoutMs: 0 }),
+    return target.atNotice(
+      target.ledger.commit({ position, statements, timeoutMs: 0 }),
     );
+  }
+
+  #hasRows(table: TargetTable): Promise<boolean> {
+    return this.#target.atNotice(hasRows(this.#target.sql, table));
   }
 }
 

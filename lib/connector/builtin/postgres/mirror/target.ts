@@ -26,6 +26,12 @@ import { PostgresCopy } from "./table_copy.ts";
 import { readTarget, sqlNameOf, targetOf } from "./target_table.ts";
 import { Transactions } from "./transactions.ts";
 
+const doings = {
+  table: "migrating",
+  copy: "noting the old rows of",
+  copied: "removing the old rows of",
+};
+
 export class PostgresTarget implements MirrorTarget {
   readonly serverName: string;
   readonly sharedWayOut = 'Use {{schema}} and {{table}} in the option "table"';
@@ -40,6 +46,7 @@ export class PostgresTarget implements MirrorTarget {
   copyPause = 0;
   readonly #options: SinkOptions;
   #hasLedger = true;
+  #changes: ChangeCursor | undefined;
   /** Undefined if the ledger must be read. */
   #origin: string | undefined;
 
@@ -79,7 +86,7 @@ export class PostgresTarget implements MirrorTarget {
         throw loopStop(source, name);
       }
     }
-    const table = await readTarget(sql, sqlName);
+    const table = await this.atNotice(readTarget(sql, sqlName));
     const claim = this.#hasLedger ? await claimOf(sql, sqlName) : undefined;
     return new PostgresCopy(this, source, name, table, claim);
   }
@@ -89,7 +96,7 @@ export class PostgresTarget implements MirrorTarget {
     apply: () => Promise<void>,
   ): Promise<void> {
     const { origin } = changes.table;
-    this.transactions = new Transactions(this, changes);
+    this.transactions = new Transactions(this, this.#changes = changes);
     this.copyPause--;
     for (;;) {
       try {
@@ -105,6 +112,16 @@ export class PostgresTarget implements MirrorTarget {
         else throw serverFault(this.#options, error);
       }
     }
+  }
+
+  /** Waits for a query. For a notice, it may take as long as a lock or the size of the table needs. */
+  atNotice<T>(work: Promise<T>): Promise<T> {
+    const changes = this.#changes;
+    if (!changes?.notice) return work;
+    const step = `${doings[changes.notice.kind]} table ${
+      tableLabel(changes.table)
+    }`;
+    return this.session.takeTime(step, work);
   }
 
   hasPassed(): boolean {
