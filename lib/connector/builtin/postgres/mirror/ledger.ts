@@ -98,18 +98,20 @@ const advanceSql = `
   ) select 1 / count(*) as "fails if another router has written" from advanced`;
 
 export class Ledger {
+  readonly origin: string;
   position = "";
+  /** True once another router has written. The ledger must then be opened again. */
+  isOvertaken = false;
   /** True if writes fire no triggers, so foreign keys are not checked. */
   isReplica = false;
   readonly #sql: Sql;
   readonly #session: MirrorSession;
-  readonly #origin: string;
   #writes = 0;
 
   private constructor(sql: Sql, session: MirrorSession, origin: string) {
     this.#sql = sql;
     this.#session = session;
-    this.#origin = origin;
+    this.origin = origin;
   }
 
   static async open(
@@ -221,13 +223,13 @@ export class Ledger {
       advanceSql,
       position,
       name,
-      this.#origin,
+      this.origin,
       this.#writes,
     );
     await sql.batch([...before, update, ...after]).catch((error) => {
-      const isOvertaken = error.code === "22012" &&
+      this.isOvertaken = error.code === "22012" &&
         error.index === before.length;
-      throw isOvertaken ? new Overtaken() : error;
+      throw this.isOvertaken ? new Overtaken() : error;
     });
     this.position = position;
     this.#writes++;

@@ -180,7 +180,7 @@ export class PostgresCopy implements TableCopy {
   /** Stops if the target lacks a column or the key. */
   async open(changes: ChangeCursor): Promise<TableWriter> {
     await this.check();
-    const { transactions, isReplica } = this.#target, source = changes.table;
+    const transactions = this.#target.transactions!, source = changes.table;
     const table = this.#table!, claim = this.#claim!;
     const columns = new Map(table.columns.map((each) => [each.name, each]));
     const [name, type] = source.columns.find(([name]) => !columns.has(name)) ??
@@ -203,7 +203,7 @@ export class PostgresCopy implements TableCopy {
       keyIndex: requireKeyIndex(source, table),
       oldKeys: tracksKey(claim, source) ? oldKeysOf(claim) : undefined,
       hasOldRows: claim.old_key !== null,
-      isReplica,
+      isReplica: this.#target.isReplica,
       add: (op) => transactions.add(writer, op),
       flush: () => transactions.commit(),
       truncate: () =>

@@ -19,7 +19,6 @@ import {
   hasLedger,
   Ledger,
   mayBeReplica,
-  Overtaken,
   requireLedgerRights,
 } from "./ledger.ts";
 import { PostgresCopy } from "./table_copy.ts";
@@ -35,9 +34,10 @@ const doings = {
 export class PostgresTarget implements MirrorTarget {
   readonly serverName: string;
   readonly sharedWayOut = 'Use {{schema}} and {{table}} in the option "table"';
-  /** Both are set during a write. */
+  /** Set from the first write on. */
   ledger!: Ledger;
-  transactions!: Transactions;
+  /** Set only during a write, because it holds the batch. */
+  transactions: Transactions | undefined;
   /** True if writes fire no triggers, so foreign keys are not checked. */
   isReplica = false;
   /** Grows when the tables must be read again. */
@@ -46,9 +46,6 @@ export class PostgresTarget implements MirrorTarget {
   copyPause = 0;
   readonly #options: SinkOptions;
   #hasLedger = true;
-  #changes: ChangeCursor | undefined;
-  /** Undefined if the ledger must be read. */
-  #origin: string | undefined;
 
   constructor(
     readonly session: MirrorSession,
@@ -96,27 +93,22 @@ export class PostgresTarget implements MirrorTarget {
     apply: () => Promise<void>,
   ): Promise<void> {
     const { origin } = changes.table;
-    this.transactions = new Transactions(this, this.#changes = changes);
+    const transactions = this.transactions = new Transactions(this, changes);
     this.copyPause--;
-    for (;;) {
-      try {
-        if (this.#origin !== origin) {
-          this.ledger = await Ledger.open(this.sql, this.session, origin);
-          this.isReplica = this.ledger.isReplica;
-          this.#origin = origin;
-          this.epoch++;
-        }
-        if (await this.transactions.attempt(apply)) return;
-      } catch (error) {
-        if (error instanceof Overtaken) this.#origin = undefined;
-        else throw serverFault(this.#options, error);
-      }
+    try {
+      do await this.#openLedger(origin); while (
+        !await transactions.attempt(apply)
+      );
+    } catch (error) {
+      throw serverFault(this.#options, error);
+    } finally {
+      this.transactions = undefined;
     }
   }
 
   /** Waits for a query. For a notice, it may take as long as a lock or the size of the table needs. */
   atNotice<T>(work: Promise<T>): Promise<T> {
-    const changes = this.#changes;
+    const changes = this.transactions?.changes;
     if (!changes?.notice) return work;
     const step = `${doings[changes.notice.kind]} table ${
       tableLabel(changes.table)
@@ -125,11 +117,18 @@ export class PostgresTarget implements MirrorTarget {
   }
 
   hasPassed(): boolean {
-    return this.transactions.hasPassed();
+    return this.transactions!.hasPassed();
   }
 
   close(): Promise<void> {
     return disconnect(this.sql);
+  }
+
+  async #openLedger(origin: string): Promise<void> {
+    if (this.ledger?.origin === origin && !this.ledger.isOvertaken) return;
+    this.ledger = await Ledger.open(this.sql, this.session, origin);
+    this.isReplica = this.ledger.isReplica;
+    this.epoch++;
   }
 }
 

@@ -18,6 +18,7 @@ import {
   postgresCopyRowsMin,
   postgresKeptBytesMax,
 } from "../limits.ts";
+import { Overtaken } from "./ledger.ts";
 import { type TablePair, TableStatements } from "./table_statements.ts";
 import type { PostgresTarget } from "./target.ts";
 import { readTarget, sqlNameOf } from "./target_table.ts";
@@ -29,7 +30,7 @@ const uniqueViolation = "23505";
 
 export class Transactions {
   readonly #target: PostgresTarget;
-  readonly #changes: ChangeCursor;
+  readonly changes: ChangeCursor;
   /** The open transaction, with the indexes of its first and last record. */
   readonly #tables = new Map<TablePair, TableStatements>();
   #first = -1;
@@ -42,11 +43,11 @@ export class Transactions {
 
   constructor(target: PostgresTarget, changes: ChangeCursor) {
     this.#target = target;
-    this.#changes = changes;
+    this.changes = changes;
     this.#size = changes.batch.count;
   }
 
-  /** Runs the engine's loop. False if it must run again, with smaller transactions. */
+  /** Runs the engine's loop. False if it must run again, with smaller transactions or a new ledger. */
   async attempt(apply: () => Promise<void>): Promise<boolean> {
     try {
       await apply().catch(async (error) => {
@@ -56,7 +57,7 @@ export class Transactions {
       });
       return true;
     } catch (error) {
-      if (error instanceof Refused) return false;
+      if (error instanceof Refused || error instanceof Overtaken) return false;
       throw error;
     }
   }
@@ -64,12 +65,12 @@ export class Transactions {
   /** A buffer can repeat records in the middle of a batch. */
   hasPassed(): boolean {
     return this.#first < 0
-      ? this.#changes.isBefore(this.#target.ledger.position)
-      : this.#changes.isBeforeDigits(this.#lastPositionAt);
+      ? this.changes.isBefore(this.#target.ledger.position)
+      : this.changes.isBeforeDigits(this.#lastPositionAt);
   }
 
   add(pair: TablePair, op: RowOperation): Promise<void> | undefined {
-    const { batch, index, isCopied } = this.#changes, isFirst = this.#first < 0;
+    const { batch, index, isCopied } = this.changes, isFirst = this.#first < 0;
     if (this.#hasFailed) return this.#add(pair, op);
     if (
       isFirst && op !== "delete" &&
@@ -83,7 +84,7 @@ export class Transactions {
 
   async truncate(texts: readonly string[]): Promise<void> {
     await this.commit();
-    const { session, ledger } = this.#target, changes = this.#changes;
+    const { session, ledger } = this.#target, changes = this.changes;
     const statements = texts.map((text) => ({ text }));
     await session.takeTime(
       `truncating table ${tableLabel(changes.table)}`,
@@ -95,7 +96,7 @@ export class Transactions {
 
   /** After an error, the cursor is at the first change of the transaction. */
   async commit(): Promise<void> {
-    const changes = this.#changes, first = this.#first, last = this.#last;
+    const changes = this.changes, first = this.#first, last = this.#last;
     if (first < 0) return;
     const statements = [...this.#tables.values()].flatMap((it) => it.finish());
     const position = changes.positionIn(this.#lastPositionAt);
@@ -121,7 +122,7 @@ export class Transactions {
   }
 
   #add(pair: TablePair, op: RowOperation): Promise<void> | undefined {
-    const { batch, index, positionAt, isCopied } = this.#changes;
+    const { batch, index, positionAt, isCopied } = this.changes;
     let table = this.#tables.get(pair);
     if (!table) {
       table = new TableStatements(batch, pair, this.#hasFailed);
@@ -137,7 +138,7 @@ export class Transactions {
 
   /** Writes a large row with little memory, if that loses no value. */
   async #replaceLarge(pair: TablePair, op: RowOperation): Promise<void> {
-    const { batch, position, timeoutMs } = this.#changes;
+    const { batch, position, timeoutMs } = this.changes;
     const { sql, ledger } = this.#target;
     // The target may have got a column of its own.
     const table = await readTarget(sql, pair.target.sqlName);
@@ -153,7 +154,7 @@ export class Transactions {
 
   /** True if many rows of a chunk start at the cursor, and the target probably lacks them. */
   #startsCopy({ hasOldRows, reader }: TablePair): boolean {
-    const changes = this.#changes, { batch, index, table } = changes;
+    const changes = this.changes, { batch, index, table } = changes;
     const last = index + postgresCopyRowsMin - 1;
     if (hasOldRows || reader.hasOmitted) return false;
     if (this.#target.copyPause > 0 || last >= batch.count) return false;
@@ -166,7 +167,7 @@ export class Transactions {
   /** Sends rows with COPY while it reads them, so the server works meanwhile. */
   async #copyRows(pair: TablePair): Promise<void> {
     await this.commit();
-    const changes = this.#changes, { reader } = pair;
+    const changes = this.changes, { reader } = pair;
     const { batch, table, index: from, timeoutMs } = changes;
     let i = from, lastPositionAt = changes.positionAt;
     const readNext = (): boolean => {
