@@ -1,0 +1,157 @@
+/** The rules of the engine, on a target that only writes down what arrives. */
+import { assertEquals, assertRejects } from "@std/assert";
+import { RowReader, withFields } from "../../../lib/mirror/changes/rows.ts";
+import type { ChangeCursor } from "../../../lib/mirror/cursor.ts";
+import { MirrorEngine } from "../../../lib/mirror/engine.ts";
+import { MirrorSession } from "../../../lib/mirror/session.ts";
+import type {
+  MirrorTarget,
+  TableCopy,
+  TableWriter,
+} from "../../../lib/mirror/target.ts";
+import type { Record } from "../../../proto/messages/common.ts";
+import { Changes } from "../../connectors/mirror/changes.ts";
+import { batchOf } from "../../fixtures/drivers/batches.ts";
+import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
+
+class Journal implements MirrorTarget {
+  readonly serverName = "the journal";
+  readonly sharedWayOut = "";
+  readonly lines: string[] = [];
+  /** What the target says about each table, if it is not sound. */
+  readonly faults = new Map<string, Partial<TableCopy>>();
+  position = "";
+  finds = 0;
+
+  labelOf = (): string => "";
+  check = (): Promise<void> => Promise.resolve();
+  close = (): void => {};
+  hasPassed = (changes: ChangeCursor) => changes.isBefore(this.position);
+
+  async write(changes: ChangeCursor, apply: () => Promise<void>) {
+    const { origin } = changes.table;
+    await apply();
+    this.lines.push(`commit ${origin}`);
+  }
+
+  find({ name }: { name: string }): Promise<TableCopy> {
+    const note = (what: string) => () => {
+      this.lines.push(`${what} ${name}`);
+      return Promise.resolve();
+    };
+    this.finds++;
+    return Promise.resolve({
+      isStale: false,
+      isOwn: true,
+      otherOwner: undefined,
+      foreignRows: () => undefined,
+      loss: () => undefined,
+      fit: note("fit"),
+      beginCopy: note("copy"),
+      sweep: note("sweep"),
+      open: (changes) => this.#open(changes, note("truncate")),
+      ...this.faults.get(name),
+    });
+  }
+
+  #open(
+    { batch, table }: ChangeCursor,
+    truncate: () => Promise<void>,
+  ): TableWriter {
+    const rows: string[] = [];
+    const writer: TableWriter & { reader: RowReader } = {
+      reader: new RowReader(batch, table),
+      truncate,
+      add: () => {
+        const { reader } = writer;
+        const texts = reader.names.map((_, n) =>
+          reader.textAt(reader.after, n)
+        );
+        rows.push(`${table.name} ${texts.filter(Boolean)}`);
+      },
+      addField: (name) => {
+        writer.reader = new RowReader(batch, table = withFields(table, [name]));
+      },
+      flush: () => Promise.resolve(void this.lines.push(...rows)),
+    };
+    return writer;
+  }
+}
+
+/** With `accepts`, an operator has asked for a new copy. */
+function trial({ accepts = false, replace_rows = false } = {}) {
+  const target = new Journal();
+  const gaps = { keep: () => Promise.resolve(), pass: () => Promise.resolve() };
+  const stage = { ...stageOf("shop"), ...accepts && { gaps } };
+  const session = new MirrorSession({ mirror: true, replace_rows }, stage);
+  const engine = new MirrorEngine(session, target);
+  const write = async (...records: Partial<Record>[]): Promise<string[]> => {
+    await engine.write(batchOf(records), 1_000);
+    return target.lines.splice(0);
+  };
+  return { target, write };
+}
+
+Deno.test("MirrorEngine writes the rows before a notice, a new description or a new origin", async () => {
+  const { write } = trial(), a = new Changes("a");
+  const first = [...a.start(), a.copied({ id: 1 }), a.end(), a.put({ id: 2 })];
+  a.table = { ...a.table, columns: [["id", "bigint"]] };
+  const other = new Changes("b", "second");
+  assertEquals(
+    await write(
+      ...first,
+      a.put({ id: 3, added: "x" }),
+      other.put({ id: 4 }, { op: "truncate" }),
+    ),
+    ["fit a", "copy a", "a 1", "sweep a", "a 2", "a 3,x", "commit first"]
+      .concat("truncate b", "commit second"),
+  );
+});
+
+Deno.test("MirrorEngine finds a table once for many batches, and of repeats follows only announcements", async () => {
+  const { target, write } = trial(), a = new Changes("a");
+  const old = [...a.start(), a.put({ id: 1 })], last = a.put({ id: 2 });
+  await write(old[2]!);
+  await write(last);
+  assertEquals(target.finds, 1);
+  target.position = last.metadata!["conveyor.position"]!;
+  assertEquals(await write(...old, last), ["fit a", "a 2", "commit first"]);
+});
+
+Deno.test("MirrorEngine stops at a loss, and once it is accepted skips that table until its new copy", async () => {
+  const a = new Changes("a"), b = new Changes("b");
+  const records = [
+    a.put({ id: 1 }),
+    b.put({ id: 2 }),
+    a.announce({ hasCopy: true }),
+    a.end(),
+    a.announce(),
+  ];
+  const stopping = trial(), accepting = trial({ accepts: true });
+  for (const { target } of [stopping, accepting]) {
+    target.faults.set("a", { loss: () => "It is gone" });
+  }
+  await assertRejects(
+    () => stopping.write(...records),
+    Error,
+    'table "public.a". It is gone. Run: conveyor recopy shop',
+  );
+  assertEquals(await accepting.write(...records), [
+    "b 2",
+    "fit a",
+    "commit first",
+  ]);
+});
+
+Deno.test("MirrorEngine replaces foreign rows if it may, but never the copy of another mirror", async () => {
+  const careful = trial(), replacing = trial({ replace_rows: true });
+  for (const { target, write } of [careful, replacing]) {
+    target.faults.set("full", { foreignRows: () => "It has rows" })
+      .set("taken", { otherOwner: "It is taken", loss: () => "It is gone" });
+    const row = new Changes("taken").put({ id: 1 });
+    await assertRejects(() => write(row), Error, "It is taken");
+  }
+  const notice = new Changes("full").announce();
+  await assertRejects(() => careful.write(notice), Error, "It has rows");
+  assertEquals(await replacing.write(notice), ["fit full", "commit first"]);
+});
