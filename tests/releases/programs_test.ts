@@ -10,6 +10,7 @@ import {
   firstRelease,
   releaseMissing,
   secondRelease,
+  thirdRelease,
   unpackReleased,
 } from "../fixtures/releases/released_source.ts";
 
@@ -32,6 +33,7 @@ for (
   const [release, program] of [
     [firstRelease, "first_program.ts"],
     [secondRelease, "second_program.ts"],
+    [thirdRelease, "third_program.ts"],
   ] as const
 ) {
   const path = `${root}tests/releases/${program}`;
