@@ -1,16 +1,17 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
- * `deno task update connectors`: three routers of the second release are updated one by one, while
+ * `deno task update connectors [RELEASE]`: three routers of a release are updated one by one, while
  * numbers flow through connectors, functions and a buffer. Each number must reach each target. In the
- * tables only the idempotency key drops repeats, so a changed key shows as a second row. New options
- * are refused until the last router is updated, and work then.
+ * tables only the idempotency key drops repeats, so a changed key shows as a second row. Each release
+ * adds its own checks. The default is the second release.
  */
-import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { globSync } from "node:fs";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 import type { ServerProcessOptions } from "../../fixtures/process/server_process.ts";
 import {
   secondRelease,
+  thirdRelease,
   unpackReleased,
 } from "../../fixtures/releases/released_source.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
@@ -22,6 +23,14 @@ import { until } from "../../fixtures/time/until.ts";
 import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { secondChecks } from "./second_update.ts";
+import { thirdChecks } from "./third_update.ts";
+import type { Update, UpdateChecks } from "./update_checks.ts";
+
+const checksOf: Record<string, (update: Update) => UpdateChecks> = {
+  [secondRelease]: secondChecks,
+  [thirdRelease]: thirdChecks,
+};
 
 /** The numbers that are sent at a time, and those that must pass before and after each update. */
 const roundNumbers = 250;
@@ -32,6 +41,14 @@ const lagNumbersMax = 5_000;
 const rowsEach = { from_kafka: 2, from_changes: 1, from_hooks: 2 };
 const note = "Zoë 🦊";
 
+const [release = secondRelease] = Deno.args;
+if (!Object.hasOwn(checksOf, release)) {
+  throw new Error(
+    `Unknown release "${release}": choose one of ${
+      Object.keys(checksOf).join(", ")
+    }`,
+  );
+}
 const missing = kafkaMissing ?? postgresMissing ?? natsMissing;
 if (missing) throw new Error(missing);
 await using stack = new AsyncDisposableStack();
@@ -39,7 +56,7 @@ const folder = stack.adopt(
   await Deno.makeTempDir(),
   (path) => Deno.remove(path, { recursive: true }),
 );
-await unpackReleased(folder, secondRelease);
+await unpackReleased(folder, release);
 await using kafka = await KafkaServer.start();
 await using database = await PostgresServer.start();
 await using nats = await NatsServer.start();
@@ -47,6 +64,8 @@ const { sql, url } = database;
 const hooks = freePorts(3).map((port) => `127.0.0.1:${port}`);
 const released = { package: `${folder}/`, deno: onLoopback };
 await using routers = await RouterCluster.start(3, released);
+const present = { deno: onLoopback };
+const checks = checksOf[release]!({ routers, database, folder, applyLine });
 let sent = 0;
 let isLoading = true;
 
@@ -54,11 +73,12 @@ try {
   // Each router needs its own port for webhooks.
   await Promise.all(routers.nodes.map((node) => restart(node, released)));
   await applyPipelines();
+  await checks.atStart?.();
   await Promise.all([load(), update()]);
   await verify();
-  await useNewOptions();
+  await checks.atEnd(sent);
   console.log(
-    `Updated 3 routers from ${secondRelease}: each of ${sent} numbers is at each target`,
+    `Updated 3 routers from ${release}: each of ${sent} numbers is at each target`,
   );
 } catch (error) {
   isLoading = false;
@@ -75,7 +95,7 @@ function restart(
 ): Promise<void> {
   return routers.restart([node], {
     ...version,
-    env: { HOOKS: hooks[node.id - 1]! },
+    env: { HOOKS: hooks[node.id - 1]!, ...checks.envOf?.(node) },
   });
 }
 
@@ -142,60 +162,41 @@ function applyLine(
 }
 
 async function update(): Promise<void> {
-  await delivered(stepNumbers);
-  for (const node of routers.nodes) {
-    // The last router is killed, so that this version repeats records of the release.
-    if (node !== routers.nodes.at(-1)) assertEquals(await node.stop(), 0);
-    await restart(node, { deno: onLoopback });
-    console.log(`Updated router ${node.id} at ${sent} numbers`);
-    await delivered(sent + stepNumbers);
-    if (node === routers.nodes.at(-2)) await assertNewOptionsRefused();
+  const last = routers.nodes.at(-1)!, others = routers.nodes.slice(0, -1);
+  await passNumbers();
+  if (checks.whileAway) {
+    // This version takes all sources, and the release gets them back. Only the last update forbids that.
+    for (const node of others) await replace(node, present);
+    await replace(last, released, async () => {
+      await checks.whileAway!();
+      await delivered(sent + stepNumbers);
+    });
+    for (const node of others) await replace(node, released);
   }
+  for (const node of others) await replace(node, present);
+  await checks.beforeLast?.();
+  // The last router is killed, so that this version repeats records of the release.
+  await last.kill();
+  await replace(last, present);
   isLoading = false;
 }
 
-/** Pipelines that the release would misread, by their ids. */
-function newPipelines(): Record<string, readonly object[]> {
-  const source = { url, tables: ["numbers"], existing_rows: true };
-  const log = { connector: { log: { level: "debug" } } };
-  const generate = { count: 1 };
-  return {
-    mirror: [
-      { connector: { postgres: source } },
-      {
-        connector: { postgres: { url, mirror: true, table: "copy.{{table}}" } },
-      },
-    ],
-    rows: [{
-      connector: { postgres: { ...source, exclude_columns: ["numbers.note"] } },
-    }, log],
-    gaps: [{ connector: { generate: { ...generate, on_gap: "stop" } } }, log],
-    keys: [{ connector: { generate } }, { ...log, own_keys: true }],
-  };
+async function replace(
+  node: RouterNode,
+  version: ServerProcessOptions,
+  whileAway?: () => Promise<void>,
+): Promise<void> {
+  if (node.runs) assertEquals(await node.stop(), 0);
+  await whileAway?.();
+  await restart(node, version);
+  const name = version === present ? "this version" : release;
+  console.log(`Router ${node.id} runs ${name} from ${sent} numbers on`);
+  await passNumbers();
 }
 
-/** The last router still runs the release. A refusal must leave no slot behind. */
-async function assertNewOptionsRefused(): Promise<void> {
-  const [updated, , old] = routers.urls;
-  const refusal = async (id: string, url: string): Promise<string> =>
-    (await assertRejects(
-      () => applyLine(id, newPipelines()[id]!, undefined, [url]),
-      Error,
-    )).message;
-  for (const id of Object.keys(newPipelines())) {
-    assertMatch(await refusal(id, updated!), /node 3 must be updated/i);
-  }
-  assertMatch(await refusal("mirror", old!), /existing_rows is not an option/);
-  assertEquals((await sql`select from pg_replication_slots`).length, 1);
-}
-
-async function useNewOptions(): Promise<void> {
-  for (const [id, line] of Object.entries(newPipelines())) {
-    await applyLine(id, line);
-  }
-  const { code, stdout, stderr } = await routers.ctl("verify", "mirror");
-  assertEquals(code, 0, stderr);
-  assertMatch(stdout, new RegExp(`public.numbers +${sent} `));
+async function passNumbers(): Promise<void> {
+  await checks.atEachStep?.();
+  await delivered(sent + stepNumbers);
 }
 
 async function load(): Promise<void> {

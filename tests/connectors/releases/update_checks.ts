@@ -1,0 +1,35 @@
+/** What a release adds to the program in connectors_update.ts. */
+import type {
+  RouterCluster,
+  RouterNode,
+} from "../../fixtures/routers/router_cluster.ts";
+import type { PostgresServer } from "../servers/postgres.ts";
+
+export interface Update {
+  readonly routers: RouterCluster;
+  /** The load inserts into its table `numbers`, from `n` = 0 on. */
+  readonly database: PostgresServer;
+  readonly folder: string;
+  /** Applies a chain of stages through these routers, by default through any. */
+  applyLine(
+    id: string,
+    line: readonly object[],
+    buffer?: object,
+    urls?: string[],
+  ): Promise<void>;
+}
+
+export interface UpdateChecks {
+  /** More variables of a router. */
+  envOf?(node: RouterNode): Record<string, string>;
+  /** All routers run the release, and the load has not begun. */
+  atStart?(): Promise<void>;
+  /** All routers run, under load: before the first restart, and after each. */
+  atEachStep?(): Promise<void>;
+  /** Only routers of this version run. With this check, they go back to the release once. */
+  whileAway?(): Promise<void>;
+  /** Only the last router still runs the release. */
+  beforeLast?(): Promise<void>;
+  /** All routers run this version, and the load has ended after `sent` numbers. */
+  atEnd(sent: number): Promise<void>;
+}
