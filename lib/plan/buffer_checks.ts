@@ -72,7 +72,8 @@ function checkAddedStages(
 
 /** True if the update is safe only if the buffer is empty. Its server knows that. */
 export function needsEmptyBuffer(before: Plan, after: Plan): boolean {
-  return !!before.reading.buffer?.drain && !!layoutChange(before, after);
+  const { buffer, bufferFaults } = before.reading;
+  return bufferFaults.none && !!buffer?.drain && !!layoutChange(before, after);
 }
 
 /**
@@ -85,8 +86,11 @@ export function bufferUpdateFaults(
   after: Plan,
   held: string | undefined,
 ): readonly FieldViolation[] {
+  const { buffer, bufferFaults } = before.reading;
+  // A router of another version may have stored a buffer whose layout this version cannot read.
+  if (!bufferFaults.none) return bufferFaults.withoutValues();
   const change = layoutChange(before, after);
-  if (!change || before.reading.buffer!.drain && held === undefined) return [];
+  if (!change || buffer!.drain && held === undefined) return [];
   const advice = held === undefined
     ? 'first apply the present pipeline with "drain: true" on its buffer'
     : `${held}; apply again when they are delivered`;

@@ -17,10 +17,10 @@ export function configOf(pipeline: Readonly<Pipeline>): PipelineConfig {
   return { ...codec.decode(pipeline.config), enabled: pipeline.enabled };
 }
 
-/** Each version of a pipeline is read once. */
+/** Each version of a hosted pipeline is read once. Other plans are not kept, because there can be thousands. */
 export function storedPlan(pipeline: Readonly<Pipeline>): Plan {
-  let plan = plans.get(pipeline);
-  if (!plan) plans.set(pipeline, plan = new Plan(configOf(pipeline)));
+  const plan = plans.get(pipeline) ?? new Plan(configOf(pipeline));
+  if (hostedCountIn(pipeline.config) > 0) plans.set(pipeline, plan);
   return plan;
 }
 

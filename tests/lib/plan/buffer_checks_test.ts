@@ -4,7 +4,7 @@ import {
   bufferUpdateFaults,
   needsEmptyBuffer,
 } from "../../../lib/plan/buffer_checks.ts";
-import { planOf } from "../../../lib/plan/plan.ts";
+import { Plan, planOf } from "../../../lib/plan/plan.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { edge, pipelineConfig, stage } from "../../fixtures/flow/pipelines.ts";
 
@@ -85,4 +85,14 @@ Deno.test("bufferUpdateFaults() allows a new layout only for a drained buffer", 
     { stages: [stage("in", "source"), stage("added", "source")] },
   );
   assertEquals(faults(false, harmless, "7 bytes"), "");
+});
+
+Deno.test("bufferUpdateFaults() refuses to replace a stored buffer that it cannot read", () => {
+  const before = new Plan(buffered({ servers: "later", drain: true }));
+  const after = planOf(buffered());
+  assertEquals(needsEmptyBuffer(before, after), false);
+  assertEquals(
+    textOf(bufferUpdateFaults(before, after, undefined)),
+    "buffer.jetstream.servers must be a list that is not empty",
+  );
 });
