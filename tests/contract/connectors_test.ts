@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { builtins } from "../../lib/connector/builtin/connectors.ts";
-import { rolesOf } from "../../lib/connector/definition.ts";
+import { type Connector, rolesOf } from "../../lib/connector/definition.ts";
 import { subjectsIn } from "./acceptance/accept.ts";
 
 Deno.test("every connector has a subject for each of its roles in tests/contract/connectors", async () => {
@@ -8,14 +8,14 @@ Deno.test("every connector has a subject for each of its roles in tests/contract
     .filter(({ source }) => source?.options.type.fields["existing_rows"])
     .map(({ name }) => name);
   for (const connector of builtins) {
-    const { name, sink } = connector;
+    const { name } = connector;
     const [subject] = await subjectsIn(
       new URL(`./connectors/${name}_test.ts`, import.meta.url),
     );
     assertEquals(
       (["source", "sink", "lookup", "mirror"] as const)
         .filter((role) => subject?.[role]),
-      [...rolesOf(connector), ...sink?.loadMirror ? ["mirror"] : []],
+      partsOf(connector),
       `the roles in the subject of "${name}"`,
     );
     if (!subject?.mirror) continue;
@@ -26,3 +26,14 @@ Deno.test("every connector has a subject for each of its roles in tests/contract
     );
   }
 });
+
+/** A sink with one driver for both purposes is only a mirror. */
+function partsOf(connector: Connector): string[] {
+  const { load, loadMirror } = connector.sink ?? {};
+  return [
+    ...rolesOf(connector).filter((role) =>
+      role !== "sink" || load !== loadMirror
+    ),
+    ...loadMirror ? ["mirror"] : [],
+  ];
+}

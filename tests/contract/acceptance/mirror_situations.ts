@@ -90,8 +90,10 @@ export const mirrorSituations = {
     await mirror.create("items");
     await mirror.apply();
     await mirror.equal("items");
-    await mirror.create("others");
-    await source.run("alter table items add column n int default 7");
+    // A running source takes some seconds to find a new table.
+    await mirror.paused(() => mirror.create("others"));
+    await source.run(`alter table items add column n int default 7;
+      update items set n = 8 where id = 1`);
     await mirror.equal("items");
     await source.widen("items", "n");
     await source.run(`alter table items drop column name;
