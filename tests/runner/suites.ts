@@ -8,7 +8,7 @@ export type Suite = "quick" | "long" | "connectors";
 
 /** The files without a server that are too slow for the quick suite. Each run prints its slowest files. */
 export const slowFiles: readonly string[] = [
-  "connectors/hosting/hosting",
+  "connectors/hosting/faults",
   "connectors/pipelines/dedupe",
   "integration/certificates",
   "integration/cluster_removal",

@@ -5,34 +5,14 @@ import {
   assertMatch,
   assertStringIncludes,
 } from "@std/assert";
-import { globSync } from "node:fs";
-import config from "../../../deno.json" with { type: "json" };
 import { pause } from "../../../lib/base/pause.ts";
 import { serveSink } from "../../../lib/connector/kit/serve_sink.ts";
 import { serveSource } from "../../../lib/connector/kit/serve_source.ts";
 import { ctl } from "../../fixtures/process/ctl.ts";
-import { freePorts } from "../../fixtures/process/free_ports.ts";
-import { inFolder } from "../../fixtures/process/in_folder.ts";
-import {
-  HostedRouter,
-  onLoopback,
-} from "../../fixtures/routers/hosted_router.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { pageExample } from "../recipes/page_example.ts";
-
-function ticks(options: string): string {
-  return `id: ticks
-enabled: true
-stages:
-  - { id: clock, connector: { generate: { ${options} } } }
-  - { id: out, connector: log }
-edges: [clock -> out]
-`;
-}
-
-function upTo(count: number): string[] {
-  return Array.from({ length: count }, (_, at) => `${at + 1}`);
-}
+import { ticks, upTo } from "./ticks.ts";
 
 Deno.test("a hosted source continues at its cursor after an update and a restart, and starts again after a reset", async () => {
   const counting = (count: number) =>
@@ -118,113 +98,6 @@ Deno.test("a connector gets only the secrets that the operator has granted, and 
   );
 });
 
-async function withCrashingSink(folder: string): Promise<HostedRouter> {
-  const driver = import.meta.resolve(
-    "../../../lib/connector/builtin/log/sink.ts",
-  );
-  const imports = {
-    ...config.imports,
-    [driver]: import.meta.resolve("../../fixtures/drivers/crashing_sink.ts"),
-  };
-  await Deno.writeTextFile(`${folder}/map.json`, JSON.stringify({ imports }));
-  return await HostedRouter.start({
-    deno: [...onLoopback, "--frozen", `--import-map=${folder}/map.json`],
-  });
-}
-
-Deno.test("a connector that fills its heap loses no record", () =>
-  inFolder(async (folder) => {
-    await using router = await withCrashingSink(folder);
-    await Deno.writeTextFile(`${router.folder}/fill`, "");
-    await router.apply(
-      ticks('count: 2, rate: 1000, template: "{{n}}"')
-        .replace("log", "log, retry: { attempt_timeout: 5s }"),
-    );
-    await until(() => router.logged.includes("2"));
-    assertEquals([...new Set(router.logged)], upTo(2));
-  }));
-
-Deno.test("a connector that crashes or blocks shows in the status, restarts without a loss, and leaves the Worker of the others", () =>
-  inFolder(async (folder) => {
-    await using router = await withCrashingSink(folder);
-    const others = ["a", "b", "c"];
-    await router.apply(
-      others.map((id) =>
-        ticks(`rate: 20, template: "${id}{{n}}"`).replace("ticks", id)
-      ).join("---\n"),
-    );
-    const arrived = (
-      id: string,
-    ) => [
-      ...new Set(
-        router.logged.flatMap((text) =>
-          new RegExp(`^${id}(\\d+)$`).exec(text)?.[1] ?? []
-        ),
-      ),
-    ];
-    await until(() => others.every((id) => arrived(id).length > 0));
-    await Deno.writeTextFile(`${router.folder}/crash`, "");
-    await router.apply(
-      ticks('rate: 1000, count: 2, template: "{{n}}"').replace(
-        "log",
-        "log, retry: { attempt_timeout: 5s }",
-      ),
-    );
-    await until(() =>
-      router.process.lines.filter((line) =>
-        line.includes("Connector restarts stage=ticks/")
-      )
-        .length >= 5
-    );
-    assertStringIncludes(
-      (await router.ctl("status", "ticks")).stdout,
-      "Connector log crashed: a bug in a library",
-    );
-    await Deno.rename(`${router.folder}/crash`, `${router.folder}/block`);
-    const before = router.process.lines.length;
-    await router.process.line("its thread was blocked");
-    await Deno.remove(`${router.folder}/block`);
-    await until(() => arrived("").length === 2);
-    assertEquals(arrived(""), upTo(2));
-    for (const id of others) {
-      await until(() => arrived(id).length >= 200);
-      assertEquals(arrived(id), upTo(arrived(id).length));
-    }
-    assertEquals(
-      router.process.lines.slice(before).filter((line) =>
-        /Connector restarts stage=[abc]/.test(line)
-      ),
-      [],
-    );
-  }));
-
-Deno.test("a router fetches the library of a connector only when a pipeline names it", () =>
-  inFolder(async (cache) => {
-    const libraries = (): string[] =>
-      globSync(`${cache}/npm/*/{*,@*/*}/[0-9]*`).map((path) =>
-        path.split("/").at(-2)!
-      )
-        .filter((name) =>
-          /kafka|postgres|^pg|jetstream|redis|aws4|vega/.test(name)
-        );
-    // The environment can have a proxy or a registry of its own.
-    await using router = await HostedRouter.start({
-      env: { ...Deno.env.toObject(), DENO_DIR: cache },
-    });
-    await router.apply(ticks("count: 1"));
-    await until(() => router.logged.length === 1);
-    assertEquals(libraries(), []);
-    const [port] = freePorts(1);
-    const postgres =
-      `{ postgres: { url: "postgres://127.0.0.1:${port}/a", table: a } }`;
-    assertStringIncludes(
-      await router.apply(ticks("").replace("log", postgres)),
-      'Stage "out": not checked',
-    );
-    await until(() => libraries().length > 0);
-    assertEquals(libraries(), ["postgres"]);
-  }));
-
 Deno.test("a service with cursors continues after its last settled record", async () => {
   await using router = await HostedRouter.start();
   await router.apply(
@@ -252,33 +125,6 @@ Deno.test("a service with cursors continues after its last settled record", asyn
     );
     assertEquals(router.logged, upTo(count));
   }
-});
-
-Deno.test("another router continues a hosted source when its router is killed", async () => {
-  const addresses = freePorts(3).map((port) => `127.0.0.1:${port}`);
-  const peers = addresses.map((address, at) => `${at + 1}=${address}`).join();
-  await using stack = new AsyncDisposableStack();
-  const routers = await Promise.all(
-    addresses.map(async (address, at) =>
-      stack.use(
-        await HostedRouter.start({
-          args: [
-            `--node-id=${at + 1}`,
-            `--raft-addr=${address}`,
-            `--peers=${peers}`,
-          ],
-        }),
-      )
-    ),
-  );
-  await routers[0]!.apply(ticks('rate: 1000, count: 4000, template: "{{n}}"'));
-  const owner = () => routers.find(({ logged }) => logged.includes("2000"));
-  await until(() => owner() !== undefined);
-  owner()!.process.signal("SIGKILL");
-  const all = () => routers.flatMap(({ logged }) => logged);
-  await until(() => all().includes("4000"));
-  assertEquals(new Set(all()), new Set(upTo(4_000)));
-  assert(all().length < 6_000, "the next router must start at the cursor");
 });
 
 Deno.test("a router with scoped permissions names the one that connectors need, and then runs them", async () => {
