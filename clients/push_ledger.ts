@@ -8,23 +8,19 @@ import {
   invalidArgument,
   quote,
 } from "../lib/base/errors.ts";
-import { pushBatchBytes } from "./limits.ts";
 import { requiredObject } from "../lib/base/options.ts";
-import { codecOf, type MessageInit } from "../proto/codec.ts";
+import type { MessageInit } from "../proto/codec.ts";
 import type {
   Record,
   RecordId,
   RecordRange,
 } from "../proto/messages/common.ts";
 import { AckStatus } from "../proto/messages/source.ts";
-import { schema } from "../proto/schema.ts";
-import { rangesOf, RefusedRecords } from "./refused_records.ts";
+import { recordCodec } from "../proto/shared_codecs.ts";
+import { pushBatchBytes } from "./limits.ts";
 import type { PushAck } from "./push_wire.ts";
 import { recordBytes } from "./record_bytes.ts";
-
-const recordCodec = codecOf<Record>(
-  schema.lookupType("conveyor.common.Record"),
-);
+import { rangesOf, RefusedRecords } from "./refused_records.ts";
 
 /** Result of one pushed record. */
 export interface RecordOutcome {

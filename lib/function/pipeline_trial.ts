@@ -2,12 +2,8 @@
  * Runs records through the flow of a router, in memory. The caller takes the place of the sources and
  * the sinks, so a trial opens no connector and calls no service.
  */
-import { codecOf, type MessageInit } from "../../proto/codec.ts";
-import type {
-  Record,
-  RecordBatch,
-  RecordId,
-} from "../../proto/messages/common.ts";
+import type { MessageInit } from "../../proto/codec.ts";
+import type { Record, RecordId } from "../../proto/messages/common.ts";
 import {
   type SinkServiceMethods,
   WriteStatus,
@@ -16,8 +12,8 @@ import {
   type TransformServiceMethods,
   TransformStatus,
 } from "../../proto/messages/transform.ts";
-import { schema } from "../../proto/schema.ts";
 import { serviceOf } from "../../proto/service.ts";
+import { batchCodec, recordCodec } from "../../proto/shared_codecs.ts";
 import { systemClock } from "../base/clock.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
 import { inTime } from "../base/pause.ts";
@@ -44,12 +40,6 @@ import {
 } from "./hosted_function.ts";
 import { trialWaitMs } from "./limits.ts";
 
-const recordCodec = codecOf<Record>(
-  schema.lookupType("conveyor.common.Record"),
-);
-const batchCodec = codecOf<RecordBatch>(
-  schema.lookupType("conveyor.common.RecordBatch"),
-);
 const { processBatch } =
   serviceOf<TransformServiceMethods>("conveyor.transform.TransformService")
     .methods;

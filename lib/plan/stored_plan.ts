@@ -1,20 +1,15 @@
 /** The configuration and the plan of a pipeline in the replicated state. */
-import { codecOf } from "../../proto/codec.ts";
 import type { PipelineConfig } from "../../proto/messages/router.ts";
 import type { Pipeline } from "../../proto/messages/state.ts";
-import { schema } from "../../proto/schema.ts";
+import { configCodec } from "../../proto/shared_codecs.ts";
 import { hostedCountIn } from "../metadata/state/pipeline_outline.ts";
 import { Plan } from "./plan.ts";
-
-const codec = codecOf<PipelineConfig>(
-  schema.lookupType("conveyor.router.PipelineConfig"),
-);
 
 /** The state replaces the object of a pipeline at each change. */
 const plans = new WeakMap<Readonly<Pipeline>, Plan>();
 
 export function configOf(pipeline: Readonly<Pipeline>): PipelineConfig {
-  return { ...codec.decode(pipeline.config), enabled: pipeline.enabled };
+  return { ...configCodec.decode(pipeline.config), enabled: pipeline.enabled };
 }
 
 /** Each version of a hosted pipeline is read once. Other plans are not kept, because there can be thousands. */

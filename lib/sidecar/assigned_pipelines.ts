@@ -4,13 +4,12 @@
  * Records that do not settle in time return to their senders, which still have them. A disabled
  * pipeline drains without a time limit, as no other sidecar would finish it.
  */
-import { codecOf } from "../../proto/codec.ts";
 import type { PipelineConfig } from "../../proto/messages/router.ts";
 import type {
   PipelineAssignment,
   SidecarCommand,
 } from "../../proto/messages/sidecar.ts";
-import { schema } from "../../proto/schema.ts";
+import { configCodec } from "../../proto/shared_codecs.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { sameBytes } from "../base/same_bytes.ts";
@@ -21,10 +20,6 @@ import { compilePipeline } from "../records/pipeline/pipeline.ts";
 import { placedPipeline } from "../records/pipeline/placed_pipeline.ts";
 import { disabledPipelinesKeptMax } from "./limits.ts";
 import type { RoutingTable } from "./routing_table.ts";
-
-const configCodec = codecOf<PipelineConfig>(
-  schema.lookupType("conveyor.router.PipelineConfig"),
-);
 
 /** The parts of the flow that run pipelines. */
 export type PipelineRunner = Pick<

@@ -1,21 +1,18 @@
 /**
  * Stores the dead letters of a sidecar in the cluster, as a pod has no disk that outlives it. A
  * record is settled when a router has stored its dead letter. Until then its stage keeps the
- * record.
+ * recordCodec.
  */
 import type { DeadLetterClient } from "../../clients/dead_letter_client.ts";
-import { codecOf, type MessageInit } from "../../proto/codec.ts";
-import type { Record } from "../../proto/messages/common.ts";
+import type { MessageInit } from "../../proto/codec.ts";
 import type { DeadLetter } from "../../proto/messages/dead_letters.ts";
-import { schema } from "../../proto/schema.ts";
+import { recordCodec } from "../../proto/shared_codecs.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Random } from "../base/random.ts";
+import { timestampOf } from "../base/wire_time.ts";
 import { LetterIds } from "../records/dead_letters/letter_id.ts";
 import type { DeadLetterPort, FailedRecord } from "../records/flow/ports.ts";
 import { letterBytesAtOnce } from "../records/limits.ts";
-import { timestampOf } from "../base/wire_time.ts";
-
-const record = codecOf<Record>(schema.lookupType("conveyor.common.Record"));
 
 export class ClusterLetters implements DeadLetterPort {
   readonly #letters: Pick<DeadLetterClient, "keep">;
@@ -93,8 +90,8 @@ function messageOf(letter: FailedRecord): MessageInit<DeadLetter> {
   const fits = sourceRecord &&
     sourceRecord.length + letter.record.length <= letterBytesAtOnce;
   return {
-    record: record.decode(letter.record),
-    ...fits && { sourceRecord: record.decode(sourceRecord) },
+    record: recordCodec.decode(letter.record),
+    ...fits && { sourceRecord: recordCodec.decode(sourceRecord) },
     pipelineId,
     stageId,
     errorCode,

@@ -2,26 +2,22 @@
  * Replays dead letters for a router, if the services of their stages are in pods. If a replay fails
  * again, the dead letter returns with the answer. The router still has the original.
  */
-import { Code, ConveyorError, invalidArgument } from "../base/errors.ts";
-import type { Flow } from "../records/flow/flow.ts";
-import type { Handover } from "../records/flow/admission/receiver.ts";
-import type { ReplayOutcome } from "../records/flow/admission/replayer.ts";
-import { msOf } from "../base/wire_time.ts";
-import { codecOf, type MessageInit } from "../../proto/codec.ts";
-import type { DeadLetter } from "../../proto/messages/dead_letters.ts";
+import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
+import type { DeadLetter } from "../../proto/messages/dead_letters.ts";
 import {
   AckStatus,
   type ReceiveRecordsResponse,
   type ReplayedLetter,
 } from "../../proto/messages/sidecar.ts";
 import { RecordView } from "../../proto/record_view.ts";
-import { schema } from "../../proto/schema.ts";
+import { recordCodec } from "../../proto/shared_codecs.ts";
+import { Code, ConveyorError, invalidArgument } from "../base/errors.ts";
+import { msOf } from "../base/wire_time.ts";
+import type { Handover } from "../records/flow/admission/receiver.ts";
+import type { ReplayOutcome } from "../records/flow/admission/replayer.ts";
+import type { Flow } from "../records/flow/flow.ts";
 import type { ClusterLetters } from "./cluster_letters.ts";
-
-const recordCodec = codecOf<Record>(
-  schema.lookupType("conveyor.common.Record"),
-);
 
 /**
  * Replays one dead letter. Resolves when its record is settled, or with the reason if it was

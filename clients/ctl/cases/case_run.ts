@@ -14,14 +14,14 @@ import type {
   CompiledPipeline,
   LookupStage,
 } from "../../../lib/records/pipeline/types.ts";
-import { codecOf, type MessageInit } from "../../../proto/codec.ts";
-import type { Record, RecordBatch } from "../../../proto/messages/common.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
+import type { Record } from "../../../proto/messages/common.ts";
 import {
   type LookupServiceMethods,
   LookupStatus,
 } from "../../../proto/messages/lookup.ts";
-import { schema } from "../../../proto/schema.ts";
 import { serviceOf } from "../../../proto/service.ts";
+import { batchCodec } from "../../../proto/shared_codecs.ts";
 import { inputFlags, readRecords } from "../records/record_input.ts";
 import { sourceReading } from "../records/source_reading.ts";
 import type { Case } from "./case_file.ts";
@@ -29,9 +29,6 @@ import type { LookupStandIn } from "./case_reader.ts";
 import { type Actual, differences, matches } from "./comparison.ts";
 import { type Mapping, scalarText } from "./values.ts";
 
-const batchCodec = codecOf<RecordBatch>(
-  schema.lookupType("conveyor.common.RecordBatch"),
-);
 const { batchLookup } =
   serviceOf<LookupServiceMethods>("conveyor.lookup.LookupService").methods;
 

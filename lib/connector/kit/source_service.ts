@@ -4,7 +4,7 @@
  * it, unless the source has `waitsAtLargeRecord`.
  */
 import { recordBytes } from "../../../clients/record_bytes.ts";
-import { codecOf, type MessageInit } from "../../../proto/codec.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   Record,
   RecordBatch,
@@ -16,16 +16,16 @@ import {
   type RecordAck,
   type SourceServiceMethods,
 } from "../../../proto/messages/source.ts";
-import { schema } from "../../../proto/schema.ts";
 import { type Service, serviceOf } from "../../../proto/service.ts";
+import { batchCodec } from "../../../proto/shared_codecs.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import { largeRecordMessage } from "../../records/large_record.ts";
 import {
   pullBatchBytes,
   pullBatchRecords,
   recordsInFlightMax,
 } from "../../records/limits.ts";
-import { largeRecordMessage } from "../../records/large_record.ts";
 import { batchedRecords, type Yielded } from "./batched_records.ts";
 import type { ResolvedConnectorOptions } from "./serve.ts";
 import type { PullStart, SourceHandlers } from "./serve_source.ts";
@@ -34,9 +34,6 @@ export const sourceService: Service<SourceServiceMethods> = serviceOf(
   "conveyor.source.SourceService",
 );
 const { methods } = sourceService;
-const batchCodec = codecOf<RecordBatch>(
-  schema.lookupType("conveyor.common.RecordBatch"),
-);
 
 /** A source whose records have their numbers. */
 export interface NumberedSource

@@ -3,14 +3,13 @@
  * select, and their order. `lib/records/pipeline` refuses configurations with a cycle. If one is stored
  * anyway, the edges that close the cycle are left out, so that no walk over an outline is endless.
  */
-import { codecOf } from "../../../proto/codec.ts";
 import {
   type PipelineConfig,
   type Stage,
   StageType,
 } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
-import { schema } from "../../../proto/schema.ts";
+import { configCodec } from "../../../proto/shared_codecs.ts";
 import { WireError } from "../../../proto/wire.ts";
 
 /** The parts of a stage that the state needs. */
@@ -80,10 +79,6 @@ export function isHosted(stage: Stage): boolean {
     stage.dedupe !== undefined;
 }
 
-const codec = codecOf<PipelineConfig>(
-  schema.lookupType("conveyor.router.PipelineConfig"),
-);
-
 /**
  * Outlines by configuration. A pipeline keeps the same bytes until its configuration is updated.
  */
@@ -114,7 +109,7 @@ function read(config: Uint8Array): StageOutline[] {
 /** A stored configuration. Undefined if it cannot be read. */
 export function storedConfig(config: Uint8Array): PipelineConfig | undefined {
   try {
-    return codec.decode(config);
+    return configCodec.decode(config);
   } catch (error) {
     if (error instanceof WireError) return undefined;
     throw error;

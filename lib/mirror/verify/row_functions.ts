@@ -2,11 +2,10 @@
  * Runs the functions before a mirror over rows of the source, in processes of their own. Each row gives
  * one record: the function's output, or a delete if the row is dropped.
  */
-import { codecOf } from "../../../proto/codec.ts";
-import type { Record, RecordBatch } from "../../../proto/messages/common.ts";
+import type { Record } from "../../../proto/messages/common.ts";
 import type { TransformServiceMethods } from "../../../proto/messages/transform.ts";
-import { schema } from "../../../proto/schema.ts";
 import { serviceOf } from "../../../proto/service.ts";
+import { batchCodec } from "../../../proto/shared_codecs.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { SourceRows } from "../../connector/inspection.ts";
 import { BatchView } from "../../data/batch_view.ts";
@@ -23,9 +22,6 @@ export interface RowFunction {
   readonly port: TransformPort;
 }
 
-const batchCodec = codecOf<RecordBatch>(
-  schema.lookupType("conveyor.common.RecordBatch"),
-);
 const { processBatch } =
   serviceOf<TransformServiceMethods>("conveyor.transform.TransformService")
     .methods;

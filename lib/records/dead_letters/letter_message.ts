@@ -7,10 +7,10 @@ import { codecOf, type MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
 import { schema } from "../../../proto/schema.ts";
-import type { KeptLetter } from "./letter.ts";
+import { recordCodec } from "../../../proto/shared_codecs.ts";
 import { timestampOf } from "../../base/wire_time.ts";
+import type { KeptLetter } from "./letter.ts";
 
-const record = codecOf<Record>(schema.lookupType("conveyor.common.Record"));
 const message = codecOf<DeadLetter>(
   schema.lookupType("conveyor.router.DeadLetter"),
 );
@@ -23,7 +23,7 @@ export function encodeLetter(
   letter: KeptLetter,
   bytesMax: number,
 ): Uint8Array {
-  const decoded = record.decode(letter.record);
+  const decoded = recordCodec.decode(letter.record);
   const whole = message.encode(messageOf(letter, decoded));
   if (whole.length <= bytesMax) return whole;
   return message.encode({

@@ -1,7 +1,7 @@
 /**
  * Sends dead letters to a sink service, if a pipeline names one instead of the store of the node.
  * Each is sent as the failed record, with the failure in its metadata. The router deletes its copy
- * when the sink has confirmed the record.
+ * when the sink has confirmed the recordCodec.
  */
 import { codecOf } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
@@ -12,23 +12,23 @@ import {
   WriteStatus,
 } from "../../../proto/messages/sink.ts";
 import { schema } from "../../../proto/schema.ts";
-import type {
-  FailedRecord,
-  ServiceDirectory,
-  ServiceInstance,
-} from "../flow/ports.ts";
-import type { ServiceSelection } from "../pipeline/types.ts";
-import { blame } from "../../base/retry.ts";
+import { recordCodec } from "../../../proto/shared_codecs.ts";
 import {
   asConveyorError,
   Code,
   ConveyorError,
   quote,
 } from "../../base/errors.ts";
+import { blame } from "../../base/retry.ts";
+import type {
+  FailedRecord,
+  ServiceDirectory,
+  ServiceInstance,
+} from "../flow/ports.ts";
 import { attemptTimeoutMs } from "../limits.ts";
+import type { ServiceSelection } from "../pipeline/types.ts";
 import type { LetterSinkPort } from "./letter.ts";
 
-const record = codecOf<Record>(schema.lookupType("conveyor.common.Record"));
 const writeRequest = codecOf<WriteBatchRequest>(
   schema.lookupType("conveyor.sink.WriteBatchRequest"),
 );
@@ -156,7 +156,7 @@ function outcomesOf(
   }
   const owed = Map.groupBy(
     letters,
-    (letter) => keyOf(record.decode(letter.record).id),
+    (letter) => keyOf(recordCodec.decode(letter.record).id),
   );
   const taken: FailedRecord[] = [];
   const refused: FailedRecord[] = [];
@@ -173,7 +173,7 @@ function outcomesOf(
 
 /** The record with the failure in its metadata. */
 function withReason(letter: FailedRecord): Record {
-  const decoded = record.decode(letter.record);
+  const decoded = recordCodec.decode(letter.record);
   return {
     ...decoded,
     metadata: {

@@ -1,14 +1,12 @@
 // Pure: no I/O, no clock, no randomness.
 /** Copies a bounded sample of the records that pass a stage. A stage never waits for a tap. */
-import { codecOf, type MessageInit } from "../../../proto/codec.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import type { TailedRecord } from "../../../proto/messages/tail.ts";
 import type { RecordView } from "../../../proto/record_view.ts";
-import { schema } from "../../../proto/schema.ts";
+import { recordCodec } from "../../../proto/shared_codecs.ts";
 import { tailBytesPerSecondMax, tailRecordBytesMax } from "../limits.ts";
 import type { Records } from "./record_buffer.ts";
-
-const codec = codecOf<Record>(schema.lookupType("conveyor.common.Record"));
 
 /** The sample of one reader. */
 export class StageTap {
@@ -35,7 +33,7 @@ export class StageTap {
       this.#records.push(
         bytes > tailRecordBytesMax
           ? { record: startOf(view, i), wholeBytes: bytes }
-          : { record: codec.decode(view.record(i)) },
+          : { record: recordCodec.decode(view.record(i)) },
       );
       this.#recordsLeft--;
       this.#bytesLeft -= Math.min(bytes, tailRecordBytesMax);

@@ -1,7 +1,6 @@
 /** Checks a pipeline before it is proposed. InvalidArgument lists every fault. */
-import { codecOf } from "../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
-import { schema } from "../../../proto/schema.ts";
+import { configCodec } from "../../../proto/shared_codecs.ts";
 import {
   Code,
   ConveyorError,
@@ -21,10 +20,6 @@ import { nameWarnings } from "../../records/pipeline/name_warnings.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { hostedStagesMax } from "../limits.ts";
 
-const codec = codecOf<PipelineConfig>(
-  schema.lookupType("conveyor.router.PipelineConfig"),
-);
-
 /** The plan of a configuration without faults. */
 export function checkedPlan(
   written: PipelineConfig | undefined,
@@ -32,7 +27,7 @@ export function checkedPlan(
   if (written === undefined) {
     throw invalidArgument("config", "must be set", written);
   }
-  const { length } = codec.encode(written);
+  const { length } = configCodec.encode(written);
   if (length > pipelineBytesMax) {
     const rule = `must take at most ${pipelineBytesMax} bytes`;
     throw invalidArgument("config", rule, length);
@@ -71,7 +66,7 @@ export async function checkHosted(
   const stored = own > 0 ? hostedPlans(pipelines.list()) : [];
   const keyed = withOwnKeys(plan, before, stored);
   return {
-    bytes: codec.encode(keyed.config),
+    bytes: configCodec.encode(keyed.config),
     level: keyed.level,
     warnings: [
       ...nameWarnings(config),

@@ -11,7 +11,7 @@ import { systemScheduler } from "../../base/scheduler.ts";
 import type { DriverCalls } from "../../connector/host/worker_calls.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { LocalSource } from "../../records/pull/local_source.ts";
-import { connectorBackoffMsMax } from "../limits.ts";
+import { connectorBackoffMsMax, connectorStepMs } from "../limits.ts";
 import type { Crash } from "./connector_workers.ts";
 import {
   type ConnectorHost,
@@ -147,5 +147,21 @@ export class HostedConnector {
     await driver.close();
     const isCurrent = await started?.catch(() => {}) === driver;
     if (isCurrent && this.#driver === started) this.#driver = undefined;
+  }
+}
+
+/** Starts a driver for one step of an operator's command, and closes it afterwards. */
+export async function runStep<Name extends keyof DriverCalls>(
+  host: ConnectorHost,
+  stage: ConnectorStage,
+  name: Name,
+  request?: Parameters<DriverCalls[Name]>[0],
+  timeoutMs = connectorStepMs,
+): Promise<Awaited<ReturnType<DriverCalls[Name]>>> {
+  const connector = new HostedConnector(stage, host);
+  try {
+    return await connector.call(name, request, { timeoutMs });
+  } finally {
+    await connector.close();
   }
 }

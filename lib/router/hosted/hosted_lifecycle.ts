@@ -21,7 +21,6 @@ import type {
   SourceTables,
   StageName,
 } from "../../connector/contract.ts";
-import type { DriverCalls } from "../../connector/host/worker_calls.ts";
 import { HostedFunction } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
@@ -43,14 +42,9 @@ import { mirrorSource } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
-import {
-  applyStepMs,
-  connectorStepMs,
-  keptWaitMs,
-  verifyRunsMax,
-} from "../limits.ts";
-import { HostedConnector } from "./hosted_connector.ts";
-import { acceptGaps, type MirrorCopies, recopy } from "./mirror_copies.ts";
+import { applyStepMs, keptWaitMs, verifyRunsMax } from "../limits.ts";
+import { runStep } from "./hosted_connector.ts";
+import { acceptGaps, recopy } from "./mirror_copies.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 
@@ -117,7 +111,9 @@ export class HostedLifecycle {
         if (options === stage.options) {
           return;
         }
-        await this.#step(stage, "update", options, applyStepMs).catch(() => {});
+        await runStep(this.#host, stage, "update", options, applyStepMs).catch(
+          () => {},
+        );
       }),
     );
   }
@@ -128,7 +124,13 @@ export class HostedLifecycle {
     const waitMs = plan.config.enabled ? keptWaitMs : 0;
     const found = await Promise.all(
       sourcesThatCreate(plan).map(async (stage) => {
-        const warning = await this.#step(stage, "kept", waitMs, applyStepMs)
+        const warning = await runStep(
+          this.#host,
+          stage,
+          "kept",
+          waitMs,
+          applyStepMs,
+        )
           .catch((error) => `Changes may not be kept yet. ${messageOf(error)}`);
         return warning ? [`Stage ${quote(stage.stageId)}: ${warning}`] : [];
       }),
@@ -141,7 +143,7 @@ export class HostedLifecycle {
     wanted: Recopy,
     signal: AbortSignal,
   ): Promise<readonly string[]> {
-    return recopy(this.#copies(plan), wanted, signal);
+    return recopy(this.#host, plan, wanted, signal);
   }
 
   acceptGaps(
@@ -149,7 +151,7 @@ export class HostedLifecycle {
     stageId: string,
     signal: AbortSignal,
   ): Promise<readonly OpenGaps[]> {
-    return acceptGaps(this.#copies(plan), stageId, signal);
+    return acceptGaps(this.#host, plan, stageId, signal);
   }
 
   /** Compares the mirrors of a pipeline with their sources, until `signal` aborts. */
@@ -177,7 +179,7 @@ export class HostedLifecycle {
     return this.#eachCreator(
       plan,
       (stage, created) =>
-        this.#step(stage, "holds").catch((error) =>
+        runStep(this.#host, stage, "holds").catch((error) =>
           `${created} may hold records (${messageOf(error)})`
         ),
     );
@@ -188,7 +190,7 @@ export class HostedLifecycle {
     return this.#eachCreator(
       plan,
       (stage, created) =>
-        this.#step(stage, "remove").catch((error) => {
+        runStep(this.#host, stage, "remove").catch((error) => {
           const reason = messageOf(error);
           log.warn("Cannot remove what a deleted pipeline created", {
             pipeline: plan.config.id,
@@ -198,16 +200,6 @@ export class HostedLifecycle {
           return `Cannot remove ${created}, so remove it by hand: ${reason}`;
         }),
     );
-  }
-
-  #copies(plan: Plan): MirrorCopies {
-    const sources = mirrorFeeds(plan).map((stage) =>
-      [
-        stage.stageId,
-        (wanted: Recopy) => this.#step(stage, "recopy", wanted),
-      ] as const
-    );
-    return { plan, gaps: this.gaps, sources: new Map(sources) };
   }
 
   /** A mirror that comes back has its old tables, so nothing else shows what it has missed. */
@@ -255,15 +247,11 @@ export class HostedLifecycle {
     try {
       const warnings = stage.kind === "function"
         ? await checkFunction(stage, this.#host)
-        : await this.#step(
-          stage,
-          "check",
-          {
-            source: await this.#tablesFor(plan, stage),
-            sinks: ownSinks(plan, stage.stageId),
-            holdsPort: !!before && holdsPort(before, plan, stage),
-          },
-        );
+        : await runStep(this.#host, stage, "check", {
+          source: await this.#tablesFor(plan, stage),
+          sinks: ownSinks(plan, stage.stageId),
+          holdsPort: !!before && holdsPort(before, plan, stage),
+        });
       return { faults: [], warnings: warnings.map(about) };
     } catch (thrown) {
       const { code, message } = asConveyorError(thrown);
@@ -289,21 +277,7 @@ export class HostedLifecycle {
     const sourceId = mirrorSource(plan, stageId);
     const source = hostedStages(plan).find((each) => each.stageId === sourceId);
     if (source?.kind !== "connector") return undefined;
-    return await this.#step(source, "tables").catch(() => undefined);
-  }
-
-  async #step<Name extends keyof DriverCalls>(
-    stage: ConnectorStage,
-    name: Name,
-    request?: Parameters<DriverCalls[Name]>[0],
-    timeoutMs = connectorStepMs,
-  ): Promise<Awaited<ReturnType<DriverCalls[Name]>>> {
-    const connector = new HostedConnector(stage, this.#host);
-    try {
-      return await connector.call(name, request, { timeoutMs });
-    } finally {
-      await connector.close();
-    }
+    return await runStep(this.#host, source, "tables").catch(() => undefined);
   }
 }
 

@@ -1,37 +1,30 @@
 /** Asks the sources of a pipeline's mirrors for new copies. A gap on the way to a mirror always needs one. */
 import { asConveyorError, Code } from "../../base/errors.ts";
 import type { Recopy } from "../../connector/contract.ts";
+import { mirrorFeeds } from "../../plan/hosted_stages.ts";
 import { mirrorStages } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
+import { runStep } from "./hosted_connector.ts";
 import type { OpenGaps } from "./open_gaps.ts";
-import type { ReplicatedGaps } from "./replicated_gaps.ts";
-
-export interface MirrorCopies {
-  readonly plan: Plan;
-  readonly gaps: ReplicatedGaps;
-  /** For each source that feeds a mirror, by its id: sends a request, and returns its tables. */
-  readonly sources: ReadonlyMap<
-    string,
-    (wanted: Recopy) => Promise<readonly string[]>
-  >;
-}
+import type { ConnectorHost } from "./remote_driver.ts";
 
 /** Sends rows again, and accepts the gaps that this mends. Returns the tables. */
 export async function recopy(
-  copies: MirrorCopies,
+  host: ConnectorHost,
+  plan: Plan,
   wanted: Recopy,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const { plan, gaps, sources } = copies;
-  const tables = await request(copies, wanted);
+  const { gaps } = host;
+  const tables = await request(host, plan, wanted);
   if (wanted.keys) return tables;
-  const mended = mirrorStages(plan).union(sources);
+  const mended = mirrorStages(plan).union(feedIds(plan));
   const open = (await gaps.open(plan.config.id, "", signal))
     .filter(({ stageId }) => mended.has(stageId));
   if (open.length === 0) return tables;
   // A gap can concern any table.
   const all = wanted.tables.length > 0
-    ? await request(copies, { tables: [] })
+    ? await request(host, plan, { tables: [] })
     : tables;
   await gaps.accept(open, signal);
   return all;
@@ -39,30 +32,32 @@ export async function recopy(
 
 /** Accepts the gaps of one stage, or of all if `stageId` is empty. Returns them. */
 export async function acceptGaps(
-  copies: MirrorCopies,
+  host: ConnectorHost,
+  plan: Plan,
   stageId: string,
   signal: AbortSignal,
 ): Promise<readonly OpenGaps[]> {
-  const { plan, gaps, sources } = copies;
+  const { gaps } = host;
   const open = await gaps.open(plan.config.id, stageId, signal);
   // A source copies its tables by itself when it passes a gap. A buffer or a mirror cannot.
-  const behind = mirrorStages(plan).difference(sources);
+  const behind = mirrorStages(plan).difference(feedIds(plan));
   if (open.some(({ stageId }) => behind.has(stageId))) {
-    await request(copies, { tables: [] });
+    await request(host, plan, { tables: [] });
   }
   await gaps.accept(open, signal);
   return open;
 }
 
 async function request(
-  { sources }: MirrorCopies,
+  host: ConnectorHost,
+  plan: Plan,
   wanted: Recopy,
 ): Promise<readonly string[]> {
   const tables: string[] = [];
   let notFound: unknown;
-  for (const ask of sources.values()) {
+  for (const source of mirrorFeeds(plan)) {
     try {
-      tables.push(...await ask(wanted));
+      tables.push(...await runStep(host, source, "recopy", wanted));
     } catch (error) {
       // Another source may have the table.
       if (asConveyorError(error).code !== Code.NotFound) throw error;
@@ -71,4 +66,8 @@ async function request(
   }
   if (notFound && tables.length === 0) throw notFound;
   return tables;
+}
+
+function feedIds(plan: Plan): ReadonlySet<string> {
+  return new Set(mirrorFeeds(plan).map(({ stageId }) => stageId));
 }

@@ -15,9 +15,9 @@ import { type Creator, creatorsOf } from "../../plan/hosted_stages.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { failureOf } from "../../records/flow/failure.ts";
 import { writerSuffix } from "../../records/pipeline/buffer_stages.ts";
-import { HostedConnector } from "../hosted/hosted_connector.ts";
+import { runStep } from "../hosted/hosted_connector.ts";
 import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
-import { connectorStepMs, lastingTroubleMs } from "../limits.ts";
+import { lastingTroubleMs } from "../limits.ts";
 import { errorOf, interrupted, type OnceOptions } from "./once_run.ts";
 import { isLasting } from "./stall.ts";
 
@@ -54,7 +54,7 @@ export class BorrowedPlaces {
   async remove(): Promise<readonly string[]> {
     const warnings = await Promise.all(
       this.#places.map(({ stage, created }) =>
-        this.#step(stage, "remove").catch((error) =>
+        runStep(this.#host, stage, "remove").catch((error) =>
           `Cannot remove ${created}, so remove it by hand: ${messageOf(error)}`
         )
       ),
@@ -69,7 +69,7 @@ export class BorrowedPlaces {
     const endMs = systemClock.monotonicMs() + waitMs;
     while (!signal.aborted) {
       try {
-        return await this.#step(stage, "exists");
+        return await runStep(this.#host, stage, "exists");
       } catch (error) {
         const failure = failureOf(asConveyorError(error));
         if (isLasting(failure) || systemClock.monotonicMs() >= endMs) {
@@ -79,18 +79,5 @@ export class BorrowedPlaces {
       await pause(lastingTroubleMs, signal);
     }
     throw interrupted();
-  }
-
-  async #step<Name extends "exists" | "remove">(
-    stage: ConnectorStage,
-    name: Name,
-  ) {
-    const connector = new HostedConnector(stage, this.#host);
-    try {
-      const limits = { timeoutMs: connectorStepMs };
-      return await connector.call(name, undefined, limits);
-    } finally {
-      await connector.close();
-    }
   }
 }
