@@ -6,6 +6,7 @@
  * that is not at the sink.
  */
 import { assert, assertEquals } from "@std/assert";
+import { parseArgs } from "@std/cli";
 import {
   AckStatus,
   AdminClient,
@@ -308,7 +309,8 @@ async function checkEnd(
 }
 
 if (import.meta.main) {
-  const [kills = "20", records = "50000", seed = "1"] = Deno.args;
+  const flags = parseArgs(Deno.args) as { _: unknown[]; seed?: number };
+  const [kills = "20", records = "50000", seed = flags.seed ?? 1] = flags._;
   for (const victim of ["sink", "transform", "router"] as const) {
     const outcome = await runKills({
       victim,

@@ -5,6 +5,7 @@
  * break a cluster with valid ones.
  */
 import { assert, assertEquals } from "@std/assert";
+import { parseArgs } from "@std/cli";
 import {
   AckStatus,
   AdminClient,
@@ -196,7 +197,8 @@ async function checkService(url: string): Promise<void> {
 }
 
 if (import.meta.main) {
-  const [calls = "100000", seed = "1"] = Deno.args;
+  const flags = parseArgs(Deno.args) as { _: unknown[]; seed?: number };
+  const [calls = "100000", seed = flags.seed ?? 1] = flags._;
   const { statuses, rssHalfWay, rssAfter } = await runMutatedCalls({
     calls: Number(calls),
     seed: Number(seed),

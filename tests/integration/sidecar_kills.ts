@@ -6,6 +6,7 @@
  * restarted.
  */
 import { assert, assertEquals } from "@std/assert";
+import { parseArgs } from "@std/cli";
 import { AdminClient, CoordinatorClient, SourceClient } from "@conveyor/grpc";
 import { seededRandom } from "../../lib/base/random.ts";
 import {
@@ -186,7 +187,8 @@ function check(rows: readonly string[], lines: readonly string[]): number {
 }
 
 if (import.meta.main) {
-  const [records = "50000", seed = "1"] = Deno.args;
+  const flags = parseArgs(Deno.args) as { _: unknown[]; seed?: number };
+  const [records = "50000", seed = flags.seed ?? 1] = flags._;
   const outcome = await runSidecarKills({
     records: Number(records),
     victims: [0, 1, 2],
