@@ -58,6 +58,7 @@ export class StoreCopy implements TableCopy, StoreTable {
       `Empty it, change the option "${store.noun}", or set replace_rows: true`;
   }
 
+  /** A new copy makes up for lost changes. */
   async loss(
     { table, notice, isCopied }: ChangeCursor,
   ): Promise<string | undefined> {
@@ -68,7 +69,8 @@ export class StoreCopy implements TableCopy, StoreTable {
     ) {
       return `The ${this.#label} is missing, or has not got the rows that the source has copied`;
     }
-    return await this.#parent.marks.isIntact(table, isCopied)
+    return notice?.kind === "copy" ||
+        await this.#parent.marks.isIntact(table, isCopied)
       ? undefined
       : `The ${this.#label} has lost changes, as after a restore`;
   }
@@ -83,6 +85,7 @@ export class StoreCopy implements TableCopy, StoreTable {
   }
 
   beginCopy({ table }: ChangeCursor): Promise<void> {
+    this.#parent.marks.forget(table);
     return this.#fit(table, { ...this.#claim!, hasCopy: true });
   }
 

@@ -56,7 +56,7 @@ export class StoreTarget implements MirrorTarget {
   readonly marks: Marks;
   /** Shrinks while rows are so large that a read has too many bytes. */
   keysInRead: number = mirrorReadKeysMax;
-  /** The position in the store's `DeleteLog`, and the highest one that this write has reached. */
+  /** The position in the store's `DeleteLog`, and that of the last change of this write. */
   #logged = "";
   #reached = "";
   #hasDeleted = false;
@@ -106,9 +106,12 @@ export class StoreTarget implements MirrorTarget {
     return changes.isBefore(this.#logged);
   }
 
-  /** The present write has a change at this position. */
+  /**
+   * Notes a change of the present write. The position goes down if a buffer repeats records in the middle
+   * of a batch. The rest of that repeat must not be skipped, because its start can undo later changes.
+   */
   reach(position: string, deletes: boolean): void {
-    if (position > this.#reached) this.#reached = position;
+    this.#reached = position;
     this.#hasDeleted ||= deletes;
   }
 

@@ -47,6 +47,23 @@ export const changeSituations = {
     }
   },
 
+  /** A buffer has records twice if its source has started again. The next batch has the rest of the repeat. */
+  async "repeat in the middle of a batch"(target): Promise<void> {
+    const c = target.changes();
+    await using sink = await target.open();
+    await sink.write([...c.start(), c.end()]);
+    const announced = c.announce({ hasCopy: true }), put = c.put({ id: 1 });
+    const afterPut = [c.remove(1), c.put({ id: 2 })];
+    await sink.write([put, ...afterPut, announced, put]);
+    await sink.write(afterPut);
+    assertEquals(await target.rows("id"), ["2"]);
+    const truncate = c.put({}, { op: "truncate" });
+    const afterTruncate = [c.put({ id: 3 }), c.put({ id: 4 })];
+    await sink.write([truncate, ...afterTruncate, truncate]);
+    await sink.write(afterTruncate);
+    assertEquals(await target.rows("id"), ["3", "4"]);
+  },
+
   /** A truncate and the end of a copy remove only older rows, also when they come again. */
   async "removal of old rows"(target): Promise<void> {
     const c = target.changes();
