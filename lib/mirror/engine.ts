@@ -20,9 +20,11 @@ import type { MirrorTarget, TableCopy, TableWriter } from "./target.ts";
 type Writers = Map<SourceTable, TableWriter>;
 
 export class MirrorEngine {
-  /** By the id of the table, with the description that the copy was found for. */
+  /** By the id of the table. `text` is the table's description when its copy was found. */
   readonly #copies = new Map<string, { text: string; copy: TableCopy }>();
+  /** The origin whose history is loaded, and whether the present batch has loaded it. */
   #origin: string | undefined;
+  #hasLoaded = false;
 
   constructor(
     readonly session: MirrorSession,
@@ -32,6 +34,7 @@ export class MirrorEngine {
   /** Resolves when all records are durable. Some of them may have been written before. */
   async write(batch: BatchView, timeoutMs: number): Promise<void> {
     const changes = new ChangeCursor(batch, timeoutMs);
+    this.#hasLoaded = false;
     while (changes.index < batch.count) {
       const { origin } = changes.moveTo(changes.index).table;
       const skipped = new Set<string>();
@@ -90,14 +93,16 @@ export class MirrorEngine {
   ): Promise<TableCopy | undefined> {
     const { table, notice } = changes, { history } = this.session;
     // Another router may have written before a read that announces its tables.
-    if (this.#origin !== table.origin || notice?.kind === "table") {
+    const isDue = notice?.kind === "table" && !this.#hasLoaded;
+    if (isDue || this.#origin !== table.origin) {
       await history.load(this.#origin = table.origin);
+      this.#hasLoaded = true;
     }
     const text = tableText(table), known = this.#copies.get(id);
     const copy = !notice && known?.text === text && !known.copy.isStale
       ? known.copy
       : await this.target.find(table, notice);
-    // A new copy makes up for any loss. It does not for a place that belongs to another.
+    // A new copy makes up for any loss. It cannot help if the place has another owner.
     const loss = !announcesCopy(notice) && !copy.otherOwner &&
       await copy.loss(changes);
     if (loss) {

@@ -7,6 +7,7 @@ export class MirrorSession {
   /** `pipeline/stage`. It stays if the pipeline is deleted and applied again. */
   readonly name: string;
   readonly replacesRows: boolean;
+  /** The step that `takeTime` waits for. */
   longStep: string | undefined;
 
   constructor(

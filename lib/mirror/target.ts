@@ -1,6 +1,6 @@
 /**
- * What the engine needs from the server that keeps a mirror. A target says what it finds and does what it
- * is asked. The engine decides whether a table is written, skipped or refused.
+ * What the engine needs from the server that keeps a mirror. A target only reads and writes.
+ * The engine decides whether a table is written, skipped or refused.
  *
  * A target that can give each row a version only needs a `MirrorStore`.
  */
@@ -21,7 +21,7 @@ export interface MirrorTarget {
   readonly sharedWayOut: string;
   /** For `apply`. Throws if the server or the login cannot work. Returns warnings. */
   check(source: SourceTables | undefined): Promise<readonly string[] | void>;
-  /** Reads the copy of a table, which may be missing. `notice` is the one that comes next. */
+  /** Reads the copy of a table, which may be missing. `notice` is set if the engine follows it next. */
   find(table: TableName, notice?: Notice): Promise<TableCopy>;
   /**
    * Runs `apply`, which passes on the records from the cursor on that have one origin. Resolves when they
@@ -35,7 +35,7 @@ export interface MirrorTarget {
   close(): Soon<void>;
 }
 
-/** The place of one table at the target. Each method with a cursor is about the record there. */
+/** The place of one table at the target. A method with a cursor handles the record at the cursor. */
 export interface TableCopy {
   /** The engine keeps a copy between batches, until this is true or a notice comes. */
   readonly isStale: boolean;
@@ -45,11 +45,11 @@ export interface TableCopy {
   readonly otherOwner: string | undefined;
   /** The message for a place with rows that no mirror wrote. */
   foreignRows(): Soon<string | undefined>;
-  /** Says in a sentence without a full stop why rows are missing that the source does not send again. */
+  /** Describes a loss of rows that the source does not send again. The sentence has no full stop. */
   loss(changes: ChangeCursor): Soon<string | undefined>;
   /** For `apply`. Throws if the mirror could not write here. Returns warnings. */
   check?(): Promise<readonly string[] | void>;
-  /** Takes the place, and creates or migrates it. The notice can be older than what the target has. */
+  /** Takes the place, and creates or migrates it. The target may have later changes than the notice. */
   fit(changes: ChangeCursor, notice: TableNotice): Promise<void>;
   /** All rows of the table follow. */
   beginCopy?(changes: ChangeCursor): Promise<void>;
@@ -70,6 +70,6 @@ export interface TableWriter {
   truncate(): Promise<void>;
   /** Gives `reader` a column for a field that a function has added. */
   addField(name: string): Soon<void>;
-  /** Writes what it has taken. It may also write the changes of other tables. */
+  /** Writes the changes that were added. It may also write the changes of other tables. */
   flush(): Promise<void>;
 }

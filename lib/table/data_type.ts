@@ -10,7 +10,7 @@ export type DataType =
   | BytesType
   | DecimalType
   | ({ readonly kind: "time" } & TimeType)
-  /** A time of day with the offset of its zone. No format counts it. */
+  /** A time of day with the offset of its zone. No format stores it as a number. */
   | { readonly kind: "zonedClock"; readonly digits: number }
   | ({ readonly kind: "number" } & Numbers)
   | { readonly kind: "list" | "map"; readonly item: DataType }
@@ -120,7 +120,7 @@ export function isFloat({ kind }: DataType): boolean {
   return kind === "float" || kind === "double";
 }
 
-/** True if each value is a JSON text that stands for nothing but itself. */
+/** True if each value is a JSON string that no sink converts to a time, a number or bytes. */
 export function isText({ kind }: DataType): boolean {
   return /^(string|enum|uuid|other)$/.test(kind);
 }

@@ -229,6 +229,23 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
   );
 
   await t.step(
+    "lets each query of a notice outlive the timeout of its batch",
+    async () => {
+      const c = new Changes("patient");
+      await using sink = await open("patient");
+      await sink.write(c.start());
+      using holder = await sql.reserve();
+      await holder`begin; lock conveyor.mirror_tables`.simple();
+      const batch = [c.announce(), c.put({ id: 1 })];
+      const message = await stop(sink.write(batch, 300));
+      await holder`commit`;
+      assertStringIncludes(message, "is still migrating");
+      await sink.write(batch);
+      assertEquals(await rows("patient"), ["(1,,)"]);
+    },
+  );
+
+  await t.step(
     "stops at a new foreign key if it may not switch triggers off",
     async () => {
       await sql.unsafe(`create role plain login password 'secret';

@@ -82,14 +82,19 @@ class Journal implements MirrorTarget {
 function trial({ accepts = false, replace_rows = false } = {}) {
   const target = new Journal();
   const gaps = { keep: () => Promise.resolve(), pass: () => Promise.resolve() };
-  const stage = { ...stageOf("shop"), ...accepts && { gaps } };
+  const memory = {
+    loads: 0,
+    load: () => Promise.resolve(void memory.loads++),
+    save: () => Promise.resolve(),
+  };
+  const stage = { ...stageOf("shop"), memory, ...accepts && { gaps } };
   const session = new MirrorSession({ mirror: true, replace_rows }, stage);
   const engine = new MirrorEngine(session, target);
   const write = async (...records: Partial<Record>[]): Promise<string[]> => {
     await engine.write(batchOf(records), 1_000);
     return target.lines.splice(0);
   };
-  return { target, write };
+  return { target, memory, write };
 }
 
 Deno.test("MirrorEngine writes the rows before a notice, a new description or a new origin", async () => {
@@ -116,6 +121,16 @@ Deno.test("MirrorEngine finds a table once for many batches, and of repeats foll
   assertEquals(target.finds, 1);
   target.position = last.metadata!["conveyor.position"]!;
   assertEquals(await write(...old, last), ["fit a", "a 2", "commit first"]);
+});
+
+Deno.test("MirrorEngine loads the history once for each batch that announces tables", async () => {
+  const { memory, write } = trial();
+  const tables = ["a", "b", "c"].map((name) => new Changes(name));
+  for (const loads of [1, 2]) {
+    await write(...tables.map((each) => each.announce()));
+    await write(...tables.map((each) => each.put({ id: 1 })));
+    assertEquals(memory.loads, loads);
+  }
 });
 
 Deno.test("MirrorEngine stops at a loss, and once it is accepted skips that table until its new copy", async () => {

@@ -131,6 +131,7 @@ export class FencedProducer {
 
   /** Resolves when all in-sync replicas have all queued messages. Throws RefusedMessage. */
   async flush(): Promise<void> {
+    if (this.#starts.length === 0) return;
     const timesMs = new Array(this.#starts.length).fill(systemClock.nowMs());
     let queues = [...this.#queues.values()];
     await this.#requireSameTopics(queues);

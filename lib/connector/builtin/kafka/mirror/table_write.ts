@@ -50,7 +50,7 @@ export class TableWrite implements TableWriter {
     Partition,
     Map<string, StoredMessage | undefined>
   >();
-  /** That of the record that is being written. */
+  /** The position of the record that is being written. */
   #position = "";
 
   constructor(target: KafkaTarget, changes: ChangeCursor, topic: MirrorTopic) {

@@ -111,7 +111,9 @@ export class PostgresCopy implements TableCopy {
     const target = this.#name, isOld = position < ledger.position;
     const wanted = { source, target, types, serials, isOld };
     this.#epoch = undefined;
-    const migrations = await migrationsFor(sql, wanted, this.#table);
+    const migrations = await this.#target.atNotice(
+      migrationsFor(sql, wanted, this.#table),
+    );
     if (claim && !claim.lost_changes && migrations.length === 0) return;
     await this.#change("", [
       ...migrations.map((text) => ({ text })),

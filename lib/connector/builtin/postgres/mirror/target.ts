@@ -73,19 +73,8 @@ export class PostgresTarget implements MirrorTarget {
     }
   }
 
-  async find(source: TableName, notice?: Notice): Promise<TableCopy> {
-    const { sql } = this, name = targetOf(this.#options.table, source);
-    const sqlName = sqlNameOf(name), sourceName = sqlNameOf(source);
-    if (notice?.kind === "table") {
-      const isWritten = sqlName === sourceName ||
-        (await claimOf(sql, sourceName))?.mirror === this.session.name;
-      if (isWritten && notice.database === await databaseIdOf(sql)) {
-        throw loopStop(source, name);
-      }
-    }
-    const table = await this.atNotice(readTarget(sql, sqlName));
-    const claim = this.#hasLedger ? await claimOf(sql, sqlName) : undefined;
-    return new PostgresCopy(this, source, name, table, claim);
+  find(source: TableName, notice?: Notice): Promise<TableCopy> {
+    return this.atNotice(this.#find(source, notice));
   }
 
   async write(
@@ -106,7 +95,7 @@ export class PostgresTarget implements MirrorTarget {
     }
   }
 
-  /** Waits for a query. For a notice, it may take as long as a lock or the size of the table needs. */
+  /** Lets the queries of a notice outlive the timeout. They can wait for locks, and a batch can have many. */
   atNotice<T>(work: Promise<T>): Promise<T> {
     const changes = this.transactions?.changes;
     if (!changes?.notice) return work;
@@ -122,6 +111,21 @@ export class PostgresTarget implements MirrorTarget {
 
   close(): Promise<void> {
     return disconnect(this.sql);
+  }
+
+  async #find(source: TableName, notice?: Notice): Promise<TableCopy> {
+    const { sql } = this, name = targetOf(this.#options.table, source);
+    const sqlName = sqlNameOf(name), sourceName = sqlNameOf(source);
+    if (notice?.kind === "table") {
+      const isWritten = sqlName === sourceName ||
+        (await claimOf(sql, sourceName))?.mirror === this.session.name;
+      if (isWritten && notice.database === await databaseIdOf(sql)) {
+        throw loopStop(source, name);
+      }
+    }
+    const table = await readTarget(sql, sqlName);
+    const claim = this.#hasLedger ? await claimOf(sql, sqlName) : undefined;
+    return new PostgresCopy(this, source, name, table, claim);
   }
 
   async #openLedger(origin: string): Promise<void> {
