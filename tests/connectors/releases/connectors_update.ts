@@ -32,11 +32,8 @@ const checksOf: Record<string, (update: Update) => UpdateChecks> = {
   [thirdRelease]: thirdChecks,
 };
 
-/** The numbers that are sent at a time, and those that must pass before and after each update. */
+/** The numbers that are sent at a time. */
 const roundNumbers = 250;
-const stepNumbers = 5_000;
-/** The load waits while the slowest table is this far behind. */
-const lagNumbersMax = 5_000;
 /** The rows that a number becomes, by table. */
 const rowsEach = { from_kafka: 2, from_changes: 1, from_hooks: 2 };
 const note = "Zoë 🦊";
@@ -66,6 +63,7 @@ const released = { package: `${folder}/`, deno: onLoopback };
 await using routers = await RouterCluster.start(3, released);
 const present = { deno: onLoopback };
 const checks = checksOf[release]!({ routers, database, folder, applyLine });
+const { stepNumbers } = checks;
 let sent = 0;
 let isLoading = true;
 
@@ -214,7 +212,7 @@ async function load(): Promise<void> {
       Deno.writeTextFile(`${folder}/numbers.jsonl`, text, { append: true }),
     ]);
     sent += roundNumbers;
-    await delivered(sent - lagNumbersMax);
+    await delivered(sent - stepNumbers);
   }
 }
 

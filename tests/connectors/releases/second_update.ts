@@ -4,6 +4,7 @@ import type { Update, UpdateChecks } from "./update_checks.ts";
 
 export function secondChecks(update: Update): UpdateChecks {
   return {
+    stepNumbers: 5_000,
     beforeLast: () => assertNewOptionsRefused(update),
     atEnd: (sent) => useNewOptions(update, sent),
   };

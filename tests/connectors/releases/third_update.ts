@@ -43,6 +43,8 @@ export function thirdChecks(update: Update): UpdateChecks {
   let steps = 0;
 
   return {
+    stepNumbers: 1_000,
+
     envOf: ({ id }) => ({ KEYS: `127.0.0.1:${ports[id - 1]}` }),
 
     async atStart() {

@@ -20,6 +20,8 @@ export interface Update {
 }
 
 export interface UpdateChecks {
+  /** The numbers that must pass after each restart. The load waits while a table is this far behind. */
+  readonly stepNumbers: number;
   /** More variables of a router. */
   envOf?(node: RouterNode): Record<string, string>;
   /** All routers run the release, and the load has not begun. */
