@@ -2,8 +2,8 @@
  * The replicated state machine. Only commands change it. Nodes that apply the same commands have
  * the same state and make the same snapshot, byte for byte. Its parts offer the read access.
  */
-import type { HeldLease } from "../registry/lease.ts";
 import type { Checkpoint, Pipeline } from "../../../proto/messages/state.ts";
+import type { HeldLease } from "../registry/lease.ts";
 import { encodeAnswer } from "./answer.ts";
 import { applyCommand } from "./apply.ts";
 import type { AssignmentsView } from "./assignments.ts";
@@ -35,23 +35,6 @@ import type {
   StateEvent,
 } from "./types.ts";
 import type { WatermarksView } from "./watermarks.ts";
-
-/** The number of entries of each kind. */
-export interface StateCounts {
-  readonly pipelines: number;
-  readonly services: number;
-  readonly groups: number;
-  readonly sidecars: number;
-  readonly nodes: number;
-  readonly assignments: number;
-  readonly checkpoints: number;
-  /** Partitions with an offset. */
-  readonly offsets: number;
-  /** Partitions with an offset of a group. */
-  readonly groupOffsets: number;
-  /** Partitions with a watermark. */
-  readonly watermarks: number;
-}
 
 /** The result of a command. */
 export interface Applied {
@@ -175,23 +158,6 @@ export class State {
     const { services, sidecars, nodes, restoreParts } = this.#tables;
     return [services, sidecars, nodes, restoreParts]
       .flatMap((holders) => holders.leases());
-  }
-
-  /** The number of entries of each kind. */
-  counts(): StateCounts {
-    const tables = this.#tables;
-    return {
-      pipelines: tables.pipelines.size,
-      services: tables.services.size,
-      groups: tables.groups.size,
-      sidecars: tables.sidecars.size,
-      nodes: tables.nodes.list().length,
-      assignments: tables.assignments.size,
-      checkpoints: tables.checkpoints.size,
-      offsets: tables.offsets.size,
-      groupOffsets: tables.groupOffsets.size,
-      watermarks: tables.watermarks.size,
-    };
   }
 
   /**

@@ -81,7 +81,7 @@ export class BackupHandler implements BackupHandlers {
     // Without an await, so that the snapshot matches its header.
     const { appliedIndex: commitIndex } = this.#replicated.metadata;
     const { term } = this.#replicated.metadata.status();
-    const { services, pipelines } = state.counts();
+    const services = state.services.size, pipelines = state.pipelines.size;
     const createdAtMs = systemClock.nowMs();
     const head = { commitIndex, term, createdAtMs, services, pipelines };
     const bytes = drawn(encodeHead(head), state.snapshot(), signal);
@@ -139,12 +139,11 @@ export class BackupHandler implements BackupHandlers {
   ) => {
     const state = await this.#replicated.upToDate(signal);
     const { metadata } = this.#replicated;
-    const { services, pipelines } = state.counts();
     return {
       commitIndex: BigInt(metadata.appliedIndex),
       term: BigInt(metadata.status().term),
-      serviceCount: services,
-      pipelineCount: pipelines,
+      serviceCount: state.services.size,
+      pipelineCount: state.pipelines.size,
       version: `${snapshotVersion}`,
     };
   };

@@ -1,6 +1,6 @@
 /** Logs the open gaps of the cluster at the start of a router, and again until they are accepted. */
 import type { Clock } from "../../base/clock.ts";
-import { type Log, log } from "../../base/log.ts";
+import { log } from "../../base/log.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { gapLogAgainMs, gapLogLookMs } from "../limits.ts";
@@ -10,7 +10,6 @@ import { openGaps } from "./open_gaps.ts";
 export function logOpenGaps(
   state: GapState,
   { clock, scheduler }: { clock: Clock; scheduler: Scheduler },
-  to: Pick<Log, "warn"> = log,
 ): { close(): void } {
   /** When each stage with open gaps was last logged. */
   let logged = new Map<string, number>();
@@ -22,7 +21,7 @@ export function logOpenGaps(
       const stage = hostedName(pipelineId, stageId);
       const lastMs = before.get(stage) ?? -Infinity;
       const isDue = nowMs - lastMs >= gapLogAgainMs;
-      if (isDue) to.warn("Gap not accepted", { stage, reason: gaps.summary });
+      if (isDue) log.warn("Gap not accepted", { stage, reason: gaps.summary });
       logged.set(stage, isDue ? nowMs : lastMs);
     }
     cancel = scheduler.after(gapLogLookMs, look);

@@ -25,8 +25,8 @@ import type { Output } from "./frame_writer.ts";
 import { fieldsOf } from "./header_fields.ts";
 import type { ReceivedHeaders, SentHeaders } from "./header_fields.ts";
 import { PeerLimits } from "./peer_limits.ts";
-import { Receiver } from "./receiver.ts";
 import { ReceiveWindow } from "./receive_window.ts";
+import { Receiver } from "./receiver.ts";
 import { Sender } from "./sender.ts";
 import { encodeSettings, initialSettings, type Settings } from "./settings.ts";
 import type { StreamState } from "./stream_state.ts";
@@ -206,7 +206,7 @@ export class Connection {
 
   /** Resets a stream that is not open. */
   resetId(id: number, code: number): void {
-    this.sender.frames.numbers(frameTypes.rstStream, id, code);
+    this.sender.frames.number(frameTypes.rstStream, id, code);
   }
 
   /** Called when the peer has reset a stream. */
@@ -285,7 +285,7 @@ export class Connection {
 
   #allow(streamId: number, bytes: number): void {
     if (bytes <= 0) return;
-    this.sender.frames.numbers(frameTypes.windowUpdate, streamId, bytes);
+    this.sender.frames.number(frameTypes.windowUpdate, streamId, bytes);
   }
 
   #sendHeaders(

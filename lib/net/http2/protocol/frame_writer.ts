@@ -67,17 +67,9 @@ export class FrameWriter {
     this.#buffer.set(payload, at);
   }
 
-  /** Adds a frame whose payload is one or two numbers. */
-  numbers(
-    type: number,
-    streamId: number,
-    first: number,
-    second?: number,
-  ): void {
-    const size = second === undefined ? 4 : 8;
-    const at = this.#head(type, 0, streamId, size);
-    this.#number(at, first);
-    if (second !== undefined) this.#number(at + 4, second);
+  /** Adds a frame whose payload is one number. */
+  number(type: number, streamId: number, value: number): void {
+    this.#number(this.#head(type, 0, streamId, 4), value);
   }
 
   /** Adds a header block, in frames of at most `frameBytesMax`. */

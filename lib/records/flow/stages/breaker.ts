@@ -39,11 +39,6 @@ export class Breaker {
     if (this.#failures > 0) this.#probing = true;
   }
 
-  succeeded(): void {
-    this.#failures = 0;
-    this.#probing = false;
-  }
-
   /** Notes a failed call that was the instance's fault. The instance asked for a pause of at least `leastMs`. */
   failed(nowMs: number, random: Random, leastMs?: number): void {
     // Calls that were in flight together also fail together. They count as one failure.
@@ -52,10 +47,5 @@ export class Breaker {
     this.#failures++;
     this.#openUntilMs = nowMs +
       backoffMs(this.#policy, this.#failures, random, leastMs);
-  }
-
-  /** Notes the end of a call that says nothing about the instance. */
-  ended(): void {
-    this.#probing = false;
   }
 }

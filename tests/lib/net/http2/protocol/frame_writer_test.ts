@@ -14,7 +14,7 @@ Deno.test("FrameWriter collects frames, and wakes its owner once for them", () =
   let wakes = 0;
   const writer = new FrameWriter(() => wakes++);
   writer.frame(6, 1, 0, Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8));
-  writer.numbers(3, 5, 0x01020304);
+  writer.number(3, 5, 0x01020304);
   assertEquals(wakes, 1);
   assertEquals(
     written(writer),
@@ -23,7 +23,7 @@ Deno.test("FrameWriter collects frames, and wakes its owner once for them", () =
       frame(3, 0, 5, Uint8Array.of(1, 2, 3, 4)),
     )),
   );
-  writer.numbers(8, 0, 1);
+  writer.number(8, 0, 1);
   assertEquals([wakes, writer.size], [2, 13]);
 });
 

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { Breaker } from "../../../../../lib/records/flow/stages/breaker.ts";
 import { resolveRetryPolicy } from "../../../../../lib/base/retry.ts";
+import { Breaker } from "../../../../../lib/records/flow/stages/breaker.ts";
 
 const policy = resolveRetryPolicy({ initialBackoffMs: 100, maxBackoffMs: 400 });
 const whole = () => 1 - 2 ** -32;
@@ -18,7 +18,7 @@ Deno.test("Breaker blocks calls after a failure, and then allows one test call",
   assertEquals(breaker.waitMs(waitMs), Infinity);
 });
 
-Deno.test("Breaker closes after a success, and waits longer after each failed test call", () => {
+Deno.test("Breaker waits longer after each failed test call", () => {
   const breaker = new Breaker(policy);
   breaker.failed(0, whole);
   const first = breaker.waitMs(0);
@@ -26,12 +26,6 @@ Deno.test("Breaker closes after a success, and waits longer after each failed te
   breaker.failed(first, whole);
   assertEquals(breaker.failures, 2);
   assertEquals(breaker.waitMs(first) > first, true);
-  breaker.succeeded();
-  assertEquals([breaker.failures, breaker.waitMs(0), breaker.allows(0)], [
-    0,
-    0,
-    true,
-  ]);
 });
 
 Deno.test("Breaker waits at least as long as the instance asks", () => {
@@ -48,12 +42,4 @@ Deno.test("Breaker counts calls that fail together as one failure", () => {
   breaker.failed(0, whole);
   breaker.failed(1, whole);
   assertEquals(breaker.failures, 1);
-});
-
-Deno.test("Breaker allows another test call if the last one had no result", () => {
-  const breaker = new Breaker(policy);
-  breaker.failed(0, whole);
-  breaker.called();
-  breaker.ended();
-  assertEquals(breaker.allows(10_000), true);
 });
