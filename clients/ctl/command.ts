@@ -26,5 +26,7 @@ export interface Call {
 export interface Command extends Subcommand {
   /** Output format if none is chosen. @default "table" */
   readonly output?: "yaml";
+  /** Under Node.js, the whole command line is passed to Deno. */
+  readonly needsDeno?: true;
   readonly run: (call: Call) => Promise<void>;
 }

@@ -1,6 +1,5 @@
 /** All commands, in the order of the help. */
 import type { Flag } from "../../lib/cli/flags.ts";
-import { testCommand } from "./cases/command.ts";
 import * as backups from "./cluster/backups.ts";
 import * as cluster from "./cluster/cluster.ts";
 import { createToken } from "./cluster/tokens.ts";
@@ -9,7 +8,7 @@ import { connectorsCommand } from "./connectors/connectors.ts";
 import * as letters from "./letters/letters.ts";
 import { recopyCommand } from "./mirrors/mirrors.ts";
 import { verifyCommand } from "./mirrors/verify.ts";
-import { onceCommand } from "./once/once.ts";
+import { pipelineFlag } from "./pipeline_file/chosen_pipeline.ts";
 import { schemaCommand } from "./pipeline_file/pipeline_schema.ts";
 import { applyCommand } from "./pipelines/apply.ts";
 import { historyCommands } from "./pipelines/history.ts";
@@ -89,11 +88,41 @@ export const commands: readonly Command[] = [
     flags: [{ name: "rate", help: "measure records/s for one second" }],
     run: status,
   },
-  onceCommand,
+  {
+    name: "once",
+    words: ["FILE"],
+    help: "run a pipeline to the end of its input; needs no router",
+    flags: [
+      pipelineFlag,
+      {
+        name: "wait",
+        value: "TIME",
+        help: "how long a server may stay away (default: 1m)",
+      },
+      {
+        name: "replay",
+        value: "FILE",
+        help: "send the refused records of an earlier run, and read no source",
+      },
+    ],
+    needsDeno: true,
+    run: async (call) => (await import("./once/once_job.ts")).runOnce(call),
+  },
   pushCommand,
   tailCommand,
   runCommand,
-  testCommand,
+  {
+    name: "test",
+    words: ["[PATH…]"],
+    help: "run the cases in *.test.yaml on their pipelines; needs no server",
+    flags: [{
+      name: "case",
+      value: "TEXT",
+      help: "only the cases with this text in their name",
+    }],
+    needsDeno: true,
+    run: async (call) => (await import("./cases/suite.ts")).runSuite(call),
+  },
   {
     name: "trace",
     words: ["SOURCE", "NUMBER"],

@@ -1,19 +1,19 @@
 /** Runs one command of `ctl`: reads the command line, and prints results and errors. */
 import manifest from "../../deno.json" with { type: "json" };
 import { ConveyorError, messageOf } from "../../lib/base/errors.ts";
-import { runInDeno } from "../../lib/cli/deno_launcher.ts";
-import { subcommandHelp } from "../../lib/cli/help_text.ts";
-import { readCommandLine } from "../../lib/cli/subcommands.ts";
 import { exitCodeFor } from "../../lib/base/exit_codes.ts";
 import {
   denoVersion,
   print,
   type StandardStream,
 } from "../../lib/base/platform.ts";
+import { runInDeno } from "../../lib/cli/deno_launcher.ts";
+import { subcommandHelp } from "../../lib/cli/help_text.ts";
+import { readCommandLine } from "../../lib/cli/subcommands.ts";
 import type { Call, Command } from "./command.ts";
+import { readText } from "./files.ts";
 import { globalFlags } from "./global_flags.ts";
 import { type Output, printable, render } from "./output.ts";
-import { readText } from "./files.ts";
 import { Session } from "./session.ts";
 
 /** Resolves with the exit code of the process. `program` is its name in the help. */
@@ -42,9 +42,8 @@ export async function runCtl(
       case "run": {
         const { command, words, flags } = line;
         // Only Deno can open a data directory.
-        if (denoVersion === undefined && flags.text("data-dir")) {
-          return await runInDeno();
-        }
+        const needsDeno = command.needsDeno || flags.text("data-dir");
+        if (needsDeno && denoVersion === undefined) return await runInDeno();
         const output = flags.text("output") ?? command.output ?? "table";
         await using session = new Session(flags);
         const call: Call = {

@@ -111,3 +111,12 @@ function shown(value: unknown): string {
 }
 
 configureLog();
+
+/** A `warn` that writes only its first line. */
+export function warningOnce(log: Log): Log["warn"] {
+  let hasWarned = false;
+  return (message, fields) => {
+    if (!hasWarned) log.warn(message, fields);
+    hasWarned = true;
+  };
+}

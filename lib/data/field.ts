@@ -20,7 +20,10 @@ export interface RecordField {
   readonly jsonPath?: readonly string[];
 }
 
-const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
+export const { rawJSON, isRawJSON } = JSON as unknown as {
+  rawJSON(text: string): unknown;
+  isRawJSON(value: unknown): value is { readonly rawJSON: string };
+};
 
 const plainFields = new Map<string, RecordField>([
   ["json", payloadJson],

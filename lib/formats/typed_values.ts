@@ -3,15 +3,12 @@
  * and only floats are rounded. A number may also be a text, as CSV has it.
  */
 import { type ByteWriter, viewOf } from "../data/byte_writer.ts";
-import { fieldJson } from "../data/field.ts";
+import { fieldJson, isRawJSON } from "../data/field.ts";
 import { decimalDigitsMax } from "./limits.ts";
 import { Misfit } from "./misfit.ts";
 
 export type Members = { readonly [name: string]: unknown };
 
-const { isRawJSON } = JSON as unknown as {
-  isRawJSON(value: unknown): value is { readonly rawJSON: string };
-};
 const numberPattern = /^(-?\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i;
 
 /** Parses JSON, and keeps the digits of long numbers. Throws InvalidArgument. */

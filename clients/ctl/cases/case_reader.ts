@@ -1,7 +1,4 @@
 /** Checks the values of a file with cases. An unknown name is a fault, because a misspelt expectation would pass. */
-import type { MessageInit } from "../../../proto/codec.ts";
-import type { Record } from "../../../proto/messages/common.ts";
-import { readTimestamp } from "../../../proto/time_text.ts";
 import { quote } from "../../../lib/base/errors.ts";
 import { fieldNamed, plainFieldNames } from "../../../lib/data/field.ts";
 import type { Faults } from "../../../lib/records/pipeline/faults.ts";
@@ -10,6 +7,10 @@ import type {
   FetchStandIn,
   SourceStage,
 } from "../../../lib/records/pipeline/types.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
+import type { Record } from "../../../proto/messages/common.ts";
+import { readTimestamp } from "../../../proto/time_text.ts";
+import { momentRule, pathTo } from "../pipeline_file/read_form.ts";
 import { isMapping, type Mapping, scalarText, shown } from "./values.ts";
 
 export interface CaseForm {
@@ -118,8 +119,7 @@ export class CaseReader {
     }
     const eventTime = readTimestamp(text("event_time"));
     if (form.event_time && !eventTime) {
-      const rule = 'must be a time such as "2026-11-30T13:45:00Z"';
-      this.#fault(`${path}.event_time`, rule, form.event_time);
+      this.#fault(`${path}.event_time`, momentRule, form.event_time);
     }
     return {
       payload: encoder.encode(JSON.stringify(form.json) ?? text("text")),
@@ -243,10 +243,4 @@ export class CaseReader {
     const text = found === undefined ? "nothing" : shown(found);
     this.#faults.addDescription(path, `${rule}, found ${text}`);
   }
-}
-
-function pathTo(path: string, name: string): string {
-  return /^[\w-]+$/.test(name)
-    ? `${path}.${name}`.replace(/^\./, "")
-    : `${path}[${JSON.stringify(name)}]`;
 }

@@ -1,10 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** The values of cases. A number is raw JSON, so that it keeps the digits that the file has. */
-
-const { rawJSON, isRawJSON } = JSON as unknown as {
-  rawJSON(text: string): unknown;
-  isRawJSON(value: unknown): boolean;
-};
+import { isRawJSON, rawJSON } from "../../../lib/data/field.ts";
 
 export type Mapping = Readonly<Record<string, unknown>>;
 

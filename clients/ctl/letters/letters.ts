@@ -9,8 +9,11 @@ import {
   messageOf,
 } from "../../../lib/base/errors.ts";
 import type { Flags } from "../../../lib/cli/flags.ts";
+import { Plan } from "../../../lib/plan/plan.ts";
+import { warningsBehind } from "../../../lib/plan/replay_checks.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import {
+  type DeadLetterCount,
   type DeadLetterFilter,
   ReplayStatus,
 } from "../../../proto/messages/dead_letters.ts";
@@ -23,7 +26,7 @@ import { type Form, writeForm } from "../../forms/write_form.ts";
 import type { Call } from "../command.ts";
 import { noteUnasked, onEachRouter } from "../each_router.ts";
 import { type Column, rowsOf } from "../output.ts";
-import { replayWarnings } from "./replay_warnings.ts";
+import { momentRule } from "../pipeline_file/read_form.ts";
 
 const countType = schema.lookupType("conveyor.router.DeadLetterCount");
 /** Default of `--limit`. */
@@ -202,8 +205,7 @@ function timeOf(flags: Flags, name: string): Timestamp | undefined {
   const text = flags.text(name);
   const time = text === undefined ? undefined : readTimestamp(text);
   if (time !== undefined || text === undefined) return time;
-  const rule = 'must be a time such as "2026-11-30T13:45:00Z"';
-  throw invalidArgument(`--${name}`, rule, text);
+  throw invalidArgument(`--${name}`, momentRule, text);
 }
 
 function limitOf(flags: Flags): number {
@@ -218,4 +220,24 @@ function isNotFound(error: unknown): boolean {
 
 function noLetter(id: string): ConveyorError {
   return new ConveyorError(Code.NotFound, `There is no dead letter "${id}"`);
+}
+
+/** Warns of each sink that the counted letters reach, and in which they can overwrite newer data. */
+async function replayWarnings(
+  session: Call["session"],
+  counts: readonly DeadLetterCount[],
+  fromSource: boolean,
+): Promise<string[]> {
+  const warnings: string[] = [];
+  if (counts.length === 0) return warnings;
+  await using admin = await session.admin();
+  for (const [id, letters] of Map.groupBy(counts, (each) => each.pipelineId)) {
+    const config = (await admin.getPipeline(id))?.config;
+    if (!config) continue;
+    const starts = fromSource
+      ? config.stages.map(({ id }) => id)
+      : letters.map(({ stageId }) => stageId);
+    warnings.push(...warningsBehind(new Plan(config), starts));
+  }
+  return warnings;
 }

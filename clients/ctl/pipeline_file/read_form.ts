@@ -96,9 +96,7 @@ class FormReader {
     }
     const message: { [field: string]: unknown } = {};
     for (const [name, value] of Object.entries(form)) {
-      const at = /^[\w-]+$/.test(name)
-        ? `${path}.${name}`.replace(/^\./, "")
-        : `${path}[${JSON.stringify(name)}]`;
+      const at = pathTo(path, name);
       const known = fieldOf(type, name);
       if (known === undefined) {
         this.#faults.addDescription(at, unknownField(type, name));
@@ -283,7 +281,7 @@ class FormReader {
   }
 }
 
-const momentRule = 'must be a time such as "2026-11-30T13:45:00Z"';
+export const momentRule = 'must be a time such as "2026-11-30T13:45:00Z"';
 
 function unknownField(type: Type, name: string): string {
   const known = Object.keys(type.fields).map(fieldName);
@@ -304,4 +302,10 @@ function decodeBase64(text: string): Uint8Array | undefined {
   } catch {
     return undefined;
   }
+}
+
+export function pathTo(path: string, name: string): string {
+  return /^[\w-]+$/.test(name)
+    ? `${path}.${name}`.replace(/^\./, "")
+    : `${path}[${JSON.stringify(name)}]`;
 }

@@ -154,16 +154,12 @@ async function hasService(
   sourceId: string,
 ): Promise<boolean> {
   await using registry = await session.registry();
-  try {
-    const services = await registry.listServices({ includeUnhealthy: true });
-    const ids = services.map(({ identity, metadata }) =>
-      metadata?.labels[sourceIdLabel] ?? identity?.serviceId
-    );
-    return ids.includes(sourceId);
-  } catch (error) {
-    if (asConveyorError(error).code === Code.PermissionDenied) return false;
-    throw error;
-  }
+  const services = await registry.listServices({ includeUnhealthy: true })
+    .catch(noneIfDenied);
+  const ids = services.map(({ identity, metadata }) =>
+    metadata?.labels[sourceIdLabel] ?? identity?.serviceId
+  );
+  return ids.includes(sourceId);
 }
 
 /** The connector that has this source id, as far as the caller may know. */
@@ -173,12 +169,13 @@ async function connectorOf(
 ): Promise<ConnectorConfig | undefined> {
   if (!sourceId.includes("/")) return undefined;
   await using admin = await session.admin();
-  try {
-    return (await admin.listPipelines(true)).flatMap(({ id, stages }) =>
-      stages.filter((stage) => hostedName(id, stage.id) === sourceId)
-    )[0]?.connector;
-  } catch (error) {
-    if (asConveyorError(error).code === Code.PermissionDenied) return undefined;
-    throw error;
-  }
+  const pipelines = await admin.listPipelines(true).catch(noneIfDenied);
+  return pipelines.flatMap(({ id, stages }) =>
+    stages.filter((stage) => hostedName(id, stage.id) === sourceId)
+  )[0]?.connector;
+}
+
+function noneIfDenied(error: unknown): readonly never[] {
+  if (asConveyorError(error).code === Code.PermissionDenied) return [];
+  throw error;
 }

@@ -1,13 +1,11 @@
 /** `run`: tries the functions and conditions of a pipeline on a file, without a router. */
-import process from "node:process";
 import {
   Code,
   ConveyorError,
   invalidArgument,
 } from "../../../lib/base/errors.ts";
 import { invariant } from "../../../lib/base/invariant.ts";
-import { denoVersion, print } from "../../../lib/base/platform.ts";
-import { runInDeno } from "../../../lib/cli/deno_launcher.ts";
+import { print } from "../../../lib/base/platform.ts";
 import type { Call, Command } from "../command.ts";
 import {
   chosen,
@@ -38,12 +36,12 @@ export const runCommand: Command = {
     },
     jsonFlag,
   ],
+  needsDeno: true,
   run,
 };
 
 /** Prints the records that arrive at sinks. The sequence number of a record is its line. */
 async function run(call: Call): Promise<void> {
-  if (denoVersion === undefined) process.exit(await runInDeno());
   const { words: [file], flags, note } = call;
   const path = flags.text("input") ?? "-";
   if (file === "-" && path === "-") {

@@ -18,6 +18,7 @@ import {
 } from "../../formats/parquet/file_joiner.ts";
 import type { StageContext } from "../contract.ts";
 import { digest } from "../digest.ts";
+import { isOutage } from "../sink/unknown_fault.ts";
 import {
   mergeAttemptsMax,
   mergeCloseMs,
@@ -271,11 +272,6 @@ export class FileMerger {
     }
     await store.remove([this.#planPath]);
   }
-}
-
-function isOutage(error: unknown): boolean {
-  return error instanceof ConveyorError &&
-    (error.code === Code.Unavailable || error.code === Code.DeadlineExceeded);
 }
 
 function unfinished({ stageId }: StageContext, error: unknown): ConveyorError {

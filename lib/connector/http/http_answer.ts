@@ -88,3 +88,14 @@ export function refuseWebPage(answer: Answer, option: string): Answer {
     `a web page; set "${option}" to the address of the API`,
   );
 }
+
+/** The members of a body that is a JSON object. Any other body, such as a form, has none. */
+export function membersOf(
+  { body }: Pick<Answer, "body">,
+): Readonly<Record<string, unknown>> {
+  try {
+    return Object(JSON.parse(new TextDecoder().decode(body)));
+  } catch {
+    return {};
+  }
+}

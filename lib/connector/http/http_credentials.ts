@@ -1,4 +1,5 @@
 /** Checks the credentials of a request. The time of a comparison reveals no secret. */
+import { RefusedRequest } from "./refused_request.ts";
 
 /** True if the value of `Authorization` has the token, or if no token is needed. */
 export function hasToken(header: unknown, token: string | undefined): boolean {
@@ -14,4 +15,19 @@ function isSecret(given: string, secret: string): boolean {
     difference |= given.charCodeAt(at) ^ secret.charCodeAt(at % secret.length);
   }
   return difference === 0;
+}
+
+/** Refuses a request without the token, and that of a web page if the port needs no credentials. */
+export function requireSender(
+  headers: Headers,
+  token: string | undefined,
+  isSigned = false,
+): void {
+  if (token !== undefined && !hasToken(headers.get("authorization"), token)) {
+    throw new RefusedRequest(401, "The bearer token is missing or wrong");
+  }
+  // Otherwise any web page could post to a port on its visitor's machine.
+  if (!token && !isSigned && headers.get("origin") !== null) {
+    throw new RefusedRequest(403, 'Requests of web pages need a "token"');
+  }
 }

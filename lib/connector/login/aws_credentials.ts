@@ -7,8 +7,14 @@ import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import type { StageContext } from "../contract.ts";
 import { grantedPath } from "../files/granted_path.ts";
-import { answerError, isTemporary, textOf } from "../http/http_answer.ts";
+import {
+  answerError,
+  isTemporary,
+  membersOf,
+  textOf,
+} from "../http/http_answer.ts";
 import { HttpClient, type HttpRequest } from "../http/http_client.ts";
+import { isOutage } from "../sink/unknown_fault.ts";
 import { type AwsLogin, roleUrl } from "./aws_options.ts";
 import { element } from "./aws_xml.ts";
 import {
@@ -101,10 +107,7 @@ export class AwsCredentials {
 }
 
 function waitingCode(error: unknown): Code {
-  const code = error instanceof ConveyorError && error.code;
-  return code === Code.Unavailable || code === Code.DeadlineExceeded
-    ? Code.Unavailable
-    : Code.FailedPrecondition;
+  return isOutage(error) ? Code.Unavailable : Code.FailedPrecondition;
 }
 
 /** STS reports these with status 400. */
@@ -141,8 +144,10 @@ async function roleKeys(
       hide(name ? `${name}: ${element(text, "Message")}` : text),
     );
   }
-  const field = (name: string): string =>
-    identity ? element(text, name) : jsonField(text, name);
+  const field = (name: string): string => {
+    const value = identity ? element(text, name) : membersOf(answer)[name];
+    return typeof value === "string" ? value : "";
+  };
   const keys = {
     accessKeyId: field("AccessKeyId"),
     secretAccessKey: field("SecretAccessKey"),
@@ -196,13 +201,4 @@ async function tokenIn(path: string, stage: StageContext): Promise<string> {
 /** The runtime's error for any other header would show the secret. */
 function isHeaderText(text: string): boolean {
   return /^[ -~]+$/.test(text);
-}
-
-function jsonField(json: string, name: string): string {
-  try {
-    const value = JSON.parse(json)[name];
-    return typeof value === "string" ? value : "";
-  } catch {
-    return "";
-  }
 }

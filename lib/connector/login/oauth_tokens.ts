@@ -10,7 +10,7 @@ import {
   type Answer,
   answerError,
   isTemporary,
-  textOf,
+  membersOf,
 } from "../http/http_answer.ts";
 import { HttpClient } from "../http/http_client.ts";
 import {
@@ -149,7 +149,7 @@ function basicLogin({ client_id, client_secret }: OAuthOptions): string {
 
 /** An error shows only the fields that are meant for it. Any other field can have a token. */
 function tokenOf(answer: Answer, startMs: number): Token {
-  const fields = fieldsOf(answer);
+  const fields = membersOf(answer);
   const value = fields.access_token;
   if (answer.ok && typeof value === "string" && /^[!-~]+$/.test(value)) {
     // Some servers send the number as a text.
@@ -180,12 +180,4 @@ function tokenOf(answer: Answer, startMs: number): Token {
       }; check "client_id", "client_secret", "scope" and "credentials_in" of "oauth"`
       : 'no JSON with a valid "access_token"; check "token_url" of "oauth"',
   );
-}
-
-function fieldsOf(answer: Answer): Readonly<Record<string, unknown>> {
-  try {
-    return Object(JSON.parse(textOf(answer)));
-  } catch {
-    return {};
-  }
 }

@@ -10,7 +10,7 @@ import {
   type Answer,
   answerError,
   isTemporary,
-  textOf,
+  membersOf,
 } from "../http/http_answer.ts";
 import { HttpClient, urlBelow } from "../http/http_client.ts";
 import {
@@ -240,13 +240,7 @@ function bodyOf(
   };
 }
 
-function entryOf(answer: Answer): Entry {
-  try {
-    return Object(JSON.parse(textOf(answer)));
-  } catch {
-    return {};
-  }
-}
+const entryOf: (answer: Answer) => Entry = membersOf;
 
 function refusal(answer: Answer): ConveyorError {
   const { message } = answerError(answer, undefined, entryOf(answer).message);

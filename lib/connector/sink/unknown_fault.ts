@@ -30,3 +30,9 @@ export function repeatingBeforeHalving(
     }
   };
 }
+
+/** True if the server is away or slow, so that waiting can help. */
+export function isOutage(error: unknown): boolean {
+  return error instanceof ConveyorError &&
+    (error.code === Code.Unavailable || error.code === Code.DeadlineExceeded);
+}

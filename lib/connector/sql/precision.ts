@@ -153,10 +153,6 @@ function digitsOf(bytes: Uint8Array, start: number, end: number): number {
   return digits;
 }
 
-function significand(number: string): string {
-  return number.replace(/e.*|\D/gi, "").replace(/^0+|0+$/g, "");
-}
-
 function bareText(bytes: Uint8Array, start: number, end: number): string {
   const quotes = bytes[start] === char.quote ? 1 : 0;
   return textIn(bytes, start + quotes, end - quotes);
@@ -164,4 +160,12 @@ function bareText(bytes: Uint8Array, start: number, end: number): string {
 
 function isDigit(byte: number): boolean {
   return byte - char.zero >>> 0 <= 9;
+}
+
+/** The digits without the zeros around them. */
+export function significand(text: string): string {
+  const digits = text.replace(/e.*|\D/gi, "");
+  let end = digits.length;
+  while (digits[end - 1] === "0") end--;
+  return digits.slice(0, end).replace(/^0+/, "");
 }

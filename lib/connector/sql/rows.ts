@@ -1,6 +1,6 @@
 /** Finds the value of each column in the records of a batch, and refuses records that are no rows. */
 import type { BatchView } from "../../data/batch_view.ts";
-import { fieldJson, notJson } from "../../data/field.ts";
+import { fieldJson, notJson, rawJSON } from "../../data/field.ts";
 import { readJson } from "../../data/json_reader.ts";
 import {
   JsonFlag,
@@ -29,7 +29,6 @@ import { deletedKey } from "./tombstones.ts";
 const encoder = new TextEncoder();
 /** Debezium sends this for a large value that an update has not changed. */
 const unavailable = encoder.encode('"__debezium_unavailable_value"');
-const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
 
 export class Rows<C extends StoredColumn = StoredColumn> {
   readonly table: Table<C>;

@@ -1,8 +1,7 @@
 /** Finds the values that the server would read as another date or time than the record means. */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { isRawJSON } from "../../data/field.ts";
 import type { Column } from "./table.ts";
-
-const { isRawJSON } = JSON as unknown as { isRawJSON(value: unknown): boolean };
 
 const char = { quote: 34, plus: 43, minus: 45, zero: 48, colon: 58 };
 /** `20260131` and `134500` are ISO 8601. More digits are a Unix time. */

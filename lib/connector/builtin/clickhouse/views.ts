@@ -3,7 +3,7 @@
  * batch would add its rows again. So the sink first runs the query of each view on the rows alone,
  * with the types and constraints of the view's target. The views of that target get the result.
  */
-import { Code, ConveyorError } from "../../../base/errors.ts";
+import { isOutage } from "../../sink/unknown_fault.ts";
 import type { ClickHouseOptions } from "./definition.ts";
 import { type ClickHouse, noRows, type Rehearsal } from "./server.ts";
 import { survivesHalving, type Table } from "./table.ts";
@@ -180,7 +180,5 @@ async function canRun(server: ClickHouse, select: Rehearsal): Promise<boolean> {
 }
 
 function unlessOutage(error: unknown): undefined {
-  const isOutage = error instanceof ConveyorError &&
-    (error.code === Code.Unavailable || error.code === Code.DeadlineExceeded);
-  if (isOutage) throw error;
+  if (isOutage(error)) throw error;
 }

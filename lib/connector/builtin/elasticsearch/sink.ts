@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import { textIn } from "../../../../proto/text_cache.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import { warningOnce } from "../../../base/log.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldText, type RecordField } from "../../../data/field.ts";
 import { JsonParts } from "../../../data/json_scan.ts";
@@ -54,15 +55,12 @@ export const driver: SinkDriver<ElasticsearchOptions> = {
     let isFirst = true;
     if (pipeline !== undefined) url.searchParams.set("pipeline", pipeline);
     const encode = documentEncoder(options, action);
-    let hasWarned = false;
-    const onOtherId = (reason: string): void => {
-      if (hasWarned) return;
-      hasWarned = true;
-      log.warn(
+    const warn = warningOnce(log);
+    const onOtherId = (reason: string): void =>
+      warn(
         "Document not stored: the server gave it another id, which exists. If it is no repeat, check the ingest pipeline",
         { reason },
       );
-    };
     return {
       write: (batch, call) =>
         writeEncoded(batch, encode, async ({ bytes, indexes }) => {

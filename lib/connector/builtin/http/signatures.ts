@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { createHmac, timingSafeEqual } from "node:crypto";
+import { membersOf } from "../../http/http_answer.ts";
 import { signatureAgeMs } from "./limits.ts";
 import type { SignatureOptions } from "./signature_options.ts";
 
@@ -161,9 +162,9 @@ export class Signatures {
       } s: check the clocks`;
       return { kind: "refused", reason };
     }
-    if (scheme === stripe) return valid(fieldsOf(body).id);
+    if (scheme === stripe) return valid(membersOf({ body }).id);
     if (scheme !== slack) return valid(id);
-    const { type, challenge, event_id: eventId } = fieldsOf(body);
+    const { type, challenge, event_id: eventId } = membersOf({ body });
     return type === "url_verification" && typeof challenge === "string"
       ? { kind: "challenge", challenge }
       : valid(eventId);
@@ -186,13 +187,4 @@ function valuesAfter(start: string, parts: readonly string[]): string[] {
   return parts.map((part) => part.trim())
     .filter((part) => part.startsWith(start))
     .map((part) => part.slice(start.length));
-}
-
-/** Empty if the body is no JSON object, such as the form of a slash command. */
-function fieldsOf(body: Uint8Array): Readonly<Record<string, unknown>> {
-  try {
-    return Object(JSON.parse(new TextDecoder().decode(body)));
-  } catch {
-    return {};
-  }
 }

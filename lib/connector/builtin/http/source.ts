@@ -2,7 +2,7 @@
 import { systemClock } from "../../../base/clock.ts";
 import { asConveyorError, Code, quote } from "../../../base/errors.ts";
 import type { Deliver, Listener, SourceDriver } from "../../contract.ts";
-import { hasToken } from "../../http/http_credentials.ts";
+import { requireSender } from "../../http/http_credentials.ts";
 import { HttpPort } from "../../http/http_port.ts";
 import { RefusedRequest } from "../../http/refused_request.ts";
 import type { HttpSourceOptions } from "./definition.ts";
@@ -10,7 +10,7 @@ import { recordsOfRequest } from "./request_records.ts";
 import { Signatures } from "./signatures.ts";
 
 export const driver: SourceDriver<HttpSourceOptions> = {
-  open: (options) => new Webhook(options),
+  open: webhook,
 };
 
 const headersByStatus: Readonly<Record<number, HeadersInit>> = {
@@ -20,39 +20,26 @@ const headersByStatus: Readonly<Record<number, HeadersInit>> = {
   503: { "retry-after": "1" },
 };
 
-class Webhook implements Listener {
-  readonly #options: HttpSourceOptions;
-  readonly #port: HttpPort;
-  readonly #signatures: Signatures | undefined;
-
-  constructor(options: HttpSourceOptions) {
-    this.#options = options;
-    this.#port = new HttpPort(options);
-    this.#signatures = options.signature && new Signatures(options.signature);
-  }
-
-  listen(deliver: Deliver): void {
-    this.#port.listen((request) => this.#answer(request, deliver));
-  }
-
-  close(): Promise<void> {
-    return this.#port.close();
-  }
-
-  async #answer(request: Request, deliver: Deliver): Promise<Response> {
-    const options = this.#options;
+function webhook(options: HttpSourceOptions): Listener {
+  const port = new HttpPort(options);
+  const signatures = options.signature && new Signatures(options.signature);
+  const answer = async (request: Request, deliver: Deliver) => {
     let body: Uint8Array | undefined;
     try {
       const { headers, url } = request;
       const path = pathOf(url);
       requireAllowed(request, path, options);
-      body = await this.#port.bodies.read(request);
+      body = await port.bodies.read(request);
       const coding = headers.get("content-encoding")?.toLowerCase();
       const plain = coding === undefined
         ? body
-        : await this.#port.bodies.decompress(body, coding);
-      const signed = this.#signatures
-        ?.check(headers, plain, systemClock.nowMs(), body);
+        : await port.bodies.decompress(body, coding);
+      const signed = signatures?.check(
+        headers,
+        plain,
+        systemClock.nowMs(),
+        body,
+      );
       if (signed?.kind === "challenge") return new Response(signed.challenge);
       if (signed?.kind === "refused") {
         throw new RefusedRequest(401, signed.reason);
@@ -77,9 +64,13 @@ class Webhook implements Listener {
     } catch (error) {
       return refusalOf(error);
     } finally {
-      this.#port.finish(body);
+      port.finish(body);
     }
-  }
+  };
+  return {
+    listen: (deliver) => port.listen((request) => answer(request, deliver)),
+    close: () => port.close(),
+  };
 }
 
 /** A URL whose path the parser would not change: it has no folder "." and nothing to escape. */
@@ -99,13 +90,7 @@ function requireAllowed(
   pathname: string,
   { path, token, signature }: HttpSourceOptions,
 ): void {
-  if (token !== undefined && !hasToken(headers.get("authorization"), token)) {
-    throw new RefusedRequest(401, "The bearer token is missing or wrong");
-  }
-  // Otherwise any web page could post to a port on its visitor's machine.
-  if (!token && !signature && headers.get("origin") !== null) {
-    throw new RefusedRequest(403, 'Requests of web pages need a "token"');
-  }
+  requireSender(headers, token, signature !== undefined);
   if (path !== undefined && pathname !== path) {
     throw new RefusedRequest(404, `The path ${quote(pathname)} is unknown`);
   }

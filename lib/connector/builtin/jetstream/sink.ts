@@ -10,6 +10,7 @@ import type {
   Failure,
   SinkDriver,
   StageContext,
+  StageName,
   WriteCall,
   Writer,
 } from "../../contract.ts";
@@ -19,6 +20,7 @@ import {
   natsConnection,
   requireAck,
   unlessMissing,
+  withNats,
 } from "../nats/connection.ts";
 import { checkPublishRights, requireReadRights } from "../nats/rights.ts";
 import type { BufferOptions } from "./definition.ts";
@@ -34,54 +36,48 @@ import { syncWarning } from "./sync_interval.ts";
 
 export const driver: SinkDriver<BufferOptions> = {
   check: async (options, stage) => {
-    await using connection = natsConnection(options);
-    const info = await connection.use((nats) =>
-      checkStream(nats, options, stage)
-    );
-    const rights = await connection.use(async (nats) => {
-      const { stream } = options;
+    const { stream } = options;
+    const { info, rights } = await withNats(options, async (nats) => {
+      const info = await checkStream(nats, options, stage);
       if (!info) await requireRoom(nats, options);
       await requireReadRights(
         nats,
         stream,
         subjectOf(stream, stage.stageId, 0),
       );
-      return await checkPublishRights(nats, [
+      const rights = await checkPublishRights(nats, [
         `${subjectPrefix(stream)}.>`,
         `$JS.API.STREAM.PURGE.${stream}`,
       ]);
+      return { info, rights };
     });
     const bytesMax = info?.config.max_bytes ?? 0;
     return [
       ...rights,
       await syncWarning(options),
       bytesMax > options.max_bytes
-        ? `Stream "${options.stream}" keeps its "max_bytes" of ${bytesMax}: a buffer does not shrink`
+        ? `Stream "${stream}" keeps its "max_bytes" of ${bytesMax}: a buffer does not shrink`
         : undefined,
     ].filter((warning) => warning !== undefined);
   },
   open: (options, stage) => new BufferWriter(options, stage),
   holds: async (options, stage) => {
-    await using connection = natsConnection(options);
-    const info = await connection.use((nats) =>
-      ownStream(nats, options, stage)
-    );
+    const info = await findStream(options, stage);
     return info?.state.messages
       ? `stream "${options.stream}" holds ${info.state.bytes} bytes of records`
       : undefined;
   },
-  exists: async (options, stage) => {
-    await using connection = natsConnection(options);
-    return !!await connection.use((nats) => ownStream(nats, options, stage));
-  },
-  remove: async (options, stage) => {
-    await using connection = natsConnection(options);
-    await connection.use(async (nats) => {
+  exists: async (options, stage) => !!await findStream(options, stage),
+  remove: (options, stage) =>
+    withNats(options, async (nats) => {
       if (!await ownStream(nats, options, stage)) return;
       await unlessMissing(nats.manager.streams.delete(options.stream));
-    });
-  },
+    }),
 };
+
+function findStream(options: BufferOptions, stage: StageName) {
+  return withNats(options, (nats) => ownStream(nats, options, stage));
+}
 
 /** One call of `write`. */
 interface Writing {

@@ -16,12 +16,15 @@ import type {
   ReadStart,
   SourceDriver,
   StageContext,
+  StageName,
 } from "../../contract.ts";
+import type { BacklogInspector, StoredCursor } from "../../inspection.ts";
 import type { LagMeter } from "../../lag.ts";
 import {
   type Nats,
   natsConnection,
   unlessMissing,
+  withNats,
 } from "../nats/connection.ts";
 import { orderedMessages } from "../nats/ordered_consumer.ts";
 import {
@@ -42,7 +45,6 @@ import {
   startCursor,
 } from "./cursor.ts";
 import type { BufferOptions } from "./definition.ts";
-import { bufferLag } from "./lag.ts";
 import { bufferHeldMs, bufferRepeatKeys, bufferTrimMs } from "./limits.ts";
 import { subjectOf, Unpacked } from "./messages.ts";
 import { RecentKeys } from "./recent_keys.ts";
@@ -50,11 +52,9 @@ import { ownStream, prepareStream } from "./stream.ts";
 import { syncWarning } from "./sync_interval.ts";
 
 export const driver: SourceDriver<BufferOptions> = {
-  inspect: async (...request) =>
-    (await import("./inspector.ts")).bufferInspector(...request),
+  inspect: (...request) => Promise.resolve(bufferInspector(...request)),
   open: async (options, stage) => {
-    await using connection = natsConnection(options);
-    await connection.use((nats) => prepareStream(nats, options, stage));
+    await withNats(options, (nats) => prepareStream(nats, options, stage));
     const warning = await syncWarning(options);
     if (warning) stage.log.warn(warning);
     return new BufferReader(options, stage);
@@ -111,7 +111,9 @@ class BufferReader implements Reader {
     let last: Cursor | undefined = first;
     const recent = new RecentKeys(bufferRepeatKeys / partitions);
     const subject = subjectOf(stream, this.#stage.stageId, partition);
-    const endSequence = until ? await this.#lastSequence(subject) : Infinity;
+    const endSequence = until
+      ? await lastSequence(this.#connection, stream, subject)
+      : Infinity;
     if (endSequence === 0) return yield* this.#end(partition);
     const selection = { stream, subject, firstSequence: 1, watches: true };
     const pulls = orderedMessages(this.#connection, selection, signal);
@@ -180,15 +182,6 @@ class BufferReader implements Reader {
     this.#closing.abort();
     await this.#trimming;
     await this.#connection.close();
-  }
-
-  /** Zero if the partition has no message. */
-  async #lastSequence(last_by_subj: string): Promise<number> {
-    const { stream } = this.#options;
-    const last = await this.#connection.use(({ manager }) =>
-      unlessMissing(manager.streams.getMessage(stream, { last_by_subj }))
-    );
-    return last?.seq ?? 0;
   }
 
   /** The process may end before the next regular deletion. */
@@ -322,4 +315,63 @@ function idMetadata(id: RecordId): Record<string, string> {
     "conveyor.partition": `${id.partition}`,
     "conveyor.sequence": `${id.sequenceNumber}`,
   };
+}
+
+/** The lag of a buffer. The reader deletes what is settled, so all messages of its partitions count. */
+function bufferLag(
+  connection: Redialer<Nats>,
+  { stream }: BufferOptions,
+  { stageId }: StageName,
+): LagMeter {
+  const subjects_filter = subjectOf(stream, stageId, 0).replace(/0$/, "*");
+  return {
+    unit: "batches",
+    async measure(cursors) {
+      const info = await connection.use(({ manager }) =>
+        unlessMissing(manager.streams.info(stream, { subjects_filter }))
+      );
+      const { subjects = {}, last_seq: end = 0 } = info?.state ?? {};
+      let amount = 0;
+      for (const partition of cursors.keys()) {
+        amount += subjects[subjectOf(stream, stageId, partition)] ?? 0;
+      }
+      return { amount, end };
+    },
+  };
+}
+
+/**
+ * Tells `verify` when the stages behind the buffer have settled what it held. The buffer of a mirror
+ * has one partition.
+ */
+function bufferInspector(
+  options: BufferOptions,
+  { stageId }: StageName,
+  storedCursor: StoredCursor,
+): BacklogInspector {
+  const { stream } = options, connection = natsConnection(options);
+  const subject = subjectOf(stream, stageId, 0);
+  return {
+    mark: async () => `${await lastSequence(connection, stream, subject)}`,
+    backlog: async (mark) => {
+      const progress = await storedCursor() ?? "";
+      const { sequence = 0, left = 0 } = parseCursor(progress) ?? {};
+      return (left > 0 ? sequence - 1 : sequence) >= Number(mark)
+        ? undefined
+        : { waitsFor: "the records in the buffer", progress };
+    },
+    close: () => connection.close(),
+  };
+}
+
+/** Zero if the partition with this subject has no message. */
+async function lastSequence(
+  connection: Redialer<Nats>,
+  stream: string,
+  last_by_subj: string,
+): Promise<number> {
+  const last = await connection.use(({ manager }) =>
+    unlessMissing(manager.streams.getMessage(stream, { last_by_subj }))
+  );
+  return last?.seq ?? 0;
 }

@@ -48,6 +48,15 @@ export function natsConnection(options: ConnectionOptions): Redialer<Nats> {
   });
 }
 
+/** Does `work` on a connection of its own. */
+export async function withNats<T>(
+  options: ConnectionOptions,
+  work: (nats: Nats) => Promise<T>,
+): Promise<T> {
+  await using connection = natsConnection(options);
+  return await connection.use(work);
+}
+
 /** The transport of the library leaves its socket open if the server accepts it and never greets. */
 class ClosingTransport extends NodeTransport {
   override async close(error?: Error): Promise<void> {

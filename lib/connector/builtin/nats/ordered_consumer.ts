@@ -66,6 +66,24 @@ export async function* orderedMessages(
   }
 }
 
+/** Adds a consumer without acks, which the server removes after `idleMs` without a request. */
+export function addConsumer(
+  { manager }: Nats,
+  { stream, subject, firstSequence }: Selection,
+  idleMs: number,
+): Promise<ConsumerInfo> {
+  return manager.consumers.add(stream, {
+    name: `conveyor-${crypto.randomUUID()}`,
+    ...subject !== ">" && { filter_subject: subject },
+    deliver_policy: DeliverPolicy.StartSequence,
+    opt_start_seq: firstSequence,
+    ack_policy: AckPolicy.None,
+    inactive_threshold: nanos(idleMs),
+    mem_storage: true,
+    num_replicas: 1,
+  });
+}
+
 /** Has one pull request open at a time, which bounds the messages in memory. */
 class OrderedConsumer {
   readonly #nats: Nats;
@@ -87,18 +105,7 @@ class OrderedConsumer {
     nats: Nats,
     selection: Selection,
   ): Promise<OrderedConsumer> {
-    const { stream, subject, firstSequence } = selection;
-    const add = (idleMs: number) =>
-      nats.manager.consumers.add(stream, {
-        name: `conveyor-${crypto.randomUUID()}`,
-        ...subject !== ">" && { filter_subject: subject },
-        deliver_policy: DeliverPolicy.StartSequence,
-        opt_start_seq: firstSequence,
-        ack_policy: AckPolicy.None,
-        inactive_threshold: nanos(idleMs),
-        mem_storage: true,
-        num_replicas: 1,
-      });
+    const add = (idleMs: number) => addConsumer(nats, selection, idleMs);
     const info = await add(natsConsumerIdleMs).catch((error) => {
       if (!hasCode(error, idleTimeTooLong)) throw error;
       // The consumer then gets the limit of the stream.

@@ -18,6 +18,7 @@ import {
   noStorage,
   requireAck,
   requireJetStream,
+  withNats,
 } from "./connection.ts";
 import {
   filterOf,
@@ -50,15 +51,13 @@ interface Message {
 }
 
 export const driver: SinkDriver<NatsSinkOptions> = {
-  check: async (options) => {
-    await using connection = natsConnection(options);
-    return await connection.use(async (nats) => {
+  check: (options) =>
+    withNats(options, async (nats) => {
       const streams = await requireStream(nats, options);
       // Of several streams, the records may need only some.
       if (streams.length === 1) await requireWritable(nats, streams[0]!);
       return await checkPublishRights(nats, [filterOf(options)]);
-    });
-  },
+    }),
   open: (options, { log }) => {
     const connection = natsConnection(options);
     const warned = new Set<string>();

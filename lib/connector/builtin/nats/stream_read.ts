@@ -8,15 +8,21 @@ import {
   type StreamInfo,
   type StreamState,
 } from "@nats-io/jetstream";
-import { Code, ConveyorError } from "../../../base/errors.ts";
+import type { Msg } from "@nats-io/transport-node";
+import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
+import { BatchBuilder } from "../../../data/batch_builder.ts";
 import type { Redialer } from "../../connection/redialer.ts";
-import type { ReadEvent, ReadStart, StageName } from "../../contract.ts";
+import type {
+  ReadEvent,
+  ReadRecords,
+  ReadStart,
+  StageName,
+} from "../../contract.ts";
 import { sourceKey } from "../../source/source_key.ts";
 import { type Nats, requireJetStream, unlessMissing } from "./connection.ts";
 import type { NatsSourceOptions } from "./definition.ts";
-import { orderedMessages } from "./ordered_consumer.ts";
+import { orderedMessages, type StreamMessage } from "./ordered_consumer.ts";
 import { covers, nanosOf, type Position, timeOfMessage } from "./position.ts";
-import { recordsOf } from "./records.ts";
 
 interface Cursor extends Position {
   readonly stream: string;
@@ -234,4 +240,49 @@ export function parseCursor(text = ""): Cursor | undefined {
     sequence: Number(parts[4] ?? 0),
     timeNs: BigInt(parts[5] ?? 0),
   };
+}
+
+/** Turns the messages of a stream into records. */
+const nanosPerSecond = 1_000_000_000n;
+
+/** `identity` is the start of each cursor. */
+function recordsOf(
+  messages: readonly StreamMessage[],
+  identity: string,
+  keyStart: Uint8Array,
+  recordType: string | undefined,
+): ReadRecords {
+  const batch = new BatchBuilder();
+  const sequences: number[] = [];
+  const timesNs: bigint[] = [];
+  for (const { message, sequence, timeNs } of messages) {
+    sequences.push(sequence);
+    timesNs.push(timeNs);
+    batch.idempotencyKey.raw(keyStart).decimal(sequence).text(`:${timeNs}`);
+    batch.eventTime(timeNs / nanosPerSecond, Number(timeNs % nanosPerSecond));
+    batch.add({
+      recordType: recordType ?? message.subject,
+      payload: message.data,
+      metadata: metadataOf(message),
+    });
+  }
+  return {
+    kind: "records",
+    batch,
+    cursorAfter: (i) => `${identity} ${sequences[i]} ${timesNs[i]}`,
+  };
+}
+
+function metadataOf(message: Msg): Record<string, string> | undefined {
+  try {
+    return message.headers && Object.fromEntries(
+      Array.from(
+        message.headers,
+        ([name, values]) => [name, values.join(", ")],
+      ),
+    );
+  } catch (error) {
+    // The server stores headers that the library cannot read. They must not stop the source.
+    return { "nats.header_error": messageOf(error) };
+  }
 }

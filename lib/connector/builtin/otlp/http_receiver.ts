@@ -1,6 +1,6 @@
 /** Receives OTLP over HTTP. An answer has the encoding of its request. */
 import { asConveyorError, Code, quote } from "../../../base/errors.ts";
-import { hasToken } from "../../http/http_credentials.ts";
+import { requireSender } from "../../http/http_credentials.ts";
 import { HttpPort } from "../../http/http_port.ts";
 import { RefusedRequest } from "../../http/refused_request.ts";
 import { abortSignalOf } from "../../http/request_signal.ts";
@@ -52,13 +52,7 @@ function signalOf(
   { headers, method, url }: Request,
   token: string | undefined,
 ): Signal {
-  if (!hasToken(headers.get("authorization"), token)) {
-    throw new RefusedRequest(401, "The bearer token is missing or wrong");
-  }
-  // Otherwise any web page could post to a port on its visitor's machine.
-  if (!token && headers.has("origin")) {
-    throw new RefusedRequest(403, 'Requests of web pages need a "token"');
-  }
+  requireSender(headers, token);
   const { pathname } = new URL(url);
   const signal = signals.find((each) => pathname === `/v1/${each}`);
   if (signal === undefined) {

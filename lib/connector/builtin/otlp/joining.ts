@@ -1,7 +1,7 @@
 /** Makes requests of split records. It is the reverse of `items.ts`, and refuses a field that OTLP cannot carry. */
 import { Buffer } from "node:buffer";
 import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
-import { notJson } from "../../../data/field.ts";
+import { notJson, rawJSON } from "../../../data/field.ts";
 import { readJson } from "../../../data/json_reader.ts";
 import { Misfit } from "../../../formats/misfit.ts";
 import { timeOf } from "../../../formats/times.ts";
@@ -55,6 +55,7 @@ export function joined(items: readonly Item[]): Uint8Array {
 /** Throws a Misfit, or InvalidArgument if the payload is not JSON. A missing field is unset. */
 export function itemOf(signal: Signal, payload: Uint8Array): Item {
   const source = { bytes: payload, view: viewOf(payload) };
+  // Raw JSON keeps the point of `2.0`, which makes that number a double.
   const json = readJson(source, 0, payload.length, rawJSON);
   if (json === undefined) throw notJson(payload, 0, payload.length);
   const record = new Unread(json);
@@ -91,9 +92,6 @@ export function itemOf(signal: Signal, payload: Uint8Array): Item {
     bytes: encode(message!, tree),
   }));
 }
-
-/** It keeps the point of `2.0`, which makes that number a double. */
-const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
 
 /** The members of an object that no field has taken yet. */
 class Unread {

@@ -95,6 +95,7 @@ const temporary = /^(08|25|40|53|57|58|55006|55P03)/;
 /** SQLSTATEs with which a trigger asks for a retry. */
 const ofLock = /^(40001|40P01|55P03)/;
 const missingGrant = "42501";
+export const lockTimeout = "55P03";
 /** SQLSTATEs that a row causes: its values, constraints, sizes, and errors raised by triggers. */
 const ofRow = /^(21|22|23|44|54|P0)/;
 /** SQLSTATEs that a value can cause, but also a broken trigger or server. */

@@ -5,7 +5,7 @@
 import postgres from "postgres";
 import { abortable } from "../../../base/abortable.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
-import type { Log } from "../../../base/log.ts";
+import { type Log, warningOnce } from "../../../base/log.ts";
 import { answerOf } from "../../connection/session_writer.ts";
 import { Sessions } from "../../connection/sessions.ts";
 import type { Found, LookupDriver, LookupKey } from "../../contract.ts";
@@ -59,14 +59,13 @@ interface Statements {
 
 class LookupSession {
   readonly #options: LookupOptions;
-  readonly #log: Log;
+  readonly #warnOnce: Log["warn"];
   readonly #sql: Sql;
   #statements: Statements | undefined;
-  #hasWarned = false;
 
   constructor(options: LookupOptions, log: Log) {
     this.#options = options;
-    this.#log = log;
+    this.#warnOnce = warningOnce(log);
     this.#sql = connect(options);
   }
 
@@ -118,9 +117,7 @@ class LookupSession {
       await this.#query(this.#statements!.keys, keys);
     } catch (error) {
       if (!isOfKey(error)) throw error;
-      if (this.#hasWarned) return undefined;
-      this.#hasWarned = true;
-      return void this.#log.warn(
+      return void this.#warnOnce(
         "Key does not fit the type of its parameter, so it counts as a miss",
         { reason: wordsOf(error) },
       );

@@ -7,7 +7,6 @@ import { identifier } from "../../sql/clauses.ts";
 import { misfit, type Sql } from "./database.ts";
 import type { SourceOptions } from "./definition.ts";
 import { postgresLockTimeoutMs, postgresWarningsMax } from "./limits.ts";
-import { matchingTables } from "./matching_tables.ts";
 import {
   copyObstacle,
   describeTables,
@@ -16,7 +15,7 @@ import {
   tableWarnings,
   writeHazard,
 } from "./source_tables.ts";
-import { hasWildcard } from "./table_patterns.ts";
+import { hasWildcard, matcherOf } from "./table_patterns.ts";
 
 /**
  * Marks the publications that a source has created. It changes and drops no others. Routers of
@@ -296,4 +295,28 @@ function bounded(warnings: readonly string[]): readonly string[] {
   const all = [...new Set(warnings)];
   const more = all.splice(postgresWarningsMax).length;
   return more === 0 ? all : [...all, `${more} more warnings about tables`];
+}
+
+/**
+ * The ids of the tables that the patterns in `tables` stand for. Those of the server, of extensions
+ * and of a mirror's own schema never match.
+ */
+async function matchingTables(
+  sql: Sql,
+  { tables = [], exclude }: SourceOptions,
+): Promise<number[]> {
+  const patterns = tables.filter(hasWildcard);
+  if (patterns.length === 0) return [];
+  const all = await sql<{ id: number; schema: string; name: string }[]>`
+    select c.oid::bigint::float8 as id, nspname as schema, relname as name
+    from pg_class c join pg_namespace n on n.oid = relnamespace
+    where relkind in ('r', 'p') and not relispartition and relpersistence <> 't'
+      and nspname not in ('pg_catalog', 'information_schema', 'conveyor')
+      and not exists(
+        select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e'
+      )`;
+  const matches = matcherOf(patterns), isExcluded = matcherOf(exclude);
+  return all.filter(({ schema, name }) =>
+    matches(schema, name) && !isExcluded(schema, name)
+  ).map(({ id }) => id);
 }

@@ -46,7 +46,6 @@ import {
   postgresStatusMs,
   postgresTextWarningMs,
 } from "./limits.ts";
-import { mirroredTables } from "./mirrored_tables.ts";
 import {
   commitLsnOf,
   commitLsnText,
@@ -59,7 +58,7 @@ import {
 import { PublicationKeeper } from "./publication_keeper.ts";
 import { ReplicationSocket } from "./replication_socket.ts";
 import { dropLostSlot, hasSlot, prepareSlot, removeSlot } from "./slot.ts";
-import { checkSource } from "./source_check.ts";
+import { checkSource, mirroredTables } from "./source_check.ts";
 import { WalStream } from "./wal_stream.ts";
 
 /** The text of values must not depend on the settings of the server. */

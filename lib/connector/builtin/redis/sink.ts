@@ -7,7 +7,7 @@ import type { Redis } from "ioredis";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import { fieldText } from "../../../data/field.ts";
 import { bufferOf } from "../../connection/node_buffer.ts";
-import type { SinkDriver } from "../../contract.ts";
+import type { SinkDriver, StageName } from "../../contract.ts";
 import { unknownFault } from "../../sink/unknown_fault.ts";
 import {
   type Encode,
@@ -16,17 +16,17 @@ import {
 } from "../../sink/write_encoded.ts";
 import { checkSink } from "./checks.ts";
 import { closeRedis, hasStream, isReply, serverInfo } from "./connection.ts";
-import type { RedisSinkOptions } from "./definition.ts";
+import { keysName, type RedisSinkOptions } from "./definition.ts";
 import { writeEntry } from "./entry.ts";
 import {
   redisEntryFieldsMax,
   redisKeyBytes,
   redisLargeBatchBytes,
   redisRememberedKeys,
+  redisReplicaMs,
 } from "./limits.ts";
 import { listOfLists, PackedList } from "./packed_list.ts";
 import { type Connection, redisConnection } from "./route.ts";
-import { keysOf, replicasOnline, replicated } from "./sink_cluster.ts";
 
 /**
  * ARGV has the number of keys to remember, the length of the stream or 0, the records from `encoder`,
@@ -224,5 +224,48 @@ function refusal(reason: string): ConveyorError {
   return new ConveyorError(
     Code.InvalidArgument,
     `Cannot add the entry: ${reason}`,
+  );
+}
+
+/**
+ * The name of the sink's idempotency keys. A script can only use keys of one slot. So in a cluster the
+ * stream's name becomes the hash tag, unless that name has a tag already.
+ */
+async function keysOf(
+  redis: Redis,
+  stream: string,
+  stage: StageName,
+): Promise<string> {
+  for (const start of [stream, `{${stream}}`]) {
+    const keys = keysName(start, stage);
+    try {
+      await redis.exists(stream, keys);
+      return keys;
+    } catch (error) {
+      if (!messageOf(error).startsWith("CROSSSLOT")) throw error;
+    }
+  }
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot write to stream ${
+      quote(stream)
+    } of a Redis Cluster: a name with "}" needs a hash tag, as in "{shop}orders"`,
+  );
+}
+
+/** The replicas that follow the server now. 0 if the login lacks the right to INFO. */
+async function replicasOnline(redis: Redis): Promise<number> {
+  const info = await serverInfo(redis, "replication");
+  return Array.from({ length: Number(info("connected_slaves") ?? 0) })
+    .filter((_, n) => info(`slave${n}`)?.includes("state=online")).length;
+}
+
+/** Resolves when `count` replicas have all writes of this connection. A failover then loses none. */
+async function replicated(redis: Redis, count: number): Promise<void> {
+  const found = await redis.wait(count, redisReplicaMs);
+  if (found >= count) return;
+  throw new ConveyorError(
+    Code.Unavailable,
+    `Only ${found} of ${count} replicas of Redis confirmed the batch within ${redisReplicaMs} ms: repair the others, or lower "replicas"`,
   );
 }

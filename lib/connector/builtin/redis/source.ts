@@ -7,6 +7,7 @@
 import type { Buffer } from "node:buffer";
 import type { Redis } from "ioredis";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import { warningOnce } from "../../../base/log.ts";
 import { BatchBuilder } from "../../../data/batch_builder.ts";
 import type {
   ReadEvent,
@@ -16,9 +17,9 @@ import type {
   StageName,
 } from "../../contract.ts";
 import { digest } from "../../digest.ts";
+import type { LagMeter } from "../../lag.ts";
 import { sourceKey } from "../../source/source_key.ts";
-import { checkSource } from "./checks.ts";
-import { requireNoLoop } from "./cluster_loop.ts";
+import { checkSource, requireNoLoop } from "./checks.ts";
 import { hasStream } from "./connection.ts";
 import {
   groupPrefix,
@@ -26,13 +27,13 @@ import {
   type RedisSourceOptions,
 } from "./definition.ts";
 import { recordOf } from "./entry.ts";
-import { streamLag } from "./lag.ts";
 import { redisBlockMs, redisReadBytes, redisReadEntries } from "./limits.ts";
 import { type Connection, redisConnection, Route } from "./route.ts";
 import {
   beginning,
   cannotCount,
   countsOf,
+  entriesAfter,
   orderOf,
   passedBefore,
   setBackTo,
@@ -65,7 +66,7 @@ export const driver: SourceDriver<RedisSourceOptions> = {
     const route = new Route(options);
     return {
       read: (start) => read(route, options, stage, start),
-      lag: streamLag(options, route, parseCursor),
+      lag: streamLag(options, route),
     };
   },
   exists: async (options, stage) => {
@@ -143,15 +144,12 @@ async function* follow(
     id: cursorOf(mark, after, passed),
     what,
   });
-  let hasWarned = false;
-  const onRepeatedName = (id: string): void => {
-    if (hasWarned) return;
-    hasWarned = true;
-    stage.log.warn(
+  const warn = warningOnce(stage.log);
+  const onRepeatedName = (id: string): void =>
+    warn(
       "Field values dropped: an entry repeats a name, and only the last value arrives",
       { stream, id },
     );
-  };
   let count = 1;
   let mayCount = true;
   /** The last entry at the start of a read with `until`. */
@@ -303,4 +301,30 @@ function missing(stream: string): string {
   return `Redis has no stream ${
     quote(stream)
   }: the source waits for its first entry`;
+}
+
+/** The lag of a `redis` source: the entries that were added after its cursor, and that the stream still has. */
+function streamLag(options: RedisSourceOptions, route: Route): LagMeter {
+  return {
+    unit: "entries",
+    async measure(cursors) {
+      const { after = beginning, passed } = parseCursor(cursors.get(0)) ?? {};
+      // The connection of the read can be blocked.
+      await using connection = route.connect();
+      return await connection.use(async (redis) => {
+        if (!await hasStream(redis, options.stream)) {
+          return { amount: 0, end: 0 };
+        }
+        const counts = await countsOf(redis, options.stream);
+        const amount = counts && entriesAfter(counts, after, passed);
+        if (amount !== undefined) {
+          return { amount, end: counts!.added ?? counts!.length };
+        }
+        throw new ConveyorError(
+          Code.FailedPrecondition,
+          "The source needs Redis 7 or later, and a login that may run XINFO STREAM",
+        );
+      });
+    },
+  };
 }

@@ -22,13 +22,13 @@ import type {
 } from "../../contract.ts";
 import { FileRecords } from "../../files/file_records.ts";
 import { reportDoubts } from "../../files/listing_doubts.ts";
+import { bytesAfter } from "../../files/unread_bytes.ts";
 import { answerError } from "../../http/http_answer.ts";
 import type { LagMeter } from "../../lag.ts";
 import { AwsCredentials } from "../../login/aws_credentials.ts";
 import { Bucket, errorName, type ListedObject, s3Error } from "./bucket.ts";
 import { bucketUrl, fitsUrl, type S3SourceOptions } from "./definition.ts";
 import { type Fetched, fetchedAhead } from "./fetched_ahead.ts";
-import { objectsLag } from "./lag.ts";
 import {
   objectFailuresMax,
   objectRangeBytes,
@@ -294,4 +294,31 @@ async function rangeOf(
   if (answer.body.length === length) return answer.body;
   const words = `${answer.body.length} bytes for ${range} of "${key}"`;
   throw answerError(answer, Code.FailedPrecondition, words);
+}
+
+/** The lag of an `s3` source: the bytes of its unread objects. Each measurement lists the prefix. */
+function objectsLag(
+  options: S3SourceOptions,
+  credentials: AwsCredentials,
+): LagMeter {
+  const { prefix, suffix } = options;
+  return {
+    unit: "bytes",
+    async measure(cursors, signal) {
+      const scope = [bucketUrl(options), prefix, suffix];
+      const cursor = new ObjectCursor(scope, cursors.get(0));
+      using bucket = new Bucket(options, credentials);
+      let amount = 0, end = 0;
+      for await (const page of bucket.list(prefix, signal)) {
+        for (const object of page) {
+          const { key, size } = object;
+          if (!key.endsWith(suffix)) continue;
+          end += size;
+          if (!cursor.see(object)) continue;
+          amount += bytesAfter(cursor.startOf(versionOf(object)), key, size);
+        }
+      }
+      return { amount, end };
+    },
+  };
 }

@@ -1,5 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** Chooses how a decimal number goes to SQLite. The runtime binds a `number` as REAL, and a `bigint` as INTEGER. */
+import { significand } from "../../sql/precision.ts";
 
 /** The integer of 64 bits or the double that has this value. Undefined if both would lose a digit. */
 export function exactNumber(text: string): bigint | number | undefined {
@@ -9,14 +10,6 @@ export function exactNumber(text: string): bigint | number | undefined {
   }
   const double = Number(text);
   const isSame = Number.isFinite(double) &&
-    digitsOf(`${double}`) === digitsOf(text);
+    significand(`${double}`) === significand(text);
   return isSame ? double : undefined;
-}
-
-/** The digits without the zeros around them. */
-function digitsOf(text: string): string {
-  const digits = text.replace(/e.*|\D/gi, "");
-  let end = digits.length;
-  while (digits[end - 1] === "0") end--;
-  return digits.slice(0, end).replace(/^0+/, "");
 }

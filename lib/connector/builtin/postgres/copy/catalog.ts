@@ -4,9 +4,18 @@
  */
 import { systemClock } from "../../../../base/clock.ts";
 import type { Log } from "../../../../base/log.ts";
-import { databaseIdOf, type Sql } from "../database.ts";
+import {
+  databaseIdOf,
+  lockTimeout,
+  type Settings,
+  type Sql,
+} from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
-import { postgresCatalogCheckMs, postgresTablesCheckShare } from "../limits.ts";
+import {
+  postgresCatalogCheckMs,
+  postgresLockTimeoutMs,
+  postgresTablesCheckShare,
+} from "../limits.ts";
 import {
   type CatalogTable,
   catalogTables,
@@ -19,7 +28,14 @@ import type { TableMarks } from "./copy_state.ts";
 
 export type KnownTable = CatalogTable & TableMarks;
 
-const lockTimeout = "55P03";
+/** The settings of a connection that reads the catalog and writes markers. */
+export const catalogSettings: Settings = {
+  search_path: "pg_catalog",
+  lock_timeout: `${postgresLockTimeoutMs}`,
+  // A marker need not wait for a standby.
+  synchronous_commit: "local",
+  jit: "off",
+};
 
 export class Catalog {
   /** The tables that can be copied, by id. Each refresh makes a new map. */

@@ -166,3 +166,7 @@ function hashOf(view: DataView, key: readonly Column[], tuple: Tuple): number {
   }
   return hash ^ hash >>> 15;
 }
+
+export function bytesOf(key: readonly string[]): Key {
+  return key.map((text) => Buffer.from(text).toString("latin1"));
+}

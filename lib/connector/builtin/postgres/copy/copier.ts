@@ -6,13 +6,13 @@
 import postgres from "postgres";
 import { systemClock } from "../../../../base/clock.ts";
 import type { Log } from "../../../../base/log.ts";
-import type { Sql } from "../database.ts";
+import { lockTimeout, type Sql } from "../database.ts";
 import {
   postgresChunkRetryMs,
   postgresStatusMs,
   postgresWriterPollMs,
 } from "../limits.ts";
-import { columnOf, notSent, type Tuple } from "../pgoutput.ts";
+import { notSent, type Tuple } from "../pgoutput.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
 import { Chunk, isSameKey, keyOf } from "./chunk.ts";
 import type { ChunkReader } from "./chunk_reader.ts";
@@ -27,7 +27,7 @@ import {
   type RowKey,
   type Running,
 } from "./copy_state.ts";
-import { type DescribedTable, describeTable } from "./described_table.ts";
+import { type DescribedTable, describeKnown } from "./described_table.ts";
 import { type Message, writeMessage } from "./messages.ts";
 import { Visibility } from "./visibility.ts";
 
@@ -63,8 +63,6 @@ export interface CopierParts {
   readonly slot: string;
   readonly log: Log;
 }
-
-const lockTimeout = "55P03";
 
 export class Copier {
   state: CopyState;
@@ -198,9 +196,7 @@ export class Copier {
   }
 
   describe(table: KnownTable): DescribedTable {
-    const columns = table.columns.map((column, i) => columnOf(i, column));
-    const { catalog } = this.#parts;
-    return describeTable({ ...table, columns }, this.state.origin, catalog);
+    return describeKnown(table, this.state.origin, this.#parts.catalog);
   }
 
   async #read(): Promise<Read | Pause> {

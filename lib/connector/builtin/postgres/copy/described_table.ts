@@ -2,8 +2,8 @@
 import { sharedFields } from "../../../../data/batch_builder.ts";
 import { type ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
 import { changeEntry, tableText } from "../../../../data/table_change.ts";
-import { type Column, constant, type Tuple } from "../pgoutput.ts";
-import type { Catalog } from "./catalog.ts";
+import { type Column, columnOf, constant, type Tuple } from "../pgoutput.ts";
+import type { Catalog, KnownTable } from "./catalog.ts";
 import type { Layout } from "./chunk.ts";
 
 export interface TableShape {
@@ -86,4 +86,14 @@ function isJsonNull(view: DataView, at: number): boolean {
   let first = at + 4;
   while (view.getUint8(first) <= 32) first++;
   return view.getUint8(first) === 110;
+}
+
+/** Describes a table as the catalog has it. */
+export function describeKnown(
+  table: KnownTable,
+  origin: string,
+  catalog: Catalog,
+): DescribedTable {
+  const columns = table.columns.map((column, i) => columnOf(i, column));
+  return describeTable({ ...table, columns }, origin, catalog);
 }

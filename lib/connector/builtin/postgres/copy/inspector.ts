@@ -14,7 +14,6 @@ import type {
   LackedKeys,
   PageEnd,
   PageStart,
-  RowKey,
   SourceInspector,
   SourceRows,
   StoredCursor,
@@ -23,6 +22,7 @@ import type {
 import {
   connect,
   disconnect,
+  lockTimeout,
   serverFault,
   type Settings,
   type Sql,
@@ -33,22 +33,19 @@ import {
   inspectionLockMs,
   inspectionPageRows,
   postgresChunkRetryMs,
-  postgresLockTimeoutMs,
 } from "../limits.ts";
-import { columnOf } from "../pgoutput.ts";
 import { inspect } from "../slot.ts";
-import { Catalog, type KnownTable } from "./catalog.ts";
+import { Catalog, catalogSettings, type KnownTable } from "./catalog.ts";
 import type { CatalogColumn } from "./catalog_tables.ts";
-import { Chunk, type Rows } from "./chunk.ts";
+import { bytesOf, Chunk, type Rows } from "./chunk.ts";
 import { ChunkReader } from "./chunk_reader.ts";
 import { CopyRecords } from "./copy_records.ts";
-import { type Key, stateOf } from "./copy_state.ts";
-import { type DescribedTable, describeTable } from "./described_table.ts";
+import { stateOf } from "./copy_state.ts";
+import { type DescribedTable, describeKnown } from "./described_table.ts";
 import { backlogAt, writeMark } from "./marks.ts";
 
 /** Follows the other columns of each query. It is NULL for an absent row. */
 const versionColumn = { name: "xmin" } as CatalogColumn;
-const lockTimeout = "55P03";
 /** SQLSTATEs of a text that is no value of its type or domain. */
 const ofValue = /^(22|23|42601)/;
 
@@ -72,12 +69,7 @@ export class PostgresSourceInspector implements SourceInspector {
     this.#options = options;
     this.#stage = stage;
     this.#storedCursor = storedCursor;
-    const sql = this.#sql = connect(options, {
-      search_path: "pg_catalog",
-      lock_timeout: `${postgresLockTimeoutMs}`,
-      synchronous_commit: "local",
-      jit: "off",
-    });
+    const sql = this.#sql = connect(options, catalogSettings);
     // The running source logs the tables that it leaves out.
     const log = { ...stage.log, error: stage.log.debug };
     this.#catalog = new Catalog(sql, options, slotOf(options, stage), log);
@@ -210,12 +202,7 @@ export class PostgresSourceInspector implements SourceInspector {
   }
 
   #describe(table: KnownTable): DescribedTable {
-    const columns = table.columns.map((column, i) => columnOf(i, column));
-    return describeTable(
-      { ...table, columns },
-      this.#origin,
-      this.#catalog,
-    );
+    return describeKnown(table, this.#origin, this.#catalog);
   }
 
   #records(table: DescribedTable, rows: Rows): SourceRows {
@@ -260,8 +247,4 @@ function versionsOf(chunk: Chunk): Uint32Array {
     }
   }
   return versions;
-}
-
-function bytesOf(key: RowKey): Key {
-  return key.map((text) => Buffer.from(text).toString("latin1"));
 }

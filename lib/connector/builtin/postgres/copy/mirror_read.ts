@@ -23,14 +23,10 @@ import {
   type Sql,
 } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
-import {
-  postgresCopyStepTimeoutMs,
-  postgresLockTimeoutMs,
-  postgresStatusMs,
-} from "../limits.ts";
+import { postgresCopyStepTimeoutMs, postgresStatusMs } from "../limits.ts";
 import type { Position } from "../position.ts";
 import type { WalStream } from "../wal_stream.ts";
-import { Catalog } from "./catalog.ts";
+import { Catalog, catalogSettings } from "./catalog.ts";
 import { ChunkReader } from "./chunk_reader.ts";
 import { Copier, type Read, type Step } from "./copier.ts";
 import { CopyRecords, type Place } from "./copy_records.ts";
@@ -94,13 +90,7 @@ export class MirrorRead {
     this.#options = options;
     this.#stage = stage;
     this.#signal = signal;
-    const sql = this.#sql = connect(options, {
-      search_path: "pg_catalog",
-      lock_timeout: `${postgresLockTimeoutMs}`,
-      // A marker need not wait for a standby.
-      synchronous_commit: "local",
-      jit: "off",
-    });
+    const sql = this.#sql = connect(options, catalogSettings);
     const catalog = this.#catalog = new Catalog(sql, options, slot, log);
     const reader = this.#reader = new ChunkReader(options, settings);
     this.#copier = new Copier({ sql, catalog, reader, slot, log }, state);

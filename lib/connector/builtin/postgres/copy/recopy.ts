@@ -1,5 +1,4 @@
 /** Asks a running source for a new copy. The request is in the WAL, so it outlives any restart. */
-import { Buffer } from "node:buffer";
 import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
 import type { Recopy, StageName } from "../../../contract.ts";
 import { withDatabase } from "../database.ts";
@@ -7,6 +6,7 @@ import { slotOf, type SourceOptions } from "../definition.ts";
 import { postgresAgainKeysMax } from "../limits.ts";
 import { matcherOf } from "../table_patterns.ts";
 import { catalogTables, publishedTables } from "./catalog_tables.ts";
+import { bytesOf } from "./chunk.ts";
 import { writeMessage } from "./messages.ts";
 
 export function requestCopy(
@@ -38,9 +38,7 @@ export function requestCopy(
     if (!keys || keys.length > postgresAgainKeysMax) {
       await writeMessage(sql, { slot, tables: chosen.map(({ id }) => id) });
     } else {
-      const bytes = keys.map((key) =>
-        key.map((text) => Buffer.from(text).toString("latin1"))
-      );
+      const bytes = keys.map(bytesOf);
       for (const { id } of chosen) {
         await writeMessage(sql, { slot, table: id, keys: bytes });
       }
