@@ -1,8 +1,9 @@
 /** Manages the pipelines of a router, and reads the status of pipelines and cluster. */
-import { Client } from "./client.ts";
 import { asConveyorError, Code, ConveyorError } from "../lib/base/errors.ts";
-import { callTimeoutMs } from "../lib/net/limits.ts";
 import { requiredString } from "../lib/base/options.ts";
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { callTimeoutMs } from "../lib/net/limits.ts";
+import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   DisablePipelineResponse,
@@ -10,33 +11,23 @@ import type {
   PendingRecords,
   PipelineConfig,
   PipelineStatus,
-  RouterAdminMethods,
-  SourceAdminMethods,
   StageGaps,
 } from "../proto/messages/router.ts";
-import { type Service, serviceOf } from "../proto/service.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import type { RecordTrace } from "../proto/messages/trace.ts";
+import {
+  adminService,
+  sourceAdminService,
+  traceService,
+} from "../proto/services.ts";
+import { Client } from "./client.ts";
 import {
   type PipelineInit,
   pipelineMessage,
   requireSupport,
 } from "./pipeline_init.ts";
 import { RouterChannel } from "./router_channel.ts";
-import type { CallOptions } from "../lib/net/transport.ts";
-import type {
-  RecordTrace,
-  RecordTracesMethods,
-} from "../proto/messages/trace.ts";
 
-const { methods }: Service<RouterAdminMethods> = serviceOf(
-  "conveyor.router.RouterAdmin",
-);
-const sources: Service<SourceAdminMethods> = serviceOf(
-  "conveyor.router.SourceAdmin",
-);
-const traces: Service<RecordTracesMethods> = serviceOf(
-  "conveyor.trace.RecordTraces",
-);
+const { methods } = adminService;
 
 /** A pipeline with its status. */
 export interface PipelineDescription {
@@ -320,7 +311,7 @@ export class AdminClient extends Client {
     options?: CallOptions,
   ): Promise<{ readonly [stageId: string]: StageGaps }> {
     const { accepted } = await this.call(
-      sources.methods.acceptGaps,
+      sourceAdminService.methods.acceptGaps,
       { pipelineId: requiredString("pipelineId", pipelineId), stageId },
       options,
     );
@@ -334,7 +325,7 @@ export class AdminClient extends Client {
     options?: CallOptions,
   ): Promise<readonly string[]> {
     const answer = await this.call(
-      sources.methods.recopy,
+      sourceAdminService.methods.recopy,
       { pipelineId: requiredString("pipelineId", pipelineId), tables },
       options,
     );
@@ -352,7 +343,7 @@ export class AdminClient extends Client {
   }, options?: CallOptions): Promise<RecordTrace> {
     requiredString("sourceId", sourceId);
     const request = { sourceId, partition, sequenceNumber };
-    return await this.call(traces.methods.traceRecord, request, {
+    return await this.call(traceService.methods.traceRecord, request, {
       timeoutMs: callTimeoutMs,
       ...options,
     });

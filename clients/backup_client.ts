@@ -1,11 +1,11 @@
 /** Creates, downloads and restores snapshots of the replicated state. */
-import { Client } from "./client.ts";
-import { backupPieceBytes } from "../lib/metadata/limits.ts";
-import { backupTimeoutMs } from "./limits.ts";
+import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredString } from "../lib/base/options.ts";
+import { backupPieceBytes } from "../lib/metadata/limits.ts";
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import {
-  type BackupServiceMethods,
   CompressionType,
   type CreateSnapshotResponse,
   type DataChunk,
@@ -13,16 +13,13 @@ import {
   type SnapshotInfo,
   type StateMetadata,
 } from "../proto/messages/backup.ts";
-import { Code, ConveyorError } from "../lib/base/errors.ts";
-import { type Service, serviceOf } from "../proto/service.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { backupService } from "../proto/services.ts";
+import { Client } from "./client.ts";
+import { backupTimeoutMs } from "./limits.ts";
 import { onlyItem } from "./only_item.ts";
 import { RouterChannel } from "./router_channel.ts";
-import type { CallOptions } from "../lib/net/transport.ts";
 
-const { methods }: Service<BackupServiceMethods> = serviceOf(
-  "conveyor.backup.BackupService",
-);
+const { methods } = backupService;
 
 /** Options of `BackupClient.download`. */
 export interface DownloadOptions extends CallOptions {

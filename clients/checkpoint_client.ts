@@ -1,9 +1,9 @@
 /** Reads and commits the progress of sources, groups and services. */
-import { Client } from "./client.ts";
 import { requiredString } from "../lib/base/options.ts";
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
-  CheckpointServiceMethods,
   CommitGroupOffsetRequest,
   GetCheckpointResponse,
   GetPipelineCheckpointsResponse,
@@ -13,14 +13,11 @@ import type {
   WatermarkResponse,
 } from "../proto/messages/checkpoint.ts";
 import type { Watermark } from "../proto/messages/common.ts";
-import { type Service, serviceOf } from "../proto/service.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { checkpointService } from "../proto/services.ts";
+import { Client } from "./client.ts";
 import { RouterChannel } from "./router_channel.ts";
-import type { CallOptions } from "../lib/net/transport.ts";
 
-const { methods }: Service<CheckpointServiceMethods> = serviceOf(
-  "conveyor.checkpoint.CheckpointService",
-);
+const { methods } = checkpointService;
 
 /** Sequence numbers by partition. */
 export type Positions = ReadonlyMap<number, bigint>;

@@ -1,21 +1,18 @@
 /** Manages the members of a cluster of routers. */
-import { Client } from "./client.ts";
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   AddNodeRequest,
   ClusterNode,
-  ClusterServiceMethods,
   ListNodesResponse,
   StatusResponse,
 } from "../proto/messages/cluster.ts";
-import { type Service, serviceOf } from "../proto/service.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { clusterService } from "../proto/services.ts";
+import { Client } from "./client.ts";
 import { RouterChannel } from "./router_channel.ts";
-import type { CallOptions } from "../lib/net/transport.ts";
 
-const { methods }: Service<ClusterServiceMethods> = serviceOf(
-  "conveyor.cluster.ClusterService",
-);
+const { methods } = clusterService;
 
 /**
  * Manages the members of a cluster, through one or several of its routers. Calls that need the

@@ -1,25 +1,22 @@
 /** Registers sidecars with a router, and receives the stages that they must run. */
-import { Client } from "./client.ts";
 import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredString } from "../lib/base/options.ts";
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   HeartbeatResponse,
   PipelineAssignmentEvent,
   RegisterSidecarRequest,
   RegisterSidecarResponse,
-  SidecarCoordinatorMethods,
   SidecarHeartbeatRequest,
 } from "../proto/messages/sidecar.ts";
-import { type Service, serviceOf } from "../proto/service.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { sidecarService } from "../proto/services.ts";
+import { Client } from "./client.ts";
 import { onlyItem } from "./only_item.ts";
 import { RouterChannel } from "./router_channel.ts";
-import type { CallOptions } from "../lib/net/transport.ts";
 
-const { methods }: Service<SidecarCoordinatorMethods> = serviceOf(
-  "conveyor.sidecar.SidecarCoordinator",
-);
+const { methods } = sidecarService;
 
 /**
  * Registers sidecars, through one or several routers of a cluster. If a router is lost, the call is

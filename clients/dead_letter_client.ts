@@ -1,23 +1,20 @@
 /** Lists, replays and discards dead letters. */
-import { Client } from "./client.ts";
 import { requiredString } from "../lib/base/options.ts";
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   DeadLetter,
   DeadLetterFilter,
-  DeadLettersMethods,
   DeadLetterStats,
   ReplayResult,
 } from "../proto/messages/dead_letters.ts";
-import { type Service, serviceOf } from "../proto/service.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { lettersService } from "../proto/services.ts";
+import { Client } from "./client.ts";
 import { onlyItem } from "./only_item.ts";
 import { RouterChannel } from "./router_channel.ts";
-import type { CallOptions } from "../lib/net/transport.ts";
 
-const { methods }: Service<DeadLettersMethods> = serviceOf(
-  "conveyor.router.DeadLetters",
-);
+const { methods } = lettersService;
 
 /** Options of `DeadLetterClient.list`. */
 export interface ListLettersOptions extends CallOptions {

@@ -4,18 +4,14 @@ import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import type {
   GetVersionResponse,
   HistoryLine,
-  PipelineHistoryMethods,
 } from "../proto/messages/history.ts";
-import type { RouterAdminMethods } from "../proto/messages/router.ts";
-import { serviceOf } from "../proto/service.ts";
+import { adminService, historyService } from "../proto/services.ts";
 import type { ChangePipelineOptions } from "./admin_client.ts";
 import { Client } from "./client.ts";
 import { RouterChannel } from "./router_channel.ts";
 
-const { methods } = serviceOf<PipelineHistoryMethods>(
-  "conveyor.history.PipelineHistory",
-);
-const admin = serviceOf<RouterAdminMethods>("conveyor.router.RouterAdmin")
+const { methods } = historyService;
+const admin = adminService
   .methods;
 
 export class HistoryClient extends Client {

@@ -1,23 +1,18 @@
 /** Calls a lookup service, and checks that it returns one answer for each record. */
-import { Client } from "./client.ts";
 import { requiredString } from "../lib/base/options.ts";
+import { Channel } from "../lib/net/channel.ts";
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import type { CallOptions, Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record } from "../proto/messages/common.ts";
 import type {
   BatchLookupResponse,
   Capabilities,
   LookupResponse,
-  LookupServiceMethods,
 } from "../proto/messages/lookup.ts";
-import { type Service, serviceOf } from "../proto/service.ts";
+import { lookupService } from "../proto/services.ts";
+import { Client } from "./client.ts";
 import { UnansweredRecords } from "./unanswered_records.ts";
-import { Channel } from "../lib/net/channel.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
-import type { CallOptions, Transport } from "../lib/net/transport.ts";
-
-const service: Service<LookupServiceMethods> = serviceOf(
-  "conveyor.lookup.LookupService",
-);
 
 /**
  * A client of one lookup service, in any language.
@@ -72,7 +67,7 @@ export class LookupClient extends Client {
     keyFields: readonly string[] = [],
     options?: CallOptions,
   ): Promise<LookupResponse> {
-    const method = service.methods.lookup;
+    const method = lookupService.methods.lookup;
     const answered = new UnansweredRecords(method.path);
     answered.send(record, "record");
     const request = {
@@ -91,7 +86,7 @@ export class LookupClient extends Client {
     keyFields: readonly string[] = [],
     options?: CallOptions,
   ): Promise<BatchLookupResponse> {
-    const method = service.methods.batchLookup;
+    const method = lookupService.methods.batchLookup;
     const answered = new UnansweredRecords(method.path);
     answered.sendAll(records, "records");
     const request = { lookupId: this.#lookupId, records, keyFields };
@@ -103,7 +98,7 @@ export class LookupClient extends Client {
 
   /** What the service can do. */
   async getCapabilities(options?: CallOptions): Promise<Capabilities> {
-    const { getCapabilities } = service.methods;
+    const { getCapabilities } = lookupService.methods;
     return await this.call(getCapabilities, {}, options);
   }
 }

@@ -16,22 +16,14 @@ import {
 } from "../lib/base/retry.ts";
 import type { Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
-import type { CheckpointServiceMethods } from "../proto/messages/checkpoint.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
-import {
-  AckStatus,
-  type SourceRouterMethods,
-} from "../proto/messages/source.ts";
-import { serviceOf } from "../proto/service.ts";
+import { AckStatus } from "../proto/messages/source.ts";
+import { checkpointService, pushService } from "../proto/services.ts";
 import type { RecordOutcome } from "./push_ledger.ts";
 import type { RouterNotice } from "./wait_for_router.ts";
 
-const { getSourceOffset } = serviceOf<CheckpointServiceMethods>(
-  "conveyor.checkpoint.CheckpointService",
-).methods;
-const { requestCredits } = serviceOf<SourceRouterMethods>(
-  "conveyor.source.SourceRouter",
-).methods;
+const { getSourceOffset } = checkpointService.methods;
+const { requestCredits } = pushService.methods;
 const retries = resolveRetryPolicy();
 const keyBytes = 16;
 

@@ -1,9 +1,9 @@
 /** Registers services with a router, sends their heartbeats, and finds other services. */
-import { Client } from "./client.ts";
 import { Code, ConveyorError } from "../lib/base/errors.ts";
-import { callTimeoutMs } from "../lib/net/limits.ts";
-import { serviceDrainMs } from "./limits.ts";
 import { requiredString, timeOption } from "../lib/base/options.ts";
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { callTimeoutMs } from "../lib/net/limits.ts";
+import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   EndpointInfo,
@@ -17,18 +17,15 @@ import type {
   RegisterRequest,
   RegisterResponse,
   ServiceEvent,
-  ServiceRegistryMethods,
   WatchServicesRequest,
 } from "../proto/messages/registry.ts";
-import { type Service, serviceOf } from "../proto/service.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { registryService } from "../proto/services.ts";
+import { Client } from "./client.ts";
+import { serviceDrainMs } from "./limits.ts";
 import { onlyItem } from "./only_item.ts";
 import { RouterChannel } from "./router_channel.ts";
-import type { CallOptions } from "../lib/net/transport.ts";
 
-const { methods }: Service<ServiceRegistryMethods> = serviceOf(
-  "conveyor.registry.ServiceRegistry",
-);
+const { methods } = registryService;
 
 /** Options of `RegistryClient.deregister`. */
 export interface DeregisterOptions extends CallOptions {

@@ -1,19 +1,13 @@
 /** Pushes through `conveyor.source.SourceRouter`, the service of routers. */
 import { systemClock } from "../lib/base/clock.ts";
+import type { Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
-import type {
-  PushRequest,
-  PushResponse,
-  SourceRouterMethods,
-} from "../proto/messages/source.ts";
-import { type Service, serviceOf } from "../proto/service.ts";
+import type { PushRequest, PushResponse } from "../proto/messages/source.ts";
+import { pushService } from "../proto/services.ts";
 import type { PushBatch } from "./push_ledger.ts";
 import type { PushAnswer, PushCredit, PushWire } from "./push_wire.ts";
-import type { Transport } from "../lib/net/transport.ts";
 
-const { methods }: Service<SourceRouterMethods> = serviceOf(
-  "conveyor.source.SourceRouter",
-);
+const { methods } = pushService;
 
 export class RouterPush implements PushWire {
   readonly #sourceId: string;

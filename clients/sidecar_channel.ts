@@ -4,24 +4,21 @@
  * services of the pod. So a stream to a router ends as soon as a sidecar answers again, and the
  * next stream goes there.
  */
-import { pause } from "../lib/base/pause.ts";
-import { backoffMs, resolveRetryPolicy } from "../lib/base/retry.ts";
 import { asConveyorError, Code, ConveyorError } from "../lib/base/errors.ts";
-import { reconnectBackoffMs } from "../lib/net/limits.ts";
-import { sidecarLookMsMax, sidecarLookTimeoutMs } from "./limits.ts";
+import { pause } from "../lib/base/pause.ts";
 import { systemRandom } from "../lib/base/random.ts";
-import type { MessageInit } from "../proto/codec.ts";
-import {
-  HealthCheckResponseServingStatus as ServingStatus,
-  type HealthMethods,
-} from "../proto/messages/health.ts";
-import { type Method, type Service, serviceOf } from "../proto/service.ts";
+import { backoffMs, resolveRetryPolicy } from "../lib/base/retry.ts";
 import { Channel } from "../lib/net/channel.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
-import type { RouterChannel } from "./router_channel.ts";
+import { reconnectBackoffMs } from "../lib/net/limits.ts";
 import type { Answer, CallOptions, Transport } from "../lib/net/transport.ts";
+import type { MessageInit } from "../proto/codec.ts";
+import { HealthCheckResponseServingStatus as ServingStatus } from "../proto/messages/health.ts";
+import type { Method } from "../proto/service.ts";
+import { healthService } from "../proto/services.ts";
+import { sidecarLookMsMax, sidecarLookTimeoutMs } from "./limits.ts";
+import type { RouterChannel } from "./router_channel.ts";
 
-const health: Service<HealthMethods> = serviceOf("grpc.health.v1.Health");
 /** Served by routers only. */
 const routerOnly = "conveyor.source.SourceRouter";
 
@@ -136,7 +133,7 @@ async function statusOf(
   try {
     const options = { timeoutMs: sidecarLookTimeoutMs, signal };
     const answer = await channel.unary(
-      health.methods.check,
+      healthService.methods.check,
       { service },
       options,
     );

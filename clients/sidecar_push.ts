@@ -3,22 +3,19 @@
  * too, for sources that know no other. A record that was refused for now is sent again. Credit
  * comes by itself and does not expire.
  */
+import type { Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import {
   AckStatus as PodAckStatus,
   type PushRecordsRequest,
   type PushRecordsResponse,
-  type SidecarDataPlaneMethods,
 } from "../proto/messages/sidecar.ts";
 import { AckStatus } from "../proto/messages/source.ts";
-import { type Service, serviceOf } from "../proto/service.ts";
+import { sidecarDataService } from "../proto/services.ts";
 import type { PushBatch } from "./push_ledger.ts";
 import type { PushAck, PushAnswer, PushWire } from "./push_wire.ts";
-import type { Transport } from "../lib/net/transport.ts";
 
-const { methods }: Service<SidecarDataPlaneMethods> = serviceOf(
-  "conveyor.sidecar.SidecarDataPlane",
-);
+const { methods } = sidecarDataService;
 
 export class SidecarPush implements PushWire {
   readonly #sourceId: string;

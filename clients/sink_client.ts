@@ -1,32 +1,27 @@
 /** Calls a sink service, and checks that it returns one result for each record. */
-import { Client } from "./client.ts";
 import { requiredObject, requiredString } from "../lib/base/options.ts";
+import { requireCallOptions } from "../lib/net/call_options.ts";
+import { Channel } from "../lib/net/channel.ts";
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import type { CallOptions, Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { RecordBatch } from "../proto/messages/common.ts";
 import type {
   CapacityResponse,
   FlushResponse,
   RecordWriteResult,
-  SinkServiceMethods,
   WriteBatchResponse,
   WriteOptions,
   WriteStreamResponse,
 } from "../proto/messages/sink.ts";
-import { type Service, serviceOf } from "../proto/service.ts";
-import { UnansweredRecords } from "./unanswered_records.ts";
-import { requireCallOptions } from "../lib/net/call_options.ts";
-import { Channel } from "../lib/net/channel.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { sinkService } from "../proto/services.ts";
+import { Client } from "./client.ts";
 import {
   exchangeRecords,
   type Records,
   type StreamAnswer,
 } from "./record_stream.ts";
-import type { CallOptions, Transport } from "../lib/net/transport.ts";
-
-const service: Service<SinkServiceMethods> = serviceOf(
-  "conveyor.sink.SinkService",
-);
+import { UnansweredRecords } from "./unanswered_records.ts";
 
 /** Options of `SinkClient.writeStream`. */
 export interface WriteStreamOptions extends CallOptions {
@@ -89,7 +84,7 @@ export class SinkClient extends Client {
     write: MessageInit<WriteOptions> = {},
     options?: CallOptions,
   ): Promise<WriteBatchResponse> {
-    const method = service.methods.writeBatch;
+    const method = sinkService.methods.writeBatch;
     const answered = new UnansweredRecords(method.path);
     answered.sendAll(requiredObject("batch", batch).records, "batch.records");
     requiredObject("write", write);
@@ -122,7 +117,7 @@ export class SinkClient extends Client {
     return exchangeRecords(
       this.transport,
       {
-        method: service.methods.writeStream,
+        method: sinkService.methods.writeStream,
         first: (streamId) => ({
           init: { sinkId, streamId, options: { requireAck: true, ...write } },
         }),
@@ -140,12 +135,12 @@ export class SinkClient extends Client {
   /** Makes the sink flush what it holds. With `wait` it answers after the flush, else at once. */
   async flush(wait = true, options?: CallOptions): Promise<FlushResponse> {
     const request = { sinkId: this.#sinkId, waitForCompletion: wait };
-    return await this.call(service.methods.flush, request, options);
+    return await this.call(sinkService.methods.flush, request, options);
   }
 
   /** What the sink can accept now. */
   async getCapacity(options?: CallOptions): Promise<CapacityResponse> {
-    return await this.call(service.methods.getCapacity, {}, options);
+    return await this.call(sinkService.methods.getCapacity, {}, options);
   }
 }
 

@@ -1,24 +1,24 @@
 /** Pushes the records of a source to a router or a sidecar, and reports the result of each. */
+import { asConveyorError, Code, ConveyorError } from "../lib/base/errors.ts";
+import { log } from "../lib/base/log.ts";
+import { requiredObject, requiredString } from "../lib/base/options.ts";
 import { pause } from "../lib/base/pause.ts";
+import { systemRandom } from "../lib/base/random.ts";
 import {
   backoffMs,
   isTransient,
   resolveRetryPolicy,
 } from "../lib/base/retry.ts";
-import { asConveyorError, Code, ConveyorError } from "../lib/base/errors.ts";
-import { pushBatchRecords, pushLingerMs } from "./limits.ts";
-import { recordsInFlightMax } from "../lib/records/limits.ts";
-import { log } from "../lib/base/log.ts";
-import { requiredObject, requiredString } from "../lib/base/options.ts";
-import { systemRandom } from "../lib/base/random.ts";
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import { asOversized } from "../lib/net/runtime/oversized.ts";
+import type { CallOptions, Transport } from "../lib/net/transport.ts";
+import { recordsInFlightMax } from "../lib/records/limits.ts";
 import type { MessageInit } from "../proto/codec.ts";
-import type { CheckpointServiceMethods } from "../proto/messages/checkpoint.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
 import { AckStatus } from "../proto/messages/source.ts";
-import { type Service, serviceOf } from "../proto/service.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { checkpointService } from "../proto/services.ts";
 import { batched } from "./batched.ts";
+import { pushBatchRecords, pushLingerMs } from "./limits.ts";
 import { PushLedger, type RecordOutcome } from "./push_ledger.ts";
 import { PushStream } from "./push_stream.ts";
 import type { PushAnswer, PushWire } from "./push_wire.ts";
@@ -27,14 +27,9 @@ import type { Records } from "./record_stream.ts";
 import { RouterPush } from "./router_push.ts";
 import { SidecarChannel } from "./sidecar_channel.ts";
 import { SidecarPush } from "./sidecar_push.ts";
-import { StallNotice } from "./stall_notice.ts";
-import type { CallOptions, Transport } from "../lib/net/transport.ts";
 import { connected, noticeOf } from "./source_connection.ts";
+import { StallNotice } from "./stall_notice.ts";
 import type { RouterNotice } from "./wait_for_router.ts";
-
-const checkpoints: Service<CheckpointServiceMethods> = serviceOf(
-  "conveyor.checkpoint.CheckpointService",
-);
 
 /** Options of a push to a sidecar. */
 export interface SidecarPushOptions {
@@ -271,7 +266,7 @@ export class SourceClient implements AsyncDisposable {
     options?: CallOptions,
   ): Promise<ReadonlyMap<number, bigint>> {
     const { message } = await this.#transport.unary(
-      checkpoints.methods.getSourceOffset,
+      checkpointService.methods.getSourceOffset,
       { sourceId: this.sourceId, pipelineId: this.#pipelineId },
       options,
     );

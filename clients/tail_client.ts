@@ -1,17 +1,13 @@
 /** Reads a live sample of the records that pass a stage. */
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import type { MessageInit } from "../proto/codec.ts";
-import type {
-  RecordTailMethods,
-  TailRequest,
-  TailResponse,
-} from "../proto/messages/tail.ts";
-import { serviceOf } from "../proto/service.ts";
+import type { TailRequest, TailResponse } from "../proto/messages/tail.ts";
+import { recordTailService } from "../proto/services.ts";
 import { Client } from "./client.ts";
 import { onlyItem } from "./only_item.ts";
 import { RouterChannel } from "./router_channel.ts";
 
-const { methods } = serviceOf<RecordTailMethods>("conveyor.tail.RecordTail");
+const { methods } = recordTailService;
 
 export class TailClient extends Client {
   /** Connects to the first router that answers. */

@@ -1,6 +1,9 @@
 /** Calls a transform service, and checks that it returns one result for each record. */
-import { Client } from "./client.ts";
 import { requiredObject, requiredString } from "../lib/base/options.ts";
+import { requireCallOptions } from "../lib/net/call_options.ts";
+import { Channel } from "../lib/net/channel.ts";
+import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import type { CallOptions, Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { RecordBatch } from "../proto/messages/common.ts";
 import type {
@@ -8,23 +11,15 @@ import type {
   ProcessBatchResponse,
   ProcessStreamResponse,
   TransformResult,
-  TransformServiceMethods,
 } from "../proto/messages/transform.ts";
-import { type Service, serviceOf } from "../proto/service.ts";
-import { UnansweredRecords } from "./unanswered_records.ts";
-import { requireCallOptions } from "../lib/net/call_options.ts";
-import { Channel } from "../lib/net/channel.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { transformService } from "../proto/services.ts";
+import { Client } from "./client.ts";
 import {
   exchangeRecords,
   type Records,
   type StreamAnswer,
 } from "./record_stream.ts";
-import type { CallOptions, Transport } from "../lib/net/transport.ts";
-
-const service: Service<TransformServiceMethods> = serviceOf(
-  "conveyor.transform.TransformService",
-);
+import { UnansweredRecords } from "./unanswered_records.ts";
 
 /** Settings that a transform gets with its records. */
 export type TransformConfig = { readonly [name: string]: string };
@@ -86,7 +81,7 @@ export class TransformClient extends Client {
     config: TransformConfig = {},
     options?: CallOptions,
   ): Promise<ProcessBatchResponse> {
-    const method = service.methods.processBatch;
+    const method = transformService.methods.processBatch;
     const answered = new UnansweredRecords(method.path);
     answered.sendAll(requiredObject("batch", batch).records, "batch.records");
     const request = {
@@ -113,7 +108,7 @@ export class TransformClient extends Client {
     return exchangeRecords(
       this.transport,
       {
-        method: service.methods.processStream,
+        method: transformService.methods.processStream,
         first: (streamId) => ({ init: { transformId, streamId, config } }),
         record: (record) => ({ record }),
         last: (streamId) => ({ flush: { streamId } }),
@@ -126,7 +121,7 @@ export class TransformClient extends Client {
 
   /** What the transform can do. */
   async getCapabilities(options?: CallOptions): Promise<Capabilities> {
-    const { getCapabilities } = service.methods;
+    const { getCapabilities } = transformService.methods;
     return await this.call(getCapabilities, {}, options);
   }
 }

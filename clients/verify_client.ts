@@ -2,18 +2,15 @@
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
-  SourceAdminMethods,
   VerifyRequest,
   VerifyResponse,
 } from "../proto/messages/router.ts";
-import { serviceOf } from "../proto/service.ts";
+import { sourceAdminService } from "../proto/services.ts";
 import { Client } from "./client.ts";
 import { onlyItem } from "./only_item.ts";
 import { RouterChannel } from "./router_channel.ts";
 
-const { methods } = serviceOf<SourceAdminMethods>(
-  "conveyor.router.SourceAdmin",
-);
+const { methods } = sourceAdminService;
 
 export class VerifyClient extends Client {
   /** Connects to the first router that answers. */

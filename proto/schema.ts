@@ -15,6 +15,7 @@ import {
   Service,
   Type,
 } from "protobufjs";
+import { type Codec, codecOf } from "./codec.ts";
 import { type Descriptor, fileDescriptors } from "./descriptors.ts";
 
 /** The number of a repeated field in `FieldDescriptorProto.Label`. */
@@ -41,6 +42,11 @@ const scalars: Readonly<Record<number, string>> = {
 
 /** All types and services of the contract, each with the name of its file. */
 export const schema: Root = schemaOf(fileDescriptors);
+
+/** The codec of the message with this full name. */
+export function codecNamed<T>(name: string): Codec<T> {
+  return codecOf(schema.lookupType(name));
+}
 
 /** Builds a schema from descriptors of files. Each file comes after those that it imports. */
 export function schemaOf(files: readonly Descriptor[]): Root {

@@ -140,6 +140,14 @@ export function asConveyorError(thrown: unknown): ConveyorError {
   return new ConveyorError(Code.Internal, messageOf(thrown), { cause: thrown });
 }
 
+/** True if a thrown value is a ConveyorError with one of these codes. */
+export function hasCode(
+  thrown: unknown,
+  ...codes: readonly Code[]
+): thrown is ConveyorError {
+  return thrown instanceof ConveyorError && codes.includes(thrown.code);
+}
+
 /** The message of a thrown value of any type. */
 export function messageOf(thrown: unknown): string {
   try {

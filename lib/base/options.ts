@@ -14,14 +14,9 @@ export function integerOption(
   max: number = Number.MAX_SAFE_INTEGER,
 ): number {
   if (value === undefined) return fallback;
-  if (!Number.isSafeInteger(value) || value < min || value > max) {
-    throw invalidArgument(
-      name,
-      `must be an integer from ${min} to ${max}`,
-      value,
-    );
-  }
-  return value;
+  if (Number.isSafeInteger(value) && isBetween(value, min, max)) return value;
+  const rule = `must be an integer from ${min} to ${max}`;
+  throw invalidArgument(name, rule, value);
 }
 
 /** Requires a finite number in [min, max]. */
@@ -33,14 +28,8 @@ export function numberOption(
   max: number,
 ): number {
   if (value === undefined) return fallback;
-  if (typeof value !== "number" || !(value >= min && value <= max)) {
-    throw invalidArgument(
-      name,
-      `must be a number from ${min} to ${max}`,
-      value,
-    );
-  }
-  return value;
+  if (isBetween(value, min, max)) return value;
+  throw invalidArgument(name, `must be a number from ${min} to ${max}`, value);
 }
 
 /** Requires a time in ms that a timer can wait for; at least `min`. */
@@ -51,14 +40,13 @@ export function timeOption(
   min = 1,
 ): number {
   if (value === undefined) return fallback;
-  if (typeof value !== "number" || !(value >= min && value <= timeoutMsMax)) {
-    throw invalidArgument(
-      name,
-      `must be from ${min} to ${timeoutMsMax} ms`,
-      value,
-    );
-  }
-  return value;
+  if (isBetween(value, min, timeoutMsMax)) return value;
+  const rule = `must be from ${min} to ${timeoutMsMax} ms`;
+  throw invalidArgument(name, rule, value);
+}
+
+function isBetween(value: unknown, min: number, max: number): boolean {
+  return typeof value === "number" && value >= min && value <= max;
 }
 
 /** Requires a non-empty string. */

@@ -4,15 +4,9 @@
  */
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Record, RecordId } from "../../proto/messages/common.ts";
-import {
-  type SinkServiceMethods,
-  WriteStatus,
-} from "../../proto/messages/sink.ts";
-import {
-  type TransformServiceMethods,
-  TransformStatus,
-} from "../../proto/messages/transform.ts";
-import { serviceOf } from "../../proto/service.ts";
+import { WriteStatus } from "../../proto/messages/sink.ts";
+import { TransformStatus } from "../../proto/messages/transform.ts";
+import { sinkService, transformService } from "../../proto/services.ts";
 import { batchCodec, recordCodec } from "../../proto/shared_codecs.ts";
 import { systemClock } from "../base/clock.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
@@ -40,11 +34,9 @@ import {
 } from "./hosted_function.ts";
 import { trialWaitMs } from "./limits.ts";
 
-const { processBatch } =
-  serviceOf<TransformServiceMethods>("conveyor.transform.TransformService")
-    .methods;
-const { writeBatch } =
-  serviceOf<SinkServiceMethods>("conveyor.sink.SinkService").methods;
+const { processBatch } = transformService
+  .methods;
+const { writeBatch } = sinkService.methods;
 
 /** The end of a record at a stage. `undecided` is a condition that failed for some records. */
 export type TrialEvent =

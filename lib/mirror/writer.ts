@@ -4,7 +4,7 @@
  * is mended.
  */
 import { abortable } from "../base/abortable.ts";
-import { Code, ConveyorError, messageOf } from "../base/errors.ts";
+import { Code, ConveyorError, hasCode, messageOf } from "../base/errors.ts";
 import { inTime } from "../base/pause.ts";
 import type { StageContext, Writer } from "../connector/contract.ts";
 import { MirrorEngine } from "./engine.ts";
@@ -46,8 +46,7 @@ export function mirrorWriter(
         if (await inTime(timeoutMs, abortable(writing, signal))) return [];
       } catch (error) {
         await close(own);
-        const isOutage = error instanceof ConveyorError &&
-          error.code === Code.Unavailable;
+        const isOutage = hasCode(error, Code.Unavailable);
         throw isOutage ? error : mirrorStop(messageOf(error), error);
       } finally {
         waiting.abort();

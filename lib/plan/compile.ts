@@ -1,7 +1,6 @@
 /** Compiles a pipeline with what its connectors say about their stages. */
-import { codecOf } from "../../proto/codec.ts";
 import type { BatchPolicy, Stage } from "../../proto/messages/router.ts";
-import { schema } from "../../proto/schema.ts";
+import { codecNamed } from "../../proto/schema.ts";
 import { isMirror, mirrorBatch } from "../mirror/options.ts";
 import {
   compilePipeline,
@@ -12,9 +11,7 @@ import { mirrorStages } from "./mirror_paths.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 
-const batchCodec = codecOf<BatchPolicy>(
-  schema.lookupType("conveyor.router.BatchPolicy"),
-);
+const batchCodec = codecNamed<BatchPolicy>("conveyor.router.BatchPolicy");
 
 export function compileWithFacts(
   { config, stages }: Plan,

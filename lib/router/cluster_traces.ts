@@ -11,6 +11,7 @@ import {
   type TraceRecordRequest,
 } from "../../proto/messages/trace.ts";
 import { rawMethod } from "../../proto/service.ts";
+import { traceService } from "../../proto/services.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import { requiredString } from "../base/options.ts";
 import type { RouterPlace } from "../metadata/consensus/other_routers.ts";
@@ -21,7 +22,7 @@ import { progressName } from "../records/flow/admission/progress_name.ts";
 import type { Places } from "../records/flow/admission/record_places.ts";
 import type { Flow } from "../records/flow/flow.ts";
 import { mergedPlaces } from "../records/traces/merged_places.ts";
-import { TraceHandler, traceService } from "../records/traces/trace_handler.ts";
+import { TraceHandler } from "../records/traces/trace_handler.ts";
 import { askRouters } from "./ask_routers.ts";
 import { askSidecars, type SidecarQuestion } from "./ask_sidecars.ts";
 import { traceTimeoutMs as timeoutMs } from "./limits.ts";

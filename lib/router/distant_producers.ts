@@ -3,58 +3,41 @@
  * the same partitions there. No answer counts as "no", and so does one from a version that does not
  * know the question.
  */
-import { inTime } from "../base/pause.ts";
-import type { Dial } from "../net/rpc/dial.ts";
-import { codecOf, type MessageInit } from "../../proto/codec.ts";
+import type { MessageInit } from "../../proto/codec.ts";
 import { StageType } from "../../proto/messages/router.ts";
-import type {
-  GetHeldPartitionsRequest,
-  GetHeldPartitionsResponse,
-} from "../../proto/messages/sidecar.ts";
-import type {
-  CreditRequest,
-  CreditResponse,
-} from "../../proto/messages/source.ts";
-import { schema } from "../../proto/schema.ts";
-import { rawMethod } from "../../proto/service.ts";
+import type { GetHeldPartitionsRequest } from "../../proto/messages/sidecar.ts";
 import type { Sidecar } from "../../proto/messages/state.ts";
-import { isProgressOf } from "../records/flow/admission/progress_name.ts";
+import { rawMethod } from "../../proto/service.ts";
+import { pushService, sidecarDataService } from "../../proto/services.ts";
 import { ConveyorError } from "../base/errors.ts";
-import type { ProducersPort } from "../records/flow/flow_context.ts";
+import { inTime } from "../base/pause.ts";
 import {
-  type ClusterProducers,
-  dataPlaneService,
-} from "./handlers/data_plane_handler.ts";
-import { pushServices } from "./handlers/source_handler.ts";
-import { producersAskTimeoutMs } from "./limits.ts";
-import type { ChannelPool } from "../net/channel_pool.ts";
+  otherRouters,
+  type RouterPlace,
+} from "../metadata/consensus/other_routers.ts";
 import {
   outlineOf,
   type PipelineOutline,
 } from "../metadata/state/pipeline_outline.ts";
 import type { State } from "../metadata/state/state.ts";
+import type { ChannelPool } from "../net/channel_pool.ts";
+import type { Dial } from "../net/rpc/dial.ts";
+import { isProgressOf } from "../records/flow/admission/progress_name.ts";
+import type { ProducersPort } from "../records/flow/flow_context.ts";
 import { askSidecars } from "./ask_sidecars.ts";
 import {
-  otherRouters,
-  type RouterPlace,
-} from "../metadata/consensus/other_routers.ts";
+  type ClusterProducers,
+  dataPlaneService,
+} from "./handlers/data_plane_handler.ts";
+import { producersAskTimeoutMs } from "./limits.ts";
 
-const request = codecOf<CreditRequest>(
-  schema.lookupType("conveyor.source.CreditRequest"),
-);
-const response = codecOf<CreditResponse>(
-  schema.lookupType("conveyor.source.CreditResponse"),
-);
-const heldRequest = codecOf<GetHeldPartitionsRequest>(
-  schema.lookupType("conveyor.sidecar.GetHeldPartitionsRequest"),
-);
-const heldResponse = codecOf<GetHeldPartitionsResponse>(
-  schema.lookupType("conveyor.sidecar.GetHeldPartitionsResponse"),
-);
+const { request, response } = pushService.methods.requestCredits;
+const heldRequest = sidecarDataService.methods.getHeldPartitions.request;
+const heldResponse = sidecarDataService.methods.getHeldPartitions.response;
 const getHeldPartitions = rawMethod(
   dataPlaneService.methods.getHeldPartitions,
 );
-const requestCredits = rawMethod(pushServices[0]!.methods.requestCredits);
+const requestCredits = rawMethod(pushService.methods.requestCredits);
 
 /** Finds producers at other routers and at sidecars. */
 export class DistantProducers implements ProducersPort, ClusterProducers {

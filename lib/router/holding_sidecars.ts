@@ -2,24 +2,17 @@
  * Makes the sidecars of a cluster skip refused records. Sidecars commit what holds their offsets
  * back, so each must know, or it would commit the same hold again.
  */
-import type { Dial } from "../net/rpc/dial.ts";
-import { codecOf } from "../../proto/codec.ts";
-import type { SkipRefusedRecordsRequest } from "../../proto/messages/checkpoint.ts";
-import { schema } from "../../proto/schema.ts";
 import { rawMethod } from "../../proto/service.ts";
+import { checkpointService } from "../../proto/services.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
-import {
-  checkpointService,
-  type HoldingSidecars,
-} from "./handlers/checkpoint_handler.ts";
-import { activityTimeoutMs } from "./limits.ts";
 import type { State } from "../metadata/state/state.ts";
+import type { Dial } from "../net/rpc/dial.ts";
 import { askSidecars } from "./ask_sidecars.ts";
+import type { HoldingSidecars } from "./handlers/checkpoint_handler.ts";
+import { activityTimeoutMs } from "./limits.ts";
 
 const method = rawMethod(checkpointService.methods.skipRefusedRecords);
-const codec = codecOf<SkipRefusedRecordsRequest>(
-  schema.lookupType("conveyor.checkpoint.SkipRefusedRecordsRequest"),
-);
+const codec = checkpointService.methods.skipRefusedRecords.request;
 
 /** The sidecars in the state. `dial` has the options to reach them. */
 export function holdingSidecars(

@@ -2,48 +2,36 @@
  * Replays dead letters where their services are: on this router, or on a sidecar. If a replay on a
  * sidecar fails again, the dead letter returns with the answer and is stored here under its id.
  */
-import type { Dial } from "../net/rpc/dial.ts";
+import type { DeadLetter } from "../../proto/messages/dead_letters.ts";
+import { AckStatus } from "../../proto/messages/sidecar.ts";
+import { rawMethod } from "../../proto/service.ts";
+import { sidecarDataService } from "../../proto/services.ts";
+import { WireWriter } from "../../proto/wire_writer.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
+import { timestampOf } from "../base/wire_time.ts";
+import { ChannelPool } from "../net/channel_pool.ts";
+import type { Dial } from "../net/rpc/dial.ts";
+import { letterOf } from "../records/dead_letters/dead_letter_handler.ts";
+import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
+import type { ReplayPort } from "../records/dead_letters/letter_replay.ts";
 import type {
   Replay,
   ReplayOutcome,
 } from "../records/flow/admission/replayer.ts";
-import { letterOf } from "../records/dead_letters/dead_letter_handler.ts";
-import type { ReplayPort } from "../records/dead_letters/letter_replay.ts";
 import { sourceLineage } from "../records/flow/lineage.ts";
-import { timestampOf } from "../base/wire_time.ts";
-import { relayTimeoutMs } from "./limits.ts";
 import { serviceConnectTimeoutMs } from "../records/limits.ts";
-import { codecOf } from "../../proto/codec.ts";
-import type { DeadLetter } from "../../proto/messages/dead_letters.ts";
-import {
-  AckStatus,
-  type ReceiveRecordsRequest,
-  type ReceiveRecordsResponse,
-  type SidecarDataPlaneMethods,
-} from "../../proto/messages/sidecar.ts";
-import { schema } from "../../proto/schema.ts";
-import { rawMethod, serviceOf } from "../../proto/service.ts";
-import { WireWriter } from "../../proto/wire_writer.ts";
-import { ChannelPool } from "../net/channel_pool.ts";
-import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
 import { letterBoundsOf } from "./letter_bounds.ts";
+import { relayTimeoutMs } from "./limits.ts";
 import {
   isUntransformed,
   type PlacedState,
   replayPlace,
 } from "./replay_place.ts";
 
-const { receiveRecords } = serviceOf<SidecarDataPlaneMethods>(
-  "conveyor.sidecar.SidecarDataPlane",
-).methods;
+const { receiveRecords } = sidecarDataService.methods;
 const receive = rawMethod(receiveRecords);
-const receiveRequest = codecOf<ReceiveRecordsRequest>(
-  schema.lookupType("conveyor.sidecar.ReceiveRecordsRequest"),
-);
-const receiveResponse = codecOf<ReceiveRecordsResponse>(
-  schema.lookupType("conveyor.sidecar.ReceiveRecordsResponse"),
-);
+const receiveRequest = sidecarDataService.methods.receiveRecords.request;
+const receiveResponse = sidecarDataService.methods.receiveRecords.response;
 
 export interface LetterReplaysParts {
   readonly nodeId: number;

@@ -2,18 +2,8 @@
  * Counts the records in flight of a pipeline in the whole cluster. Each router and sidecar knows
  * only its own, so the called router asks all others.
  */
-import type { Dial } from "../net/rpc/dial.ts";
-import { codecOf } from "../../proto/codec.ts";
-import type {
-  GetPipelineRequest,
-  GetPipelineResponse,
-} from "../../proto/messages/router.ts";
-import type {
-  GetPendingRecordsRequest,
-  GetPendingRecordsResponse,
-} from "../../proto/messages/sidecar.ts";
-import { schema } from "../../proto/schema.ts";
 import { type Method, rawMethod } from "../../proto/service.ts";
+import { adminService, sidecarDataService } from "../../proto/services.ts";
 import { abortable } from "../base/abortable.ts";
 import {
   asConveyorError,
@@ -21,8 +11,15 @@ import {
   ConveyorError,
   messageOf,
 } from "../base/errors.ts";
+import { forbiddenAddress } from "../base/permissions.ts";
+import {
+  otherRouters,
+  type RouterPlace,
+} from "../metadata/consensus/other_routers.ts";
+import { outlineOf } from "../metadata/state/pipeline_outline.ts";
+import { ChannelPool } from "../net/channel_pool.ts";
+import type { Dial } from "../net/rpc/dial.ts";
 import type { Flow } from "../records/flow/flow.ts";
-import { adminService } from "./handlers/admin_handler.ts";
 import { dataPlaneService } from "./handlers/data_plane_handler.ts";
 import type {
   PendingAt,
@@ -30,13 +27,6 @@ import type {
   PendingSearch,
 } from "./handlers/pipeline_drain.ts";
 import { drainAskTimeoutMs } from "./limits.ts";
-import { forbiddenAddress } from "../base/permissions.ts";
-import { ChannelPool } from "../net/channel_pool.ts";
-import { outlineOf } from "../metadata/state/pipeline_outline.ts";
-import {
-  otherRouters,
-  type RouterPlace,
-} from "../metadata/consensus/other_routers.ts";
 
 type Raw = Method<Uint8Array, Uint8Array, "unary">;
 
@@ -44,18 +34,10 @@ const getPendingRecords: Raw = rawMethod(
   dataPlaneService.methods.getPendingRecords,
 );
 const getPipeline: Raw = rawMethod(adminService.methods.getPipeline);
-const pendingRequest = codecOf<GetPendingRecordsRequest>(
-  schema.lookupType("conveyor.sidecar.GetPendingRecordsRequest"),
-);
-const pendingResponse = codecOf<GetPendingRecordsResponse>(
-  schema.lookupType("conveyor.sidecar.GetPendingRecordsResponse"),
-);
-const pipelineRequest = codecOf<GetPipelineRequest>(
-  schema.lookupType("conveyor.router.GetPipelineRequest"),
-);
-const pipelineResponse = codecOf<GetPipelineResponse>(
-  schema.lookupType("conveyor.router.GetPipelineResponse"),
-);
+const pendingRequest = sidecarDataService.methods.getPendingRecords.request;
+const pendingResponse = sidecarDataService.methods.getPendingRecords.response;
+const pipelineRequest = adminService.methods.getPipeline.request;
+const pipelineResponse = adminService.methods.getPipeline.response;
 
 export interface PendingRecordsParts extends RouterPlace {
   readonly flow: Pick<Flow, "report" | "pipelineIds">;

@@ -4,7 +4,7 @@
  */
 import type { Pipeline } from "../../proto/messages/state.ts";
 import type { Clock } from "../base/clock.ts";
-import { Code, ConveyorError } from "../base/errors.ts";
+import { Code, hasCode } from "../base/errors.ts";
 import { sameBytes } from "../base/same_bytes.ts";
 import type { Scheduler } from "../base/scheduler.ts";
 import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
@@ -259,5 +259,5 @@ function isSame(a: Readonly<Pipeline>, b: Readonly<Pipeline>): boolean {
 }
 
 function isBehind(error: unknown): boolean {
-  return error instanceof ConveyorError && error.code === Code.Aborted;
+  return hasCode(error, Code.Aborted);
 }

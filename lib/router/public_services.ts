@@ -1,74 +1,73 @@
 /** All gRPC services of a router, with health checks and reflection. */
+import {
+  adminService,
+  backupService,
+  checkpointService,
+  clusterService,
+  historyService,
+  raftService,
+  registryService,
+  sidecarService,
+  sourceAdminService,
+  traceService,
+} from "../../proto/services.ts";
+import { systemClock } from "../base/clock.ts";
+import { systemScheduler } from "../base/scheduler.ts";
+import type { BackupStore } from "../metadata/backup/backup_store.ts";
 import type { LeaseKeeper } from "../metadata/consensus/lease_keeper.ts";
 import type { PeerGate } from "../metadata/consensus/peer_gate.ts";
 import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
 import type { RaftPeerPort } from "../metadata/consensus/transport.ts";
-import type { BackupStore } from "../metadata/backup/backup_store.ts";
-import { AdminHandler, adminService } from "./handlers/admin_handler.ts";
-import { audit } from "./handlers/audit.ts";
+import type { RaftStore } from "../metadata/store/store.ts";
+import type { ServiceHost } from "../net/rpc/handler.ts";
+import { Health } from "../net/rpc/health.ts";
 import {
-  SourceAdminHandler,
-  sourceAdminService,
-} from "./handlers/source_admin_handler.ts";
-import { BackupHandler, backupService } from "./handlers/backup_handler.ts";
-import type { LeaderStatusPort } from "./handlers/cluster_view.ts";
-import {
-  CheckpointHandler,
-  checkpointService,
-  type HoldingSidecars,
-  type OffsetsPort,
-} from "./handlers/checkpoint_handler.ts";
-import {
-  ClusterHandler,
-  clusterService,
-  type ReachablePort,
-} from "./handlers/cluster_handler.ts";
-import {
-  type ClusterProducers,
-  DataPlaneHandler,
-  type DataPlaneParts,
-  dataPlaneService,
-} from "./handlers/data_plane_handler.ts";
+  reflectionHandlers,
+  reflectionServices,
+} from "../net/rpc/reflection.ts";
+import type { RpcServer } from "../net/rpc/server.ts";
 import {
   DeadLetterHandler,
   deadLetterService,
 } from "../records/dead_letters/dead_letter_handler.ts";
-import type { PendingPort } from "./handlers/pipeline_drain.ts";
+import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
 import type { ReplayPort } from "../records/dead_letters/letter_replay.ts";
 import {
   PullHandler,
   pullService,
   type PullSupplyPort,
 } from "../records/pull/pull_handler.ts";
-import { HistoryHandler, historyService } from "./handlers/history_handler.ts";
-import { RaftHandler } from "./handlers/raft_handler.ts";
+import { AdminHandler } from "./handlers/admin_handler.ts";
+import { audit } from "./handlers/audit.ts";
+import { BackupHandler } from "./handlers/backup_handler.ts";
 import {
-  RegistryHandler,
-  registryService,
-} from "./handlers/registry_handler.ts";
+  CheckpointHandler,
+  type HoldingSidecars,
+  type OffsetsPort,
+} from "./handlers/checkpoint_handler.ts";
+import {
+  ClusterHandler,
+  type ReachablePort,
+} from "./handlers/cluster_handler.ts";
+import type { LeaderStatusPort } from "./handlers/cluster_view.ts";
+import {
+  type ClusterProducers,
+  DataPlaneHandler,
+  type DataPlaneParts,
+  dataPlaneService,
+} from "./handlers/data_plane_handler.ts";
+import { HistoryHandler } from "./handlers/history_handler.ts";
+import type { PendingPort } from "./handlers/pipeline_drain.ts";
+import { RaftHandler } from "./handlers/raft_handler.ts";
+import { RegistryHandler } from "./handlers/registry_handler.ts";
+import { SidecarCoordinatorImpl } from "./handlers/sidecar_handler.ts";
+import { SourceAdminHandler } from "./handlers/source_admin_handler.ts";
 import {
   pushServices,
   type RecordIntakePort,
   SourceHandler,
 } from "./handlers/source_handler.ts";
-import {
-  SidecarCoordinatorImpl,
-  sidecarService,
-} from "./handlers/sidecar_handler.ts";
 import { type TailHandler, tailService } from "./handlers/tail_handler.ts";
-import { systemClock } from "../base/clock.ts";
-import { Health } from "../net/rpc/health.ts";
-import {
-  reflectionHandlers,
-  reflectionServices,
-} from "../net/rpc/reflection.ts";
-import type { ServiceHost } from "../net/rpc/handler.ts";
-import type { RpcServer } from "../net/rpc/server.ts";
-import { systemScheduler } from "../base/scheduler.ts";
-import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
-import type { RaftStore } from "../metadata/store/store.ts";
-import type { RaftTransportMethods } from "../../proto/messages/cluster.ts";
-import { type Service, serviceOf } from "../../proto/service.ts";
 import manifest from "../../deno.json" with { type: "json" };
 import type {
   GetActivityRequest,
@@ -81,12 +80,7 @@ import type { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
 import type { SourceLags } from "./hosted/source_lags.ts";
 import { lagWaitMs } from "./limits.ts";
 import { letterBoundsOf } from "./letter_bounds.ts";
-import { traceService } from "../records/traces/trace_handler.ts";
 import type { ClusterTraces } from "./cluster_traces.ts";
-
-const raftService: Service<RaftTransportMethods> = serviceOf(
-  "conveyor.cluster.RaftTransport",
-);
 
 /** The parts that the services use. */
 export interface PublicServicesParts {

@@ -8,33 +8,7 @@ import {
   listenForm,
   tcpListenForm,
 } from "../base/address_forms.ts";
-import {
-  anyHosts,
-  type FirstMember,
-  joinUrls,
-  membersOf,
-} from "./first_members.ts";
-import type { Access, AccessOptions } from "../net/access/access.ts";
-import { Guard } from "../net/access/guard.ts";
-import type { ServiceHost } from "../net/rpc/handler.ts";
-import type { Dial } from "../net/rpc/dial.ts";
-import type {
-  ClientTlsOptions,
-  ConnectOptions,
-} from "../net/channel_options.ts";
-import { resolveConsensusOptions } from "../metadata/consensus/settings.ts";
-import type {
-  ConsensusOptions,
-  ConsensusSettings,
-} from "../metadata/consensus/settings.ts";
 import { invalidArgument } from "../base/errors.ts";
-import {
-  type FlowOptions,
-  resolveFlowOptions,
-} from "../records/flow/flow_options.ts";
-import { drainTimeoutMs, messageBytesMax } from "../net/limits.ts";
-import { type ConnectorGrants, Grants } from "./hosted/grants.ts";
-import { routerMessageBytesMin } from "./limits.ts";
 import {
   integerOption,
   requiredObject,
@@ -42,9 +16,35 @@ import {
   timeOption,
 } from "../base/options.ts";
 import {
+  type ConsensusOptions,
+  type ConsensusSettings,
+  resolveConsensusOptions,
+} from "../metadata/consensus/settings.ts";
+import type { Access, AccessOptions } from "../net/access/access.ts";
+import { Guard } from "../net/access/guard.ts";
+import type {
+  ClientTlsOptions,
+  ConnectOptions,
+} from "../net/channel_options.ts";
+import { drainTimeoutMs, messageBytesMax } from "../net/limits.ts";
+import type { Dial } from "../net/rpc/dial.ts";
+import type { ServiceHost } from "../net/rpc/handler.ts";
+import {
   resolveRpcServerOptions,
   type RpcServerOptions,
 } from "../net/rpc/server_options.ts";
+import {
+  type FlowOptions,
+  resolveFlowOptions,
+} from "../records/flow/flow_options.ts";
+import {
+  anyHosts,
+  type FirstMember,
+  joinUrls,
+  membersOf,
+} from "./first_members.ts";
+import { type ConnectorGrants, Grants } from "./hosted/grants.ts";
+import { routerMessageBytesMin } from "./limits.ts";
 
 /** Options of a `RouterServer`. */
 export interface RouterServerOptions {

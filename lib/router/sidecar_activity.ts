@@ -3,26 +3,23 @@
  * own records, so the called router asks all. One round of questions serves all pipelines that are
  * requested within a moment.
  */
-import type { Dial } from "../net/rpc/dial.ts";
-import { codecOf } from "../../proto/codec.ts";
 import { type StageStatus, StageType } from "../../proto/messages/router.ts";
 import type { GetActivityResponse } from "../../proto/messages/sidecar.ts";
-import { schema } from "../../proto/schema.ts";
 import { rawMethod } from "../../proto/service.ts";
+import { sidecarDataService } from "../../proto/services.ts";
 import type { Clock } from "../base/clock.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import { ownEntry } from "../base/own_entry.ts";
+import { outlineOf } from "../metadata/state/pipeline_outline.ts";
+import type { State } from "../metadata/state/state.ts";
+import type { Dial } from "../net/rpc/dial.ts";
+import { askSidecars, type SidecarAnswer } from "./ask_sidecars.ts";
 import { dataPlaneService } from "./handlers/data_plane_handler.ts";
 import { idleStatus, sumOf } from "./handlers/stage_status.ts";
 import { activityKeptMs, activityTimeoutMs } from "./limits.ts";
-import { outlineOf } from "../metadata/state/pipeline_outline.ts";
-import type { State } from "../metadata/state/state.ts";
-import { askSidecars, type SidecarAnswer } from "./ask_sidecars.ts";
 
 const getActivity = rawMethod(dataPlaneService.methods.getActivity);
-const activityResponse = codecOf<GetActivityResponse>(
-  schema.lookupType("conveyor.sidecar.GetActivityResponse"),
-);
+const activityResponse = sidecarDataService.methods.getActivity.response;
 /** An empty GetActivityRequest. */
 const everything = new Uint8Array(0);
 

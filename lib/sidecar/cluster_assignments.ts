@@ -5,7 +5,6 @@
  * running its last assignments, and registers again. If another sidecar has registered under the
  * same id, this one stops: otherwise both would take the id from each other for ever.
  */
-import { inTime, pause } from "../base/pause.ts";
 import type { CoordinatorClient } from "../../clients/coordinator_client.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Timestamp } from "../../proto/messages/google.ts";
@@ -15,14 +14,15 @@ import type {
   SidecarHeartbeatRequest,
 } from "../../proto/messages/sidecar.ts";
 import { systemClock } from "../base/clock.ts";
-import { backoffMs, resolveRetryPolicy } from "../base/retry.ts";
-import { Code, ConveyorError, messageOf } from "../base/errors.ts";
-import { isReplaced } from "../router/handlers/is_replaced.ts";
-import { durationOf, msOf } from "../base/wire_time.ts";
-import { leaseTtlMsMin, leaseTtlPerHeartbeat } from "../metadata/limits.ts";
+import { Code, ConveyorError, hasCode, messageOf } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { newRequestId, requestIdKey } from "../base/metadata_keys.ts";
+import { inTime, pause } from "../base/pause.ts";
 import { systemRandom } from "../base/random.ts";
+import { backoffMs, resolveRetryPolicy } from "../base/retry.ts";
+import { durationOf, msOf } from "../base/wire_time.ts";
+import { leaseTtlMsMin, leaseTtlPerHeartbeat } from "../metadata/limits.ts";
+import { isReplaced } from "../router/handlers/is_replaced.ts";
 import type { AssignedPipelines } from "./assigned_pipelines.ts";
 
 /** The status that the sidecar sends with each heartbeat. */
@@ -138,8 +138,7 @@ export class ClusterAssignments {
       } catch (error) {
         if (signal.aborted) return;
         failures++;
-        const isRefused = error instanceof ConveyorError &&
-          error.code === Code.PermissionDenied;
+        const isRefused = hasCode(error, Code.PermissionDenied);
         const event = isRefused
           ? "The router refuses this sidecar: check --node-token-file"
           : "No router answers, trying again";

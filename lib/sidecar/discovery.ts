@@ -3,20 +3,21 @@
  * for services that pipelines can use. A service has the name that it reports, or else a name made
  * of its kind and port. Sources that push have no port and must be configured.
  */
-import { Channel } from "../net/channel.ts";
 import { onlyItem } from "../../clients/only_item.ts";
-import type { LookupServiceMethods } from "../../proto/messages/lookup.ts";
 import { ServiceType } from "../../proto/messages/sidecar.ts";
-import type { SourceServiceMethods } from "../../proto/messages/source.ts";
-import type { SinkServiceMethods } from "../../proto/messages/sink.ts";
-import type { TransformServiceMethods } from "../../proto/messages/transform.ts";
-import { serviceOf } from "../../proto/service.ts";
+import {
+  lookupService,
+  sinkService,
+  sourceService,
+  transformService,
+} from "../../proto/services.ts";
 import { hostInUrl } from "../base/address_forms.ts";
 import { asConveyorError, Code, messageOf } from "../base/errors.ts";
-import { discoveryTimeoutMs, probesAtOnce } from "./limits.ts";
 import { log } from "../base/log.ts";
-import type { KnownService } from "./known_service.ts";
+import { Channel } from "../net/channel.ts";
 import { reflectionServices } from "../net/rpc/reflection.ts";
+import type { KnownService } from "./known_service.ts";
+import { discoveryTimeoutMs, probesAtOnce } from "./limits.ts";
 
 /** The ports to search. */
 export interface DiscoveryRange {
@@ -32,12 +33,6 @@ interface Said {
   readonly exactlyOnce: boolean;
 }
 
-const transform = serviceOf<TransformServiceMethods>(
-  "conveyor.transform.TransformService",
-);
-const lookup = serviceOf<LookupServiceMethods>("conveyor.lookup.LookupService");
-const source = serviceOf<SourceServiceMethods>("conveyor.source.SourceService");
-const sink = serviceOf<SinkServiceMethods>("conveyor.sink.SinkService");
 const options = { timeoutMs: discoveryTimeoutMs };
 const unsaid: Said = { name: "", exactlyOnce: false };
 
@@ -58,42 +53,42 @@ const kinds: readonly {
   readonly ask: (channel: Channel) => Promise<Said>;
 }[] = [
   {
-    service: transform.name,
+    service: transformService.name,
     kind: "transform",
     serviceType: ServiceType.Transform,
     ask: async (channel) => {
-      const { getCapabilities } = transform.methods;
+      const { getCapabilities } = transformService.methods;
       const { message } = await channel.unary(getCapabilities, {}, options);
       return { name: message.transformId, exactlyOnce: false };
     },
   },
   {
-    service: lookup.name,
+    service: lookupService.name,
     kind: "lookup",
     // Sidecars have no type for lookups.
     serviceType: ServiceType.Unspecified,
     ask: async (channel) => {
-      const { getCapabilities } = lookup.methods;
+      const { getCapabilities } = lookupService.methods;
       const { message } = await channel.unary(getCapabilities, {}, options);
       return { name: message.lookupId, exactlyOnce: false };
     },
   },
   {
-    service: source.name,
+    service: sourceService.name,
     kind: "source",
     serviceType: ServiceType.Source,
     ask: async (channel) => {
-      const { getWatermark } = source.methods;
+      const { getWatermark } = sourceService.methods;
       const { message } = await channel.unary(getWatermark, {}, options);
       return { name: message.sourceId, exactlyOnce: false };
     },
   },
   {
-    service: sink.name,
+    service: sinkService.name,
     kind: "sink",
     serviceType: ServiceType.Sink,
     ask: async (channel) => {
-      const { getCapacity } = sink.methods;
+      const { getCapacity } = sinkService.methods;
       const { message } = await channel.unary(getCapacity, {}, options);
       return { name: message.sinkId, exactlyOnce: message.exactlyOnce };
     },
@@ -136,7 +131,7 @@ async function probe(host: string, port: number): Promise<KnownService[]> {
     const services: KnownService[] = [];
     for (const { service, kind, serviceType, ask } of kinds) {
       if (!served.has(service)) continue;
-      if (service === source.name && served.has(routerOnly)) continue;
+      if (service === sourceService.name && served.has(routerOnly)) continue;
       const { name, exactlyOnce } = await ask(channel).catch(() => unsaid);
       const found = { serviceType, localEndpoint: url, exactlyOnce };
       if (name !== "" && name !== connectorIdDefault) {

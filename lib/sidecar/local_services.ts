@@ -3,31 +3,30 @@
  * as broken after two failed health checks in a row. A discovered one is then removed, and may be
  * discovered again later, even under another name.
  */
-import { codecOf } from "../../proto/codec.ts";
 import {
   type HealthCheckResponse,
   HealthCheckResponseServingStatus as ServingStatus,
-  type HealthMethods,
 } from "../../proto/messages/health.ts";
-import { schema } from "../../proto/schema.ts";
-import { rawMethod, serviceOf } from "../../proto/service.ts";
+import { codecNamed } from "../../proto/schema.ts";
+import { rawMethod } from "../../proto/service.ts";
+import { healthService } from "../../proto/services.ts";
 import { asConveyorError, Code } from "../base/errors.ts";
-import {
-  healthCheckTimeoutMs,
-  healthFailuresMax,
-  uselessPortLooksMax,
-} from "./limits.ts";
 import { log } from "../base/log.ts";
 import type { ChannelPool } from "../net/channel_pool.ts";
 import type { SidecarState } from "./cluster_assignments.ts";
 import { discover, type DiscoveryRange } from "./discovery.ts";
 import type { KnownService } from "./known_service.ts";
+import {
+  healthCheckTimeoutMs,
+  healthFailuresMax,
+  uselessPortLooksMax,
+} from "./limits.ts";
 
 const check = rawMethod(
-  serviceOf<HealthMethods>("grpc.health.v1.Health").methods.check,
+  healthService.methods.check,
 );
-const checkResponse = codecOf<HealthCheckResponse>(
-  schema.lookupType("grpc.health.v1.HealthCheckResponse"),
+const checkResponse = codecNamed<HealthCheckResponse>(
+  "grpc.health.v1.HealthCheckResponse",
 );
 /** An empty HealthCheckRequest: the server as a whole. */
 const wholeServer = new Uint8Array(0);

@@ -3,65 +3,65 @@
  * in the order in which records flow. The sidecar first reports its drain to the cluster, so that no
  * new records arrive. Then it waits for records in flight, commits offsets, and deregisters.
  */
-import { inTime } from "../base/pause.ts";
 import { CheckpointClient } from "../../clients/checkpoint_client.ts";
 import { CoordinatorClient } from "../../clients/coordinator_client.ts";
 import { DeadLetterClient } from "../../clients/dead_letter_client.ts";
 import type { RouterChannel } from "../../clients/router_channel.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { RegisterSidecarRequest } from "../../proto/messages/sidecar.ts";
+import { checkpointService, traceService } from "../../proto/services.ts";
 import { hostInUrl } from "../base/address_forms.ts";
 import { systemClock } from "../base/clock.ts";
-import { HttpServer } from "../monitor/http_server.ts";
 import type { ConveyorError } from "../base/errors.ts";
-import { Flow } from "../records/flow/flow.ts";
-import { resolveFlowOptions } from "../records/flow/flow_options.ts";
-import { flowMetrics } from "../records/flow/flow_metrics.ts";
-import {
-  DataPlaneHandler,
-  dataPlaneService,
-} from "../router/handlers/data_plane_handler.ts";
-import { TroubleLog } from "../router/handlers/trouble_log.ts";
-import { farewellMs } from "./limits.ts";
-import { relayTimeoutMs } from "../router/limits.ts";
-import { serviceConnectTimeoutMs } from "../records/limits.ts";
 import { log } from "../base/log.ts";
+import { inTime } from "../base/pause.ts";
+import { systemRandom } from "../base/random.ts";
+import { systemScheduler } from "../base/scheduler.ts";
+import { HttpServer } from "../monitor/http_server.ts";
 import { ProcessMetrics } from "../monitor/process_metrics.ts";
 import { ProcessShare } from "../monitor/process_share.ts";
-import { systemRandom } from "../base/random.ts";
-import { releaseBytes } from "../net/runtime/release_bytes.ts";
+import { ChannelPool } from "../net/channel_pool.ts";
 import { Health } from "../net/rpc/health.ts";
 import {
   reflectionHandlers,
   reflectionServices,
 } from "../net/rpc/reflection.ts";
 import type { RpcServer } from "../net/rpc/server.ts";
-import { systemScheduler } from "../base/scheduler.ts";
-import { ChannelPool } from "../net/channel_pool.ts";
-import { checkpointService } from "../router/handlers/checkpoint_handler.ts";
-import { ClusterLetters } from "./cluster_letters.ts";
-import { clusterProducers } from "./cluster_producers.ts";
-import { ClusterProgress } from "./cluster_progress.ts";
+import { releaseBytes } from "../net/runtime/release_bytes.ts";
+import { Flow } from "../records/flow/flow.ts";
+import { flowMetrics } from "../records/flow/flow_metrics.ts";
+import { resolveFlowOptions } from "../records/flow/flow_options.ts";
+import { serviceConnectTimeoutMs } from "../records/limits.ts";
+import {
+  exporterOf,
+  type SpanExporter,
+} from "../records/traces/span_exporter.ts";
+import { TraceHandler } from "../records/traces/trace_handler.ts";
+import {
+  DataPlaneHandler,
+  dataPlaneService,
+} from "../router/handlers/data_plane_handler.ts";
+import { TroubleLog } from "../router/handlers/trouble_log.ts";
+import { relayTimeoutMs } from "../router/limits.ts";
+import { AssignedPipelines } from "./assigned_pipelines.ts";
 import {
   ClusterAssignments,
   type SidecarState,
 } from "./cluster_assignments.ts";
-import { AssignedPipelines } from "./assigned_pipelines.ts";
+import { ClusterLetters } from "./cluster_letters.ts";
+import { clusterProducers } from "./cluster_producers.ts";
+import { ClusterProgress } from "./cluster_progress.ts";
 import { replayHanded } from "./handed_letters.ts";
+import { farewellMs } from "./limits.ts";
 import { LocalServices } from "./local_services.ts";
 import { PodActivity } from "./pod_activity.ts";
 import { PodPulls } from "./pod_pulls.ts";
 import { RoutingTable } from "./routing_table.ts";
 import { serviceMetrics } from "./service_metrics.ts";
-import { SourceRefusals } from "./source_refusals.ts";
-import { sourceOffsets } from "./source_offsets.ts";
 import { SidecarOffsets } from "./sidecar_offsets.ts";
 import type { ResolvedSidecarOptions } from "./sidecar_options.ts";
-import {
-  exporterOf,
-  type SpanExporter,
-} from "../records/traces/span_exporter.ts";
-import { TraceHandler, traceService } from "../records/traces/trace_handler.ts";
+import { sourceOffsets } from "./source_offsets.ts";
+import { SourceRefusals } from "./source_refusals.ts";
 
 const names = [
   dataPlaneService,

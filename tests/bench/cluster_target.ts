@@ -2,8 +2,8 @@
  * A cluster of three processes to measure, ours or etcd, behind one interface, so that the same client
  * drives both. Requests and answers are bytes that the client does not decode.
  */
-import { clusterService } from "../../lib/router/handlers/cluster_handler.ts";
 import { type Method, rawCodec, rawMethod } from "../../proto/service.ts";
+import { clusterService } from "../../proto/services.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
 import { EtcdCluster } from "../fixtures/consensus/etcd_cluster.ts";
 import { KvCluster } from "../fixtures/consensus/kv_cluster.ts";

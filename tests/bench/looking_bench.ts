@@ -10,11 +10,9 @@ import { AdminClient } from "@conveyor/grpc";
 import { pause } from "../../lib/base/pause.ts";
 import { Channel } from "../../lib/net/channel.ts";
 import { RpcServer } from "../../lib/net/rpc/server.ts";
-import {
-  CheckpointHandler,
-  checkpointService,
-} from "../../lib/router/handlers/checkpoint_handler.ts";
+import { CheckpointHandler } from "../../lib/router/handlers/checkpoint_handler.ts";
 import { rawCodec } from "../../proto/service.ts";
+import { checkpointService } from "../../proto/services.ts";
 import { pipelineConfig } from "../fixtures/flow/pipelines.ts";
 import { withRouter } from "../fixtures/process/ctl.ts";
 import {

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
 import { Loopback } from "../../lib/net/rpc/loopback.ts";
-import { adminService } from "../../lib/router/handlers/admin_handler.ts";
 import { pipelinePageBytes } from "../../lib/router/limits.ts";
+import { adminService } from "../../proto/services.ts";
 import { pipelineConfig } from "../fixtures/flow/pipelines.ts";
 import { StateCluster } from "../fixtures/state/state_cluster.ts";
 

@@ -10,7 +10,7 @@ import { requestIdKey } from "../../lib/base/metadata_keys.ts";
 import { notLeader } from "../../lib/metadata/consensus/not_leader.ts";
 import { noQuorum } from "../../lib/metadata/consensus/refusal.ts";
 import type { CallContext } from "../../lib/net/rpc/handler.ts";
-import { adminService } from "../../lib/router/handlers/admin_handler.ts";
+import { adminService } from "../../proto/services.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import { type Served, served } from "../fixtures/net/served.ts";
 

@@ -6,7 +6,7 @@ import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "@conveyor/grpc";
 import { notLeader } from "../../lib/metadata/consensus/not_leader.ts";
 import { noQuorum } from "../../lib/metadata/consensus/refusal.ts";
-import { adminService } from "../../lib/router/handlers/admin_handler.ts";
+import { adminService } from "../../proto/services.ts";
 import { served } from "../fixtures/net/served.ts";
 import { assertSays, ctl, withRouter } from "../fixtures/process/ctl.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";

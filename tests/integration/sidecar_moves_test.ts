@@ -25,7 +25,7 @@ import { RpcServer } from "../../lib/net/rpc/server.ts";
 import { creditWindowRecords } from "../../lib/records/limits.ts";
 import { dataPlaneService } from "../../lib/router/handlers/data_plane_handler.ts";
 import { nameFrom, requestIdOf } from "../../lib/router/handlers/request_id.ts";
-import { sidecarService } from "../../lib/router/handlers/sidecar_handler.ts";
+import { sidecarService } from "../../proto/services.ts";
 import { untilHealth } from "../fixtures/routers/fake_router.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import {

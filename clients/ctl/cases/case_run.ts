@@ -16,11 +16,8 @@ import type {
 } from "../../../lib/records/pipeline/types.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
-import {
-  type LookupServiceMethods,
-  LookupStatus,
-} from "../../../proto/messages/lookup.ts";
-import { serviceOf } from "../../../proto/service.ts";
+import { LookupStatus } from "../../../proto/messages/lookup.ts";
+import { lookupService } from "../../../proto/services.ts";
 import { batchCodec } from "../../../proto/shared_codecs.ts";
 import { inputFlags, readRecords } from "../records/record_input.ts";
 import { sourceReading } from "../records/source_reading.ts";
@@ -29,8 +26,7 @@ import type { LookupStandIn } from "./case_reader.ts";
 import { type Actual, differences, matches } from "./comparison.ts";
 import { type Mapping, scalarText } from "./values.ts";
 
-const { batchLookup } =
-  serviceOf<LookupServiceMethods>("conveyor.lookup.LookupService").methods;
+const { batchLookup } = lookupService.methods;
 
 /** Returns the lines that say why the case fails. Empty if it passes. */
 export async function runCase(

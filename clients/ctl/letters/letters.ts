@@ -5,6 +5,7 @@
 import {
   Code,
   ConveyorError,
+  hasCode,
   invalidArgument,
   messageOf,
 } from "../../../lib/base/errors.ts";
@@ -100,7 +101,7 @@ export async function get(call: Call): Promise<void> {
     try {
       found.push(letterForm(await letters.get(id)));
     } catch (error) {
-      if (!isNotFound(error)) throw error;
+      if (!hasCode(error, Code.NotFound)) throw error;
     }
   });
   if (answered === 0) return;
@@ -212,10 +213,6 @@ function limitOf(flags: Flags): number {
   const text = flags.text("limit") ?? `${limitDefault}`;
   if (/^[1-9]\d{0,6}$/.test(text)) return Number(text);
   throw invalidArgument("--limit", "must be from 1 to 9999999", text);
-}
-
-function isNotFound(error: unknown): boolean {
-  return error instanceof ConveyorError && error.code === Code.NotFound;
 }
 
 function noLetter(id: string): ConveyorError {

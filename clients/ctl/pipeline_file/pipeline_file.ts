@@ -23,12 +23,12 @@ import {
   needsBundle,
 } from "../../../lib/cli/function_imports.ts";
 import { type Plan, planOf } from "../../../lib/plan/plan.ts";
-import { codecOf } from "../../../proto/codec.ts";
 import type {
   ConnectorConfig,
   PipelineConfig,
 } from "../../../proto/messages/router.ts";
 import { schema } from "../../../proto/schema.ts";
+import { configCodec } from "../../../proto/shared_codecs.ts";
 import { optionsText } from "../../forms/short_forms.ts";
 import { writeForm } from "../../forms/write_form.ts";
 import { FormNodes } from "./form_nodes.ts";
@@ -119,14 +119,13 @@ export function readPipelines(
  * not know.
  */
 export function saysAll(config: PipelineConfig): boolean {
-  const codec = codecOf<PipelineConfig>(pipelineType);
   const read = readForm<PipelineConfig>(
     pipelineType,
     writeForm(pipelineType, config),
   );
   return read.kind === "read" &&
-    codec.encode(read.message).length ===
-      codec.encode(withPlainOptions(config)).length;
+    configCodec.encode(read.message).length ===
+      configCodec.encode(withPlainOptions(config)).length;
 }
 
 /** A program can put white space into the JSON options of a connector. A file does not keep it. */

@@ -1,6 +1,12 @@
 /** Runs the driver of one stage inside a Worker, and answers the calls of the router. */
 import { systemClock } from "../../base/clock.ts";
-import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
+import {
+  Code,
+  ConveyorError,
+  hasCode,
+  messageOf,
+  quote,
+} from "../../base/errors.ts";
 import type { Log, LogFields } from "../../base/log.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { BatchView } from "../../data/batch_view.ts";
@@ -261,7 +267,7 @@ export class DriverHost implements DriverCalls {
     return this.#opening ??= this.#open().catch((error) => {
       this.#opening = undefined;
       // No record is at fault if the driver cannot open.
-      throw error instanceof ConveyorError && error.code === Code.Unavailable
+      throw hasCode(error, Code.Unavailable)
         ? error
         : new ConveyorError(Code.FailedPrecondition, messageOf(error));
     });

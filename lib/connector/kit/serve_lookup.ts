@@ -9,7 +9,7 @@ import {
   type LookupServiceMethods,
   LookupStatus,
 } from "../../../proto/messages/lookup.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
+import { lookupService } from "../../../proto/services.ts";
 import { systemClock } from "../../base/clock.ts";
 import { invalidArgument, messageOf, quote } from "../../base/errors.ts";
 import { requiredFunction } from "../../base/options.ts";
@@ -23,10 +23,6 @@ import {
   type ResolvedConnectorOptions,
   serveHandlers,
 } from "./serve.ts";
-
-const service: Service<LookupServiceMethods> = serviceOf(
-  "conveyor.lookup.LookupService",
-);
 
 /** The data found, by name. `null` or `undefined` if nothing was found. */
 export type LookupOutput =
@@ -73,7 +69,11 @@ export async function serveLookup(
     // parallel.
     order: options.order ?? "none",
   });
-  return await serveHandlers(service, handlersOf(lookup, resolved), options);
+  return await serveHandlers(
+    lookupService,
+    handlersOf(lookup, resolved),
+    options,
+  );
 }
 
 function handlersOf(

@@ -5,6 +5,7 @@ import type {
   CapacityResponse,
   WriteOptions,
 } from "../../../proto/messages/sink.ts";
+import { sinkService } from "../../../proto/services.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { optionalFunctions, requiredObject } from "../../base/options.ts";
 import type { notTried } from "./record_order.ts";
@@ -14,7 +15,7 @@ import {
   resolveConnectorOptions,
   serveHandlers,
 } from "./serve.ts";
-import { sinkHandlers, sinkService } from "./sink_service.ts";
+import { sinkHandlers } from "./sink_service.ts";
 
 /** What a sink function gets besides its records. */
 export interface SinkContext {

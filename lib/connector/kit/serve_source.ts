@@ -2,6 +2,7 @@
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record, Watermark } from "../../../proto/messages/common.ts";
 import type { RecordAck } from "../../../proto/messages/source.ts";
+import { sourceService } from "../../../proto/services.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import {
   integerOption,
@@ -18,20 +19,16 @@ import {
 } from "../../metadata/state/pull_shares.ts";
 import { messageBytesMax } from "../../net/limits.ts";
 import { CursorPulls } from "./cursor_pulls.ts";
-import { RouterCursors } from "./router_cursors.ts";
 import type { CursorSource } from "./cursor_record.ts";
 import type { RegisterOptions } from "./register_options.ts";
+import { RouterCursors } from "./router_cursors.ts";
 import {
   type Connector,
   type ConnectorOptions,
   resolveConnectorOptions,
   serveHandlers,
 } from "./serve.ts";
-import {
-  type NumberedSource,
-  sourceHandlers,
-  sourceService,
-} from "./source_service.ts";
+import { type NumberedSource, sourceHandlers } from "./source_service.ts";
 
 /** A request to start pulling. */
 export interface PullStart {

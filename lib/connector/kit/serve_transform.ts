@@ -12,7 +12,8 @@ import {
   type TransformServiceMethods,
   TransformStatus,
 } from "../../../proto/messages/transform.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
+import type { Service } from "../../../proto/service.ts";
+import { transformService } from "../../../proto/services.ts";
 import {
   ConveyorError,
   invalidArgument,
@@ -23,15 +24,15 @@ import {
   requiredObject,
   requiredString,
 } from "../../base/options.ts";
-import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
-import { encodableResults } from "./encodable_results.ts";
 import {
   type Output,
   outputsOf,
   type PayloadViews,
 } from "../../function/payload_views.ts";
-import { type PlainRecord, withoutViews, withViews } from "./plain_views.ts";
+import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { overlapped } from "../../net/rpc/overlapped.ts";
+import { encodableResults } from "./encodable_results.ts";
+import { type PlainRecord, withoutViews, withViews } from "./plain_views.ts";
 import {
   heldBack,
   isOutage,
@@ -49,7 +50,7 @@ import {
 } from "./serve.ts";
 
 const service: Service<TransformServiceMethods> = encodableResults(
-  serviceOf("conveyor.transform.TransformService"),
+  transformService,
 );
 
 /** What a transform function gets besides its record. */

@@ -12,9 +12,9 @@ import {
   type WriteStreamRequest,
   type WriteStreamResponse,
 } from "../../../proto/messages/sink.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
-import { blame } from "../../base/retry.ts";
+import { sinkService } from "../../../proto/services.ts";
 import { ConveyorError, messageOf } from "../../base/errors.ts";
+import { blame } from "../../base/retry.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { overlapped } from "../../net/rpc/overlapped.ts";
 import {
@@ -29,10 +29,6 @@ import { requireId } from "./require_id.ts";
 import type { ResolvedConnectorOptions } from "./serve.ts";
 import type { SinkContext, SinkFunction, SinkHandlers } from "./serve_sink.ts";
 import { SinkFlush } from "./sink_flush.ts";
-
-export const sinkService: Service<SinkServiceMethods> = serviceOf(
-  "conveyor.sink.SinkService",
-);
 
 type Outcome = MessageInit<RecordWriteResult> & { readonly success: boolean };
 

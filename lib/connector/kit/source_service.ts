@@ -16,7 +16,7 @@ import {
   type RecordAck,
   type SourceServiceMethods,
 } from "../../../proto/messages/source.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
+import { sourceService } from "../../../proto/services.ts";
 import { batchCodec } from "../../../proto/shared_codecs.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
@@ -30,9 +30,6 @@ import { batchedRecords, type Yielded } from "./batched_records.ts";
 import type { ResolvedConnectorOptions } from "./serve.ts";
 import type { PullStart, SourceHandlers } from "./serve_source.ts";
 
-export const sourceService: Service<SourceServiceMethods> = serviceOf(
-  "conveyor.source.SourceService",
-);
 const { methods } = sourceService;
 
 /** A source whose records have their numbers. */

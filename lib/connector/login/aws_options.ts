@@ -96,3 +96,11 @@ export function awsUses(login: AwsLogin): Required<Uses> {
   const path = (login.web_identity ?? login.container_credentials)?.token_file;
   return { hosts: url ? [hostOf(url)] : [], paths: path ? [path] : [] };
 }
+
+/** Escapes a part of a URL as the signature of AWS does. */
+export function escaped(text: string): string {
+  return encodeURIComponent(text).replace(
+    /[!'()*]/g,
+    (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`,
+  );
+}

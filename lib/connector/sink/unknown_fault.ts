@@ -1,5 +1,5 @@
 /** A failed write for which the driver cannot tell whether a record or the server is at fault. */
-import { Code, ConveyorError } from "../../base/errors.ts";
+import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import type { Writer } from "../contract.ts";
 import { unchangedRetriesMax } from "./limits.ts";
 
@@ -23,8 +23,8 @@ export function repeatingBeforeHalving(
       failuresInARow = 0;
       return failures;
     } catch (error) {
-      const isHalved = batch.count > 1 && error instanceof ConveyorError &&
-        (error.code === unknownFault || error.code === Code.DeadlineExceeded);
+      const isHalved = batch.count > 1 &&
+        hasCode(error, unknownFault, Code.DeadlineExceeded);
       if (!isHalved || ++failuresInARow > unchangedRetriesMax) throw error;
       throw new ConveyorError(Code.Unavailable, error.message);
     }
@@ -33,6 +33,5 @@ export function repeatingBeforeHalving(
 
 /** True if the server is away or slow, so that waiting can help. */
 export function isOutage(error: unknown): boolean {
-  return error instanceof ConveyorError &&
-    (error.code === Code.Unavailable || error.code === Code.DeadlineExceeded);
+  return hasCode(error, Code.Unavailable, Code.DeadlineExceeded);
 }

@@ -3,9 +3,8 @@
  * state, which has its own checksums and an end mark. A cut or damaged backup is DataLoss. One of a
  * newer version is FailedPrecondition.
  */
-import { codecOf } from "../../../proto/codec.ts";
 import type { BackupHead } from "../../../proto/messages/state.ts";
-import { schema } from "../../../proto/schema.ts";
+import { codecNamed } from "../../../proto/schema.ts";
 import { WireError } from "../../../proto/wire.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
@@ -17,9 +16,7 @@ const magic = new TextEncoder().encode("CONVEYOR");
 const fixedBytes = magic.length + 8;
 const headBytesMax = 4_096;
 
-const codec = codecOf<BackupHead>(
-  schema.lookupType("conveyor.state.BackupHead"),
-);
+const codec = codecNamed<BackupHead>("conveyor.state.BackupHead");
 
 /** Encodes everything before the snapshot of the state. */
 export function encodeHead(head: Omit<BackupHead, "version">): Uint8Array {

@@ -1,13 +1,11 @@
 /** Converts the Hello that opens a stream to bytes and back. */
-import { type Codec, codecOf } from "../../../proto/codec.ts";
+import type { Codec } from "../../../proto/codec.ts";
 import type { Hello as ProtoHello } from "../../../proto/messages/cluster.ts";
-import { schema } from "../../../proto/schema.ts";
+import { codecNamed } from "../../../proto/schema.ts";
 import { exactNumber } from "./exact_number.ts";
 import type { Hello } from "./transport.ts";
 
-const codec: Codec<ProtoHello> = codecOf(
-  schema.lookupType("conveyor.cluster.Hello"),
-);
+const codec: Codec<ProtoHello> = codecNamed("conveyor.cluster.Hello");
 
 /** Encodes a `conveyor.cluster.Hello`. */
 export function encodeHello(hello: Hello): Uint8Array {

@@ -3,28 +3,25 @@
  * proposals take one hop. The leader answers when it has applied the request. The answer contains
  * the index that this node must apply before its own state shows the change.
  */
-import { Channel } from "../../net/channel.ts";
-import { optionsFor } from "../../net/options_for.ts";
-import { type ConnectOptions, quickPings } from "../../net/channel_options.ts";
 import {
-  type ClusterServiceMethods,
   LeaseOutcome,
   type StatusResponse,
 } from "../../../proto/messages/cluster.ts";
 import type { LeaseRef } from "../../../proto/messages/state.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
+import { clusterService } from "../../../proto/services.ts";
+import { abortable } from "../../base/abortable.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
+import { Channel } from "../../net/channel.ts";
+import { type ConnectOptions, quickPings } from "../../net/channel_options.ts";
 import { connectTimeoutMs } from "../../net/limits.ts";
+import { optionsFor } from "../../net/options_for.ts";
 import { type CommandLevels, firstLevels } from "./command_level.ts";
 import type { LeaseLeaderPort, LeaseRenewal } from "./lease_keeper.ts";
 import type { Member } from "./members.ts";
 import type { LeaderPort } from "./metadata.ts";
 import type { Proposed } from "./proposals.ts";
-import { abortable } from "../../base/abortable.ts";
 
-const { methods }: Service<ClusterServiceMethods> = serviceOf(
-  "conveyor.cluster.ClusterService",
-);
+const { methods } = clusterService;
 
 /** Calls the leader over gRPC. */
 export class LeaderClient

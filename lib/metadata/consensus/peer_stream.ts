@@ -2,21 +2,16 @@
  * One stream of Raft messages to a peer. It first sends only a Hello. Messages follow when the peer
  * has answered with its own Hello and the gate has admitted it.
  */
+import type { RaftFrame } from "../../../proto/messages/cluster.ts";
+import { raftService } from "../../../proto/services.ts";
+import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { Channel } from "../../net/channel.ts";
 import type { ConnectOptions } from "../../net/channel_options.ts";
-import type {
-  RaftFrame,
-  RaftTransportMethods,
-} from "../../../proto/messages/cluster.ts";
-import { serviceOf } from "../../../proto/service.ts";
-import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import type { PeerGate } from "./peer_gate.ts";
 import { helloFrame, messagesFrame, readFrame } from "./raft_frame.ts";
 import type { SendQueue } from "./send_queue.ts";
 
-const { exchange } = serviceOf<RaftTransportMethods>(
-  "conveyor.cluster.RaftTransport",
-).methods;
+const { exchange } = raftService.methods;
 
 /** The address of a peer, and how to connect to it. */
 export interface PeerAddress {

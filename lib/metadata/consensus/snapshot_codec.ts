@@ -2,19 +2,17 @@
  * Converts snapshots of the Raft core, without their chunks, to bytes of
  * `conveyor.cluster.RaftSnapshot` and back. They are rare, so the general codec is fast enough.
  */
-import { invalidArgument } from "../../base/errors.ts";
-import type { ConfState, Snapshot } from "../raft/types.ts";
-import { type Codec, codecOf } from "../../../proto/codec.ts";
+import type { Codec } from "../../../proto/codec.ts";
 import type {
   RaftMembership,
   RaftSnapshot,
 } from "../../../proto/messages/cluster.ts";
-import { schema } from "../../../proto/schema.ts";
+import { codecNamed } from "../../../proto/schema.ts";
+import { invalidArgument } from "../../base/errors.ts";
+import type { ConfState, Snapshot } from "../raft/types.ts";
 import { exactNumber } from "./exact_number.ts";
 
-const codec: Codec<RaftSnapshot> = codecOf(
-  schema.lookupType("conveyor.cluster.RaftSnapshot"),
-);
+const codec: Codec<RaftSnapshot> = codecNamed("conveyor.cluster.RaftSnapshot");
 
 /** Encodes a snapshot. */
 export function encodeSnapshot(snapshot: Snapshot): Uint8Array {

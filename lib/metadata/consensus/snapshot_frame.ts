@@ -2,9 +2,9 @@
  * Frames of a snapshot transfer: a header, then the chunks. Each frame has its own checksum, so a
  * damaged chunk is detected before it is stored.
  */
-import { type Codec, codecOf } from "../../../proto/codec.ts";
+import type { Codec } from "../../../proto/codec.ts";
 import type { SnapshotChunk as ProtoChunk } from "../../../proto/messages/cluster.ts";
-import { schema } from "../../../proto/schema.ts";
+import { codecNamed } from "../../../proto/schema.ts";
 import { WireReader } from "../../../proto/wire.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
 import { invalidArgument } from "../../base/errors.ts";
@@ -34,8 +34,8 @@ export interface SnapshotChunk {
   readonly data: Uint8Array;
 }
 
-const chunkCodec: Codec<ProtoChunk> = codecOf(
-  schema.lookupType("conveyor.cluster.SnapshotChunk"),
+const chunkCodec: Codec<ProtoChunk> = codecNamed(
+  "conveyor.cluster.SnapshotChunk",
 );
 
 /** Fields of `SnapshotBody` and `SnapshotHeader` with their wire types. */

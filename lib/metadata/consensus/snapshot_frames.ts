@@ -4,6 +4,7 @@
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { snapshotChunkBytesMax, snapshotFrameBytesMax } from "../limits.ts";
+import { joined } from "../state/snapshot_reader.ts";
 
 const lengthBytes = 4;
 
@@ -61,14 +62,6 @@ function lengthOf(bytes: Uint8Array): number | undefined {
     );
   }
   return length;
-}
-
-function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
-  if (a.length === 0) return b;
-  const bytes = new Uint8Array(a.length + b.length);
-  bytes.set(a);
-  bytes.set(b, a.length);
-  return bytes;
 }
 
 /** The error for a damaged snapshot. */

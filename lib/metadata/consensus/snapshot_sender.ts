@@ -3,28 +3,23 @@
  * wait behind chunks, and limits the rate. If the transfer breaks, it resumes after the last chunk
  * that the peer has stored. It stops after several attempts without progress.
  */
-import { pause } from "../../base/pause.ts";
-import { Channel } from "../../net/channel.ts";
-import type {
-  RaftTransportMethods,
-  SnapshotFrame,
-} from "../../../proto/messages/cluster.ts";
-import { serviceOf } from "../../../proto/service.ts";
+import type { SnapshotFrame } from "../../../proto/messages/cluster.ts";
+import { raftService } from "../../../proto/services.ts";
 import { systemClock } from "../../base/clock.ts";
-import { backoffMs } from "../../base/retry.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
-import { snapshotAttempts, snapshotStallMs } from "../limits.ts";
 import { log } from "../../base/log.ts";
+import { pause } from "../../base/pause.ts";
 import { systemRandom } from "../../base/random.ts";
+import { backoffMs } from "../../base/retry.ts";
+import { Channel } from "../../net/channel.ts";
+import { snapshotAttempts, snapshotStallMs } from "../limits.ts";
 import type { Message } from "../raft/types.ts";
 import type { SnapshotManifest } from "../store/store.ts";
 import { redialPolicy } from "./peer_link.ts";
 import type { PeerAddress } from "./peer_stream.ts";
 import { chunkFrame, headerFrame } from "./snapshot_frame.ts";
 
-const { sendSnapshot } = serviceOf<RaftTransportMethods>(
-  "conveyor.cluster.RaftTransport",
-).methods;
+const { sendSnapshot } = raftService.methods;
 
 /** A snapshot to send. */
 export interface OutgoingSnapshot {

@@ -2,12 +2,12 @@
  * Answers of the state machine, as bytes that consensus returns to the proposer. Each is one
  * serialized `conveyor.state.Answer`. A refusal becomes the error that the caller gets.
  */
-import { ConveyorError } from "../../base/errors.ts";
-import { codecOf, type MessageInit } from "../../../proto/codec.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
 import type { Answer, Refusal } from "../../../proto/messages/state.ts";
-import { schema } from "../../../proto/schema.ts";
+import { codecNamed } from "../../../proto/schema.ts";
+import { ConveyorError } from "../../base/errors.ts";
 
-const codec = codecOf<Answer>(schema.lookupType("conveyor.state.Answer"));
+const codec = codecNamed<Answer>("conveyor.state.Answer");
 
 /** Serializes an answer. */
 export function encodeAnswer(answer: MessageInit<Answer>): Uint8Array {

@@ -3,13 +3,13 @@
  * version cannot read is returned as a reason, not thrown: it must be refused, and must not stop
  * the node.
  */
-import { codecOf, type MessageInit } from "../../../proto/codec.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
-import { atLevel, commandLevel } from "./command_levels.ts";
-import { schema } from "../../../proto/schema.ts";
+import { codecNamed } from "../../../proto/schema.ts";
 import { WireError } from "../../../proto/wire.ts";
+import { atLevel, commandLevel } from "./command_levels.ts";
 
-const codec = codecOf<Command>(schema.lookupType("conveyor.state.Command"));
+const codec = codecNamed<Command>("conveyor.state.Command");
 
 /** Serializes a command, for consensus to propose. */
 export function encodeCommand(command: MessageInit<Command>): Uint8Array {

@@ -24,9 +24,9 @@
  * A pipeline has a level too, which the proposer derives from its settings. A new option of a
  * connector, or a new value of one, states its level with `since`.
  */
-import { codecOf, type MessageInit } from "../../../proto/codec.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
-import { schema } from "../../../proto/schema.ts";
+import { codecNamed } from "../../../proto/schema.ts";
 import { sourceIdLabel } from "./pull_shares.ts";
 
 /** The kind of a command: the name of its field in `Command`. */
@@ -66,7 +66,7 @@ export const hostedLevel = 2;
 
 type Levels = { readonly [part in CommandPart]?: number };
 
-const codec = codecOf<Command>(schema.lookupType("conveyor.state.Command"));
+const codec = codecNamed<Command>("conveyor.state.Command");
 
 /** The level that introduced a kind of command or a field. */
 export function levelOf(part: CommandPart, levels = introduced): number {

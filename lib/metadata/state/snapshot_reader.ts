@@ -3,21 +3,18 @@
  * a DataLoss error that names the position. A format of a newer version is a FailedPrecondition
  * error. The input can be cut in other places than the chunks of the writer.
  */
-import { crc32c } from "../../base/crc32c.ts";
-import { Code, ConveyorError } from "../../base/errors.ts";
-import { snapshotChunkBytesMax } from "../limits.ts";
-import { codecOf } from "../../../proto/codec.ts";
 import type {
   SnapshotEntry,
   SnapshotHeader,
 } from "../../../proto/messages/state.ts";
-import { schema } from "../../../proto/schema.ts";
+import { codecNamed } from "../../../proto/schema.ts";
 import { WireError, WireReader } from "../../../proto/wire.ts";
+import { crc32c } from "../../base/crc32c.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
+import { snapshotChunkBytesMax } from "../limits.ts";
 import { frameBytes, snapshotVersion } from "./snapshot_writer.ts";
 
-const codec = codecOf<SnapshotEntry>(
-  schema.lookupType("conveyor.state.SnapshotEntry"),
-);
+const codec = codecNamed<SnapshotEntry>("conveyor.state.SnapshotEntry");
 const nothing = new Uint8Array(0);
 
 /** Reads a snapshot piece by piece. */
@@ -153,7 +150,7 @@ class FrameReader {
   }
 }
 
-function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
+export function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
   if (a.length === 0) return b;
   const both = new Uint8Array(a.length + b.length);
   both.set(a);

@@ -4,11 +4,11 @@
  * a missing or misplaced chunk fails its checksum like a damaged one. Entries are encoded when the
  * next chunk is requested, so that a large snapshot does not block the process.
  */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type { SnapshotEntry } from "../../../proto/messages/state.ts";
+import { codecNamed } from "../../../proto/schema.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import { snapshotChunkBytesMax } from "../limits.ts";
-import { codecOf, type MessageInit } from "../../../proto/codec.ts";
-import type { SnapshotEntry } from "../../../proto/messages/state.ts";
-import { schema } from "../../../proto/schema.ts";
 import type { SnapshotEntries } from "./types.ts";
 
 /**
@@ -24,9 +24,7 @@ export const frameBytes = 8;
 /** Maximum size of an entry's length. */
 const lengthBytesMax = 5;
 
-const codec = codecOf<SnapshotEntry>(
-  schema.lookupType("conveyor.state.SnapshotEntry"),
-);
+const codec = codecNamed<SnapshotEntry>("conveyor.state.SnapshotEntry");
 
 /**
  * The chunks of a snapshot with these parts, in this order. `commands` is the number of commands

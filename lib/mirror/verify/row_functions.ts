@@ -3,8 +3,7 @@
  * one record: the function's output, or a delete if the row is dropped.
  */
 import type { Record } from "../../../proto/messages/common.ts";
-import type { TransformServiceMethods } from "../../../proto/messages/transform.ts";
-import { serviceOf } from "../../../proto/service.ts";
+import { transformService } from "../../../proto/services.ts";
 import { batchCodec } from "../../../proto/shared_codecs.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { SourceRows } from "../../connector/inspection.ts";
@@ -22,9 +21,8 @@ export interface RowFunction {
   readonly port: TransformPort;
 }
 
-const { processBatch } =
-  serviceOf<TransformServiceMethods>("conveyor.transform.TransformService")
-    .methods;
+const { processBatch } = transformService
+  .methods;
 
 /** Returns a serialized RecordBatch. Throws if a function does not keep the key of each row. */
 export async function expectedRows(

@@ -3,17 +3,13 @@
  * whole server. When the server drains, all services become NOT_SERVING permanently. Watches then
  * end after a last status, because an open watch would delay the drain.
  */
-import { Code, ConveyorError } from "../../base/errors.ts";
 import {
   HealthCheckResponseServingStatus as ServingStatus,
   type HealthMethods,
 } from "../../../proto/messages/health.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
+import { healthService } from "../../../proto/services.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
 import type { CallContext, Handlers, ServiceHost } from "./handler.ts";
-
-const healthService: Service<HealthMethods> = serviceOf(
-  "grpc.health.v1.Health",
-);
 
 /** The health of one server and of its services. */
 export class Health {

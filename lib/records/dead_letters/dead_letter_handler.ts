@@ -2,7 +2,7 @@
  * DeadLetters: lists, shows, replays and discards the dead letters of this node. Each node stores
  * those of its own stages, and those that sidecars send to it.
  */
-import { type Codec, codecOf, type MessageInit } from "../../../proto/codec.ts";
+import type { Codec, MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import {
   type DeadLetter,
@@ -19,36 +19,37 @@ import {
   type SearchDeadLettersRequest,
 } from "../../../proto/messages/dead_letters.ts";
 import type { Timestamp } from "../../../proto/messages/google.ts";
-import { schema } from "../../../proto/schema.ts";
-import { rawCodec, type Service, serviceOf } from "../../../proto/service.ts";
+import { codecNamed } from "../../../proto/schema.ts";
+import { rawCodec, type Service } from "../../../proto/service.ts";
+import { lettersService } from "../../../proto/services.ts";
 import { systemClock } from "../../base/clock.ts";
-import type { FailedRecord, LetterBounds } from "../flow/ports.ts";
 import {
   Code,
   ConveyorError,
   invalidArgument,
   quote,
 } from "../../base/errors.ts";
+import { KeyedMutex } from "../../base/keyed_mutex.ts";
 import type { LogFields } from "../../base/log.ts";
+import { integerOption, requiredString } from "../../base/options.ts";
+import { msOf, timestampOf } from "../../base/wire_time.ts";
+import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import type { FailedRecord, LetterBounds } from "../flow/ports.ts";
 import {
   letterClockSkewMsMax,
   letterIdsMax,
   lettersAtOnceMax,
 } from "../limits.ts";
-import { integerOption, requiredString } from "../../base/options.ts";
-import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { KvDeadLetters } from "./kv_dead_letters.ts";
 import type { LetterFilter } from "./letter.ts";
 import { letterGroups } from "./letter_groups.ts";
+import { namedAtMs } from "./letter_id.ts";
 import { encodeLetter } from "./letter_message.ts";
 import {
   LetterReplay,
   type LetterReplayParts,
   type ReplayedLetters,
 } from "./letter_replay.ts";
-import { namedAtMs } from "./letter_id.ts";
-import { KeyedMutex } from "../../base/keyed_mutex.ts";
-import { msOf, timestampOf } from "../../base/wire_time.ts";
 
 /** The methods. Dead letters in answers stay bytes. */
 interface ServedMethods extends Omit<DeadLettersMethods, "list" | "get"> {
@@ -64,9 +65,7 @@ interface ServedMethods extends Omit<DeadLettersMethods, "list" | "get"> {
   };
 }
 
-const { name, methods }: Service<DeadLettersMethods> = serviceOf(
-  "conveyor.router.DeadLetters",
-);
+const { name, methods } = lettersService;
 
 /** DeadLetters, for the gRPC server. */
 export const deadLetterService: Service<ServedMethods> = {
@@ -96,9 +95,7 @@ export interface DeadLetterParts extends LetterReplayParts {
 
 type DeadLetterHandlers = Required<Handlers<ServedMethods>>;
 
-const record: Codec<Record> = codecOf(
-  schema.lookupType("conveyor.common.Record"),
-);
+const record: Codec<Record> = codecNamed("conveyor.common.Record");
 
 export class DeadLetterHandler implements DeadLetterHandlers {
   readonly #parts: DeadLetterParts;

@@ -3,17 +3,15 @@
  * it exceeds the message limit, the record is left out: otherwise no dead letter after it could be
  * listed.
  */
-import { codecOf, type MessageInit } from "../../../proto/codec.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
-import { schema } from "../../../proto/schema.ts";
+import { codecNamed } from "../../../proto/schema.ts";
 import { recordCodec } from "../../../proto/shared_codecs.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import type { KeptLetter } from "./letter.ts";
 
-const message = codecOf<DeadLetter>(
-  schema.lookupType("conveyor.router.DeadLetter"),
-);
+const message = codecNamed<DeadLetter>("conveyor.router.DeadLetter");
 
 /**
  * The DeadLetter in at most `bytesMax` bytes. If the record is too large, the message has only its

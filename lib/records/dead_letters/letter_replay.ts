@@ -6,23 +6,23 @@
  * once, and its outcome counts for all of them.
  */
 import { createHash } from "node:crypto";
-import { pause } from "../../base/pause.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import {
   type ReplayResult,
   ReplayStatus,
 } from "../../../proto/messages/dead_letters.ts";
-import { codeName, noRoute } from "../flow/failure.ts";
-import { sourceLineage } from "../flow/lineage.ts";
-import { Code, ConveyorError } from "../../base/errors.ts";
-import type { Flow } from "../flow/flow.ts";
+import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
+import { pause } from "../../base/pause.ts";
+import type { Scheduler } from "../../base/scheduler.ts";
 import type { Replay, ReplayOutcome } from "../flow/admission/replayer.ts";
+import { codeName, noRoute } from "../flow/failure.ts";
+import type { Flow } from "../flow/flow.ts";
+import { sourceLineage } from "../flow/lineage.ts";
 import {
   letterReplayPauseMs,
   letterReplaysMax,
   replayedSourcesMax,
 } from "../limits.ts";
-import type { Scheduler } from "../../base/scheduler.ts";
 import type { KvDeadLetters } from "./kv_dead_letters.ts";
 import type { KeptLetter, LetterFilter } from "./letter.ts";
 
@@ -164,8 +164,7 @@ export class LetterReplay {
       try {
         return await flow.replay(replay);
       } catch (error) {
-        const full = error instanceof ConveyorError &&
-          error.code === Code.ResourceExhausted;
+        const full = hasCode(error, Code.ResourceExhausted);
         if (!full || this.#signal.aborted) throw error;
         await pause(letterReplayPauseMs, this.#signal, scheduler);
       }

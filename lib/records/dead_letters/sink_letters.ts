@@ -3,15 +3,13 @@
  * Each is sent as the failed record, with the failure in its metadata. The router deletes its copy
  * when the sink has confirmed the recordCodec.
  */
-import { codecOf } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import {
   DeliveryGuarantee,
-  type WriteBatchRequest,
   type WriteBatchResponse,
   WriteStatus,
 } from "../../../proto/messages/sink.ts";
-import { schema } from "../../../proto/schema.ts";
+import { sinkService } from "../../../proto/services.ts";
 import { recordCodec } from "../../../proto/shared_codecs.ts";
 import {
   asConveyorError,
@@ -29,12 +27,8 @@ import { attemptTimeoutMs } from "../limits.ts";
 import type { ServiceSelection } from "../pipeline/types.ts";
 import type { LetterSinkPort } from "./letter.ts";
 
-const writeRequest = codecOf<WriteBatchRequest>(
-  schema.lookupType("conveyor.sink.WriteBatchRequest"),
-);
-const writeResponse = codecOf<WriteBatchResponse>(
-  schema.lookupType("conveyor.sink.WriteBatchResponse"),
-);
+const writeRequest = sinkService.methods.writeBatch.request;
+const writeResponse = sinkService.methods.writeBatch.response;
 
 export class SinkLetters implements LetterSinkPort {
   readonly #services: ServiceDirectory;

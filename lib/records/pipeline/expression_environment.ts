@@ -9,8 +9,11 @@
 // and generates no code at run time. With the corrections below it passes 930 of the 989 applicable
 // tests of the CEL specification (@bufbuild/cel passes 982). The others test times finer than
 // milliseconds, overflow in conversions, and escapes in raw byte literals.
-import type { Duration, UnsignedInt } from "@marcbachmann/cel-js/evaluator";
-import { Environment } from "@marcbachmann/cel-js/evaluator";
+import {
+  type Duration,
+  Environment,
+  type UnsignedInt,
+} from "@marcbachmann/cel-js/evaluator";
 import {
   expressionDepthMax,
   expressionElementsMax,

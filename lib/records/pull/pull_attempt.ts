@@ -5,36 +5,27 @@
  * requests that record again. A record that can never be accepted is skipped. But with
  * `waitsAtLargeRecord`, a record that is too large ends the attempt.
  */
-import { codecOf } from "../../../proto/codec.ts";
-import type {
-  PullRequest,
-  SourceServiceMethods,
-} from "../../../proto/messages/source.ts";
-import { schema } from "../../../proto/schema.ts";
-import { rawMethod, serviceOf } from "../../../proto/service.ts";
+import { rawMethod } from "../../../proto/service.ts";
+import { sourceService } from "../../../proto/services.ts";
 import { abortable } from "../../base/abortable.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { callTimeoutMs } from "../../net/limits.ts";
 import { type InboundBatch, Outcome } from "../flow/acks/inbound_batch.ts";
 import {
   isLasting,
   Rejection,
   rejectionMessage,
 } from "../flow/acks/rejection.ts";
-import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { SourceListener } from "../flow/admission/source_listener.ts";
 import type { SourceSession } from "../flow/admission/source_session.ts";
-import { callTimeoutMs } from "../../net/limits.ts";
 import { pullBatchRecords } from "../limits.ts";
 import { PullAcks } from "./pull_acks.ts";
 import type { Attempt, PullPorts, PullTarget } from "./source_pull.ts";
 
-const { methods } = serviceOf<SourceServiceMethods>(
-  "conveyor.source.SourceService",
-);
+const { methods } = sourceService;
 const pullRecords = rawMethod(methods.pullRecords);
 const acknowledge = rawMethod(methods.acknowledge);
-const pullRequest = codecOf<PullRequest>(
-  schema.lookupType("conveyor.source.PullRequest"),
-);
+const pullRequest = sourceService.methods.pullRecords.request;
 
 /** Signals that end an attempt before its stream ends. */
 export interface PullSignals {

@@ -2,22 +2,23 @@
  * SourceService for consumers: they pull the records of sink stages with the label
  * "conveyor/delivery" = "pull". Batches and acks stay bytes.
  */
-import type { MessageInit } from "../../../proto/codec.ts";
 import { AckRequestView } from "../../../proto/ack_request_view.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   AckResponse,
   PullRequest,
   SourceServiceMethods,
   WatermarkResponse,
 } from "../../../proto/messages/source.ts";
-import { rawCodec, type Service, serviceOf } from "../../../proto/service.ts";
+import { rawCodec, type Service } from "../../../proto/service.ts";
+import { sourceService } from "../../../proto/services.ts";
 import { WireError } from "../../../proto/wire.ts";
 import { type CallMetadata, Code, ConveyorError } from "../../base/errors.ts";
-import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import { watermarksAtOnceMax } from "../limits.ts";
 import { relayedKey } from "../../base/metadata_keys.ts";
 import { requiredString } from "../../base/options.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import { watermarksAtOnceMax } from "../limits.ts";
 
 /** A received acknowledgement. */
 export interface ReceivedAcks {
@@ -58,9 +59,7 @@ interface PullMethods {
   readonly getWatermark: SourceServiceMethods["getWatermark"];
 }
 
-const { name, methods }: Service<SourceServiceMethods> = serviceOf(
-  "conveyor.source.SourceService",
-);
+const { name, methods } = sourceService;
 
 /** The part of SourceService for pulling. */
 export const pullService: Service<PullMethods> = {

@@ -3,47 +3,39 @@
  * that received them. The called node pulls them from the others for its consumer, and forwards
  * acks to the node named by their partition. A call between nodes is not forwarded again.
  */
-import type { Dial } from "../../net/rpc/dial.ts";
-import { quickPings } from "../../net/channel_options.ts";
+import type { PullRequest } from "../../../proto/messages/source.ts";
+import { rawMethod } from "../../../proto/service.ts";
+import { sourceService } from "../../../proto/services.ts";
+import { Code, hasCode, messageOf } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { relayedKey } from "../../base/metadata_keys.ts";
 import { pause } from "../../base/pause.ts";
-import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import type { Scheduler } from "../../base/scheduler.ts";
 import {
-  pullService,
-  type PullSupplyPort,
-  type ReceivedAcks,
-} from "./pull_handler.ts";
+  otherRouters,
+  type RouterPlace,
+} from "../../metadata/consensus/other_routers.ts";
+import { quickPings } from "../../net/channel_options.ts";
+import { ChannelPool } from "../../net/channel_pool.ts";
 import { callTimeoutMs } from "../../net/limits.ts";
+import type { Dial } from "../../net/rpc/dial.ts";
 import {
   recordsInFlightMax,
   relayLookMs,
   serviceConnectTimeoutMs,
 } from "../limits.ts";
-import { log } from "../../base/log.ts";
-import { relayedKey } from "../../base/metadata_keys.ts";
-import type { Scheduler } from "../../base/scheduler.ts";
-import { codecOf } from "../../../proto/codec.ts";
-import type {
-  AckResponse,
-  PullRequest,
-} from "../../../proto/messages/source.ts";
-import { schema } from "../../../proto/schema.ts";
-import { rawMethod } from "../../../proto/service.ts";
-import { ChannelPool } from "../../net/channel_pool.ts";
 import { MergedBatches } from "./merged_batches.ts";
 import {
-  otherRouters,
-  type RouterPlace,
-} from "../../metadata/consensus/other_routers.ts";
+  pullService,
+  type PullSupplyPort,
+  type ReceivedAcks,
+} from "./pull_handler.ts";
 import type { PulledStages } from "./pulled_stages.ts";
 
 const pullRecords = rawMethod(pullService.methods.pullRecords);
 const acknowledge = rawMethod(pullService.methods.acknowledge);
-const pullRequest = codecOf<PullRequest>(
-  schema.lookupType("conveyor.source.PullRequest"),
-);
-const ackResponse = codecOf<AckResponse>(
-  schema.lookupType("conveyor.source.AckResponse"),
-);
+const pullRequest = sourceService.methods.pullRecords.request;
+const ackResponse = sourceService.methods.acknowledge.response;
 
 export interface PullRelayParts extends RouterPlace {
   /** Records that wait at this node. */
@@ -176,7 +168,7 @@ export class PullRelay implements PullSupplyPort, AsyncDisposable {
     } catch (error) {
       // A node that has stopped, or whose pipeline has ended, has no such records to settle.
       const isGone = ![...this.#others().values()].includes(url);
-      if (isGone || isNotFound(error)) return 0;
+      if (isGone || hasCode(error, Code.NotFound)) return 0;
       throw error;
     }
   }
@@ -197,8 +189,4 @@ export class PullRelay implements PullSupplyPort, AsyncDisposable {
     const { members } = this.#parts.replicated.metadata;
     return Math.max(1, members.filter(({ removed }) => !removed).length);
   }
-}
-
-function isNotFound(error: unknown): boolean {
-  return error instanceof ConveyorError && error.code === Code.NotFound;
 }

@@ -4,16 +4,10 @@
  * source cannot change its offsets.
  */
 import type { Clock } from "../../base/clock.ts";
-import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { LeaseKeeper } from "../../metadata/consensus/lease_keeper.ts";
-import type { PartitionCommit } from "../flow/ports.ts";
-import type { Failure } from "../flow/failure.ts";
-import { codeName } from "../flow/failure.ts";
-import { type FlowOptions, resolveFlowOptions } from "../flow/flow_options.ts";
+import { NodeLease } from "../../metadata/consensus/node_lease.ts";
 import { commitOffsets } from "../../metadata/consensus/offset_changes.ts";
-import { pullLeaveMs, pullLookMs } from "../limits.ts";
-import type { Metric } from "../../monitor/sample.ts";
-import { pullMetrics } from "./pull_metrics.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import {
   cursorsCapability,
   isUnfenced,
@@ -22,10 +16,15 @@ import {
   shareOf,
   sourceIdFor,
 } from "../../metadata/state/pull_shares.ts";
+import type { Metric } from "../../monitor/sample.ts";
 import { urlOf } from "../../net/channel_pool.ts";
-import { replicatedProgress } from "./replicated_progress.ts";
-import { NodeLease } from "../../metadata/consensus/node_lease.ts";
+import { codeName, type Failure } from "../flow/failure.ts";
+import { type FlowOptions, resolveFlowOptions } from "../flow/flow_options.ts";
+import type { PartitionCommit } from "../flow/ports.ts";
+import { pullLeaveMs, pullLookMs } from "../limits.ts";
 import type { LocalSource } from "./local_source.ts";
+import { pullMetrics } from "./pull_metrics.ts";
+import { replicatedProgress } from "./replicated_progress.ts";
 import { type PullPorts, type PullTarget, SourcePull } from "./source_pull.ts";
 
 export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {

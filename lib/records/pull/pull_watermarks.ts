@@ -2,27 +2,18 @@
  * Reads the watermarks of a pulled source at regular intervals, and reports higher ones to the cluster. Sources that
  * push report their own watermarks.
  */
-import { codecOf } from "../../../proto/codec.ts";
 import type { Watermark } from "../../../proto/messages/common.ts";
-import type {
-  SourceServiceMethods,
-  WatermarkResponse,
-} from "../../../proto/messages/source.ts";
-import { schema } from "../../../proto/schema.ts";
-import { rawMethod, serviceOf } from "../../../proto/service.ts";
-import { pause } from "../../base/pause.ts";
+import { rawMethod } from "../../../proto/service.ts";
+import { sourceService } from "../../../proto/services.ts";
 import { asConveyorError, Code } from "../../base/errors.ts";
-import { pullWatermarkMs, pullWatermarkTimeoutMs } from "../limits.ts";
 import { log } from "../../base/log.ts";
+import { pause } from "../../base/pause.ts";
+import { pullWatermarkMs, pullWatermarkTimeoutMs } from "../limits.ts";
 import type { PullPorts, PullTarget } from "./source_pull.ts";
 
-const { methods } = serviceOf<SourceServiceMethods>(
-  "conveyor.source.SourceService",
-);
+const { methods } = sourceService;
 const getWatermark = rawMethod(methods.getWatermark);
-const response = codecOf<WatermarkResponse>(
-  schema.lookupType("conveyor.source.WatermarkResponse"),
-);
+const response = sourceService.methods.getWatermark.response;
 const nothing = new Uint8Array(0);
 
 /** Reads watermarks until `signal` aborts or the source reports that it has none. */

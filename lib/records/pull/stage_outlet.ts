@@ -3,36 +3,32 @@
  * pulled and settled them. Several consumers share them. For its stage, the outlet is a service: a
  * written batch is answered when all its records are settled.
  */
-import type { CallLimits, SinkPort } from "../flow/ports.ts";
-import type { PulledIdentity } from "./pulled_identity.ts";
-import { PullQueue, type QueuedBatch, type Renumbering } from "./pull_queue.ts";
-import { PullReaders } from "./pull_readers.ts";
-import { runsOf, WithdrawnRecords } from "./withdrawn_records.ts";
+import type { AckRequestView } from "../../../proto/ack_request_view.ts";
+import { WriteStatus } from "../../../proto/messages/sink.ts";
+import { AckStatus, type PullRequest } from "../../../proto/messages/source.ts";
+import { RecordJoin, type RecordRanges } from "../../../proto/record_join.ts";
+import { RecordRewriter } from "../../../proto/record_rewriter.ts";
+import { RecordView } from "../../../proto/record_view.ts";
+import { sinkService } from "../../../proto/services.ts";
+import { WireReader } from "../../../proto/wire.ts";
 import { abortable } from "../../base/abortable.ts";
+import type { Scheduler } from "../../base/scheduler.ts";
+import type { CallLimits, SinkPort } from "../flow/ports.ts";
 import {
   pullBatchBytes,
   pullBatchRecords,
   pullGivenBackMs,
   recordsInFlightMax,
 } from "../limits.ts";
-import type { Scheduler } from "../../base/scheduler.ts";
-import type { AckRequestView } from "../../../proto/ack_request_view.ts";
-import { codecOf } from "../../../proto/codec.ts";
-import {
-  type WriteBatchResponse,
-  WriteStatus,
-} from "../../../proto/messages/sink.ts";
-import { AckStatus, type PullRequest } from "../../../proto/messages/source.ts";
-import { RecordJoin, type RecordRanges } from "../../../proto/record_join.ts";
-import { RecordRewriter } from "../../../proto/record_rewriter.ts";
-import { RecordView } from "../../../proto/record_view.ts";
-import { schema } from "../../../proto/schema.ts";
-import { WireReader } from "../../../proto/wire.ts";
+import { PullQueue, type QueuedBatch, type Renumbering } from "./pull_queue.ts";
+import { PullReaders } from "./pull_readers.ts";
+import type { PulledIdentity } from "./pulled_identity.ts";
+import { runsOf, WithdrawnRecords } from "./withdrawn_records.ts";
 
 /** The whole batch is written, so no result per record is needed. */
-const written = codecOf<WriteBatchResponse>(
-  schema.lookupType("conveyor.sink.WriteBatchResponse"),
-).encode({ status: WriteStatus.Success });
+const written = sinkService.methods.writeBatch.response.encode({
+  status: WriteStatus.Success,
+});
 
 /** Called with sequence numbers before they are used. */
 export interface NumberPort {

@@ -1,21 +1,16 @@
 /** RecordTraces for one process: finds a record in its flow, and in its dead letters if it stores some. */
-import { requiredString } from "../../base/options.ts";
-import { timestampOf } from "../../base/wire_time.ts";
-import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import {
   RecordState,
   type RecordTracesMethods,
 } from "../../../proto/messages/trace.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
+import { requiredString } from "../../base/options.ts";
+import { timestampOf } from "../../base/wire_time.ts";
+import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { KvDeadLetters } from "../dead_letters/kv_dead_letters.ts";
 import { lettersOf } from "../dead_letters/letter_search.ts";
 import type { Places } from "../flow/admission/record_places.ts";
 import type { Flow } from "../flow/flow.ts";
 import type { RecordName } from "../flow/tracing/sighting.ts";
-
-export const traceService: Service<RecordTracesMethods> = serviceOf(
-  "conveyor.trace.RecordTraces",
-);
 
 export class TraceHandler implements Handlers<RecordTracesMethods> {
   readonly #process: string;

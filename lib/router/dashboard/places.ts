@@ -2,7 +2,6 @@
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   DeadLetter,
-  DeadLettersMethods,
   DiscardDeadLettersRequest,
   DiscardResult,
   FoundDeadLetters,
@@ -15,7 +14,8 @@ import type {
   GetActivityRequest,
   GetActivityResponse,
 } from "../../../proto/messages/sidecar.ts";
-import { type Method, rawMethod, serviceOf } from "../../../proto/service.ts";
+import { type Method, rawMethod } from "../../../proto/service.ts";
+import { lettersService, registryService } from "../../../proto/services.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
 import { msOf } from "../../base/wire_time.ts";
@@ -27,20 +27,15 @@ import type { ConnectOptions } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
 import { warningsBehind } from "../../plan/replay_checks.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
-import {
-  type DeadLetterHandler,
-  deadLetterService,
-} from "../../records/dead_letters/dead_letter_handler.ts";
+import type { DeadLetterHandler } from "../../records/dead_letters/dead_letter_handler.ts";
 import { dataPlaneService } from "../handlers/data_plane_handler.ts";
-import { registryService } from "../handlers/registry_handler.ts";
 import {
   heartbeatsAskedMax,
   lettersTimeoutMs,
   surveyTimeoutMs,
 } from "./limits.ts";
 
-const { discard, list, replay, search } =
-  serviceOf<DeadLettersMethods>(deadLetterService.name).methods;
+const { discard, list, replay, search } = lettersService.methods;
 const { getActivity } = dataPlaneService.methods;
 
 /** Finds the time of a service's last heartbeat. */

@@ -11,8 +11,7 @@ import type {
   StageStatus,
 } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
-import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
+import { Code, hasCode, invalidArgument } from "../../base/errors.ts";
 import { requiredString } from "../../base/options.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
@@ -35,11 +34,6 @@ import {
   pendingTotal,
 } from "./pipeline_drain.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
-
-/** RouterAdmin, for the gRPC server. */
-export const adminService: Service<RouterAdminMethods> = serviceOf(
-  "conveyor.router.RouterAdmin",
-);
 
 /** The pipelines that run on this node. */
 export interface PipelineActivity {
@@ -367,9 +361,8 @@ function firstPage(
 
 /** Converts a refusal to the text for the response body. Other errors are thrown. */
 function domainRefusal(error: unknown): string {
-  const refused = error instanceof ConveyorError &&
-    (error.code === Code.AlreadyExists || error.code === Code.Aborted ||
-      error.code === Code.FailedPrecondition);
-  if (!refused) throw error;
+  if (
+    !hasCode(error, Code.AlreadyExists, Code.Aborted, Code.FailedPrecondition)
+  ) throw error;
   return error.message;
 }

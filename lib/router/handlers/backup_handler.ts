@@ -12,9 +12,8 @@ import type {
   StateMetadata,
   StreamSnapshotRequest,
 } from "../../../proto/messages/backup.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
 import { systemClock } from "../../base/clock.ts";
-import { Code, ConveyorError } from "../../base/errors.ts";
+import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { requiredString } from "../../base/options.ts";
 import {
@@ -42,11 +41,6 @@ import { hostedPlans } from "../../plan/stored_plan.ts";
 import { audit } from "./audit.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { sendParts } from "./restore_parts.ts";
-
-/** BackupService, for the gRPC server. */
-export const backupService: Service<BackupServiceMethods> = serviceOf(
-  "conveyor.backup.BackupService",
-);
 
 type BackupHandlers = Required<Handlers<BackupServiceMethods>>;
 
@@ -318,9 +312,7 @@ function metadataOf(
 
 /** Converts a fault of the snapshot to the text for the response body. Other errors are thrown. */
 function domainRefusal(error: unknown): string {
-  const refused = error instanceof ConveyorError &&
-    (error.code === Code.DataLoss || error.code === Code.FailedPrecondition);
-  if (!refused) throw error;
+  if (!hasCode(error, Code.DataLoss, Code.FailedPrecondition)) throw error;
   return error.message;
 }
 

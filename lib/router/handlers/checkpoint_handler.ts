@@ -12,10 +12,14 @@ import type {
   SkipRefusedRecordsRequest,
 } from "../../../proto/messages/checkpoint.ts";
 import type { Watermark } from "../../../proto/messages/common.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
 import { abortable } from "../../base/abortable.ts";
 import { type Clock, systemClock } from "../../base/clock.ts";
-import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
+import {
+  Code,
+  ConveyorError,
+  hasCode,
+  invalidArgument,
+} from "../../base/errors.ts";
 import { requiredString } from "../../base/options.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import { cursorIn, cursorKey } from "../../connector/cursor/cursor_store.ts";
@@ -44,11 +48,6 @@ import {
   answerForSource,
   type OffsetQuestion,
 } from "./source_offsets_answer.ts";
-
-/** CheckpointService, for the gRPC server. */
-export const checkpointService: Service<CheckpointServiceMethods> = serviceOf(
-  "conveyor.checkpoint.CheckpointService",
-);
 
 /** The flow that has the offsets. */
 export type OffsetsPort = Pick<Flow, "commitOffsets" | "resumesAt">;
@@ -312,8 +311,7 @@ export class CheckpointHandler implements CheckpointHandlers {
       return { success: offsets?.lower.length === 0 };
     } catch (error) {
       // The generation of the member is outdated, or it has left the group.
-      const fenced = error instanceof ConveyorError &&
-        error.code === Code.FailedPrecondition;
+      const fenced = hasCode(error, Code.FailedPrecondition);
       if (!fenced) throw error;
       return { success: false };
     }

@@ -12,26 +12,20 @@ import {
   NodeRole,
   type StatusResponse,
 } from "../../../proto/messages/cluster.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
+import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import type { LeaseKeeper } from "../../metadata/consensus/lease_keeper.ts";
 import type { Metadata } from "../../metadata/consensus/metadata.ts";
 import { notLeader } from "../../metadata/consensus/not_leader.ts";
 import type { PeerGate } from "../../metadata/consensus/peer_gate.ts";
-import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import { leaseRenewalsMax } from "../../metadata/limits.ts";
-import { promoteLagEntries, transferTimeoutMs } from "../limits.ts";
 import type { ConfChangeSingle, Role } from "../../metadata/raft/types.ts";
-import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { RaftStore } from "../../metadata/store/store.ts";
+import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import { promoteLagEntries, transferTimeoutMs } from "../limits.ts";
 import { audit } from "./audit.ts";
 import { checkedProposal } from "./checked_proposal.ts";
 import { nodesOf } from "./cluster_nodes.ts";
 import { quorumRefusal } from "./quorum_refusal.ts";
-
-/** ClusterService, for the gRPC server. */
-export const clusterService: Service<ClusterServiceMethods> = serviceOf(
-  "conveyor.cluster.ClusterService",
-);
 
 /** Leases of the state. */
 export type LeasesPort = Pick<LeaseKeeper, "renewAll">;

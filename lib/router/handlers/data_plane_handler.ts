@@ -3,7 +3,7 @@
  * whose next stage runs here. A record is acked when every required sink has it, in any pod. If it
  * cannot be accepted now, the answer asks to send it again. It is never dropped.
  */
-import { codecOf, type MessageInit } from "../../../proto/codec.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   GetActivityRequest,
   GetActivityResponse,
@@ -12,21 +12,20 @@ import type {
   GetPendingRecordsRequest,
   GetPendingRecordsResponse,
   PushInit,
-  PushRecordsRequest,
   ReceiveRecordsResponse,
   ReplayedLetter,
   SidecarDataPlaneMethods,
 } from "../../../proto/messages/sidecar.ts";
-import { schema } from "../../../proto/schema.ts";
-import { rawMethod, type Service, serviceOf } from "../../../proto/service.ts";
-import { progressName } from "../../records/flow/admission/progress_name.ts";
+import { rawMethod, type Service } from "../../../proto/service.ts";
+import { sidecarDataService } from "../../../proto/services.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
-import type { InboundBatch } from "../../records/flow/acks/inbound_batch.ts";
-import { Rejection } from "../../records/flow/acks/rejection.ts";
-import type { Flow } from "../../records/flow/flow.ts";
-import type { Handover } from "../../records/flow/admission/receiver.ts";
 import { requiredString } from "../../base/options.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import type { InboundBatch } from "../../records/flow/acks/inbound_batch.ts";
+import { Rejection } from "../../records/flow/acks/rejection.ts";
+import { progressName } from "../../records/flow/admission/progress_name.ts";
+import type { Handover } from "../../records/flow/admission/receiver.ts";
+import type { Flow } from "../../records/flow/flow.ts";
 import { batchIn, readable } from "./batch_in.ts";
 import {
   handoverIn,
@@ -109,28 +108,20 @@ interface DataPlaneMethods {
   readonly getActivity: SidecarDataPlaneMethods["getActivity"];
 }
 
-const service: Service<SidecarDataPlaneMethods> = serviceOf(
-  "conveyor.sidecar.SidecarDataPlane",
-);
-
 /** SidecarDataPlane, for the gRPC server. */
 export const dataPlaneService: Service<DataPlaneMethods> = {
-  name: service.name,
+  name: sidecarDataService.name,
   methods: {
-    pushRecords: rawMethod(service.methods.pushRecords),
-    receiveRecords: rawMethod(service.methods.receiveRecords),
-    getPendingRecords: service.methods.getPendingRecords,
-    getHeldPartitions: service.methods.getHeldPartitions,
-    getActivity: service.methods.getActivity,
+    pushRecords: rawMethod(sidecarDataService.methods.pushRecords),
+    receiveRecords: rawMethod(sidecarDataService.methods.receiveRecords),
+    getPendingRecords: sidecarDataService.methods.getPendingRecords,
+    getHeldPartitions: sidecarDataService.methods.getHeldPartitions,
+    getActivity: sidecarDataService.methods.getActivity,
   },
 };
 
-const pushRequest = codecOf<PushRecordsRequest>(
-  schema.lookupType("conveyor.sidecar.PushRecordsRequest"),
-);
-const receiveResponse = codecOf<ReceiveRecordsResponse>(
-  schema.lookupType("conveyor.sidecar.ReceiveRecordsResponse"),
-);
+const pushRequest = sidecarDataService.methods.pushRecords.request;
+const receiveResponse = sidecarDataService.methods.receiveRecords.response;
 const initTag = 0x0a;
 const batchTag = 0x12;
 const heartbeatTag = 0x1a;

@@ -2,33 +2,30 @@
  * Reads and writes those SidecarDataPlane messages that every batch needs, without the general
  * codec.
  */
-import { codecOf } from "../../../proto/codec.ts";
 import {
   AckStatus,
-  type PushRecordsResponse,
   type ReplayedLetter,
 } from "../../../proto/messages/sidecar.ts";
 import type { BackpressureLevel } from "../../../proto/messages/source.ts";
-import { schema } from "../../../proto/schema.ts";
+import { codecNamed } from "../../../proto/schema.ts";
+import { sidecarDataService } from "../../../proto/services.ts";
 import { WireReader } from "../../../proto/wire.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
 import {
   type InboundBatch,
   Outcome,
 } from "../../records/flow/acks/inbound_batch.ts";
+import { writeRecordAcks } from "../../records/flow/acks/record_acks.ts";
 import { isLasting, Rejection } from "../../records/flow/acks/rejection.ts";
-import { firstPositions } from "../../records/flow/calls/lane_batch.ts";
 import type { Handover } from "../../records/flow/admission/receiver.ts";
+import { firstPositions } from "../../records/flow/calls/lane_batch.ts";
 import { pauseHintMs } from "../limits.ts";
 import { unreadable } from "./batch_in.ts";
-import { writeRecordAcks } from "../../records/flow/acks/record_acks.ts";
 
-const codec = codecOf<PushRecordsResponse>(
-  schema.lookupType("conveyor.sidecar.PushRecordsResponse"),
-);
+const codec = sidecarDataService.methods.pushRecords.response;
 
-const replayedLetter = codecOf<ReplayedLetter>(
-  schema.lookupType("conveyor.sidecar.ReplayedLetter"),
+const replayedLetter = codecNamed<ReplayedLetter>(
+  "conveyor.sidecar.ReplayedLetter",
 );
 
 /** Records that another process sends to a stage. */

@@ -1,6 +1,5 @@
 /** PipelineHistory: who changed a pipeline and when, and its earlier versions. */
 import type { PipelineHistoryMethods } from "../../../proto/messages/history.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { requiredString } from "../../base/options.ts";
 import { timestampOf } from "../../base/wire_time.ts";
@@ -9,11 +8,6 @@ import { earlierVersions, versionAt } from "../../metadata/state/history.ts";
 import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
-
-/** PipelineHistory, for the gRPC server. */
-export const historyService: Service<PipelineHistoryMethods> = serviceOf(
-  "conveyor.history.PipelineHistory",
-);
 
 type HistoryHandlers = Required<Handlers<PipelineHistoryMethods>>;
 

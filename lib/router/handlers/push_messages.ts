@@ -1,18 +1,15 @@
 /** Writes the PushResponse messages of a push stream. */
-import { codecOf } from "../../../proto/codec.ts";
 import type {
   BackpressureLevel,
   PushResponse,
 } from "../../../proto/messages/source.ts";
-import { schema } from "../../../proto/schema.ts";
+import { codecNamed } from "../../../proto/schema.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
 import type { InboundBatch } from "../../records/flow/acks/inbound_batch.ts";
-import { pauseHintMs } from "../limits.ts";
 import { writeRecordAcks } from "../../records/flow/acks/record_acks.ts";
+import { pauseHintMs } from "../limits.ts";
 
-const codec = codecOf<PushResponse>(
-  schema.lookupType("conveyor.source.PushResponse"),
-);
+const codec = codecNamed<PushResponse>("conveyor.source.PushResponse");
 
 /** Writes the acks of records in `intake` whose result has become known. */
 export function ackMessage(intake: InboundBatch): Uint8Array {

@@ -4,6 +4,7 @@
  * changed. A watch sends the present services and then every change in order, or ends if its reader
  * is too slow.
  */
+import { serviceDrainMs, serviceDrainMsMax } from "../../../clients/limits.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import { type Endpoint, HealthStatus } from "../../../proto/messages/common.ts";
 import type { Duration } from "../../../proto/messages/google.ts";
@@ -19,35 +20,28 @@ import {
   LeaseKind,
   type Service as ServiceEntry,
 } from "../../../proto/messages/state.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
-import type { LeaseKeeper } from "../../metadata/consensus/lease_keeper.ts";
-import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import {
   bareHost,
   dialledHostForm,
   formOption,
 } from "../../base/address_forms.ts";
 import { invalidArgument } from "../../base/errors.ts";
-import { initialCredits } from "../limits.ts";
-import { serviceDrainMs, serviceDrainMsMax } from "../../../clients/limits.ts";
-import { serviceLabelsMax } from "../../metadata/limits.ts";
 import { requiredString } from "../../base/options.ts";
-import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import { durationOf, msOf, timestampOf } from "../../base/wire_time.ts";
+import type { LeaseKeeper } from "../../metadata/consensus/lease_keeper.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { serviceLabelsMax } from "../../metadata/limits.ts";
 import { refusalError } from "../../metadata/state/answer.ts";
 import { badSourceId } from "../../metadata/state/pull_shares.ts";
 import { checkedService } from "../../metadata/state/service_rules.ts";
 import { healthOf, type ServiceQuery } from "../../metadata/state/services.ts";
 import type { RegisteredService } from "../../metadata/state/types.ts";
+import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import { initialCredits } from "../limits.ts";
 import { leaseTtlOf } from "./lease_ttl.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { serviceChange } from "./service_events.ts";
 import { ServiceHeartbeats } from "./service_heartbeats.ts";
-import { durationOf, msOf, timestampOf } from "../../base/wire_time.ts";
-
-/** ServiceRegistry, for the gRPC server. */
-export const registryService: Service<ServiceRegistryMethods> = serviceOf(
-  "conveyor.registry.ServiceRegistry",
-);
 
 /** The calls of this node to services. */
 export interface ServiceActivity {

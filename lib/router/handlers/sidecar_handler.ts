@@ -17,12 +17,10 @@ import {
   type RegisterSidecarRequest,
   type RegisterSidecarResponse,
   type SidecarCommand,
-  type SidecarCoordinatorMethods,
   type SidecarHeartbeatRequest,
   type WatchAssignmentsRequest,
 } from "../../../proto/messages/sidecar.ts";
 import { LeaseKind, type Sidecar } from "../../../proto/messages/state.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
 import { dialUrl } from "../../base/address_forms.ts";
 import { requiredString } from "../../base/options.ts";
 import { durationOf, timestampOf } from "../../base/wire_time.ts";
@@ -38,11 +36,6 @@ import { isReplaced } from "./is_replaced.ts";
 import { leaseTtlOf } from "./lease_ttl.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { newerThan, requireHeld } from "./sidecar_holder.ts";
-
-/** SidecarCoordinator, for the gRPC server. */
-export const sidecarService: Service<SidecarCoordinatorMethods> = serviceOf(
-  "conveyor.sidecar.SidecarCoordinator",
-);
 
 /**
  * Serves `conveyor.sidecar.SidecarCoordinator` on a node of the router.

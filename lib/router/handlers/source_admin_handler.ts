@@ -5,7 +5,6 @@ import type {
   VerifyRequest,
   VerifyResponse,
 } from "../../../proto/messages/router.ts";
-import { type Service, serviceOf } from "../../../proto/service.ts";
 import { requiredString } from "../../base/options.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
@@ -15,11 +14,6 @@ import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { gapsByStage } from "../hosted/open_gaps.ts";
 import { noPipeline } from "../hosted/replicated_gaps.ts";
 import { audit } from "./audit.ts";
-
-/** SourceAdmin, for the gRPC server. */
-export const sourceAdminService: Service<SourceAdminMethods> = serviceOf(
-  "conveyor.router.SourceAdmin",
-);
 
 type SourceAdminHandlers = Required<Handlers<SourceAdminMethods>>;
 

@@ -1,18 +1,18 @@
 /** SourceRouter and SourceService: sources push their records here. */
-import { codecOf, type MessageInit } from "../../../proto/codec.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   CreditRequest,
   CreditResponse,
   PushRequest,
   SourceRouterMethods,
-  SourceServiceMethods,
 } from "../../../proto/messages/source.ts";
-import { schema } from "../../../proto/schema.ts";
-import { rawMethod, type Service, serviceOf } from "../../../proto/service.ts";
-import { progressName } from "../../records/flow/admission/progress_name.ts";
-import type { Flow } from "../../records/flow/flow.ts";
+import { codecNamed } from "../../../proto/schema.ts";
+import { rawMethod, type Service } from "../../../proto/service.ts";
+import { pushService, sourceService } from "../../../proto/services.ts";
 import { requiredString } from "../../base/options.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import { progressName } from "../../records/flow/admission/progress_name.ts";
+import type { Flow } from "../../records/flow/flow.ts";
 import { batchIn, readable } from "./batch_in.ts";
 import { ackMessage, grantMessage, pressureMessage } from "./push_messages.ts";
 import { PushReceiver, type PushWire } from "./push_receiver.ts";
@@ -32,15 +32,11 @@ interface PushMethods {
   readonly requestCredits: SourceRouterMethods["requestCredits"];
 }
 
-const router: Service<SourceRouterMethods> = serviceOf(
-  "conveyor.source.SourceRouter",
-);
-const source: Service<SourceServiceMethods> = serviceOf(
-  "conveyor.source.SourceService",
-);
-
 /** The two services for pushing, for the gRPC server. */
-export const pushServices: readonly Service<PushMethods>[] = [router, source]
+export const pushServices: readonly Service<PushMethods>[] = [
+  pushService,
+  sourceService,
+]
   .map(({ name, methods }) => ({
     name,
     methods: {
@@ -107,9 +103,7 @@ export class SourceHandler implements Required<Handlers<PushMethods>> {
   }
 }
 
-const pushRequest = codecOf<PushRequest>(
-  schema.lookupType("conveyor.source.PushRequest"),
-);
+const pushRequest = codecNamed<PushRequest>("conveyor.source.PushRequest");
 
 const wire: PushWire = {
   batchIn: (message) => batchIn(message, 0x0a, 0x12),

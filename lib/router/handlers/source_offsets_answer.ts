@@ -2,9 +2,9 @@
  * Makes the answer of GetSourceOffset. Many partitions are read and serialized in pages, with other work in
  * between. Serialized messages that follow each other are read as one message with all their entries.
  */
-import { codecOf, type MessageInit, serialized } from "../../../proto/codec.ts";
+import { type MessageInit, serialized } from "../../../proto/codec.ts";
 import type { GetOffsetResponse } from "../../../proto/messages/checkpoint.ts";
-import { schema } from "../../../proto/schema.ts";
+import { checkpointService } from "../../../proto/services.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
 import { abortable } from "../../base/abortable.ts";
 import { nextTurn } from "../../base/pause.ts";
@@ -18,9 +18,7 @@ import type { State } from "../../metadata/state/state.ts";
 import { cursorsInWords } from "../hosted/replicated_cursors.ts";
 import { offsetsPerTurn } from "../limits.ts";
 
-const codec = codecOf<GetOffsetResponse>(
-  schema.lookupType("conveyor.checkpoint.GetOffsetResponse"),
-);
+const codec = checkpointService.methods.getSourceOffset.response;
 
 export interface OffsetQuestion {
   readonly state: Pick<

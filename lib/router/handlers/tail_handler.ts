@@ -1,9 +1,7 @@
 /** RecordTail: merges the samples of a stage from this router and from all others. */
-import type {
-  RecordTailMethods,
-  TailRequest,
-} from "../../../proto/messages/tail.ts";
-import { rawMethod, type Service, serviceOf } from "../../../proto/service.ts";
+import type { TailRequest } from "../../../proto/messages/tail.ts";
+import { rawMethod, type Service } from "../../../proto/service.ts";
+import { recordTailService } from "../../../proto/services.ts";
 import {
   asConveyorError,
   Code,
@@ -31,9 +29,7 @@ import {
 } from "../../records/limits.ts";
 import { MergedBatches } from "../../records/pull/merged_batches.ts";
 
-const { name, methods: { tail } } = serviceOf<RecordTailMethods>(
-  "conveyor.tail.RecordTail",
-);
+const { name, methods: { tail } } = recordTailService;
 const rawTail = rawMethod(tail);
 
 /** RecordTail, for the gRPC server. The answers of other routers pass as bytes. */

@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import { grpc } from "../../../lib/net/runtime/grpc.ts";
 import { ownConnection } from "../../../lib/net/runtime/own_connections.ts";
-import { registryService } from "../../../lib/router/handlers/registry_handler.ts";
+import { registryService } from "../../../proto/services.ts";
 
 const { heartbeat } = registryService.methods;
 const answer = Buffer.from(heartbeat.response.encode({

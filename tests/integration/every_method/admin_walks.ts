@@ -1,10 +1,12 @@
 /** RouterAdmin. */
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
-import { historyService } from "../../../lib/router/handlers/history_handler.ts";
-import { sourceAdminService } from "../../../lib/router/handlers/source_admin_handler.ts";
 import { ClusterHealth } from "../../../proto/messages/router.ts";
+import {
+  adminService,
+  historyService,
+  sourceAdminService,
+} from "../../../proto/services.ts";
 import { line } from "../../fixtures/routers/router_setup.ts";
 import type { Walk } from "./walk.ts";
 

@@ -1,9 +1,8 @@
 /** BackupService. */
 import { assertEquals } from "@std/assert";
-import { backupService } from "../../../lib/router/handlers/backup_handler.ts";
-import { checkpointService } from "../../../lib/router/handlers/checkpoint_handler.ts";
 import { Code } from "../../../lib/base/errors.ts";
 import { CompressionType } from "../../../proto/messages/backup.ts";
+import { backupService, checkpointService } from "../../../proto/services.ts";
 import type { Walk } from "./walk.ts";
 
 const backups = backupService.methods;

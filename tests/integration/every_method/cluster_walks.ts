@@ -1,7 +1,6 @@
 /** ClusterService, health, reflection and ping. */
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { clusterService } from "../../../lib/router/handlers/cluster_handler.ts";
 import { NodeSuffrage } from "../../../proto/messages/cluster.ts";
 import {
   HealthCheckResponseServingStatus as ServingStatus,
@@ -9,6 +8,7 @@ import {
 } from "../../../proto/messages/health.ts";
 import type { ServerReflectionMethods } from "../../../proto/messages/reflection.ts";
 import { serviceOf } from "../../../proto/service.ts";
+import { clusterService } from "../../../proto/services.ts";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { until } from "../../fixtures/time/until.ts";
 import type { Calls } from "./calls.ts";

@@ -1,8 +1,7 @@
 /** CheckpointService. */
 import { Code } from "../../../lib/base/errors.ts";
 import { checkpointBytesMax } from "../../../lib/metadata/limits.ts";
-import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
-import { checkpointService } from "../../../lib/router/handlers/checkpoint_handler.ts";
+import { adminService, checkpointService } from "../../../proto/services.ts";
 import { line } from "../../fixtures/routers/router_setup.ts";
 import type { Walk } from "./walk.ts";
 

@@ -1,8 +1,6 @@
 /** SourceRouter, SourceService and SidecarDataPlane: records, pushed and pulled. */
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { traceService } from "../../../lib/records/traces/trace_handler.ts";
-import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
 import { dataPlaneService } from "../../../lib/router/handlers/data_plane_handler.ts";
 import {
   AckStatus as PushStatus,
@@ -18,6 +16,7 @@ import {
 } from "../../../proto/messages/source.ts";
 import type { RecordTailMethods } from "../../../proto/messages/tail.ts";
 import { type Method, serviceOf } from "../../../proto/service.ts";
+import { adminService, traceService } from "../../../proto/services.ts";
 import { line } from "../../fixtures/routers/router_setup.ts";
 import { until } from "../../fixtures/time/until.ts";
 import type { Calls } from "./calls.ts";

@@ -1,10 +1,9 @@
 /** ServiceRegistry, and the offsets of groups. */
 import { assert, assertEquals, assertObjectMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { checkpointService } from "../../../lib/router/handlers/checkpoint_handler.ts";
-import { registryService } from "../../../lib/router/handlers/registry_handler.ts";
 import { HealthStatus, ServiceType } from "../../../proto/messages/common.ts";
 import { EventType } from "../../../proto/messages/registry.ts";
+import { checkpointService, registryService } from "../../../proto/services.ts";
 import { until } from "../../fixtures/time/until.ts";
 import type { Walk } from "./walk.ts";
 

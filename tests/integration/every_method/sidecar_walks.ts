@@ -1,9 +1,8 @@
 /** SidecarCoordinator. */
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
-import { sidecarService } from "../../../lib/router/handlers/sidecar_handler.ts";
 import { EventType, ServiceType } from "../../../proto/messages/sidecar.ts";
+import { adminService, sidecarService } from "../../../proto/services.ts";
 import { line } from "../../fixtures/routers/router_setup.ts";
 import type { Walk } from "./walk.ts";
 

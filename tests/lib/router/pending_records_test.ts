@@ -1,12 +1,12 @@
 import { assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import type { ReplicatedState } from "../../../lib/metadata/consensus/replicated_state.ts";
-import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
 import { dataPlaneService } from "../../../lib/router/handlers/data_plane_handler.ts";
 import { PendingRecords } from "../../../lib/router/pending_records.ts";
 import { codecOf } from "../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { schema } from "../../../proto/schema.ts";
+import { adminService } from "../../../proto/services.ts";
 import { pipelineConfig } from "../../fixtures/flow/pipelines.ts";
 import { type Served, served } from "../../fixtures/net/served.ts";
 

@@ -2,7 +2,6 @@ import { assert, assertEquals } from "@std/assert";
 import { BackupClient } from "../../../clients/backup_client.ts";
 import { commitOffsets } from "../../../lib/metadata/consensus/offset_changes.ts";
 import type { ReplicatedState } from "../../../lib/metadata/consensus/replicated_state.ts";
-import { adminService } from "../../../lib/router/handlers/admin_handler.ts";
 import {
   offsetLookupTimeoutMs,
   pipelinesSliceMs,
@@ -11,6 +10,7 @@ import {
   type PipelinesPort,
   PipelineSupervisor,
 } from "../../../lib/router/pipeline_supervisor.ts";
+import { adminService } from "../../../proto/services.ts";
 import { until } from "../../fixtures/consensus/metadata_cluster.ts";
 import { edge, pipelineConfig, stage } from "../../fixtures/flow/pipelines.ts";
 import { register } from "../../fixtures/state/services.ts";

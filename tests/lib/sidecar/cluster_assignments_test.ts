@@ -8,7 +8,6 @@ import { requestIdKey } from "../../../lib/base/metadata_keys.ts";
 import { ChannelPool } from "../../../lib/net/channel_pool.ts";
 import type { Handlers } from "../../../lib/net/rpc/handler.ts";
 import { RpcServer } from "../../../lib/net/rpc/server.ts";
-import { sidecarService } from "../../../lib/router/handlers/sidecar_handler.ts";
 import { AssignedPipelines } from "../../../lib/sidecar/assigned_pipelines.ts";
 import {
   ClusterAssignments,
@@ -16,6 +15,7 @@ import {
 } from "../../../lib/sidecar/cluster_assignments.ts";
 import { RoutingTable } from "../../../lib/sidecar/routing_table.ts";
 import type { SidecarCoordinatorMethods } from "../../../proto/messages/sidecar.ts";
+import { sidecarService } from "../../../proto/services.ts";
 import { FlowWorld } from "../../fixtures/flow/flow_world.ts";
 import { podOf } from "../../fixtures/sidecars/local_instances.ts";
 import { until } from "../../fixtures/time/until.ts";

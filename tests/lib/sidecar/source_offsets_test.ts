@@ -2,8 +2,8 @@ import { assertEquals } from "@std/assert";
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
 import { Code } from "../../../lib/base/errors.ts";
 import { Loopback } from "../../../lib/net/rpc/loopback.ts";
-import { checkpointService } from "../../../lib/router/handlers/checkpoint_handler.ts";
 import { sourceOffsets } from "../../../lib/sidecar/source_offsets.ts";
+import { checkpointService } from "../../../proto/services.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 
 Deno.test("sourceOffsets() returns the positions of a source from the cluster, and skips refused records", async () => {

@@ -13,14 +13,14 @@ import {
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { StageName } from "../../contract.ts";
 import {
-  hasCode,
+  hasNatsCode,
   type Nats,
   noStorage,
   requireJetStream,
   unlessMissing,
 } from "../nats/connection.ts";
-import { subjectPrefix } from "./messages.ts";
 import type { BufferOptions } from "./definition.ts";
+import { subjectPrefix } from "./messages.ts";
 
 const ownerKey = "conveyor.pipeline";
 /** The error codes of JetStream for too many streams, and for a stream above the account's size. */
@@ -76,7 +76,7 @@ export async function requireRoom(
     await manager.streams.add({ ...invalid, max_bytes: bytesMax });
   } catch (error) {
     if (!(error instanceof JetStreamApiError)) throw error;
-    if (!hasCode(error, ...noStorage, ...accountLimits)) return;
+    if (!hasNatsCode(error, ...noStorage, ...accountLimits)) return;
     throw new ConveyorError(
       Code.FailedPrecondition,
       `Cannot create stream "${stream}" with a "max_bytes" of ${bytesMax} (${error.message}): lower "max_bytes", or raise "max_file_store" of NATS or the limit of the account`,

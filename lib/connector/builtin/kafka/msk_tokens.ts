@@ -4,7 +4,7 @@ import { createHash, createHmac } from "node:crypto";
 import { systemClock } from "../../../base/clock.ts";
 import type { StageContext } from "../../contract.ts";
 import { AwsCredentials, type AwsKeys } from "../../login/aws_credentials.ts";
-import type { AwsLogin } from "../../login/aws_options.ts";
+import { type AwsLogin, escaped } from "../../login/aws_options.ts";
 import type { Tokens } from "./definition.ts";
 
 const algorithm = "AWS4-HMAC-SHA256";
@@ -50,11 +50,4 @@ function mskToken(keys: AwsKeys, region: string, nowMs: number): string {
 
 function hashOf(text: string): string {
   return createHash("sha256").update(text).digest("hex");
-}
-
-function escaped(text: string): string {
-  return encodeURIComponent(text).replace(
-    /[!'()*]/g,
-    (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`,
-  );
 }

@@ -1,5 +1,5 @@
 /** Writes records to a topic. A record is written when all in-sync replicas have it. */
-import { Code, ConveyorError } from "../../../base/errors.ts";
+import { Code, ConveyorError, hasCode } from "../../../base/errors.ts";
 import { sessionWriter } from "../../connection/session_writer.ts";
 import type { SinkDriver } from "../../contract.ts";
 import type { SinkOptions } from "./definition.ts";
@@ -25,8 +25,8 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
       write: (batch, call) =>
         writer.write(batch, call).catch((error) => {
           // Records of other partitions can pass while one broker is silent. That proves nothing.
-          const waits = batch.count === 1 && error instanceof ConveyorError &&
-            error.code === Code.DeadlineExceeded;
+          const waits = batch.count === 1 &&
+            hasCode(error, Code.DeadlineExceeded);
           throw waits
             ? new ConveyorError(Code.Unavailable, error.message)
             : error;

@@ -144,7 +144,7 @@ function reasonOf(error: unknown): string {
   if (words.includes("'tls'")) {
     return 'the option "tls" is set, but the server does not offer TLS';
   }
-  return hasCode(error, ...noStorage)
+  return hasNatsCode(error, ...noStorage)
     ? `the server has no room (${words}): raise its "max_file_store", or the limit of the account`
     : words;
 }
@@ -175,7 +175,10 @@ function needsOperator(error: unknown): boolean {
 }
 
 /** True if JetStream answered with one of these error codes. */
-export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
+export function hasNatsCode(
+  error: unknown,
+  ...codes: readonly number[]
+): boolean {
   return error instanceof JetStreamApiError && codes.includes(error.code);
 }
 
@@ -186,7 +189,7 @@ export async function unlessMissing<T>(
   try {
     return await request;
   } catch (error) {
-    if (hasCode(error, JetStreamApiCodes.StreamNotFound)) return undefined;
+    if (hasNatsCode(error, JetStreamApiCodes.StreamNotFound)) return undefined;
     throw error;
   }
 }

@@ -12,7 +12,7 @@ import {
 import { createInbox, type Msg, nanos } from "@nats-io/transport-node";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { Redialer } from "../../connection/redialer.ts";
-import { hasCode, type Nats } from "./connection.ts";
+import { hasNatsCode, type Nats } from "./connection.ts";
 import {
   natsConsumerIdleMs,
   natsPullBytes,
@@ -107,7 +107,7 @@ class OrderedConsumer {
   ): Promise<OrderedConsumer> {
     const add = (idleMs: number) => addConsumer(nats, selection, idleMs);
     const info = await add(natsConsumerIdleMs).catch((error) => {
-      if (!hasCode(error, idleTimeTooLong)) throw error;
+      if (!hasNatsCode(error, idleTimeTooLong)) throw error;
       // The consumer then gets the limit of the stream.
       return add(0);
     });

@@ -11,7 +11,7 @@ import { unknownFault } from "../../sink/unknown_fault.ts";
 import { encodingFault, failureAt } from "../../sink/write_encoded.ts";
 import {
   deniedSubject,
-  hasCode,
+  hasNatsCode,
   missingRight,
   type Nats,
   natsConnection,
@@ -174,7 +174,9 @@ function faultOf(error: unknown, options: NatsSinkOptions): unknown {
   if (denied) {
     return new ConveyorError(unknownFault, missingRight(denied).message);
   }
-  if (!(error instanceof JetStreamApiError) || hasCode(error, ...noStorage)) {
+  if (
+    !(error instanceof JetStreamApiError) || hasNatsCode(error, ...noStorage)
+  ) {
     return error;
   }
   const words = messageOf(error);
@@ -219,7 +221,7 @@ function messageFor(
 }
 
 function isRecordFault(error: unknown): boolean {
-  return hasCode(error, ...tooLarge) ||
+  return hasNatsCode(error, ...tooLarge) ||
     error instanceof Error && error.name === "InvalidArgumentError";
 }
 

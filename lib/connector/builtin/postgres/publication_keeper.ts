@@ -6,7 +6,7 @@
  */
 import { abortable } from "../../../base/abortable.ts";
 import { systemClock } from "../../../base/clock.ts";
-import { Code, ConveyorError } from "../../../base/errors.ts";
+import { Code, hasCode } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
 import { answerOf } from "../../connection/session_writer.ts";
@@ -266,6 +266,5 @@ export class PublicationKeeper {
 }
 
 function isMisfit(error: unknown): boolean {
-  return error instanceof ConveyorError &&
-    error.code === Code.FailedPrecondition;
+  return hasCode(error, Code.FailedPrecondition);
 }

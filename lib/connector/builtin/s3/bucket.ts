@@ -11,6 +11,7 @@ import {
 } from "../../http/http_answer.ts";
 import { HttpClient, type HttpRequest } from "../../http/http_client.ts";
 import type { AwsCredentials } from "../../login/aws_credentials.ts";
+import { escaped } from "../../login/aws_options.ts";
 import { element } from "../../login/aws_xml.ts";
 import { type BucketOptions, bucketUrl } from "./definition.ts";
 import { customerKeyHeaders } from "./encryption.ts";
@@ -156,12 +157,4 @@ function queryText(query: Query): string {
   return Object.entries(query).map(([name, value], n) =>
     `${n === 0 ? "?" : "&"}${name}=${escaped(value)}`
   ).join("");
-}
-
-/** Escapes as the signature does. */
-function escaped(text: string): string {
-  return encodeURIComponent(text).replace(
-    /[!'()*]/g,
-    (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`,
-  );
 }

@@ -22,8 +22,11 @@ import {
   windowBytesMax,
 } from "./codes.ts";
 import type { Output } from "./frame_writer.ts";
-import { fieldsOf } from "./header_fields.ts";
-import type { ReceivedHeaders, SentHeaders } from "./header_fields.ts";
+import {
+  fieldsOf,
+  type ReceivedHeaders,
+  type SentHeaders,
+} from "./header_fields.ts";
 import { PeerLimits } from "./peer_limits.ts";
 import { ReceiveWindow } from "./receive_window.ts";
 import { Receiver } from "./receiver.ts";

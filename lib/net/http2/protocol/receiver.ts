@@ -15,8 +15,8 @@ import type { Connection } from "./connection.ts";
 import { FrameReader, type FrameSink } from "./frame_reader.ts";
 import { requireHead } from "./frame_rules.ts";
 import { type HeaderBlock, HeaderBlocks } from "./header_blocks.ts";
-import type { ReceivedHeaders } from "./header_fields.ts";
 import {
+  type ReceivedHeaders,
   requestHeaders,
   responseHeaders,
   trailerHeaders,

@@ -4,30 +4,21 @@
  * is settled there. Records that the sidecar did not accept are sent again, to wherever the stage runs then. This
  * does not count as an attempt.
  */
-import type { Failure } from "../failure.ts";
-import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
-import type { ServiceInstance } from "../ports.ts";
-import { ResultMatch } from "./result_match.ts";
-import { codecOf } from "../../../../proto/codec.ts";
-import {
-  AckStatus,
-  type ReceiveRecordsRequest,
-  type ReceiveRecordsResponse,
-} from "../../../../proto/messages/sidecar.ts";
+import { AckStatus } from "../../../../proto/messages/sidecar.ts";
 import { RecordJoin } from "../../../../proto/record_join.ts";
 import type { RelayAckView } from "../../../../proto/relay_ack_view.ts";
-import { schema } from "../../../../proto/schema.ts";
+import { sidecarDataService } from "../../../../proto/services.ts";
 import { timestampOf } from "../../../base/wire_time.ts";
+import type { Failure } from "../failure.ts";
 import type { ReplayHistory } from "../flow_context.ts";
-import type { StageCall, WrittenRecords } from "./stage_call.ts";
+import type { ServiceInstance } from "../ports.ts";
 import type { Views } from "../views.ts";
+import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
+import { ResultMatch } from "./result_match.ts";
+import type { StageCall, WrittenRecords } from "./stage_call.ts";
 
-const receiveRequest = codecOf<ReceiveRecordsRequest>(
-  schema.lookupType("conveyor.sidecar.ReceiveRecordsRequest"),
-);
-const receiveResponse = codecOf<ReceiveRecordsResponse>(
-  schema.lookupType("conveyor.sidecar.ReceiveRecordsResponse"),
-);
+const receiveRequest = sidecarDataService.methods.receiveRecords.request;
+const receiveResponse = sidecarDataService.methods.receiveRecords.response;
 
 // Shared by all calls. A call does not wait while it uses them.
 const join = new RecordJoin();

@@ -1,24 +1,16 @@
 /** Connects stages to their services, with calls of serialized messages and with load balancers. */
-import { codecOf } from "../../../../proto/codec.ts";
-import type { SidecarDataPlaneMethods } from "../../../../proto/messages/sidecar.ts";
-import type { LookupServiceMethods } from "../../../../proto/messages/lookup.ts";
-import type {
-  FlushRequest,
-  FlushResponse,
-  SinkServiceMethods,
-} from "../../../../proto/messages/sink.ts";
-import type { TransformServiceMethods } from "../../../../proto/messages/transform.ts";
-import { schema } from "../../../../proto/schema.ts";
-import {
-  type Method,
-  rawMethod,
-  serviceOf,
-} from "../../../../proto/service.ts";
-import type { CallLimits, ServedKind, SinkPort, StagePorts } from "../ports.ts";
-import type { ServiceSelection } from "../../pipeline/types.ts";
 import { LoadBalanceStrategy } from "../../../../proto/messages/router.ts";
+import { type Method, rawMethod } from "../../../../proto/service.ts";
+import {
+  lookupService,
+  sidecarDataService,
+  sinkService,
+  transformService,
+} from "../../../../proto/services.ts";
 import { Balancer } from "../../../metadata/registry/balancer.ts";
 import { releaseBytes } from "../../../net/runtime/release_bytes.ts";
+import type { ServiceSelection } from "../../pipeline/types.ts";
+import type { CallLimits, ServedKind, SinkPort, StagePorts } from "../ports.ts";
 
 /** A gRPC method whose messages stay serialized. */
 export type BytesMethod = Method<Uint8Array, Uint8Array, "unary">;
@@ -37,28 +29,18 @@ export interface InstanceConnection {
   readonly sender?: string;
 }
 
-const transform = serviceOf<TransformServiceMethods>(
-  "conveyor.transform.TransformService",
-).methods;
-const sink = serviceOf<SinkServiceMethods>("conveyor.sink.SinkService").methods;
-const lookup = serviceOf<LookupServiceMethods>(
-  "conveyor.lookup.LookupService",
-).methods;
-const dataPlane = serviceOf<SidecarDataPlaneMethods>(
-  "conveyor.sidecar.SidecarDataPlane",
-).methods;
+const transform = transformService.methods;
+const sink = sinkService.methods;
+const lookup = lookupService.methods;
+const dataPlane = sidecarDataService.methods;
 
 const processBatch = rawMethod(transform.processBatch);
 const batchLookup = rawMethod(lookup.batchLookup);
 const writeBatch = rawMethod(sink.writeBatch);
 const receiveRecords = rawMethod(dataPlane.receiveRecords);
 const flush = rawMethod(sink.flush);
-const flushRequest = codecOf<FlushRequest>(
-  schema.lookupType("conveyor.sink.FlushRequest"),
-);
-const flushResponse = codecOf<FlushResponse>(
-  schema.lookupType("conveyor.sink.FlushResponse"),
-);
+const flushRequest = sinkService.methods.flush.request;
+const flushResponse = sinkService.methods.flush.response;
 
 /** Creates the port to an instance. */
 export function portOf(

@@ -2,7 +2,7 @@ import { assertStringIncludes } from "@std/assert";
 import { Code } from "@conveyor/grpc";
 import { Guard } from "../../../../lib/net/access/guard.ts";
 import { Channel } from "../../../../lib/net/channel.ts";
-import { backupService } from "../../../../lib/router/handlers/backup_handler.ts";
+import { backupService } from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { tokenOf, tokensFor } from "../../../fixtures/net/role_tokens.ts";
 

@@ -4,8 +4,8 @@ import { leaseSweepMs, nodeLeaseMs } from "../../../../lib/metadata/limits.ts";
 import { ChannelPool } from "../../../../lib/net/channel_pool.ts";
 import { RpcServer } from "../../../../lib/net/rpc/server.ts";
 import { PullSupervisor } from "../../../../lib/records/pull/pull_supervisor.ts";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
 import { ServiceType } from "../../../../proto/messages/common.ts";
+import { adminService } from "../../../../proto/services.ts";
 import {
   steadyLead,
   until,

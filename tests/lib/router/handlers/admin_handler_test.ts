@@ -2,8 +2,8 @@ import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
 import { pipelineBytesMax } from "../../../../lib/metadata/limits.ts";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
 import { ClusterHealth, NodeRole } from "../../../../proto/messages/router.ts";
+import { adminService } from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import {
   steadyLead,

@@ -5,19 +5,19 @@ import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
 import { restoreIdleMs } from "../../../../lib/metadata/limits.ts";
 import { State } from "../../../../lib/metadata/state/state.ts";
 import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
-import {
-  BackupHandler,
-  backupService,
-} from "../../../../lib/router/handlers/backup_handler.ts";
-import { checkpointService } from "../../../../lib/router/handlers/checkpoint_handler.ts";
-import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
+import { BackupHandler } from "../../../../lib/router/handlers/backup_handler.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import {
   CompressionType,
   type DataChunk,
 } from "../../../../proto/messages/backup.ts";
 import { LeaseKind } from "../../../../proto/messages/state.ts";
+import {
+  adminService,
+  backupService,
+  checkpointService,
+  registryService,
+} from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { until } from "../../../fixtures/consensus/metadata_cluster.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";

@@ -2,16 +2,16 @@ import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { checkpointBytesMax } from "../../../../lib/metadata/limits.ts";
 import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
-import {
-  CheckpointHandler,
-  checkpointService,
-} from "../../../../lib/router/handlers/checkpoint_handler.ts";
-import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
+import { CheckpointHandler } from "../../../../lib/router/handlers/checkpoint_handler.ts";
 import {
   offsetsPerTurn,
   watermarkIdleMs,
 } from "../../../../lib/router/limits.ts";
+import {
+  adminService,
+  checkpointService,
+  registryService,
+} from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 import { register } from "../../../fixtures/state/services.ts";

@@ -2,13 +2,13 @@ import { assert, assertEquals } from "@std/assert";
 import { Code, type ConveyorError } from "../../../../lib/base/errors.ts";
 import { leaderKey } from "../../../../lib/base/metadata_keys.ts";
 import { leaseRenewalsMax } from "../../../../lib/metadata/limits.ts";
-import { clusterService } from "../../../../lib/router/handlers/cluster_handler.ts";
 import type { ClusterNode } from "../../../../proto/messages/cluster.ts";
 import {
   LeaseOutcome,
   NodeRole,
   NodeSuffrage,
 } from "../../../../proto/messages/cluster.ts";
+import { clusterService } from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { offsetCommand } from "../../../fixtures/consensus/cluster_server.ts";
 import {

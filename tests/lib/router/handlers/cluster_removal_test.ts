@@ -7,8 +7,8 @@ import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
 import {
   ClusterHandler,
   type ClusterMetadata,
-  clusterService,
 } from "../../../../lib/router/handlers/cluster_handler.ts";
+import { clusterService } from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import {
   steadyLead,

@@ -1,8 +1,8 @@
 /** A cluster with a router of level 2 must not store a pipeline that this router cannot run. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { BackupClient } from "../../../../clients/backup_client.ts";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
 import { StageType } from "../../../../proto/messages/router.ts";
+import { adminService } from "../../../../proto/services.ts";
 import { configCodec } from "../../../fixtures/flow/pipelines.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 

@@ -4,10 +4,12 @@ import {
   groupPartitions,
   leaseSweepMs,
 } from "../../../../lib/metadata/limits.ts";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
-import { checkpointService } from "../../../../lib/router/handlers/checkpoint_handler.ts";
-import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
 import { EventType } from "../../../../proto/messages/registry.ts";
+import {
+  adminService,
+  checkpointService,
+  registryService,
+} from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { until } from "../../../fixtures/consensus/metadata_cluster.ts";
 import { pipelineConfig, stage } from "../../../fixtures/flow/pipelines.ts";

@@ -7,7 +7,6 @@ import {
   leaseSweepMs,
   serviceLabelsMax,
 } from "../../../../lib/metadata/limits.ts";
-import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import {
   HealthStatus,
@@ -19,6 +18,7 @@ import type {
   ListServicesRequest,
   RegisterRequest,
 } from "../../../../proto/messages/registry.ts";
+import { registryService } from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import {
   steadyLead,

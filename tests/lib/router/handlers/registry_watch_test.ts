@@ -1,9 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { watchEventsMax } from "../../../../lib/metadata/limits.ts";
-import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
 import { HealthStatus } from "../../../../proto/messages/common.ts";
 import { EventType } from "../../../../proto/messages/registry.ts";
+import { registryService } from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { Heart, ServiceWatch } from "../../../fixtures/state/registry_calls.ts";
 import { register } from "../../../fixtures/state/services.ts";

@@ -2,14 +2,13 @@ import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
 import { leaseSweepMs } from "../../../../lib/metadata/limits.ts";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
-import { sidecarService } from "../../../../lib/router/handlers/sidecar_handler.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import {
   EventType,
   type PipelineAssignmentEvent,
   type WatchAssignmentsRequest,
 } from "../../../../proto/messages/sidecar.ts";
+import { adminService, sidecarService } from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { until } from "../../../fixtures/consensus/metadata_cluster.ts";
 import {

@@ -4,12 +4,9 @@ import { msOf, timestampOf } from "../../../../lib/base/wire_time.ts";
 import { ReplicatedState } from "../../../../lib/metadata/consensus/replicated_state.ts";
 import { leaseSweepMs } from "../../../../lib/metadata/limits.ts";
 import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
-import {
-  SidecarCoordinatorImpl,
-  sidecarService,
-} from "../../../../lib/router/handlers/sidecar_handler.ts";
+import { SidecarCoordinatorImpl } from "../../../../lib/router/handlers/sidecar_handler.ts";
 import type { Answer } from "../../../../proto/messages/state.ts";
+import { adminService, sidecarService } from "../../../../proto/services.ts";
 import { until } from "../../../fixtures/consensus/metadata_cluster.ts";
 import {
   edge,

@@ -4,13 +4,15 @@
  */
 import { assert, assertEquals, assertObjectMatch } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
-import { backupService } from "../../../../lib/router/handlers/backup_handler.ts";
-import { checkpointService } from "../../../../lib/router/handlers/checkpoint_handler.ts";
-import { registryService } from "../../../../lib/router/handlers/registry_handler.ts";
-import { sidecarService } from "../../../../lib/router/handlers/sidecar_handler.ts";
-import { sourceAdminService } from "../../../../lib/router/handlers/source_admin_handler.ts";
 import type { Method } from "../../../../proto/service.ts";
+import {
+  adminService,
+  backupService,
+  checkpointService,
+  registryService,
+  sidecarService,
+  sourceAdminService,
+} from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";

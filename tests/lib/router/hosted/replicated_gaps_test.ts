@@ -1,15 +1,17 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { numbers } from "../../../../lib/monitor/exposition.ts";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
-import { checkpointService } from "../../../../lib/router/handlers/checkpoint_handler.ts";
-import { sourceAdminService } from "../../../../lib/router/handlers/source_admin_handler.ts";
 import {
   gapKey,
   gapKeysPrefix,
 } from "../../../../lib/router/hosted/gap_checkpoints.ts";
 import { gapMetric } from "../../../../lib/router/hosted/open_gaps.ts";
 import { ReplicatedGaps } from "../../../../lib/router/hosted/replicated_gaps.ts";
+import {
+  adminService,
+  checkpointService,
+  sourceAdminService,
+} from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
-import { adminService } from "../../../../lib/router/handlers/admin_handler.ts";
 import { gapKey } from "../../../../lib/router/hosted/gap_checkpoints.ts";
 import { ReplicatedMemory } from "../../../../lib/router/hosted/replicated_memory.ts";
+import { adminService } from "../../../../proto/services.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 

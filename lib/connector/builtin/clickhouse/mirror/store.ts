@@ -2,7 +2,7 @@
  * The tables of `clickhouse` with `mirror: true`. A delete is a row with a mark, which `FINAL` hides. The
  * comment of the version's column holds the claim.
  */
-import { Code, ConveyorError } from "../../../../base/errors.ts";
+import { Code, type ConveyorError, hasCode } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
 import { mirrorStop, tableStop } from "../../../../mirror/stops.ts";
@@ -257,9 +257,7 @@ export class ClickHouseStore implements MirrorStore {
       );
       return undefined;
     } catch (error) {
-      const isRefusal = error instanceof ConveyorError &&
-        error.code === Code.InvalidArgument;
-      if (!isRefusal) throw error;
+      if (!hasCode(error, Code.InvalidArgument)) throw error;
       if (rows.length === 1) return { row: rows[0]!, reason: error.message };
     }
     const part = (from: number, to?: number) =>
