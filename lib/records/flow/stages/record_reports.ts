@@ -9,10 +9,10 @@ import type { StageScope } from "./stage_scope.ts";
 export function waitingAt(
   batch: LaneBatch,
   position: number,
-  { code, message }: Failure,
+  { message, ...failure }: Failure,
 ): Failure {
   return {
-    code,
+    ...failure,
     message: `${message}. The stage waits at ${nameOf(batch, position)}. ` +
       "If only this record fails, raise retry.attempt_timeout, or route it elsewhere with a condition",
   };
