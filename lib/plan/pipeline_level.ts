@@ -27,11 +27,17 @@ function stageLevel({ config: stage, spec }: PlannedStage): number {
     Object.keys(secrets).length > 0;
   return Math.max(
     isLater ? laterStagesLevel : isHosted(stage) ? hostedLevel : 0,
-    valueLevel(
-      JSON.parse(stage.connector?.options || "{}"),
-      spec?.options.type,
-    ),
+    valueLevel(optionsIn(stage), spec?.options.type),
   );
+}
+
+/** A backup can have options that are no JSON. No router runs them, so they need no level. */
+function optionsIn({ connector }: PlannedStage["config"]): unknown {
+  try {
+    return JSON.parse(connector?.options || "{}");
+  } catch {
+    return {};
+  }
 }
 
 /** An option counts even if it is null, because an earlier router refuses its name. */

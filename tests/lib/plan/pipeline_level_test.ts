@@ -62,3 +62,11 @@ Deno.test("pipelineLevel() is 3 for values that the second release accepts and m
   assertEquals(sink("file", { path: "out.jsonl.gz" }), 3);
   assertEquals(source("file", { path: "in/*.jsonl.gz" }), 2);
 });
+
+Deno.test("pipelineLevel() accepts the options of a backup that are no JSON", () => {
+  const connector = { name: "file", options: "{" };
+  assertEquals(levelOf({ stages: [{ connector }] }), 2);
+  const stages = [{ id: "a", stageType: StageType.Source }];
+  const buffer = { name: "jetstream", options: "{" };
+  assertEquals(levelOf({ stages, buffer }), 2);
+});
