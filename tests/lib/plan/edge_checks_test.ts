@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import { ownSinks } from "../../../lib/plan/edge_checks.ts";
-import { planFrom } from "../../fixtures/plans.ts";
+import { planFrom } from "../../fixtures/flow/plans.ts";
 
 const read = (source: string, sink: string, edges = "in -> out", more = "") =>
   readPipelines(

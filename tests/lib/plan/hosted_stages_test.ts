@@ -6,7 +6,12 @@ import {
   mirrorFeeds,
 } from "../../../lib/plan/hosted_stages.ts";
 import type { Plan } from "../../../lib/plan/plan.ts";
-import { buffer, logged, planFrom, postgres } from "../../fixtures/plans.ts";
+import {
+  buffer,
+  logged,
+  planFrom,
+  postgres,
+} from "../../fixtures/flow/plans.ts";
 
 const mirrored = planFrom(
   {

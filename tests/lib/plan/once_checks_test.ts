@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { endlessFaults, removalFaults } from "../../../lib/plan/once_checks.ts";
-import { generated, logged, planFrom } from "../../fixtures/plans.ts";
+import { generated, logged, planFrom } from "../../fixtures/flow/plans.ts";
 
 Deno.test("endlessFaults() names each stage with which a run would not end", () => {
   const plan = planFrom(

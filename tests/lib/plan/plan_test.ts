@@ -7,7 +7,7 @@ import {
   logged,
   planFrom,
   postgres,
-} from "../../fixtures/plans.ts";
+} from "../../fixtures/flow/plans.ts";
 
 Deno.test("a plan reads and compiles its pipeline once", () => {
   const plan = planFrom({ in: generated, out: logged });

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { readingOf } from "../../../lib/plan/reading.ts";
-import { logged, planFrom } from "../../fixtures/plans.ts";
+import { logged, planFrom } from "../../fixtures/flow/plans.ts";
 
 Deno.test("readingOf() has options and facts only for a stage whose own options are valid", () => {
   const { config } = planFrom({

@@ -3,7 +3,12 @@ import {
   resetRefusal,
   warningsBehind,
 } from "../../../lib/plan/replay_checks.ts";
-import { generated, logged, planFrom, postgres } from "../../fixtures/plans.ts";
+import {
+  generated,
+  logged,
+  planFrom,
+  postgres,
+} from "../../fixtures/flow/plans.ts";
 
 Deno.test("warningsBehind() names the sinks behind a stage in which an old record overwrites a row", () => {
   const plan = planFrom({

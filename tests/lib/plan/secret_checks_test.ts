@@ -3,7 +3,7 @@ import {
   secretFaults,
   secretWarnings,
 } from "../../../lib/plan/secret_checks.ts";
-import { generated, logged, planFrom } from "../../fixtures/plans.ts";
+import { generated, logged, planFrom } from "../../fixtures/flow/plans.ts";
 
 const read = (source: string, sink: string) =>
   secretWarnings(

@@ -3,7 +3,7 @@ import type { Plan } from "../../../lib/plan/plan.ts";
 import { hostedPlans, storedPlan } from "../../../lib/plan/stored_plan.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
 import { configCodec } from "../../fixtures/flow/pipelines.ts";
-import { generated, logged, planFrom } from "../../fixtures/plans.ts";
+import { generated, logged, planFrom } from "../../fixtures/flow/plans.ts";
 
 function stored({ config }: Plan): Pipeline {
   return { config: configCodec.encode(config), enabled: true } as Pipeline;
