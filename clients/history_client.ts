@@ -11,8 +11,7 @@ import { Client } from "./client.ts";
 import { RouterChannel } from "./router_channel.ts";
 
 const { methods } = historyService;
-const admin = adminService
-  .methods;
+const admin = adminService.methods;
 
 export class HistoryClient extends Client {
   /** Connects to the first router that answers. */

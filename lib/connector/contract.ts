@@ -40,7 +40,7 @@ export interface StageContext extends StageName {
   readonly dirs?: readonly string[] | undefined;
   /** Adds to the router's metric of values that are not stored as their records have them. */
   countValues(kind: ValueWarningKind, count: number): void;
-  /** These three are absent if no router hosts the stage. */
+  /** `memory`, `gaps` and `types` are absent if no router hosts the stage. */
   readonly memory?: StageMemory;
   readonly gaps?: SinkGaps;
   readonly types?: PipelineTypes;

@@ -34,8 +34,7 @@ import {
 } from "./hosted_function.ts";
 import { trialWaitMs } from "./limits.ts";
 
-const { processBatch } = transformService
-  .methods;
+const { processBatch } = transformService.methods;
 const { writeBatch } = sinkService.methods;
 
 /** The end of a record at a stage. `undecided` is a condition that failed for some records. */

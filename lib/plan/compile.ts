@@ -11,7 +11,7 @@ import { mirrorStages } from "./mirror_paths.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 
-const batchCodec = codecNamed<BatchPolicy>("conveyor.router.BatchPolicy");
+const policyCodec = codecNamed<BatchPolicy>("conveyor.router.BatchPolicy");
 
 export function compileWithFacts(
   { config, stages }: Plan,
@@ -54,7 +54,7 @@ function withBatch({ config, options, facts }: PlannedStage): Stage {
   const defaults = facts.batch ?? (isMirror(options) ? mirrorBatch : undefined);
   if (defaults === undefined || config.batch?.linger) return config;
   // Encoding and decoding fills in the missing fields.
-  const batch = batchCodec.decode(batchCodec.encode(defaults));
+  const batch = policyCodec.decode(policyCodec.encode(defaults));
   return {
     ...config,
     batch: { ...config.batch ?? batch, linger: batch.linger },

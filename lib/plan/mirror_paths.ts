@@ -68,11 +68,7 @@ export function mirrorFaults(plan: Plan): readonly FieldViolation[] {
   return faults.list();
 }
 
-function checkStage(
-  stage: CompiledStage,
-  why: string,
-  faults: Faults,
-): void {
+function checkStage(stage: CompiledStage, why: string, faults: Faults): void {
   const at = `stages[${stage.index}]`;
   const { parallelism, onUnavailable, selector, routes } = stage;
   const inOrder = `${why}, which needs all changes in order`;

@@ -1,4 +1,4 @@
-/** Finds what stands against sending records again: a replay of dead letters, or a reset of offsets. */
+/** The warnings for a replay of dead letters, and the reasons to refuse a reset of offsets. */
 import { quote } from "../base/errors.ts";
 import { hostedName } from "../metadata/state/pipeline_outline.ts";
 import { stagesBehind } from "./edge_checks.ts";

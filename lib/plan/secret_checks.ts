@@ -1,4 +1,4 @@
-/** Finds the secrets of a pipeline that have no reference, and the references that nobody resolves. */
+/** Finds the secrets of a pipeline that have no reference, and the references that are never resolved. */
 import { type FieldViolation, quote } from "../base/errors.ts";
 import { hasReference } from "../connector/references/secret_references.ts";
 import type { Plan } from "./plan.ts";

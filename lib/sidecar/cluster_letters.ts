@@ -1,7 +1,6 @@
 /**
  * Stores the dead letters of a sidecar in the cluster, as a pod has no disk that outlives it. A
- * record is settled when a router has stored its dead letter. Until then its stage keeps the
- * recordCodec.
+ * record is settled when a router has stored its dead letter. Until then its stage keeps the record.
  */
 import type { DeadLetterClient } from "../../clients/dead_letter_client.ts";
 import type { MessageInit } from "../../proto/codec.ts";

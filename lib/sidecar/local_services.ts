@@ -4,10 +4,8 @@
  * discovered again later, even under another name.
  */
 import {
-  type HealthCheckResponse,
   HealthCheckResponseServingStatus as ServingStatus,
 } from "../../proto/messages/health.ts";
-import { codecNamed } from "../../proto/schema.ts";
 import { rawMethod } from "../../proto/service.ts";
 import { healthService } from "../../proto/services.ts";
 import { asConveyorError, Code } from "../base/errors.ts";
@@ -25,9 +23,7 @@ import {
 const check = rawMethod(
   healthService.methods.check,
 );
-const checkResponse = codecNamed<HealthCheckResponse>(
-  "grpc.health.v1.HealthCheckResponse",
-);
+const checkResponse = healthService.methods.check.response;
 /** An empty HealthCheckRequest: the server as a whole. */
 const wholeServer = new Uint8Array(0);
 

@@ -21,8 +21,7 @@ export interface RowFunction {
   readonly port: TransformPort;
 }
 
-const { processBatch } = transformService
-  .methods;
+const { processBatch } = transformService.methods;
 
 /** Returns a serialized RecordBatch. Throws if a function does not keep the key of each row. */
 export async function expectedRows(

@@ -2,8 +2,7 @@
  * DeadLetters: lists, shows, replays and discards the dead letters of this node. Each node stores
  * those of its own stages, and those that sidecars send to it.
  */
-import type { Codec, MessageInit } from "../../../proto/codec.ts";
-import type { Record } from "../../../proto/messages/common.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
 import {
   type DeadLetter,
   type DeadLetterFilter,
@@ -19,9 +18,9 @@ import {
   type SearchDeadLettersRequest,
 } from "../../../proto/messages/dead_letters.ts";
 import type { Timestamp } from "../../../proto/messages/google.ts";
-import { codecNamed } from "../../../proto/schema.ts";
 import { rawCodec, type Service } from "../../../proto/service.ts";
 import { lettersService } from "../../../proto/services.ts";
+import { recordCodec } from "../../../proto/shared_codecs.ts";
 import { systemClock } from "../../base/clock.ts";
 import {
   Code,
@@ -94,8 +93,6 @@ export interface DeadLetterParts extends LetterReplayParts {
 }
 
 type DeadLetterHandlers = Required<Handlers<ServedMethods>>;
-
-const record: Codec<Record> = codecNamed("conveyor.common.Record");
 
 export class DeadLetterHandler implements DeadLetterHandlers {
   readonly #parts: DeadLetterParts;
@@ -227,9 +224,9 @@ export function letterOf(letter: DeadLetter): FailedRecord {
     letter;
   const nowMs = systemClock.nowMs();
   return {
-    record: record.encode(letter.record),
+    record: recordCodec.encode(letter.record),
     ...letter.sourceRecord &&
-      { sourceRecord: record.encode(letter.sourceRecord) },
+      { sourceRecord: recordCodec.encode(letter.sourceRecord) },
     pipelineId: requiredString("letters.pipeline_id", letter.pipelineId),
     stageId: requiredString("letters.stage_id", letter.stageId),
     lineage: integerOption("letters.lineage", letter.lineage, 0, 0),

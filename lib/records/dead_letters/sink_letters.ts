@@ -1,7 +1,7 @@
 /**
  * Sends dead letters to a sink service, if a pipeline names one instead of the store of the node.
  * Each is sent as the failed record, with the failure in its metadata. The router deletes its copy
- * when the sink has confirmed the recordCodec.
+ * when the sink has confirmed the record.
  */
 import type { Record } from "../../../proto/messages/common.ts";
 import {

@@ -21,9 +21,7 @@ import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { hostedStagesMax } from "../limits.ts";
 
 /** The plan of a configuration without faults. */
-export function checkedPlan(
-  written: PipelineConfig | undefined,
-): Plan {
+export function checkedPlan(written: PipelineConfig | undefined): Plan {
   if (written === undefined) {
     throw invalidArgument("config", "must be set", written);
   }

@@ -56,10 +56,7 @@ export class SourceAdminHandler implements SourceAdminHandlers {
     yield* this.#hosted.verify(plan, request, signal);
   }
 
-  async #planOf(
-    pipelineId: string,
-    signal: AbortSignal,
-  ): Promise<Plan> {
+  async #planOf(pipelineId: string, signal: AbortSignal): Promise<Plan> {
     requiredString("pipeline_id", pipelineId);
     const { pipelines } = await this.#replicated.upToDate(signal);
     return storedPlan(pipelines.get(pipelineId) ?? noPipeline(pipelineId));

@@ -74,10 +74,7 @@ export class HostedLifecycle {
   }
 
   /** Checks a valid pipeline against its servers. `before` is the version that it replaces. */
-  async check(
-    plan: Plan,
-    before?: Plan,
-  ): Promise<Findings> {
+  async check(plan: Plan, before?: Plan): Promise<Findings> {
     const found = await Promise.all(
       hostedStages(plan).map((stage) => this.#check(plan, stage, before)),
     );
@@ -111,9 +108,8 @@ export class HostedLifecycle {
         if (options === stage.options) {
           return;
         }
-        await runStep(this.#host, stage, "update", options, applyStepMs).catch(
-          () => {},
-        );
+        await runStep(this.#host, stage, "update", options, applyStepMs)
+          .catch(() => {});
       }),
     );
   }
@@ -124,13 +120,8 @@ export class HostedLifecycle {
     const waitMs = plan.config.enabled ? keptWaitMs : 0;
     const found = await Promise.all(
       sourcesThatCreate(plan).map(async (stage) => {
-        const warning = await runStep(
-          this.#host,
-          stage,
-          "kept",
-          waitMs,
-          applyStepMs,
-        )
+        const kept = runStep(this.#host, stage, "kept", waitMs, applyStepMs);
+        const warning = await kept
           .catch((error) => `Changes may not be kept yet. ${messageOf(error)}`);
         return warning ? [`Stage ${quote(stage.stageId)}: ${warning}`] : [];
       }),
@@ -203,10 +194,7 @@ export class HostedLifecycle {
   }
 
   /** A mirror that comes back has its old tables, so nothing else shows what it has missed. */
-  async #reportAdded(
-    plan: Plan,
-    before: Plan,
-  ): Promise<void> {
+  async #reportAdded(plan: Plan, before: Plan): Promise<void> {
     const feeding = mirrorFeeds(before).map(({ stageId }) => stageId);
     for (const stage of feeding.length > 0 ? hostedStages(plan) : []) {
       if (
@@ -292,10 +280,7 @@ export function warnOfDisabled(plan: Plan): void {
 }
 
 /** A pipeline of an earlier release is not applied again, so its warnings go into the log. */
-export function warnOfCollisions(
-  plan: Plan,
-  pipelines: PipelinesView,
-): void {
+export function warnOfCollisions(plan: Plan, pipelines: PipelinesView): void {
   for (const reason of keyWarnings(plan, hostedPlans(pipelines.list()))) {
     log.warn("Idempotency keys can collide", {
       pipeline: plan.config.id,

@@ -1,8 +1,8 @@
 /** The npm package comes without the libraries of connectors. Users install them when needed. */
-import { ObstacleError } from "../../records/flow/failure.ts";
 import manifest from "../../../deno.json" with { type: "json" };
 import { Code, messageOf } from "../../base/errors.ts";
 import { builtins } from "../../connector/builtin/connectors.ts";
+import { ObstacleError } from "../../records/flow/failure.ts";
 
 /** Throws the error of a driver's import. If a library is missing, it says how to install it. */
 export function nameMissingLibrary(cause: unknown): never {

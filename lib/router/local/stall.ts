@@ -15,7 +15,7 @@ const lastingCodes: ReadonlySet<string> = new Set([
   "UNAUTHENTICATED",
 ]);
 
-/** A router waits for an operator to remove an obstacle. Nobody can do that while a run has the data directory. */
+/** A router waits for an operator to remove an obstacle. That is impossible while a run has the data directory. */
 export function isLasting({ code, obstacle }: Failure): boolean {
   return obstacle !== undefined || lastingCodes.has(code);
 }

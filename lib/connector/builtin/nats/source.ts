@@ -107,14 +107,10 @@ function streamLag(options: NatsSourceOptions): LagMeter {
 }
 
 /** Only a consumer counts the messages of a subject from a position on. */
-async function countFrom(
-  nats: Nats,
-  selection: Selection,
-): Promise<number> {
+async function countFrom(nats: Nats, selection: Selection): Promise<number> {
   const counter = await addConsumer(nats, selection, natsCounterIdleMs);
   // The login may lack this right. The server then removes the idle consumer.
-  await nats.manager.consumers.delete(selection.stream, counter.name).catch(
-    () => {},
-  );
+  await nats.manager.consumers.delete(selection.stream, counter.name)
+    .catch(() => {});
   return counter.num_pending;
 }

@@ -242,10 +242,9 @@ export function parseCursor(text = ""): Cursor | undefined {
   };
 }
 
-/** Turns the messages of a stream into records. */
 const nanosPerSecond = 1_000_000_000n;
 
-/** `identity` is the start of each cursor. */
+/** Turns the messages of a stream into records. `identity` is the start of each cursor. */
 function recordsOf(
   messages: readonly StreamMessage[],
   identity: string,

@@ -188,9 +188,7 @@ const sourceOptions = group({
   suffix: optional(
     since(3, text(), /(avro|parquet|zstd?)$/i),
     "Only keys that end with this text are read.",
-    {
-      readAs: "",
-    },
+    { readAs: "" },
   ),
   poll: optional(duration(10, 86_400_000), "The pause between listings.", {
     default: "10s",
