@@ -4,7 +4,6 @@
  * listed here is a string with the server's text.
  */
 import type { SourceColumn } from "../../../../data/table_change.ts";
-import { signedBytes } from "../../../../formats/typed_values.ts";
 import {
   type ByType,
   type DataType,
@@ -146,9 +145,9 @@ function decimal(scale: number, precision?: number): DebeziumType {
       if (!number) return undefined;
       const { unscaled } = number,
         factor = 10n ** BigInt(Math.abs(scale - number.scale));
-      if (scale >= number.scale) return base64Of(unscaled * factor);
+      if (scale >= number.scale) return signedBytes(unscaled * factor);
       if (unscaled % factor !== 0n) loses();
-      return base64Of(unscaled / factor);
+      return signedBytes(unscaled / factor);
     },
   };
 }
@@ -159,7 +158,7 @@ const variableDecimal = named(
   (text) => {
     const number = decimalOf(text);
     return number &&
-      `{"scale":${number.scale},"value":${base64Of(number.unscaled)}}`;
+      `{"scale":${number.scale},"value":${signedBytes(number.unscaled)}}`;
   },
   {
     doc: "Variable scaled decimal",
@@ -178,6 +177,16 @@ function decimalOf(
     unscaled: BigInt(whole + fraction),
     scale: fraction.length - Number(exponent),
   };
+}
+
+/** The shortest two's complement, with the high byte first. */
+function signedBytes(value: bigint): string {
+  const size = ((value < 0n ? ~value : value).toString(2).length >> 3) + 1;
+  const hex = BigInt.asUintN(8 * size, value).toString(16).padStart(
+    2 * size,
+    "0",
+  );
+  return `"${Uint8Array.fromHex(hex).toBase64()}"`;
 }
 
 /** A number with the low byte first. Its leading zeros are lost, unless the type has a fixed length. */
@@ -280,7 +289,3 @@ const otherTypes = new Map<string, DebeziumType>([
   ["point", point],
   ["line", line],
 ]);
-
-function base64Of(unscaled: bigint): string {
-  return `"${signedBytes(unscaled).toBase64()}"`;
-}
