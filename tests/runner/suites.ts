@@ -9,7 +9,10 @@ export type Suite = "quick" | "long" | "connectors";
 /** The files without a server that are too slow for the quick suite. Each run prints its slowest files. */
 export const slowFiles: readonly string[] = [
   "connectors/hosting/faults",
+  "connectors/hosting/hosting",
+  "connectors/hosting/large_records",
   "connectors/pipelines/dedupe",
+  "contract/connectors/file",
   "integration/certificates",
   "integration/cluster_removal",
   "integration/compile",
@@ -34,6 +37,7 @@ export const slowFiles: readonly string[] = [
   "integration/once",
   "integration/pending_sink",
   "integration/proxies",
+  "integration/pull",
   "integration/pull_cluster",
   "integration/pull_kills",
   "integration/raft_process",
@@ -56,8 +60,10 @@ export const slowFiles: readonly string[] = [
   "integration/whole_records",
   "lib/metadata/consensus/grpc_transport_process",
   "lib/metadata/store/kv_process",
+  "lib/net/runtime/http2_session_guard",
   "lib/records/dead_letters/letters_process",
   "releases/programs",
+  "releases/third_data",
 ].map((name) => `tests/${name}_test.ts`);
 
 export function suiteOf(file: string): Suite {
