@@ -5,6 +5,7 @@
  * pod.
  */
 import { assertEquals, assertRejects } from "@std/assert";
+import { dirname } from "node:path";
 import { AdminClient, ConveyorError } from "@conveyor/grpc";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { unpackReleased } from "../fixtures/releases/released_source.ts";
@@ -110,6 +111,7 @@ export async function runMixes(): Promise<readonly string[]> {
   try {
     await unpackReleased(folder);
     const released = `${folder}/`;
+    await Deno.mkdir(dirname(`${released}${peer}`), { recursive: true });
     await Deno.copyFile(`${present}${peer}`, `${released}${peer}`);
     const names: string[] = [];
     for (let mix = 1; mix < 7; mix++) {
