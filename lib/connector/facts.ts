@@ -43,7 +43,7 @@ interface SourceFacts {
   readonly endless?: string | undefined;
   /** True if each record has the metadata `file` and `line`. */
   readonly readsFiles?: boolean;
-  /** The option by which it removes the files that it has read. */
+  /** The option that makes the source remove the files that it has read. */
   readonly removesFilesBy?: string | undefined;
   /** Set if it reads files in a way that `lib/formats/` lacks. `run` and `push` then read alike. */
   readonly loadRowReader?: (() => Promise<OwnRowReader>) | undefined;

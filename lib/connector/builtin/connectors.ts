@@ -60,7 +60,7 @@ export function specOf(
 
 /**
  * Says where a source resumes. Each connector is asked, because an update or a deletion can have removed
- * the one that wrote the cursor. The cursor of a service can hold a secret, and has no words.
+ * the connector that wrote the cursor. The cursor of a service can hold a secret, and has no words.
  */
 export function wordsOf(cursor: string): string | undefined {
   return [...builtins, pollingFunction]

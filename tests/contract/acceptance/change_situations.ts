@@ -203,7 +203,7 @@ export class DirectMirror {
     );
   }
 
-  /** The sorted rows, with commas between their values. Without `columns`, those that `changes` starts with. */
+  /** The sorted rows, with commas between their values. The default for `columns` is the first columns of `changes`. */
   async rows(...columns: readonly string[]): Promise<string[]> {
     const { table } = this.changes();
     const rows = await this.copies.read(

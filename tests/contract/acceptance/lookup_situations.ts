@@ -188,7 +188,7 @@ function apply(
   });
 }
 
-/** Pushes records, and returns the metadata of those that arrive. */
+/** Pushes records, and returns the metadata of the records that arrive. */
 async function find(
   trial: Trial,
   ...payloads: readonly string[]

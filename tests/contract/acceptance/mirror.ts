@@ -117,7 +117,7 @@ export class Mirror {
     assert(await this.trial.gaps(), "the status has a gap");
   }
 
-  /** Takes the way out, if the target is one that stops at this change. */
+  /** Takes the way out, if the target stops at this change. */
   async passStop(change: "field" | "key", table: string): Promise<void> {
     const stop = this.copies.stopsAt?.[change];
     await stop?.mend(this.table(table), await this.stopped(stop.reason));

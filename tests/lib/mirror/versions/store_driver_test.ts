@@ -1,4 +1,4 @@
-/** The rules for targets that write by version. SQLite is the one that needs no server. */
+/** The rules for targets that write by version. The tests use SQLite, because it needs no server. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { sqliteSink } from "../../../../lib/connector/builtin/sqlite/definition.ts";
 import { driver } from "../../../../lib/connector/builtin/sqlite/mirror/store.ts";

@@ -31,7 +31,7 @@ export interface MirrorTopic {
   readonly partitions: readonly Partition[];
   /** The number of partitions that get keys. With another number, a key would have messages in two. */
   readonly spread: number;
-  /** True if a partition ended with a message of another mirror, or with one that no mirror wrote. */
+  /** True if a partition ended with a message that this mirror did not write. */
   readonly hasOtherOwner: boolean;
   readonly hasForeignMessages: boolean;
 }

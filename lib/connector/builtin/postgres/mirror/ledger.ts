@@ -120,7 +120,7 @@ export class Ledger {
     origin: string,
   ): Promise<Ledger> {
     const { name: mirror, history } = session;
-    // A restored target has a lower position than the last one that the mirror is known to have written.
+    // A restored target has a lower position than the mirror's last known write.
     const committed = await history.load(origin);
     if (!await hasLedger(sql)) {
       const [schema] =
