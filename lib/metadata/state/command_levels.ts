@@ -42,7 +42,7 @@ export type CommandPart =
   }[CommandKind];
 
 /** The highest level that this version supports. */
-export const commandLevel = 3;
+export const commandLevel = 4;
 
 /** The level that introduced each kind or field. Kinds and fields without a row have level 0. */
 const introduced: Levels = {
