@@ -12,12 +12,16 @@ import { join, relative, resolve, sep } from "node:path";
 import process from "node:process";
 import { text } from "node:stream/consumers";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { gzipSync } from "node:zlib";
 import { processPermits } from "../base/permissions.ts";
 import { ownDeno, systemCodeOf } from "../base/platform.ts";
+import { unreadableType } from "../base/unreadable_type.ts";
 import { type Span, withLines } from "../function/bundle_lines.ts";
 import {
   functionBundleBytesMax,
   functionBundleMsMax,
+  functionModuleBytesMax,
+  functionPlainBytesMax,
 } from "../function/limits.ts";
 import { packagedDeno } from "./deno_launcher.ts";
 import { withResolvedPaths } from "./function_imports.ts";
@@ -71,12 +75,36 @@ async function bundleFile(entry: string, cwd: string): Promise<string> {
     /^\/\/ .*\/(?=inline_function\.ts$)/gm,
     "// ",
   );
-  const bundle = withLines(head + withMappedColumns(code), spans);
-  const bytes = Buffer.byteLength(bundle);
-  if (bytes <= functionBundleBytesMax) return bundle;
-  throw new Error(
-    `the bundle must have at most ${functionBundleBytesMax} bytes, found ${bytes}: import smaller packages, or serve the function as a transform`,
+  const module = head + withMappedColumns(code);
+  const bytes = requireSize(module, functionModuleBytesMax, "bytes");
+  const bundle = withLines(
+    bytes <= functionPlainBytesMax ? module : compressed(module),
+    spans,
   );
+  requireSize(bundle, functionBundleBytesMax, "bytes when it is compressed");
+  return bundle;
+}
+
+function requireSize(code: string, bytesMax: number, unit: string): number {
+  const bytes = Buffer.byteLength(code);
+  if (bytes <= bytesMax) return bytes;
+  throw new Error(
+    `the bundle must have at most ${bytesMax} ${unit}, found ${bytes}: import smaller packages, or serve the function as a transform`,
+  );
+}
+
+/**
+ * A module that unpacks `module` and exports its function, so routers of all versions run it. Its code
+ * is in the first line, which the table of lines leaves out.
+ */
+function compressed(module: string): string {
+  const packed = gzipSync(module, { level: 9 }).toString("base64");
+  const unpacked =
+    `process.getBuiltinModule("node:zlib").gunzipSync(Uint8Array.fromBase64("${packed}"))`;
+  const blob = `new Blob([${unpacked}],{type:"text/javascript"})`;
+  // Routers send unreadable records to a function only if its code names their type.
+  const named = module.includes(unreadableType) ? `// ${unreadableType}` : "";
+  return `export default (await import(URL.createObjectURL(${blob}))).default;${named}`;
 }
 
 /** Deno replaces a condition of esbuild's CommonJS helper by `1` after the source map is made. */
@@ -96,7 +124,7 @@ async function runBundler(
   cwd: string,
 ): Promise<{ code: string; mappings: string; names: (string | undefined)[] }> {
   const printed = await runDeno([
-    ...["bundle", "--quiet", "--no-config", "--no-lock"],
+    ...["bundle", "--quiet", "--no-config", "--no-lock", "--keep-names"],
     ...["--node-modules-dir=none", "--sourcemap=inline", ...args],
   ], cwd);
   const at = printed.lastIndexOf("//# sourceMappingURL=");

@@ -34,7 +34,10 @@ export const functionSpareBytesMax = 2 * 1024 * 1024;
 export const functionGarbageBytesMax = 512 * 1024;
 /** A trial fails if a stage has trouble, and has finished no record for this time. */
 export const trialWaitMs = 10_000;
-/** A function with all its imports. A larger bundle is refused, as a pipeline has at most 1 MiB. */
+/** A function with all its imports is compressed above the first size, and refused above the second. */
+export const functionPlainBytesMax = 400_000;
+export const functionModuleBytesMax = 8_000_000;
+/** A bundle as it is stored. A larger one is refused, as a pipeline has at most 1 MiB. */
 export const functionBundleBytesMax = 1_000_000;
 /** Time of the bundler, with its downloads. After it, the pipeline is refused. */
 export const functionBundleMsMax = 300_000;

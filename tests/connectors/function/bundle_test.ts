@@ -120,3 +120,32 @@ Deno.test("a function that cannot be bundled is refused with the line of the use
     assert(reason.test(message), message);
   }
 });
+
+Deno.test("classes and functions keep their names, with and without a package", async () => {
+  const own = `import { Refund as Other } from "./other.ts";
+class Refund { static kind = Refund.name; }
+function total() {}
+export default () => ({ text: [Refund.kind, Other.name, total.name].join() });`;
+  for (const start of ["", `import "${manifest.imports.yaml}";`]) {
+    await using it = hosted(
+      await stored(start + own, { "other.ts": "export class Refund {}" }),
+    );
+    assertEquals(await resultsOf(it, ["a"]), ["Refund,Refund,total"]);
+  }
+});
+
+Deno.test("a bundle above the size of a pipeline is compressed, and still names lines and types", async () => {
+  const bundle = await stored(`import mysql from "npm:mysql2@3.27.0";
+export default (r) => {
+  if (r.recordType === "conveyor.unreadable") return null;
+  if (r.text === "own") throw new Error("no");
+  return { text: mysql.format("select ?", [r.text]) };
+};`);
+  assert(bundle.length < 600_000 && bundle.includes("conveyor.unreadable"));
+  assertEquals(await stored(bundle), bundle);
+  await using it = hosted(bundle);
+  assertEquals(await resultsOf(it, ["O'Neil", "own"]), [
+    "select 'O\\'Neil'",
+    "no (line 4 of the function)",
+  ]);
+});
