@@ -4,10 +4,14 @@
  *
  * That is not enough if different decimals are the same double. The places of such numbers get
  * accessors, which show what the function has read and assigned. If doubt remains, writing fails.
+ *
+ * Rounding can return the very double that it got: 19.989999999999998 is 19.99. So the process of a
+ * function reports each rounding, and a rounded number loses the digits that it was read with.
  */
 import { eachNumber } from "./json_reader.ts";
 import type { Holder } from "./json_scan.ts";
 import { comparedHoldersMax } from "./limits.ts";
+import { isPrint, isShort, scaleOf, significant } from "./number_text.ts";
 
 /** A value that cannot be written as JSON without a loss. The message is the broken rule. */
 export class UnwritableValue extends TypeError {
@@ -22,6 +26,16 @@ export interface Place {
   readonly holder: Holder;
   readonly name: Name;
   readonly text: string;
+}
+
+/** A rounding whose result is a number that was read, or that number times a factor. */
+export interface Rounding {
+  /** The digits after the point that it keeps. */
+  readonly scale: number;
+  /** What the function has got, as text. */
+  readonly result: string;
+  /** False if the function has rounded a multiple, which may also be another number. */
+  readonly isDirect: boolean;
 }
 
 /** Makes the private fields of a subclass fields of `holder`. */
@@ -48,6 +62,8 @@ class Marked extends Adopting {
 }
 
 let isWatching = true;
+/** The odd numbers that the function can round now. Undefined if no rounding is reported. */
+let roundable: Map<number, SameDouble[]> | undefined;
 
 export class JsonDigits {
   /** False until a document has had an odd number. Many functions never see one, and skip this class. */
@@ -71,6 +87,24 @@ export class JsonDigits {
       groups.get(value)?.places.push({ holder, name, text: `${value}` });
     });
     for (const group of groups.values()) group.install();
+  }
+
+  /** From now on, `round` concerns only the documents that are read later. */
+  static beginRounding(): void {
+    if (roundable?.size !== 0) roundable = new Map();
+  }
+
+  static get canRound(): boolean {
+    return isWatching && roundable !== undefined && roundable.size > 0;
+  }
+
+  /** Notes that the function has rounded `value`, and that the double has stayed the same. */
+  static round(value: number, rounding: Rounding): void {
+    const groups = roundable?.get(value);
+    if (!groups) return;
+    const others = groups.filter((group) => !group.round(rounding));
+    if (others.length > 0) roundable!.set(value, others);
+    else roundable!.delete(value);
   }
 
   /** True if a watched number was replaced, perhaps by an equal double. */
@@ -122,6 +156,7 @@ class SameDouble {
   #byHolder: Map<Holder, Map<Name, Place>> | undefined;
   /** If the places are watched, how often each was read, in the order of the first reads. */
   #reads: Map<Place, number> | undefined;
+  #rounding: Rounding | undefined;
 
   constructor(value: number) {
     this.#value = value;
@@ -137,19 +172,73 @@ class SameDouble {
     const { places } = this;
     for (const { holder, name } of places) holder[name] = this.#value;
     this.#text = sharedText(places);
-    if (this.#text !== undefined && !this.#isCommon) return;
-    const decimal = significant(
-      this.#isCommon ? `${this.#value}` : places[0]!.text,
-    );
-    const areEqual = Number.isFinite(this.#value) &&
-      places.every(({ text }) => significant(text) === decimal);
-    if (areEqual) return;
+    const known = roundable?.get(this.#value);
+    if (known) known.push(this);
+    else roundable?.set(this.#value, [this]);
+    if (!this.#needsWatch) return;
     this.#reads = new Map();
-    for (const place of places) this.#watch(place, this.#reads);
+    for (const place of places) this.#watch(place);
+  }
+
+  /** True if the double alone does not show which decimal the function means, or rounds. */
+  get #needsWatch(): boolean {
+    const text = this.#text, value = this.#value;
+    if (text !== undefined && !this.#isCommon) {
+      return text.length > 16 && isShort(value) && !isPrint(text, value);
+    }
+    const decimal = significant(
+      this.#isCommon ? `${value}` : this.places[0]!.text,
+    );
+    return !Number.isFinite(value) ||
+      this.places.some(({ text }) => significant(text) !== decimal);
+  }
+
+  /** Returns false if the rounding removes no digit, or if it may be that of another number. */
+  round(rounding: Rounding): boolean {
+    const { scale, isDirect } = rounding, value = this.#value;
+    const isMeant = ({ text }: Place): boolean =>
+      this.#reads
+        ? this.#reads.size > 0
+        : isDirect || isShort(value) && text.length > 16;
+    if (!this.places.some((it) => scaleOf(it.text) > scale && isMeant(it))) {
+      return false;
+    }
+    this.#rounding = rounding;
+    if (this.#reads) return true;
+    // The function may put the result into the number's own place, which changes no double.
+    for (const place of this.places) {
+      const { value, configurable } =
+        Object.getOwnPropertyDescriptor(place.holder, place.name) ?? {};
+      if (configurable && Object.is(value, this.#value)) this.#watch(place);
+    }
+    return true;
+  }
+
+  /** True if `holder[name]` has the result of the rounding, and not the number that was read. */
+  #isRoundedAt(holder: Holder | undefined, name: Name): boolean {
+    if (!holder) return true;
+    if (this.#placesIn(holder)?.has(name)) {
+      const found = Object.getOwnPropertyDescriptor(holder, name)!;
+      return !found.get && found.writable!;
+    }
+    const named = this.#named(name);
+    if (named.length === 0) return true;
+    // This may be a copy. It is one if the result stands beside it. In doubt, a decimal keeps its own digits.
+    const { result } = this.#rounding!, origin = named[0]!.holder;
+    const isDouble = named.every(({ text }) => isPrint(text, this.#value));
+    if (!isDouble && named.length < this.places.length) return false;
+    return Array.isArray(holder) ||
+      !Object.entries(holder).some(([other, value]) =>
+        other in origin
+          ? !isDouble && other !== name && value === +result
+          : value === this.#value || value === +result ||
+            typeof value === "string" && value.includes(result)
+      );
   }
 
   textAt(holder: Holder | undefined, name: Name): string | undefined {
-    if (this.#text !== undefined && !this.#reads) {
+    if (this.#rounding && this.#isRoundedAt(holder, name)) return undefined;
+    if (this.#text !== undefined && !(this.#reads && this.#isCommon)) {
       const isRead = !this.#isCommon || !holder ||
         this.places[0]!.name === name || this.#named(name).length > 0;
       return isRead ? this.#text : undefined;
@@ -194,11 +283,11 @@ class SameDouble {
     );
   }
 
-  #watch(place: Place, reads: Map<Place, number>): void {
-    const { holder, name } = place;
+  #watch(place: Place): void {
+    const { holder, name } = place, reads = this.#reads;
     Object.defineProperty(holder, name, {
       get: () => {
-        if (isWatching) reads.set(place, (reads.get(place) ?? 0) + 1);
+        if (isWatching) reads?.set(place, (reads.get(place) ?? 0) + 1);
         return this.#value;
       },
       set: (value) => {
@@ -267,9 +356,4 @@ function labelOf(name: Name): Name {
 /** A Map takes -0 for 0. */
 function keyOf(value: number): number | string {
   return Object.is(value, -0) ? "-0" : value;
-}
-
-/** The digits of a number without the zeros around them. */
-function significant(text: string): string {
-  return /^[-0.]*([\d.]*[1-9])?/.exec(text)![1]?.replace(".", "") ?? "";
 }

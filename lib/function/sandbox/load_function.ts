@@ -4,6 +4,7 @@ import { secretHider } from "../../base/secret_hider.ts";
 import { linesOf, originAt, type Span } from "../bundle_lines.ts";
 import type { ViewedRecord } from "../payload_views.ts";
 import { type FunctionSecrets, readFrame } from "./protocol.ts";
+import { reportRoundings } from "./rounding.ts";
 
 export type LoadedFunction = (record: ViewedRecord, context: object) => unknown;
 
@@ -37,6 +38,7 @@ export async function loadFunction(code: Uint8Array): Promise<LoadedFunction> {
 
 /** Keeps a function's prints out of the frames, and its stray errors from ending the Worker. */
 export async function prepareGlobals(): Promise<void> {
+  reportRoundings();
   const { stdout, stderr } = Deno;
   stdout.write = stderr.write.bind(stderr);
   stdout.writeSync = stderr.writeSync.bind(stderr);

@@ -5,6 +5,7 @@
 import { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import { endAnswer, type Exception } from "../../data/function_answer.ts";
+import { JsonDigits } from "../../data/json_digits.ts";
 import {
   functionBatchBytesMax,
   functionBatchMsMax,
@@ -80,6 +81,7 @@ async function runBatch(
   let tried = 0;
   while (tried < batch.count) {
     const record = codec.read(tried);
+    JsonDigits.beginRounding();
     const start = out.length;
     try {
       // A notice has no row. A mirror needs it, whatever the function does to rows.

@@ -4,6 +4,7 @@
  */
 import { systemClock } from "../../../base/clock.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
+import { JsonDigits } from "../../../data/json_digits.ts";
 import { functionLoadTimeoutMs, functionWatchMs } from "../../limits.ts";
 import type { NetworkSetup, Reply } from "../../network_protocol.ts";
 import {
@@ -46,6 +47,7 @@ async function serve(timeoutMs: number): Promise<void> {
     : new ConcurrentBatches(loaded, requests, setup.concurrency, progress);
   for (;;) {
     const request = receiveFrame(timeoutMs);
+    JsonDigits.beginRounding();
     // The runtime must first notice the connections that a server has closed meanwhile.
     await new Promise((resolve) => setTimeout(resolve));
     const { body, note } = await watched(

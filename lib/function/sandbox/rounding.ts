@@ -1,0 +1,44 @@
+/**
+ * Reports the roundings of a function to `JsonDigits`. Each method returns what it always does. Only
+ * the process of a function is changed like this, before the function loads.
+ */
+import { JsonDigits } from "../../data/json_digits.ts";
+import { scaleOf } from "../../data/number_text.ts";
+
+/** Programs multiply by one of these factors, round, and divide again. Each keeps `scale` digits. */
+const steps: readonly (readonly [factor: number, scale: number])[] = [
+  ...Array.from({ length: 16 }, (_, scale) => [10 ** scale, scale] as const),
+  [2, 1],
+  [4, 2],
+  [20, 2],
+];
+
+export function reportRoundings(): void {
+  for (const name of ["toFixed", "toPrecision"] as const) {
+    const print = Number.prototype[name];
+    Number.prototype[name] = function (this: number, digits?: number): string {
+      const result = print.call(this, digits);
+      if (JsonDigits.canRound && +result === this) {
+        const scale = scaleOf(result);
+        JsonDigits.round(this, { scale, result, isDirect: true });
+      }
+      return result;
+    };
+  }
+  for (const name of ["round", "floor", "ceil", "trunc"] as const) {
+    const round = Math[name];
+    Math[name] = (given: number): number => {
+      const whole = round(given);
+      if (JsonDigits.canRound) reportWhole(given, whole);
+      return whole;
+    };
+  }
+}
+
+function reportWhole(given: number, whole: number): void {
+  if (!(Math.abs(given - whole) < 1e-3)) return;
+  const result = `${whole}`;
+  for (const [factor, scale] of steps) {
+    JsonDigits.round(whole / factor, { scale, result, isDirect: factor === 1 });
+  }
+}
