@@ -95,6 +95,7 @@ export async function startRecords(
     random: systemRandom,
     release: releaseBytes,
     messageBytesMax: dial.messageBytesMax,
+    isStrict: options.local !== undefined,
     spans: spans && started.add(spans),
   }, options.flow);
   started.add(new TroubleLog(flow, systemScheduler));

@@ -15,7 +15,7 @@ import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import type { Replay, ReplayOutcome } from "../flow/admission/replayer.ts";
-import { codeName, noRoute } from "../flow/failure.ts";
+import { codeName, isUnrouted } from "../flow/failure.ts";
 import type { Flow } from "../flow/flow.ts";
 import { sourceLineage } from "../flow/lineage.ts";
 import {
@@ -183,7 +183,7 @@ function replayOf(letter: KeptLetter, fromSource: boolean): Replay {
       lineage,
       stageId,
       ...sourceRecord && { sourceRecord },
-      ...letter.errorMessage === noRoute.message && { isUnrouted: true },
+      ...isUnrouted(letter.errorMessage) && { isUnrouted: true },
     };
   }
   return {

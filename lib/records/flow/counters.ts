@@ -34,6 +34,8 @@ export class StageCounters {
   deadLettered = 0;
   /** Records that a service filtered, or that no stage behind this one accepts. */
   filtered = 0;
+  /** The filtered records that no edge or rule took. */
+  unrouted = 0;
   dropped = 0;
   /** Answered calls, and their total duration. */
   calls = 0;

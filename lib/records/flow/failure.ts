@@ -86,6 +86,22 @@ export const noRoute: Failure = {
   message: "no edge or rule of the stage matches the record",
 };
 
+const undecided = "no edge takes the record, because the condition ";
+
+/** The failure of such a record if a condition has used a text as another value. */
+export function mismatchFailure(reason: string): Failure {
+  return { code: "INVALID_ARGUMENT", message: undecided + reason };
+}
+
+export function isMismatch(message: string): boolean {
+  return message.startsWith(undecided);
+}
+
+/** True if the record of a dead letter with this message had passed its stage. */
+export function isUnrouted(message: string): boolean {
+  return message === noRoute.message || isMismatch(message);
+}
+
 /** The failure of a miss with `on_miss: error`. A miss is an answer, so it proves that the lookup works. */
 export const nothingFound: Failure = {
   code: "NOT_FOUND",

@@ -60,6 +60,8 @@ export interface FlowPorts {
   readonly release: (bytes: Uint8Array) => void;
   /** A larger record of a connector becomes a dead letter. @default no limit */
   readonly messageBytesMax?: number;
+  /** True if a condition that uses a text as another value is no filter, as in `once`. @default false */
+  readonly isStrict?: boolean;
   /** Undefined if there are no other routers and sidecars. */
   readonly producers?: ProducersPort;
   /** Undefined if tracing is off. */

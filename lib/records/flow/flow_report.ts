@@ -20,6 +20,7 @@ export interface StageReport {
   readonly errors: number;
   readonly deadLettered: number;
   readonly filtered: number;
+  readonly unrouted: number;
   readonly dropped: number;
   readonly conditionFailures: number;
   /** Why the first condition failed. Undefined if none failed. */
@@ -62,6 +63,7 @@ function sum(before: StageReport | undefined, stage: StageRun): StageReport {
     errors,
     deadLettered,
     filtered,
+    unrouted: counters.unrouted,
     dropped,
     conditionFailures: (before?.conditionFailures ?? 0) +
       stage.conditionFailures,

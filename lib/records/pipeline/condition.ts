@@ -213,14 +213,7 @@ export class ConditionCompiler {
       );
     }
     for (const key of metadataKeys) this.#slot(key);
-    return {
-      reads,
-      holds: (record) => {
-        const value = test(record.expressionRecord);
-        if (value === undefined) record.failures++;
-        return value === true;
-      },
-    };
+    return { reads, holds: (record) => test(record.expressionRecord) === true };
   }
 
   #slot(key: string): number {

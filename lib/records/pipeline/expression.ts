@@ -17,6 +17,7 @@ import type {
   RecordField,
 } from "./expression_record.ts";
 import { inspectExpression } from "./expression_tree.ts";
+import { TextMismatches } from "./text_mismatch.ts";
 
 /** A compiled expression. */
 export interface Expression {
@@ -28,7 +29,7 @@ export interface Expression {
   readonly hugeInteger: bigint | undefined;
   /**
    * The value of the expression. Undefined if it fails on this record, or if its value is not a
-   * boolean.
+   * boolean. The record learns of each failure, and of each equality of a text and another value.
    */
   readonly test: (record: ExpressionRecord) => boolean | undefined;
 }
@@ -63,17 +64,19 @@ function compile(source: string): ExpressionResult {
     return refused(`it is of type ${type}, not bool`);
   }
   const valuesMax = [Infinity, loopValuesMax, nestedLoopValuesMax][tree.loops]!;
+  const texts = new TextMismatches(program.ast);
   const test = (record: ExpressionRecord): boolean | undefined => {
     record.valuesMax = valuesMax;
-    let error: unknown = notBoolean;
+    texts.begin(record.readsValues);
+    let value: unknown, error: unknown = notBoolean;
     try {
-      const value: unknown = program(record.variables);
-      if (typeof value === "boolean") return value;
+      value = program(record.variables);
+      if (typeof value === "boolean" && !texts.isSilent) return value;
     } catch (thrown) {
       error = thrown;
     }
-    record.failure ??= { source, error };
-    return undefined;
+    record.failed({ source, error: texts.found ?? error }, !!texts.found);
+    return typeof value === "boolean" ? value : undefined;
   };
   const { reads, metadataKeys, hugeInteger } = tree;
   return {

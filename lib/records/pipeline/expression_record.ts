@@ -39,8 +39,12 @@ export class ExpressionRecord {
    * Maximum number of entries and values that the expression can read. Set before each evaluation.
    */
   valuesMax: number = Infinity;
-  /** The first failure of an expression since the batch was opened. */
+  /** True to read a text as the number, boolean or time that it is compared with. */
+  readsValues = false;
+  /** The first failure of an expression since the batch was opened. A mismatch replaces another failure. */
   failure: ExpressionFailure | undefined;
+  /** The first failure on the current record that a text caused. */
+  mismatch: ExpressionFailure | undefined;
   readonly #reader: RecordReader;
   readonly #metadata: ExpressionMetadata;
   #payloadTurn = -1;
@@ -103,12 +107,20 @@ export class ExpressionRecord {
     return this.#payload.value;
   }
 
+  /** Counts a failure. `isMismatch` is true if a text had the place of another value. */
+  failed(failure: ExpressionFailure, isMismatch: boolean): void {
+    if (this.readsValues) return;
+    this.#reader.failures++;
+    if (isMismatch) this.failure = this.mismatch ??= failure;
+    else this.failure ??= failure;
+  }
+
   /** Releases the decoded values. */
   forget(): void {
     this.#payloadTurn = -1;
     this.#metadata.forget();
     this.#payload = undefined;
-    this.failure = undefined;
+    this.failure = this.mismatch = undefined;
   }
 
   #checkCount(field: string, count: number): void {

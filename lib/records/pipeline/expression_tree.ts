@@ -135,7 +135,7 @@ function textOf({ op, args }: ExpressionNode): string | undefined {
 }
 
 /** The operands of a node. They can be in nested lists. */
-function childrenOf(node: ExpressionNode): ExpressionNode[] {
+export function childrenOf(node: ExpressionNode): ExpressionNode[] {
   const found: ExpressionNode[] = [];
   const collect = (part: unknown): void => {
     if (Array.isArray(part)) part.forEach(collect);

@@ -54,6 +54,7 @@ export class RecordReader {
   seek(i: number): void {
     this.#index = i;
     this.turn++;
+    this.expressionRecord.mismatch = undefined;
   }
 
   /** The current batch. */

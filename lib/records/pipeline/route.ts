@@ -23,6 +23,8 @@ export interface Routed {
   readonly unrouted: Selection;
   /** Unreadable records that no stage asks for. They are not in `unrouted`. */
   readonly unreadable?: Uint32Array;
+  /** Of a strict router: for each unrouted record that met a mismatch of a text, the reason. */
+  readonly mismatches?: ReadonlyMap<number, string>;
   /** Number of expressions that failed on a record. They counted as false. */
   readonly failures: number;
   /** The reason of one of these failures. */
@@ -42,9 +44,16 @@ export class Router {
   /** One list for each possible next stage. All batches reuse them. */
   readonly #lists: IndexList[] = [];
   readonly #unrouted: IndexList = new IndexList();
+  readonly #isStrict: boolean;
+  #mismatches: Map<number, string> | undefined;
 
-  constructor(pipeline: CompiledPipeline) {
+  /**
+   * If a condition uses a text as another value, a strict router tests it again with the value that the
+   * text spells. A record takes the edge or the rule only if both tests agree.
+   */
+  constructor(pipeline: CompiledPipeline, isStrict = false) {
     this.#pipeline = pipeline;
+    this.#isStrict = isStrict;
     this.#reader = new RecordReader(pipeline.metadataKeys);
   }
 
@@ -74,8 +83,11 @@ export class Router {
       ? this.#followEdges(routes.edges, records, count)
       : this.#followRules(routes.rules, records, count);
     const { failures, expressionRecord: { failure } } = this.#reader;
+    const mismatches = this.#mismatches;
+    this.#mismatches = undefined;
     this.#reader.close();
     return {
+      ...mismatches && { mismatches },
       targets: targets.filter(({ records }) => records !== noRecords),
       unrouted: this.#unrouted.take(records, count),
       failures,
@@ -98,11 +110,14 @@ export class Router {
       reader.seek(i);
       let routed = allRouted;
       for (let edge = 0; edge < tests.length; edge++) {
-        if (!tests[edge]!(reader)) continue;
+        const test = tests[edge]!;
+        if (!test(reader) || this.#isStrict && !this.#byValues(test, true)) {
+          continue;
+        }
         lists[edge]!.add(i);
         routed = true;
       }
-      if (!routed) this.#unrouted.add(i);
+      if (!routed) this.#leave(i);
     }
     let next = 0;
     return edges.map(({ target, condition }) => ({
@@ -125,18 +140,45 @@ export class Router {
     const listsOf = rules.map(({ targets }) =>
       targets.map((target) => lists[stages.indexOf(target)]!)
     );
+    const ruleOf = (record: RecordReader): number => {
+      let rule = 0;
+      while (rule < tests.length && !tests[rule]!(record)) rule++;
+      return rule;
+    };
     for (let n = 0; n < count; n++) {
       const i = records === "all" ? n : records[n]!;
       reader.seek(i);
-      let rule = 0;
-      while (rule < tests.length && !tests[rule]!(reader)) rule++;
-      if (rule === tests.length) this.#unrouted.add(i);
+      const rule = ruleOf(reader);
+      const isLeft = rule === tests.length ||
+        this.#isStrict && this.#byValues(ruleOf, rule) !== rule;
+      if (isLeft) this.#leave(i);
       else for (const list of listsOf[rule]!) list.add(i);
     }
     return stages.map((stage, at) => ({
       stage,
       records: lists[at]!.take(records, count),
     }));
+  }
+
+  /** The result of a test with texts as values. Without a mismatch it is `byTexts`. */
+  #byValues<Result>(
+    test: (record: RecordReader) => Result,
+    byTexts: Result,
+  ): Result {
+    const record = this.#reader.expressionRecord;
+    if (record.mismatch === undefined) return byTexts;
+    record.readsValues = true;
+    const result = test(this.#reader);
+    record.readsValues = false;
+    return result;
+  }
+
+  /** Notes that nothing takes the current record, which has the index `i`. */
+  #leave(i: number): void {
+    this.#unrouted.add(i);
+    const { mismatch } = this.#reader.expressionRecord;
+    if (mismatch === undefined || !this.#isStrict) return;
+    (this.#mismatches ??= new Map()).set(i, failureText(mismatch));
   }
 
   #emptyLists(length: number, capacity: number): readonly IndexList[] {

@@ -2,7 +2,7 @@
  * Runs one version of a pipeline. Records from sources wait until all older versions are done. A record has one
  * branch for each place in the pipeline where it, or an output made of it, is in flight.
  */
-import { noRoute } from "../failure.ts";
+import { mismatchFailure, noRoute } from "../failure.ts";
 import { tooLargeFailure, unreadableFailure } from "./source_failures.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { RegisteredSource } from "../ports.ts";
@@ -50,7 +50,7 @@ export class PipelineRun implements PipelineScope {
   ) {
     this.context = context;
     this.pipeline = pipeline;
-    this.#router = new Router(pipeline);
+    this.#router = new Router(pipeline, context.ports.isStrict);
     this.stages = pipeline.stages.map((stage) => {
       const known = counters.get(stage.id) ?? new StageCounters();
       counters.set(stage.id, known);
@@ -170,7 +170,7 @@ export class PipelineRun implements PipelineScope {
       }
       next.add(buffer, target.records);
     }
-    if (loose > 0) this.#endUnrouted(stage, buffer, unrouted);
+    if (loose > 0) this.#endUnrouted(stage, buffer, routed);
   }
 
   addBranches(slot: number, branches: number): void {
@@ -307,19 +307,22 @@ export class PipelineRun implements PipelineScope {
     forEach(buffer, records, (i) => this.addBranches(slots[i]!, -1));
   }
 
-  #endUnrouted(stage: number, buffer: RecordBuffer, records: Records): void {
-    const { counters } = this.context;
-    counters.unrouted += buffer.countOf(records);
-    if (this.pipeline.unrouted === "filter") {
-      this.stages[stage]!.counters.filtered += buffer.countOf(records);
-      return this.settle(
-        records === "all"
-          ? buffer.slots
-          : records.map((index) => buffer.slots[index]!),
-      );
-    }
-    const { deadLetters } = this.stages[stage]!;
-    forEach(buffer, records, (i) => deadLetters.add(buffer, i, noRoute));
+  #endUnrouted(stage: number, buffer: RecordBuffer, routed: Routed): void {
+    const { unrouted, mismatches } = routed;
+    const { counters, deadLetters } = this.stages[stage]!;
+    const isFilter = this.pipeline.unrouted === "filter";
+    const slots = new Uint32Array(buffer.countOf(unrouted));
+    this.context.counters.unrouted += slots.length;
+    let filtered = 0;
+    forEach(buffer, unrouted, (i) => {
+      const reason = mismatches?.get(i);
+      if (reason) deadLetters.add(buffer, i, mismatchFailure(reason));
+      else if (isFilter) slots[filtered++] = buffer.slots[i]!;
+      else deadLetters.add(buffer, i, noRoute);
+    });
+    counters.filtered += filtered;
+    counters.unrouted += filtered;
+    if (filtered > 0) this.settle(slots.subarray(0, filtered));
   }
 }
 

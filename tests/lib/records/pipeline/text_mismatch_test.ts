@@ -1,0 +1,118 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { environment } from "../../../../lib/records/pipeline/expression_environment.ts";
+import { RecordReader } from "../../../../lib/records/pipeline/record_reader.ts";
+import { Router } from "../../../../lib/records/pipeline/route.ts";
+import type { CompiledPipeline } from "../../../../lib/records/pipeline/types.ts";
+import type { Condition } from "../../../../proto/messages/router.ts";
+import {
+  edge,
+  fanOut,
+  rule,
+  stage,
+  validPipeline,
+  viewOf,
+} from "../../../fixtures/flow/pipelines.ts";
+
+/** `X` is the field of the record. */
+function where(text: string): Condition & { expression: string } {
+  return { expression: text.replaceAll("X", "record.payload.x") };
+}
+
+function viewWith(x: unknown) {
+  return viewOf([{ payload: new TextEncoder().encode(JSON.stringify({ x })) }]);
+}
+
+function fateOf(pipeline: CompiledPipeline, x: unknown): string {
+  const { targets, mismatches } = new Router(pipeline, true)
+    .route(0, viewWith(x));
+  return targets.length > 0 ? "taken" : mismatches?.get(0) ?? "filtered";
+}
+
+const cases: readonly [string, unknown, RegExp][] = [
+  ["X > 10", "50", /x is text, not a number.*"types: infer".*double\(record/],
+  ["10 >= X", "5", /x is text/],
+  ["X > 10", "", /x is text/],
+  ["X * X > 10", "5", /x is text/],
+  ["X + 1 > 10", "5", /x is text/],
+  ["-X > 10", "5", /x is text/],
+  ["X == 1", "1", /x is text/],
+  ["X == 1u", "2", /x is text/],
+  ["X != 0", "0.0", /x is text/],
+  ["X != 0", "1", /taken/],
+  ["!(X == 0)", "0", /x is text/],
+  ["X in [1, 2]", "1", /x is text/],
+  ["!(X in [1, null])", "1", /x is text/],
+  ["!(X in [1, 2])", "3", /taken/],
+  ["1 in X", ["1"], /x is text/],
+  ["X.exists(n, n > 1)", ["2"], /n is text/],
+  ["X.filter(n, n.ok).size() > 0", [{ ok: "true" }], /n.ok is text/],
+  ["X == true", "true", /not a boolean.*bool\(record/],
+  ["X != true", "TRUE", /not a boolean/],
+  ["X", "true", /not a boolean/],
+  ["!X", "false", /not a boolean/],
+  ["X && true", "true", /not a boolean/],
+  ["X ? true : false", "true", /not a boolean/],
+  ["X > timestamp(0)", "2026-01-01T00:00:00Z", /not a time. Write timestamp/],
+  ["int(X) > 10", "19.99", /int\(\) cannot read/],
+  ["X > 1 || record.payload.y > 1", "5", /x is text/],
+  ["X == '7'", 7, /x is a number, not text. Write '7' without quotes/],
+  ["X in ['7', '8']", 7, /x is a number/],
+  // Neither a missing value nor a condition for mixed values is a mismatch.
+  ["record.payload.y > 10", "50", /filtered/],
+  ["X > 10", null, /filtered/],
+  ["X == null", "1", /filtered/],
+  ["double(X) > 10", "n/a", /filtered/],
+  ["double(X) > 10", "5", /filtered/],
+  ["X != '' && X > 10", 5, /filtered/],
+  ["X == 1 || X == '1'", "2", /filtered/],
+  ["X == 1 || X == '1'", 2, /filtered/],
+  ["X in [1, '1']", "2", /filtered/],
+  ["X > 1 && X != 'n/a'", "n/a", /filtered/],
+  ["X + 'a' == 'ba'", "b", /taken/],
+];
+
+Deno.test("a strict Router names each use of a text as another value, and no other failure", () => {
+  for (const [text, x, fate] of cases) {
+    assertMatch(fateOf(fanOut([where(text)]), x), fate, `${text} of ${x}`);
+  }
+});
+
+Deno.test("any other Router takes the records for which CEL says true, and counts each mismatch", () => {
+  const values = [...cases.map(([, x]) => x), true, 1, {}, [1], [null], []];
+  for (const [text, own, fate] of cases) {
+    const condition = where(text), router = new Router(fanOut([condition]));
+    const program = environment.parse(condition.expression);
+    for (const x of values) {
+      const reader = new RecordReader([]);
+      reader.open(viewWith(x));
+      let holds = false;
+      try {
+        holds = program(reader.expressionRecord.variables) === true;
+      } catch { /* A failure counts as false. */ }
+      const { targets, mismatches } = router.route(0, viewWith(x));
+      assertEquals([text, x, targets.length > 0], [text, x, holds]);
+      assertEquals(mismatches, undefined);
+    }
+    if (/taken|filtered/.test(fate.source)) continue;
+    assertMatch(router.route(0, viewWith(own)).failure!, fate);
+  }
+});
+
+Deno.test("a strict Router does not let `not` or a later rule take what a mismatch has kept from its edge", () => {
+  const big = where("X > 10");
+  const edges = fanOut([big, { not: { condition: big } }]);
+  const routingRules = [rule(1, ["big"], big), rule(0, ["small"])];
+  const rules = validPipeline({
+    stages: [
+      stage("in", "source", { routingRules }),
+      stage("big", "sink"),
+      stage("small", "sink"),
+    ],
+    edges: [edge("in", "big"), edge("in", "small")],
+  });
+  for (const pipeline of [edges, rules]) {
+    assertMatch(fateOf(pipeline, "50"), /x is text/);
+    assertEquals(fateOf(pipeline, "5"), "taken");
+  }
+  assertEquals(fateOf(fanOut([big, undefined]), "50"), "taken");
+});
