@@ -290,6 +290,8 @@ export class RecordView {
       case 0x3a:
         this.hasIngestionTime = true;
         return checkTimestamp(reader);
+      case 0xa2:
+        return reader.skipText();
       default:
         return reader.skipUnknown(tag, 7, start);
     }

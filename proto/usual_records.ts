@@ -231,6 +231,10 @@ export function readUsualFields(
         if (isTime(view, value, pos)) continue;
         break;
     }
+    // The field `cells` with one letter.
+    if ((word & 0x80ff_ffff) === 0x01_01a2 && (pos = field + 4) <= end) {
+      continue;
+    }
     pos = readOther(i, field) | 0;
     if (pos < 0) return i;
   }

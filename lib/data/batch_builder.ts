@@ -91,6 +91,11 @@ export class BatchBuilder {
     writeEventTime(this.fields, seconds, nanos);
   }
 
+  /** Marks the texts of the record as cells. `cell_marks.ts` has the marks. */
+  cells(mark: string): void {
+    writeCells(this.fields, mark);
+  }
+
   /** The bytes in all columns of the records from `from` to before `to`. */
   byteLength(from = 0, to: number = this.count): number {
     const borders = this.#borders;
@@ -266,7 +271,7 @@ function writeVarint(out: DataView, start: number, value: number): number {
 
 function writeFields(
   out: ByteWriter,
-  { recordType, metadata, eventTime: time }: MessageInit<Record>,
+  { recordType, metadata, eventTime: time, cells }: MessageInit<Record>,
 ): void {
   if (recordType) writeText(out, 0x12, recordType);
   for (const name in metadata) {
@@ -275,6 +280,12 @@ function writeFields(
     writeText(out, 0x12, metadata[name]!).close(entry);
   }
   if (time) writeEventTime(out, time.seconds ?? 0, time.nanos ?? 0);
+  if (cells) writeCells(out, cells);
+}
+
+/** The tag takes two bytes. */
+function writeCells(out: ByteWriter, mark: string): void {
+  writeText(out.byte(0xa2), 0x01, mark);
 }
 
 function writeText(out: ByteWriter, tag: number, text: string): ByteWriter {

@@ -34,6 +34,7 @@ export class BatchView {
   readonly keys: Column;
   readonly payloads: Column;
   readonly #types: Column;
+  readonly #cells: Column;
   readonly #type: RepeatedText = new RepeatedText();
   readonly #reader: FieldReader;
 
@@ -44,7 +45,7 @@ export class BatchView {
     let count = 0;
     for (; reader.next(0x12); reader.pos = reader.valueEnd) count++;
     this.count = count;
-    const positions = new Int32Array(8 * count);
+    const positions = new Int32Array(10 * count);
     const column = (at: number): Column => ({
       starts: positions.subarray(at * count, (at + 1) * count),
       ends: positions.subarray((at + 1) * count, (at + 2) * count),
@@ -53,6 +54,7 @@ export class BatchView {
     this.keys = column(2);
     this.payloads = column(4);
     this.#types = column(6);
+    this.#cells = column(8);
     this.#index();
   }
 
@@ -78,6 +80,18 @@ export class BatchView {
     reader.pos = this.#types.starts[i]!;
     reader.valueEnd = this.#types.ends[i]!;
     return this.#type.read(reader);
+  }
+
+  /** True if the texts of record `i` are cells of CSV or TSV. */
+  hasCells(i: number): boolean {
+    return this.#cells.ends[i] !== 0;
+  }
+
+  /** `cell_marks.ts` reads this text. */
+  cells(i: number): string | undefined {
+    const start = this.#cells.starts[i]!, end = this.#cells.ends[i]!;
+    if (end === start + 1) return String.fromCharCode(this.bytes[start]!);
+    return end === 0 ? undefined : textIn(this.bytes, start, end);
   }
 
   idempotencyKey(i: number): Uint8Array {
@@ -167,6 +181,7 @@ export class BatchView {
       metadata: this.metadata(i),
       eventTime: this.eventTime(i),
       ingestionTime: this.ingestionTime(i),
+      ...this.hasCells(i) && { cells: this.cells(i) },
     };
   }
 
@@ -186,6 +201,7 @@ export class BatchView {
         if (tag === 0x22) note(this.payloads, i, reader);
         else if (tag === 0x1a) note(this.keys, i, reader);
         else if (tag === 0x12) note(this.#types, i, reader);
+        else if (tag === 0xa2) note(this.#cells, i, reader);
         reader.skipValue(tag);
       }
     }

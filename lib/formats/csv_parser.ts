@@ -8,6 +8,7 @@
  */
 import { quote } from "../base/errors.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
+import { cellMark, type EmptyCell } from "../data/cell_marks.ts";
 import { type RowForm, writeUsualRow } from "./csv_row.ts";
 import { delimiterOf, headerDelimiter, isTitle } from "./csv_title.ts";
 import type { ReadOptions } from "./format.ts";
@@ -41,6 +42,8 @@ export class CsvParser implements LineParser {
   #lines: Line[] = [];
   #fields: string[] = [];
   #quoted: string | undefined;
+  /** The places of its empty fields that have quotes. */
+  #emptyTexts = new Set<number>();
 
   constructor(
     format: "csv" | "tsv",
@@ -131,10 +134,10 @@ export class CsvParser implements LineParser {
     if (this.#form === undefined || line.fault !== undefined) return false;
     const { payload } = this.#out;
     const before = payload.length;
-    const isUsual = writeUsualRow(line.text, this.#form, payload);
-    if (isUsual) this.#out.endRow(line);
+    const cells = writeUsualRow(line.text, this.#form, payload);
+    if (cells) this.#out.endRow(line, undefined, cells);
     else payload.length = before;
-    return isUsual;
+    return cells !== false;
   }
 
   /** Adds the fields of a line to the row. Returns a fault. */
@@ -173,7 +176,9 @@ export class CsvParser implements LineParser {
           ? openQuote
           : `has ${quote(rest)} after a closing quote`;
       }
-      this.#fields.push(this.#quoted + text.slice(at, close));
+      const field = this.#quoted + text.slice(at, close);
+      if (field === "") this.#emptyTexts.add(this.#fields.length);
+      this.#fields.push(field);
       this.#quoted = undefined;
       at = end + 1;
     }
@@ -217,16 +222,20 @@ export class CsvParser implements LineParser {
       }`;
     }
     let json = "";
+    const empty: EmptyCell[] = [];
     for (let at = 0; at < fields.length; at++) {
       // Data frames leave their first column without a name, and spreadsheets save empty columns.
       if (names[at] || at === 0 && fields[at]) {
         json += (json && ",") + this.#members[at] + JSON.stringify(fields[at]);
+        if (fields[at]) continue;
+        const name = JSON.parse(this.#members[at]!.slice(0, -1));
+        empty.push([name, !this.#emptyTexts.has(at)]);
       } else if (fields[at]) {
         return `has a field ${at + 1} without a name ${headerHint(names)}`;
       }
     }
     this.#out.payload.text(`{${json}}`);
-    this.#out.endRow(end);
+    this.#out.endRow(end, undefined, cellMark(empty));
     return undefined;
   }
 
@@ -277,12 +286,14 @@ export class CsvParser implements LineParser {
   #addWithoutQuoting(line: Line): string | undefined {
     this.#lines = [line];
     this.#fields = line.toString().split(this.#delimiter!);
+    this.#emptyTexts.clear();
     return this.#endRow(line);
   }
 
   #clear(): void {
     this.#lines = [];
     this.#fields = [];
+    this.#emptyTexts.clear();
     this.#quoted = undefined;
   }
 }

@@ -1,8 +1,9 @@
 /**
  * Converts a usual row of CSV to JSON, from bytes to bytes. A usual row has one line, a field for
- * each name, and a value. `CsvParser` reads all other rows, and names their faults.
+ * each name, a value, and no empty field with quotes beside one without. `CsvParser` reads all other rows, and names their faults.
  */
 import type { ByteWriter } from "../data/byte_writer.ts";
+import { noNulls, onlyNulls } from "../data/cell_marks.ts";
 import type { ByteRange } from "./row.ts";
 
 export interface RowForm {
@@ -23,14 +24,14 @@ const quote = 0x22;
 const space = 0x20;
 const backslash = 0x5c;
 
-/** Returns false for any other row. The caller must then take back what was written. */
+/** Returns the mark of the cells, or false for any other row. The caller must then take back what was written. */
 export function writeUsualRow(
   { view, start, end }: ByteRange,
   { delimiter, isSpaced, members, columns }: RowForm,
   out: ByteWriter,
-): boolean {
+): string | false {
   let at = start;
-  let hasValue = false;
+  let hasValue = false, hasNull = false, hasEmptyText = false;
   out.byte(0x7b);
   for (let column = 0; column < columns.length; column++) {
     if (column > 0 && (at === end || view.getUint8(at++) !== delimiter)) {
@@ -42,17 +43,21 @@ export function writeUsualRow(
     if (delimiter !== space) {
       while (first < end && view.getUint8(first) === space) first++;
     }
-    at = first < end && view.getUint8(first) === quote
+    const isQuoted = first < end && view.getUint8(first) === quote;
+    at = isQuoted
       ? writeQuoted(view, first + 1, end, out)
       : writeUntil(delimiter, view, isSpaced ? first : at, end, out);
     const isEmpty = out.length === valueStart;
     if (at > end || !isNamed && !isEmpty && column > 0) return false;
     if (isEmpty && !isNamed) out.length -= to - from;
     else out.byte(quote).byte(0x2c);
-    hasValue ||= !isEmpty;
+    if (!isEmpty) hasValue = true;
+    else if (isQuoted) hasEmptyText ||= isNamed;
+    else hasNull ||= isNamed;
   }
   out.bytes[out.length - 1] = 0x7d;
-  return hasValue && at === end;
+  return hasValue && at === end && !(hasNull && hasEmptyText) &&
+    (hasNull ? onlyNulls : noNulls);
 }
 
 /** Returns the position after the closing quote. If there is none, the position is beyond `end`. */

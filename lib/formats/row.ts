@@ -32,7 +32,8 @@ export interface RowOutput {
   readonly payload: ByteWriter;
   /** If true, the reader returns at the next line end. */
   readonly isFull: boolean;
-  endRow(end: RowEnd, fault?: string): void;
+  /** A row of CSV or TSV has `cells`, a mark of `cell_marks.ts`. */
+  endRow(end: RowEnd, fault?: string, cells?: string): void;
   /** Gets the type of the rows before the first row, if the file has a schema. */
   describe?(type: DataType): Promise<void> | undefined;
 }

@@ -7,6 +7,7 @@ export interface Row {
   readonly end: Position;
   readonly payload: Uint8Array;
   readonly fault: string | undefined;
+  readonly cells?: string;
 }
 
 export class RowList implements RowOutput {
@@ -18,10 +19,15 @@ export class RowList implements RowOutput {
     return this.#rows.length >= outputRows || this.#start >= outputBytes;
   }
 
-  endRow({ byte, line }: RowEnd, fault?: string): void {
+  endRow({ byte, line }: RowEnd, fault?: string, cells?: string): void {
     const { bytes, length } = this.payload;
     const payload = bytes.subarray(this.#start, length);
-    this.#rows.push({ end: { byte, line }, payload, fault });
+    this.#rows.push({
+      end: { byte, line },
+      payload,
+      fault,
+      ...cells && { cells },
+    });
     this.#start = length;
   }
 

@@ -2,7 +2,13 @@
  * The basic types are the part of the model that the cluster stores as JSON, and that Parquet writes.
  * Routers of earlier versions read these entries and write them back, so their form never changes.
  */
-import { type DataType, fitsDigits, isInteger, isText } from "./data_type.ts";
+import {
+  type DataType,
+  fitsDigits,
+  isInteger,
+  isSameType,
+  isText,
+} from "./data_type.ts";
 import { columnDigitsMax } from "./limits.ts";
 import { joined } from "./widening.ts";
 
@@ -25,4 +31,19 @@ export function basicType(type: DataType): DataType {
     default:
       return type.kind === "bigDecimal" ? { kind: "mixed" } : type;
   }
+}
+
+/** Takes each part of `exact` whose basic type is that part of `basic`. An earlier router may have stored more. */
+export function refined(basic: DataType, exact: DataType): DataType {
+  if (basic.kind === "object") {
+    const known = new Map(exact.kind === "object" ? exact.fields : []);
+    const fields = basic.fields.map(([name, each]) =>
+      [name, refined(each, known.get(name) ?? each)] as const
+    );
+    return { ...basic, fields };
+  }
+  if ("item" in basic && "item" in exact) {
+    return { ...basic, item: refined(basic.item, exact.item) };
+  }
+  return isSameType(basicType(exact), basic) ? exact : basic;
 }

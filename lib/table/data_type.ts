@@ -122,7 +122,8 @@ export function isFloat({ kind }: DataType): boolean {
 
 /** True if each value is a JSON string that no sink converts to a time, a number or bytes. */
 export function isText({ kind }: DataType): boolean {
-  return /^(string|enum|uuid|other)$/.test(kind);
+  return kind === "string" || kind === "enum" || kind === "uuid" ||
+    kind === "other";
 }
 
 /** The type of the values in a list of any depth. Any other type stays as it is. */

@@ -56,6 +56,12 @@ export interface Record {
    * creates new records copies it.
    */
   ingestionTime?: Timestamp | undefined;
+  /**
+   * Set if the texts of the payload are cells of CSV or TSV. A sink that makes
+   * new columns then infers their types, and finds the cells that mean NULL. A
+   * transform should copy it.
+   */
+  cells?: string | undefined;
 }
 
 /** Records in one message. Records of a partition are in order. */

@@ -93,6 +93,7 @@ interface InputRow {
   readonly end: { readonly line: number };
   readonly payload: Uint8Array;
   readonly fault?: string | undefined;
+  readonly cells?: string | undefined;
   readonly time?:
     | { readonly seconds: number; readonly nanos: number }
     | undefined;
@@ -317,12 +318,13 @@ function recordMaker(
     throw invalidArgument("--key", "must be json.PATH or text", keyName);
   }
   const keyOf = keyName && fieldNamed(keyName);
-  return ({ payload, end, time }) => {
+  return ({ payload, end, time, cells }) => {
     const record = {
       recordType,
       key: none,
       payload,
       metadata,
+      ...cells && { cells },
       ...time && { eventTime: { ...time, seconds: BigInt(time.seconds) } },
     };
     if (source?.readsFiles) {

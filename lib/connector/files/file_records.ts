@@ -72,7 +72,7 @@ export class FileRecords implements RowOutput {
     return count ? markAt(this.#marks, count - 1) : this.#lastTaken;
   }
 
-  endRow(end: RowEnd, fault?: string): void {
+  endRow(end: RowEnd, fault?: string, cells?: string): void {
     const batch = this.#batch ??= new BatchBuilder();
     const { line, start } = end;
     const { idempotencyKey: key, fields } = batch;
@@ -81,6 +81,7 @@ export class FileRecords implements RowOutput {
     if (this.#checksumOf) key.byte(0x3a).decimal(checksum);
     if (fault === undefined) this.#fields.write(fields, line);
     else fields.raw(this.#unreadable(fault, line));
+    if (cells !== undefined) batch.cells(cells);
     this.#mark(batch, end, checksum);
   }
 

@@ -3,7 +3,7 @@
  * stage, so no update is lost, and a reader joins the entries. A type only grows.
  */
 import type { Log } from "../../base/log.ts";
-import { basicType } from "../../table/basic_type.ts";
+import { basicType, refined } from "../../table/basic_type.ts";
 import {
   type DataType,
   isSameType,
@@ -17,7 +17,10 @@ export interface StoredType {
   readonly stageId: string;
   /** The place that a sink writes to. A source has none. */
   readonly target?: string | undefined;
+  /** Has only basic types, because routers of all versions read it. */
   readonly type: DataType;
+  /** What a source has announced. Earlier routers ignore it, and drop it when they replace their entry. */
+  readonly exact?: DataType | undefined;
 }
 
 /**
@@ -43,19 +46,21 @@ export class StageTypes implements PipelineTypes {
   }
 
   announce(given: DataType): Promise<void> {
-    const type = basicType(given);
     return this.#inTurn(async () => {
-      if (isSameType(joined(this.#announced, type), this.#announced)) return;
-      const stored = this.#own(await this.#entries())
-        .reduce((all, each) => joined(all, each), unknownType);
-      this.#announced = stored;
-      const grown = joined(stored, type);
-      if (isSameType(grown, stored)) return;
-      if (JSON.stringify(grown).length > sourceTypeBytesMax) {
-        return this.#warnOfSize();
-      }
-      await this.#save({ type: grown });
-      this.#announced = grown;
+      const announced = joined(this.#announced, given);
+      if (isSameType(announced, this.#announced)) return;
+      const own = this.#own(await this.#entries());
+      const stored = joinedEntries(own);
+      const type = joined(stored.type, basicType(given));
+      const exact = joined(stored.exact, given);
+      const size = JSON.stringify(type).length;
+      if (size > sourceTypeBytesMax) return this.#warnOfSize();
+      const hasRoom = size + JSON.stringify(exact).length <= sourceTypeBytesMax;
+      if (
+        !isSameType(type, stored.type) ||
+        hasRoom && !isSameType(exact, stored.exact)
+      ) await this.#save({ type, exact: hasRoom ? exact : undefined });
+      this.#announced = announced;
     });
   }
 
@@ -64,12 +69,11 @@ export class StageTypes implements PipelineTypes {
   ): Promise<{ atSource: DataType; earlier: DataType }> {
     const entries = await this.#entries();
     return {
-      atSource: entries.filter((each) => each.target === undefined)
-        .reduce((all, { type }) => joined(all, type), unknownType),
+      atSource: announcedType(entries),
       // Routers that meet a new field at the same moment can disagree. The first entry then counts.
       earlier: this.#own(entries, target)
         .reduce(
-          (all, each) => joined(all, each, (first) => first),
+          (all, { type }) => joined(all, type, (first) => first),
           unknownType,
         ),
     };
@@ -94,10 +98,10 @@ export class StageTypes implements PipelineTypes {
     return this.#memory.save(typesName, JSON.stringify(entry));
   }
 
-  #own(entries: readonly StoredType[], target?: string): readonly DataType[] {
+  #own(entries: readonly StoredType[], target?: string): StoredType[] {
     return entries.filter((each) =>
       each.stageId === this.#stageId && each.target === target
-    ).map(({ type }) => type);
+    );
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
@@ -110,10 +114,29 @@ export class StageTypes implements PipelineTypes {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
     this.#log.warn(
-      "Schemas of the source are too large for the cluster, so a Parquet sink infers the types of further fields",
+      "Schemas of the source are too large for the cluster, so sinks infer the types of further fields",
       { bytesMax: sourceTypeBytesMax },
     );
   }
+}
+
+/** What all sources of a pipeline have announced. */
+export function announcedType(entries: readonly StoredType[]): DataType {
+  const { type, exact } = joinedEntries(
+    entries.filter(({ target }) => target === undefined),
+  );
+  return refined(type, exact);
+}
+
+function joinedEntries(
+  entries: readonly StoredType[],
+): { type: DataType; exact: DataType } {
+  const all = (name: "type" | "exact"): DataType =>
+    entries.reduce(
+      (sum, each) => joined(sum, each[name] ?? unknownType),
+      unknownType,
+    );
+  return { type: all("type"), exact: all("exact") };
 }
 
 function joinedOrNone(a: DataType, b: DataType): DataType | undefined {

@@ -6,6 +6,7 @@ import {
   type FileWriter,
 } from "../../formats/binary_format.ts";
 import type { PageCompression } from "../../formats/format.ts";
+import { basicType } from "../../table/basic_type.ts";
 import { changedPaths, type DataType } from "../../table/data_type.ts";
 import type { StageContext } from "../contract.ts";
 import { digest } from "../digest.ts";
@@ -53,7 +54,8 @@ export async function fileWriters(
   if (!choice && types) {
     const target = digest([folder ?? `${bucket}/${prefix}`]);
     return async () => {
-      const known = await types.load(target);
+      const { atSource, earlier } = await types.load(target);
+      const known = { atSource: basicType(atSource), earlier };
       const writer = format.writer(undefined, compression, known);
       return keepingType(writer, async (type) => {
         if (!await types.keep(target, type)) return false;

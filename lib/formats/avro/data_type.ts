@@ -54,6 +54,8 @@ export function avroLeafType(avro: AvroType): DataType {
       return avro.decimal
         ? decimalType(avro.decimal.precision, avro.decimal.scale)
         : { kind: "bytes" };
+    case "string":
+      return { kind: avro.isUuid ? "uuid" : "string" };
     case "enum":
       return { kind: "enum", labels: avro.symbols };
     case "record":

@@ -8,7 +8,8 @@ import { InvalidSchema } from "../misfit.ts";
 import { exactJson, isMembers, type Members } from "../typed_values.ts";
 
 export type AvroType =
-  | { readonly kind: "null" | "boolean" | "float" | "double" | "string" }
+  | { readonly kind: "null" | "boolean" | "float" | "double" }
+  | { readonly kind: "string"; readonly isUuid?: true }
   | { readonly kind: "int" | "long"; readonly time?: TimeType | undefined }
   | BytesType
   | EnumType
@@ -100,8 +101,9 @@ class Parser {
       case "boolean":
       case "float":
       case "double":
-      case "string":
         return { kind };
+      case "string":
+        return logicalType === "uuid" ? { kind, isUuid: true } : { kind };
       case "int":
       case "long":
         return { kind, time: times.get(`${kind} ${logicalType}`) };

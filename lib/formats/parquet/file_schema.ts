@@ -242,8 +242,8 @@ function dataTypeOf(fields: Struct, physical: number, width: number): DataType {
   if (physical === Physical.Int32 || physical === Physical.Int64) {
     const time = timeIn(fields);
     if (time) return { kind: "time", ...time };
-    if (!isUnsignedIn(fields)) return { kind: width === 4 ? "int" : "long" };
-    return { kind: width === 4 ? "uint" : "ulong" };
+    const kind = width === 4 ? narrowKindIn(fields) : "long";
+    return { kind: isUnsignedIn(fields) ? `u${kind}` : kind };
   }
   if (logical === Logical.Json) return { kind: "json" };
   if (logical === Logical.Float16 && width === 2) return { kind: "float" };
@@ -302,6 +302,15 @@ function writerOf(fields: Struct, physical: number, width: number): WriteValue {
   }
   return (out, { bytes }, start, end) =>
     writeBytes(out, bytes.subarray(start, end));
+}
+
+/** The converted types count from UINT_8 to UINT_64, and then from INT_8 to INT_64. */
+function narrowKindIn(fields: Struct): "tiny" | "short" | "int" {
+  const place = (fields.integer(6) ?? 0) - Converted.Uint8;
+  const bits = logicalOf(fields) === Logical.Integer
+    ? fields.struct(10).struct(Logical.Integer).integer(1)
+    : place >= 0 && place < 8 && 8 << place % 4;
+  return bits === 8 ? "tiny" : bits === 16 ? "short" : "int";
 }
 
 function isUnsignedIn(fields: Struct): boolean {

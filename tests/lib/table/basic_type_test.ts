@@ -56,8 +56,10 @@ Deno.test("the cluster stores each kind of type in the form of the release d4ace
   for (const [kind, [rest, stored]] of Object.entries(storedForms)) {
     const cluster = new ClusterTypes();
     await cluster.stage("in").types.announce({ kind, ...rest } as DataType);
+    const type = cluster.entries.get("in 1")?.type ?? { kind: "null" };
+    assertEquals(JSON.stringify(type), stored, kind);
     const { atSource } = await cluster.stage("out").types.load();
-    assertEquals(JSON.stringify(atSource), stored, kind);
+    assertEquals(atSource, { kind, ...rest } as DataType);
   }
 });
 
@@ -67,7 +69,7 @@ Deno.test("basicType() has no decimal that Parquet lacks", () => {
   }
 });
 
-Deno.test("a PostgreSQL source announces for each id what the release d4ace07 announced", () => {
+Deno.test("a PostgreSQL source stores for each id what the release d4ace07 stored", () => {
   const released = new Map([
     [16, '{"kind":"boolean"}'],
     [17, '{"kind":"bytes","isHex":true}'],
@@ -88,7 +90,7 @@ Deno.test("a PostgreSQL source announces for each id what the release d4ace07 an
     const columns = [{ name: "c", type, modifier: -1 }] as Column[];
     const found = typeAt(changeType([{ id: 1, columns }]), ["after", "c"]);
     assertEquals(
-      JSON.stringify(found),
+      JSON.stringify(basicType(found)),
       released.get(type) ?? string,
       `${type}`,
     );

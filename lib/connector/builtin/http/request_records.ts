@@ -13,7 +13,7 @@ import {
   mediaTypes,
   type ReadFormat,
 } from "../../../formats/format.ts";
-import { RowList } from "../../../formats/row_list.ts";
+import { type Row, RowList } from "../../../formats/row_list.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import { digest } from "../../digest.ts";
 import { requestBytesMax } from "../../http/limits.ts";
@@ -44,12 +44,13 @@ export function recordsOfRequest(
   // A sender that reuses an id for another body must not lose that body.
   const key = id && digest([id, path, body]);
   const contentType = headers.get("content-type") ?? "";
-  const payloads = payloadsOf(body, contentType, options);
-  const error = jsonFault(payloads[0], contentType, options);
-  return payloads.map((payload, at) => ({
+  const rows = rowsIn(body, contentType, options);
+  const error = jsonFault(rows[0]?.payload, contentType, options);
+  return rows.map(({ payload, cells }, at) => ({
     id: key ? { idempotencyKey: Buffer.from(`${key}:${at}`) } : undefined,
     recordType: error ? unreadableType : recordType,
     payload,
+    ...cells && { cells },
     metadata: error ? { ...metadata, error } : metadata,
   }));
 }
@@ -83,30 +84,33 @@ const formatsByType = new Map<string, Format>([
   [mediaTypes.csv, "csv"],
 ]);
 
-function payloadsOf(
+type BodyRow = Pick<Row, "payload" | "cells">;
+
+function rowsIn(
   body: Uint8Array,
   contentType: string,
   options: HttpSourceOptions,
-): readonly Uint8Array[] {
+): readonly BodyRow[] {
   // RowReader follows `records_at`, whatever the format is.
   if (options.records_at !== undefined && options.format !== "jsonl") {
-    return payloadsOf(body, contentType, { ...options, format: "jsonl" });
+    return rowsIn(body, contentType, { ...options, format: "jsonl" });
   }
   const end = contentType.indexOf(";");
   const type = contentType.slice(0, end < 0 ? undefined : end).trim()
     .toLowerCase();
   const format = options.format ?? formatsByType.get(type) ?? "raw";
-  if (options.format === "raw") return [body];
-  if (format === "raw") return [withoutMark(body)];
+  if (options.format === "raw") return [{ payload: body }];
+  if (format === "raw") return [{ payload: withoutMark(body) }];
   if (format === "form") {
     const fields = formJson(body);
-    if (fields) return [fields];
+    if (fields) return [{ payload: fields }];
     throw new RefusedRequest(
       400,
       'The body must be a form in UTF-8, such as "a=1&b=2"',
     );
   }
-  return format === "json" && elementsOf(withoutMark(body)) ||
+  return format === "json" &&
+      elementsOf(withoutMark(body))?.map((payload) => ({ payload })) ||
     rowsOf(body, format, contentType, options);
 }
 
@@ -115,7 +119,7 @@ function rowsOf(
   format: ReadFormat,
   contentType: string,
   options: HttpSourceOptions,
-): readonly Uint8Array[] {
+): readonly BodyRow[] {
   const encoding = options.encoding ??
     /charset="?([\w-]+)/i.exec(contentType)?.[1];
   if (encoding !== undefined && !isEncoding(encoding)) {
@@ -123,19 +127,20 @@ function rowsOf(
   }
   const rows = new RowList();
   const reader = new RowReader(format, { ...options, encoding }, rows);
-  const payloads: Uint8Array[] = [];
+  const read: Row[] = [];
   let bytes = 0;
   while (reader.nextByte < body.length) {
     reader.push(body.subarray(reader.nextByte));
     if (reader.nextByte === body.length) reader.finish();
-    for (const { payload, fault } of rows.take()) {
+    for (const row of rows.take()) {
+      const { payload, fault } = row;
       if (fault) {
         throw new RefusedRequest(400, `Cannot read the body: ${fault}`);
       }
-      requireFew(payloads.push(payload), bytes += payload.length);
+      requireFew(read.push(row), bytes += payload.length);
     }
   }
-  return payloads;
+  return read;
 }
 
 /** Removes the byte order mark before JSON. Any other body stays as it is. */

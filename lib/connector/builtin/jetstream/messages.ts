@@ -67,7 +67,7 @@ export class Unpacked extends BatchView {
     return message;
   }
 
-  /** Appends the key, the payload, the type, the metadata and the event time of record `i`. */
+  /** Appends the key, the payload, the type, the metadata, the event time and the mark of cells of record `i`. */
   copy(i: number, to: BatchBuilder): void {
     const { view, keys, payloads } = this;
     to.key.range(view, keys.starts[i]!, keys.ends[i]!);
@@ -76,7 +76,7 @@ export class Unpacked extends BatchView {
       const start = reader.pos;
       const tag = reader.field();
       reader.skipValue(tag);
-      if (tag === 0x12 || tag === 0x2a || tag === 0x32) {
+      if (tag === 0x12 || tag === 0x2a || tag === 0x32 || tag === 0xa2) {
         to.fields.range(view, start, reader.pos);
       }
     }

@@ -1,5 +1,4 @@
 /** Describes the payloads of changes, with the values as `row_json.ts` writes them. */
-import { basicType } from "../../../table/basic_type.ts";
 import { type DataType, unknownType } from "../../../table/data_type.ts";
 import { typeWithId } from "../../../table/postgres_types.ts";
 import { joined } from "../../../table/widening.ts";
@@ -18,10 +17,9 @@ export function changeType(tables: readonly Table[]): DataType {
   return joined({ kind: "object", fields }, row);
 }
 
-/** The types are basic before they are joined, so that routers of all versions announce the same. */
 function rowType({ id, columns }: Table): DataType {
   const fields = columns.map(({ name, type, modifier }) =>
-    [name, basicType(typeWithId(type, modifier))] as const
+    [name, typeWithId(type, modifier)] as const
   );
   return { kind: "object", name: `${id}`, fields };
 }

@@ -48,3 +48,15 @@ Deno.test("a source warns of a type that is too large, and goes on", async () =>
   assertMatch(`${logged}`, /too large/);
   assertEquals(cluster.saves, 0);
 });
+
+Deno.test("exact types refine the entries of earlier routers, and never contradict them", async () => {
+  const cluster = new ClusterTypes();
+  const earlier = object({ id: "string", n: "long", old: "int" });
+  for (const key of ["in 1", "in 2"]) {
+    cluster.entries.set(key, { stageId: "in", type: earlier });
+  }
+  await cluster.stage("in").types.announce(object({ id: "uuid", n: "tiny" }));
+  const { atSource } = await cluster.stage("out").types.load();
+  assertType(atSource, object({ id: "uuid", n: "long", old: "int" }));
+  assertType(cluster.entries.get("in 1")!.type, earlier);
+});
