@@ -12,6 +12,7 @@ import {
 } from "../../../formats/compression.ts";
 import { readChunkBytes } from "../../../formats/limits.ts";
 import { fileCheckBytes } from "./limits.ts";
+import { hasSum } from "./content_sum.ts";
 import { readAt } from "./disk.ts";
 import { type Bookmark, identityOf } from "./file_cursor.ts";
 
@@ -20,26 +21,28 @@ export async function bookmarkInCopy(
   file: Deno.FsFile,
   lost: Bookmark,
 ): Promise<Bookmark | undefined> {
-  const { byte, start, checked, checksum } = lost;
-  const id = identityOf(file.statSync());
+  const { byte, start, checked, checksum, summed } = lost;
+  const info = file.statSync(), id = identityOf(info);
   const origin = lost.origin ?? `${lost.id}:${lost.generation}`;
+  const copy = { ...lost, id, origin };
+  if (summed === info.size && await hasSum(file, lost)) return copy;
   const head = readAt(file, 0, fileCheckBytes);
   const compression = compressionOf(head);
   if (!compression) {
     const last = readAt(file, start, checked);
     const isCopy = crc32c(last, crc32c(head.subarray(0, byte))) === checksum &&
       await hasBytesOf(lost, chunksOf(file));
-    return isCopy ? { ...lost, id, origin } : undefined;
+    return isCopy ? copy : undefined;
   }
   const ofFile = packedChecksum(file);
-  if (checked === 0 && checksum === ofFile) return { ...lost, id, origin };
+  if (summed + checked === 0 && checksum === ofFile) return copy;
   return await hasBytesOf(lost, decompressed(chunksOf(file), compression))
     ? { ...lost, id, checksum: ofFile, checked: 0, summed: 0, sum: 0 }
     : undefined;
 }
 
 /** Compares all bytes that the bookmark has a checksum of. */
-export async function hasBytesOf(
+async function hasBytesOf(
   { byte, start, checked, checksum, summed, sum }: Bookmark,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<boolean> {
@@ -98,7 +101,7 @@ export function packedChecksum(file: Deno.FsFile): number {
     : crc32c(last(8));
 }
 
-export async function* chunksOf(file: Deno.FsFile): AsyncGenerator<Uint8Array> {
+async function* chunksOf(file: Deno.FsFile): AsyncGenerator<Uint8Array> {
   for (let at = 0;; at += readChunkBytes) {
     const chunk = readAt(file, at, readChunkBytes);
     if (chunk.length > 0) yield chunk;

@@ -1,7 +1,8 @@
 /**
  * The cursor of a `file` source: a digest of `path` and `exclude`, the spans of its closed files, and a
  * bookmark for each other file. The cluster stores cursors, so later versions must read this form.
- * Earlier versions have no spans, and their bookmarks end after `checked`.
+ * Earlier versions have no spans, and their bookmarks end after `checked`. A number that was added
+ * later follows another one after a dot, where earlier versions do not see it.
  */
 import type { Position } from "../../../formats/row.ts";
 import { digest } from "../../digest.ts";
@@ -27,12 +28,17 @@ export interface Bookmark extends Position, FileNotes {
  */
 export type OpenEvents = readonly (Position | undefined)[];
 
+/** Each time is zero if it is unknown. */
+export interface FileTimes {
+  readonly modifiedMs: number;
+  /** The last change of any kind. A program can set `modifiedMs` back, but not this time. */
+  readonly changedMs: number;
+}
+
 /** What the source last saw of the whole file. */
-export interface FileNotes {
+export interface FileNotes extends FileTimes {
   /** True if the file has unread bytes or may get some. Then its loss is a gap. */
   readonly isOwed: boolean;
-  /** Zero if it is unknown. */
-  readonly modifiedMs: number;
   /** The CRC-32 of the first `summed` bytes. */
   readonly summed: number;
   readonly sum: number;
@@ -41,6 +47,18 @@ export interface FileNotes {
 /** The number of a deleted file's inode is soon used again, so the time of creation counts too. */
 export function identityOf({ ino, birthtime }: Deno.FileInfo): string {
   return `${ino}-${birthtime?.getTime() ?? 0}`;
+}
+
+export function timesOf({ mtime, ctime }: Deno.FileInfo): FileTimes {
+  return {
+    modifiedMs: mtime?.getTime() ?? 0,
+    changedMs: ctime?.getTime() ?? 0,
+  };
+}
+
+/** A text that changes if the file is written, renamed or deleted. */
+export function versionOf({ size, mtime, ctime }: Deno.FileInfo): string {
+  return `${size} ${mtime?.getTime()} ${ctime?.getTime()}`;
 }
 
 /** Zero if the file system does not say it. */
@@ -59,9 +77,9 @@ export function cursorStart({ path, exclude = [] }: PathOptions): string {
 /** The text that a bookmark adds to a cursor. */
 export function bookmarkText(bookmark: Bookmark): string {
   const { id, generation, byte, line, checksum, start, checked } = bookmark;
-  const { isOwed, modifiedMs, summed, sum, origin } = bookmark;
-  const notes = [Number(isOwed), modifiedMs, summed, sum]
-    .map((each) => each.toString(36)).join(":");
+  const { isOwed, modifiedMs, changedMs, summed, sum, origin } = bookmark;
+  const notes = [[Number(isOwed)], [modifiedMs, changedMs], [summed], [sum]]
+    .map((part) => part.map((each) => each.toString(36)).join(".")).join(":");
   const open = bookmark.open?.map((at) => at ? `~${at.byte}.${at.line}` : "~");
   return ` ${id}:${generation}:${byte}:${line}:${checksum}:${start}:${checked}:${notes}${
     origin === undefined ? "" : `:${origin}`
@@ -89,6 +107,8 @@ function bookmarkOf(text: string, follow: boolean): Bookmark {
   const [id = "", ...parts] = own.split(":");
   const number = (at: number, radix = 10): number =>
     parseInt(parts[at] ?? "0", radix);
+  const afterDot = (at: number): number =>
+    parseInt(parts[at]?.split(".")[1] ?? "0", 36);
   return {
     id,
     generation: number(0),
@@ -99,6 +119,7 @@ function bookmarkOf(text: string, follow: boolean): Bookmark {
     checked: number(5),
     isOwed: parts.length > 6 ? number(6) === 1 : follow && number(1) > 0,
     modifiedMs: number(7, 36),
+    changedMs: afterDot(7),
     summed: number(8, 36),
     sum: number(9, 36),
     origin: parts.slice(10).join(":") || undefined,

@@ -23,7 +23,7 @@ import {
 } from "./limits.ts";
 import { type FileSettings, hasEvents } from "./definition.ts";
 import { DoneFiles } from "./done_files.ts";
-import { bookmarkText, cursorStart } from "./file_cursor.ts";
+import { bookmarkText, cursorStart, timesOf } from "./file_cursor.ts";
 import { FileFinder } from "./file_finder.ts";
 import { joinSmall } from "./joined_records.ts";
 import { failOn, inTurns } from "./listing.ts";
@@ -373,6 +373,7 @@ function bookmarkTexts(files: Iterable<SourceFile>): string[] {
 }
 
 function wasWritten({ handle, size, bookmark }: SourceFile): boolean {
-  const info = handle.statSync();
-  return info.size !== size || info.mtime?.getTime() !== bookmark.modifiedMs;
+  const info = handle.statSync(), { modifiedMs, changedMs } = timesOf(info);
+  return info.size !== size || modifiedMs !== bookmark.modifiedMs ||
+    changedMs !== bookmark.changedMs;
 }

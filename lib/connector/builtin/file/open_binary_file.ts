@@ -16,10 +16,23 @@ import { DamagedFile } from "../../../formats/format.ts";
 import { binarySampleBytes } from "../../../formats/limits.ts";
 import type { ReadRecords, StageContext } from "../../contract.ts";
 import { FileRecords } from "../../files/file_records.ts";
+import { ContentSum } from "./content_sum.ts";
 import type { FileSettings } from "./definition.ts";
 import { readAt } from "./disk.ts";
-import { type Bookmark, bookmarkText, firstBookmark } from "./file_cursor.ts";
-import { fileQuietMs, lastRowOnceQuietMs, lastRowQuietMs } from "./limits.ts";
+import {
+  type Bookmark,
+  bookmarkText,
+  createdMsOf,
+  firstBookmark,
+  timesOf,
+  versionOf,
+} from "./file_cursor.ts";
+import {
+  fileQuietMs,
+  firstWriteMs,
+  lastRowOnceQuietMs,
+  lastRowQuietMs,
+} from "./limits.ts";
 import type { FoundFile } from "./listing.ts";
 import { OpenFile } from "./open_file.ts";
 
@@ -59,7 +72,8 @@ class OpenBinaryFile implements SourceFile {
   bookmark: Bookmark;
   size = 0;
   readonly #settings: Settings;
-  /** The size and the time of the file at the last read, and when they changed. */
+  readonly #sum: ContentSum;
+  /** The size and the times of the file at the last read, and when they changed. */
   #version = "";
   #changedMs = 0;
   #ageMs = 0;
@@ -77,6 +91,7 @@ class OpenBinaryFile implements SourceFile {
     this.#settings = settings;
     this.bookmark = from ??
       { ...firstBookmark(found.id), isOwed: found.size > 0 };
+    this.#sum = new ContentSum(file, this.bookmark);
   }
 
   get hasUnfinishedRow(): boolean {
@@ -100,31 +115,46 @@ class OpenBinaryFile implements SourceFile {
   }
 
   async checkOverwritten(): Promise<boolean> {
-    const info = this.handle.statSync(), { byte, start } = this.bookmark;
-    if (versionOf(info) === this.#version) return this.isOverwritten;
-    const { name, options } = this.#settings;
+    return this.isOverwritten ||= await this.#hasOtherContent();
+  }
+
+  async #hasOtherContent(): Promise<boolean> {
+    const info = this.handle.statSync(), { bookmark } = this;
+    if (versionOf(info) === this.#version && !this.#sum.isDue) return false;
+    const { name, options } = this.#settings, { byte, start } = bookmark;
     const head = readAt(this.handle, 0, binarySampleBytes);
-    return this.isOverwritten ||= info.size < start ||
-      binaryNameOf(head, this.found.path, options) !== name ||
-      byte > 0 && await this.#checksum(info.size) !== this.bookmark.checksum;
+    if (info.size < start) return true;
+    if (binaryNameOf(head, this.found.path, options) !== name) return true;
+    if (byte === 0) return false;
+    if (await this.#checksum(info.size) !== bookmark.checksum) return true;
+    // Without a sum, as in the cursor of an earlier version, a touch cannot be told from a correction.
+    if (bookmark.summed === 0) {
+      return info.size === start &&
+        timesOf(info).modifiedMs !== bookmark.modifiedMs;
+    }
+    return await this.#sum.isEdited(info, bookmark, this.#version === "");
   }
 
   async *read(nowMs: number, others: string): AsyncGenerator<ReadRecords> {
     const info = this.handle.statSync(), { size } = info;
     if (versionOf(info) === this.#version) return;
     if (await this.checkOverwritten()) return;
-    const modifiedMs = info.mtime?.getTime() ?? 0;
+    const times = timesOf(info), before = this.bookmark;
     this.hasGrown ||= this.#version !== "" && size !== this.size;
     [this.#version, this.size, this.#cut] = [versionOf(info), size, undefined];
-    this.#ageMs = Math.max(0, systemClock.nowMs() - modifiedMs);
+    this.#ageMs = Math.max(0, systemClock.nowMs() - times.modifiedMs);
     this.#changedMs = nowMs - (this.countsAge ? this.#ageMs : 0);
-    const before = this.bookmark;
-    if (size === before.start && modifiedMs === before.modifiedMs) return;
-    const checksum = await this.#checksum(size);
+    const isUnread = before.byte === 0;
+    const isReported = size === before.start &&
+      (!isUnread || times.modifiedMs === before.modifiedMs);
+    await this.#sum.extend(size, isUnread && !isReported);
+    const { summed, sum } = this.#sum;
+    this.bookmark = { ...before, ...times, summed, sum };
+    if (isReported) return;
     this.bookmark = {
-      ...before,
-      checksum,
-      modifiedMs,
+      ...this.bookmark,
+      origin: isUnread ? this.#originOfContent() : before.origin,
+      checksum: await this.#checksum(size),
       start: 0,
       checked: 0,
       isOwed: true,
@@ -195,10 +225,25 @@ class OpenBinaryFile implements SourceFile {
     this.bookmark = { ...this.bookmark, start: this.size, isOwed: false };
   }
 
+  /**
+   * A source without a bookmark cannot count how often a file was overwritten. So the keys of a Parquet file
+   * that was written after its creation have its sum. The keys of other files must never change.
+   */
+  #originOfContent(): string | undefined {
+    const { id, generation, modifiedMs, changedMs, sum } = this.bookmark;
+    const createdMs = createdMsOf(id);
+    const writtenMs = modifiedMs < createdMs ? changedMs : modifiedMs;
+    return this.#settings.name === "parquet" && generation === 0 &&
+        writtenMs - createdMs > firstWriteMs
+      ? `${id}:0.${sum}`
+      : undefined;
+  }
+
   #records(): FileRecords {
-    const { id, generation, checksum } = this.bookmark;
+    const { id, generation, checksum, origin } = this.bookmark;
     const { options, stage } = this.#settings;
-    const keys = { name: `${id}:${generation}`, checksumOf: () => checksum };
+    const name = origin ?? `${id}:${generation}`;
+    const keys = { name, checksumOf: () => checksum };
     return new FileRecords(this.found.path, options.record_type, keys, stage);
   }
 
@@ -219,8 +264,4 @@ class OpenBinaryFile implements SourceFile {
         nextTurn().then(() => readAt(this.handle, byte, length)),
     };
   }
-}
-
-function versionOf({ size, mtime }: Deno.FileInfo): string {
-  return `${size} ${mtime?.getTime()}`;
 }

@@ -23,7 +23,10 @@ import {
   type Bookmark,
   bookmarkText,
   type FileNotes,
+  type FileTimes,
   firstBookmark,
+  timesOf,
+  versionOf,
 } from "./file_cursor.ts";
 import { FilePass } from "./file_pass.ts";
 import { endsWithWholeRow, startAt } from "./last_row.ts";
@@ -62,7 +65,7 @@ export class OpenFile {
   #cutVersion = "";
   #hasWarned = false;
   #isBehind: boolean;
-  #modifiedMs: number;
+  #times: FileTimes;
 
   constructor(
     file: Deno.FsFile,
@@ -80,7 +83,8 @@ export class OpenFile {
     this.isSkipped = this.#skipsPacked(bookmark) && !!compressionOfFile(file);
     this.mayGrow = options.follow && bookmark.isOwed;
     this.#isBehind = from ? from.isOwed : found.size > 0;
-    this.#modifiedMs = bookmark.modifiedMs || found.modifiedMs;
+    const modifiedMs = bookmark.modifiedMs || found.modifiedMs;
+    this.#times = { modifiedMs, changedMs: bookmark.changedMs };
     this.#check = new ContentCheck(file, bookmark);
     this.#pass = this.#newPass(bookmark);
   }
@@ -142,15 +146,11 @@ export class OpenFile {
     if (versionOf(info) === this.#version && !check.isDue) return false;
     const { bookmark } = this;
     if (compressionOfFile(this.handle)) {
-      return bookmark.byte > 0 &&
-        bookmark.checksum !== packedChecksum(this.handle);
-    }
-    if (!this.#hasSameContent()) return true;
-    const isWritten = info.mtime?.getTime() !== this.#modifiedMs;
-    check.mayBeEdited ||= isWritten;
-    const isUrgent = isWritten && (info.size <= check.summed ||
-      this.#size === undefined && !this.#options.follow);
-    return (isUrgent || check.isDue) && !await check.holdsAll(bookmark);
+      if (bookmark.byte === 0) return false;
+      if (bookmark.checksum !== packedChecksum(this.handle)) return true;
+    } else if (!this.#hasSameContent()) return true;
+    const isUrgent = this.#size === undefined && !this.#options.follow;
+    return await check.isEdited(info, bookmark, isUrgent);
   }
 
   /** Yields the new records up to the present end, so a busy file does not hold up the others. */
@@ -201,15 +201,15 @@ export class OpenFile {
     nowMs: number,
     others: OtherBookmarks,
   ): AsyncGenerator<ReadRecords> {
-    const { size, mtime } = info;
+    const { size } = info;
     if (await this.checkOverwritten()) return;
     this.#version = versionOf(info);
-    this.#modifiedMs = mtime?.getTime() ?? 0;
+    this.#times = timesOf(info);
     this.#isBehind = true;
     this.#changedMs = nowMs;
     this.#hasGrown ||= size !== (this.#size ?? size);
     this.#size = size;
-    this.#ageMs = Math.max(0, systemClock.nowMs() - (mtime?.getTime() ?? 0));
+    this.#ageMs = Math.max(0, systemClock.nowMs() - this.#times.modifiedMs);
     if (this.countsAge) this.#changedMs -= this.#ageMs;
     try {
       yield* this.#readContent(size, others);
@@ -240,6 +240,11 @@ export class OpenFile {
     } catch (error) {
       if (!(error instanceof DamagedFile)) throw error;
       return yield* this.#refuse(error.message, others);
+    }
+    // The first cursors had no sum.
+    const { follow, start } = this.#options;
+    if (!follow && start !== "end") {
+      await this.#check.extend(this.bookmark.byte);
     }
     yield* this.#readPlain(size, others);
   }
@@ -321,6 +326,7 @@ export class OpenFile {
     if (this.isSkipped) {
       return this.#warn('Compressed file skipped: it needs "follow: false"');
     }
+    await this.#check.extend(this.size, this.bookmark.byte === 0);
     const checksum = packedChecksum(this.handle);
     const { reader, records } = this.#pass = this.#newPass(
       this.bookmark,
@@ -359,7 +365,7 @@ export class OpenFile {
   #notes(): FileNotes {
     return {
       isOwed: !this.isSkipped && (this.mayGrow || this.hasUnreadBytes),
-      modifiedMs: this.#modifiedMs,
+      ...this.#times,
       summed: this.#check.summed,
       sum: this.#check.sum,
     };
@@ -387,8 +393,4 @@ export class OpenFile {
     }
     this.#hasWarned = true;
   }
-}
-
-function versionOf({ size, mtime, ctime }: Deno.FileInfo): string {
-  return `${size} ${mtime?.getTime()} ${ctime?.getTime()}`;
 }

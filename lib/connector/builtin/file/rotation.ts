@@ -47,6 +47,8 @@ export async function findCopies(
   function* likelyCopies({ byte, summed }: Bookmark): Generator<FoundFile> {
     const size = Math.max(byte, summed);
     yield* bySize.get(size) ?? [];
+    // The position in a compressed or binary file counts no bytes of the disk.
+    if (summed < size) yield* bySize.get(summed) ?? [];
     for (const file of left) {
       if (file.size > size && !compressionOfName(file.path)) yield file;
     }

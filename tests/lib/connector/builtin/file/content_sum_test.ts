@@ -1,0 +1,152 @@
+/** A corrected file is read again with new keys, and a file with the same bytes is not. */
+import { Buffer } from "node:buffer";
+import { gzipSync } from "node:zlib";
+import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import { binaryFormat } from "../../../../../lib/formats/binary_format.ts";
+import { Follower } from "../../../../fixtures/drivers/file_follower.ts";
+import { inFolder } from "../../../../fixtures/process/in_folder.ts";
+import { until } from "../../../../fixtures/time/until.ts";
+import { ByteWriter } from "../../../../../lib/data/byte_writer.ts";
+import { batchOf } from "../../../../fixtures/drivers/batches.ts";
+import { bytesOf } from "../../../../fixtures/drivers/direct_stage.ts";
+
+/** Three rows. The first and the last are long, and hardly compress. */
+function rowsWith(middle: string): string[] {
+  let seed = 1;
+  const noise = () =>
+    Uint8Array.from(
+      { length: 80_000 },
+      () => (seed = seed * 48_271 % 0x7fffffff) >> 8,
+    ).toBase64();
+  return [`a${noise()}`, `m${middle}`, `z${noise()}`];
+}
+
+const jsonOf = (v: string) => `{"v":"${v}"}`;
+
+const forms: Record<
+  string,
+  (rows: string[]) => Uint8Array | Promise<Uint8Array>
+> = {
+  "a.csv": (rows) => bytesOf(`v\n${rows.join("\n")}\n`),
+  "a.json": (rows) => bytesOf(`[${rows.map(jsonOf)}]\n`),
+  "a.jsonl.gz": (rows) =>
+    Buffer.concat(rows.map((row) => gzipSync(`${jsonOf(row)}\n`))),
+  "a.avro": (rows) => {
+    const text = (value: string) =>
+      new ByteWriter().varint(2 * value.length).text(value).written;
+    const out = new ByteWriter().text("Obj\x01\x02").raw(text("avro.schema"))
+      .raw(text('"string"')).byte(0).text("s".repeat(16));
+    for (const bytes of rows.map(text)) {
+      out.byte(2).varint(2 * bytes.length).raw(bytes).text("s".repeat(16));
+    }
+    return out.written;
+  },
+  "a.parquet": async (rows) => {
+    const writer = (await binaryFormat("parquet")).writer(undefined, "snappy");
+    const batch = batchOf(rows.map((v) => ({ payload: bytesOf(jsonOf(v)) })));
+    const encoded = rows.map((_, i) => {
+      const out = new ByteWriter();
+      writer.row(batch, i, out);
+      return out.written;
+    });
+    writer.inferredType!();
+    return await writer.file(encoded);
+  },
+};
+
+/** Returns when the clock of the file system has moved on. */
+async function write(path: string, bytes: Uint8Array, seconds: number) {
+  const changed = () => Deno.statSync(path).ctime!.getTime();
+  Deno.writeFileSync(path, bytes);
+  const before = changed();
+  await until(() => {
+    Deno.utimeSync(path, seconds, seconds);
+    return changed() > before;
+  });
+}
+
+const ways = {
+  "an overwrite": (path: string, bytes: Uint8Array) => write(path, bytes, 2),
+  "an overwrite that keeps the time": (path: string, bytes: Uint8Array) =>
+    write(path, bytes, 1),
+  "a rename": async (path: string, bytes: Uint8Array) => {
+    await write(`${path}.new`, bytes, 2);
+    Deno.renameSync(`${path}.new`, path);
+  },
+};
+
+/** The cursor as a version without the numbers after dots writes it again. */
+const withoutDots = (cursor: string) => cursor.replace(/\.\w+/g, "");
+
+for (const [name, form] of Object.entries(forms)) {
+  Deno.test(`file tells a corrected ${name} from the same bytes`, async () => {
+    const [first, second] = [
+      await form(rowsWith("1")),
+      await form(rowsWith("2")),
+    ];
+    assertEquals(first.length, second.length);
+    for (const [way, replace] of Object.entries(ways)) {
+      await inFolder(async (folder) => {
+        const path = `${folder}/${name}`, follow = !name.endsWith(".gz");
+        await write(path, first, 1);
+        using running = new Follower(path, "", { follow });
+        assertEquals((await running.read()).length, 3);
+        const keys = new Set(running.keys);
+        let { cursor } = running;
+        for (const [bytes, count] of [[first, 0], [second, 3]] as const) {
+          await replace(path, bytes);
+          using restarted = new Follower(path, cursor, { follow: false });
+          for (const files of follow ? [running, restarted] : [restarted]) {
+            const rows = [...await files.read(), ...await files.read()];
+            assertEquals(rows.length, count, way);
+            if (count === 0) continue;
+            assert(rows[1]!.includes("m2"), way);
+            assert(keys.isDisjointFrom(new Set(files.keys.slice(-3))), way);
+          }
+          cursor = restarted.cursor;
+        }
+      });
+    }
+  });
+
+  Deno.test(`file adds the sum to an earlier cursor of ${name}, and reads nothing twice`, () =>
+    inFolder(async (folder) => {
+      const path = `${folder}/${name}`, once = { follow: false };
+      await write(path, await form(rowsWith("1")), 1);
+      using first = new Follower(path, "", once);
+      await first.read();
+      const [start, ...parts] = withoutDots(first.cursor).split(" ")
+        .flatMap((each, at) => at === 0 ? each : each.split(":"));
+      const earlier = `${start} ${parts.slice(0, 9).join(":")}:0:0`;
+      using second = new Follower(path, earlier, once);
+      assertEquals(await second.read(), []);
+      await write(path, await form(rowsWith("2")), 1);
+      using third = new Follower(path, second.cursor, once);
+      assertEquals((await third.read()).length, 3);
+    }));
+}
+
+Deno.test("file gives a corrected Parquet file new keys without a cursor", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a.parquet`, later = Date.now() / 1_000 + 60;
+    const keysAfter = async (middle: string, seconds: number) => {
+      await write(path, await forms["a.parquet"]!(rowsWith(middle)), seconds);
+      using files = new Follower(path, "", { follow: false });
+      await files.read();
+      return files.keys;
+    };
+    const first = await keysAfter("1", later);
+    assertEquals(await keysAfter("1", later + 1), first);
+    assertNotEquals((await keysAfter("2", later + 2))[1], first[1]);
+  }));
+
+Deno.test("file does not read a gzip file again for the time in its header", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a.gz`, bytes = gzipSync("1\n");
+    await write(path, bytes, 1);
+    using first = new Follower(path, "", { follow: false });
+    assertEquals(await first.read(), ["1"]);
+    await write(path, bytes.fill(7, 4, 8), 2);
+    using second = new Follower(path, first.cursor, { follow: false });
+    assertEquals(await second.read(), []);
+  }));
