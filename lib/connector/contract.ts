@@ -253,8 +253,8 @@ export type ReadEvent =
   | ReadGap
   /** The cursor moves without a record. */
   | { readonly kind: "progress"; readonly cursor: string }
-  /** The server answers, and has nothing new. */
-  | { readonly kind: "idle" }
+  /** The server answers, and has nothing new. `ended` says why the source will read nothing more. */
+  | { readonly kind: "idle"; readonly ended?: string }
   /**
    * Only for a read with `until`: all is read. The host asks for the next event when the last cursor is
    * stored. The driver can then report that cursor to its server, and must return.

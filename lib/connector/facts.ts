@@ -64,6 +64,8 @@ export type OwnRowReader = (
 interface SinkFacts {
   readonly writes?: Place | undefined;
   readonly needsJson?: boolean;
+  /** True if it writes all metadata, though no option names it. */
+  readonly writesMetadata?: boolean;
   /** Names the only payloads that it takes. */
   readonly needsProtocol?: string;
   /** The batches of a stage that sets none. */

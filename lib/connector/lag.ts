@@ -21,7 +21,10 @@ export interface Distance {
 
 export interface Lag {
   readonly amount: number;
-  readonly unit: LagUnit;
+  /** Empty for a source that has ended and has no meter. */
+  readonly unit: LagUnit | "";
+  /** Why the source reads nothing more. */
+  readonly ended?: string;
   /** Time since a measurement first saw the oldest part of the amount. */
   readonly ageMs: number;
 }

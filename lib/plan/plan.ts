@@ -11,9 +11,11 @@ import type { CompiledPipeline } from "../records/pipeline/types.ts";
 import { bufferFaults } from "./buffer_checks.ts";
 import { compileWithFacts } from "./compile.ts";
 import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
+import { lookupWarnings } from "./lookup_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
 import { pipelineLevel } from "./pipeline_level.ts";
 import { type PlannedStage, type Reading, readingOf } from "./reading.ts";
+import { withoutRoleFaults } from "./role_checks.ts";
 import { secretFaults, secretWarnings } from "./secret_checks.ts";
 
 /** The plan of a pipeline as a user wrote it. */
@@ -86,8 +88,7 @@ export class Plan {
     );
     return [
       ...this.#written?.faults ?? [],
-      ...distinct.values(),
-      ...this.reading.faults.list(),
+      ...withoutRoleFaults(this, [...distinct.values()]),
       ...edgeFaults(this),
       ...secretFaults(this),
     ];
@@ -95,7 +96,11 @@ export class Plan {
 
   /** The warnings about a valid pipeline that need neither a server nor other pipelines. */
   get warnings(): readonly string[] {
-    return [...edgeWarnings(this), ...secretWarnings(this)];
+    return [
+      ...edgeWarnings(this),
+      ...lookupWarnings(this),
+      ...secretWarnings(this),
+    ];
   }
 
   /** The command level that each router needs to run the pipeline. */

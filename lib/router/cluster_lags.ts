@@ -69,5 +69,6 @@ function sumOf(a: SourceLag, b: SourceLag): SourceLag {
     unit: a.unit || b.unit,
     ageMs: a.ageMs > b.ageMs ? a.ageMs : b.ageMs,
     error: a.error || b.error,
+    ended: a.ended && b.ended,
   };
 }

@@ -658,6 +658,8 @@ export interface SourceLag {
   ageMs: bigint;
   /** Why the amount is unknown or incomplete, else empty. */
   error: string;
+  /** Why the source has ended and reads no new data, else empty. */
+  ended: string;
 }
 
 /** How far a pipeline has come with the tables of a source. */

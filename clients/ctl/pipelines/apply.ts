@@ -128,7 +128,8 @@ export async function applied(
   if (stored && isUnchanged(stored, config)) {
     const all = hostedCount(stored) > 0 ? await admin.listPipelines(true) : [];
     const plans = all.map((each) => new Plan(each));
-    for (const warning of keyWarnings(new Plan(stored), plans)) {
+    const plan = new Plan(stored);
+    for (const warning of [...plan.warnings, ...keyWarnings(plan, plans)]) {
       options.onWarning?.(warning);
     }
     return "unchanged";

@@ -8,7 +8,7 @@ const sizes = ["KiB", "MiB", "GiB", "TiB"];
 export function lagText(form: Form): string {
   const unit = fieldAt(form, "lag.unit");
   const amount = Number(fieldAt(form, "lag.amount"));
-  if (!unit) return unit === "" ? "unknown" : "";
+  if (!unit) return fieldAt(form, "lag.error") ? "unknown" : "";
   const text = unit === "bytes" ? sizeText(amount) : `${amount} ${unit}`;
   return fieldAt(form, "lag.error") ? `at least ${text}` : text;
 }

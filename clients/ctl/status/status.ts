@@ -45,6 +45,7 @@ const columns: readonly Column[] = [
         conditionTrouble(form) ||
         lagTrouble(form) ||
         (fieldAt(form, "enabled") ? "" : "the pipeline is disabled"),
+        endedText(form),
         fieldAt(form, "gaps.summary"),
       ].filter(Boolean).join("; "),
   ],
@@ -71,6 +72,11 @@ function conditionTrouble(form: Form): string {
   return reason
     ? `condition counted as false ${failures} times: ${reason}`
     : "";
+}
+
+function endedText(form: Form): string {
+  const reason = fieldAt(form, "lag.ended");
+  return reason ? `the source has ended: ${reason}` : "";
 }
 
 function lagTrouble(form: Form): string {

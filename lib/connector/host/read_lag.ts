@@ -1,6 +1,6 @@
 /**
  * Measures the lag of one source in its Worker. While all reads are idle and all records are settled, the
- * lag is zero, and the server is not asked.
+ * lag is zero, and the server is not asked. A source that has ended does not see new data, so its server is asked.
  */
 import { systemClock } from "../../base/clock.ts";
 import type { Reader, ReadEvent } from "../contract.ts";
@@ -15,6 +15,8 @@ interface Watch {
   readonly read: Pick<CursorRead, "isEnding" | "ledger">;
   /** Undefined before the first event. */
   last: ReadEvent["kind"] | undefined;
+  /** Why the source reads nothing more. */
+  ended?: string | undefined;
 }
 
 export class ReadLag {
@@ -35,22 +37,26 @@ export class ReadLag {
   watch(partition: number, read: Watch["read"]): (event: ReadEvent) => void {
     const watch: Watch = { read, last: undefined };
     this.#watches.set(partition, watch);
-    return ({ kind }) => {
-      watch.last = kind;
+    return (event) => {
+      watch.last = event.kind;
+      if (event.kind === "idle") watch.ended = event.ended;
       this.#events++;
     };
   }
 
-  /** Undefined if the source has no lag. */
+  /** Undefined if the source has no lag, and has not ended. */
   async measure(
     { sourceId, partitions }: LagRequest,
     signal: AbortSignal,
   ): Promise<Lag | undefined> {
     const meter = this.#reader.lag;
-    if (meter === undefined) return undefined;
-    const { unit } = meter, events = this.#events;
     const watches = partitions.map((partition) => this.#running(partition));
-    const isIdle = !meter.doubtsIdle && !this.#reader.skipped?.() &&
+    const ended = watches.every((watch) => watch?.ended) && watches[0]?.ended;
+    if (meter === undefined) {
+      return ended ? { amount: 0, unit: "", ageMs: 0, ended } : undefined;
+    }
+    const { unit } = meter, events = this.#events;
+    const isIdle = !ended && !meter.doubtsIdle && !this.#reader.skipped?.() &&
       watches.every((watch) =>
         watch?.last === "idle" && watch.read.ledger.size === 0
       );
@@ -75,7 +81,7 @@ export class ReadLag {
       }
     }
     const ageMs = this.#age.add(distance, systemClock.monotonicMs());
-    return { amount: distance.amount, unit, ageMs };
+    return { amount: distance.amount, unit, ageMs, ...ended && { ended } };
   }
 
   async #stored(

@@ -55,7 +55,7 @@ export class SourceLags {
   }
 
   *metrics(): Generator<Metric> {
-    const known = this.latest.filter(({ lag }) => lag!.error === "");
+    const known = this.latest.filter(({ lag }) => lag!.unit !== "");
     yield {
       name: "conveyor_source_lag",
       kind: "gauge",
@@ -117,10 +117,17 @@ async function measure(
       unit: lag.unit,
       ageMs: BigInt(lag.ageMs),
       error: "",
+      ended: lag.ended ?? "",
     };
     restMs = lagRestFactor * (systemClock.monotonicMs() - startMs);
   } catch (error) {
-    into.lag = { amount: 0n, unit: "", ageMs: 0n, error: messageOf(error) };
+    into.lag = {
+      amount: 0n,
+      unit: "",
+      ageMs: 0n,
+      error: messageOf(error),
+      ended: "",
+    };
   }
   into.running = undefined;
   into.dueMs = systemClock.monotonicMs() +

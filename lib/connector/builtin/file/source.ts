@@ -10,6 +10,7 @@ import type {
   SourceDriver,
   StageContext,
 } from "../../contract.ts";
+import { ended } from "../../source/ended.ts";
 import {
   fileFaultsLoggedMax,
   fileHoldPollMs,
@@ -140,11 +141,7 @@ async function* read(
   } catch (error) {
     throw diskError(`read "${path}"`, error);
   }
-  // If the reader ended, the host would start it again.
-  if (signal.aborted) return;
-  yield { kind: "idle" };
-  if (signal.aborted) return;
-  await new Promise((resolve) => signal.addEventListener("abort", resolve));
+  yield* ended('it needs "follow: true" to read new data', signal);
 }
 
 /** `busyMs` is the time of the last event. */

@@ -10,6 +10,7 @@ import type {
   SourceDriver,
   StageName,
 } from "../../contract.ts";
+import { ended } from "../../source/ended.ts";
 import { sourceKey } from "../../source/source_key.ts";
 import {
   type GenerateOptions,
@@ -58,7 +59,9 @@ async function* generate(
     dueMs = Math.max(dueMs, nowMs - 1_000) + length * 1_000 / rate;
     if (dueMs > nowMs && made < count) await pause(dueMs - nowMs, signal);
   }
-  if (until && made >= count) yield { kind: "end" };
+  if (made < count) return;
+  if (until) yield { kind: "end" };
+  else yield* ended('it has made "count" records', signal);
 }
 
 const values: Record<Placeholder, (n: number) => string> = {

@@ -299,6 +299,7 @@ export const kafkaSink: Spec<SinkOptions> = {
     uses: uses(options),
     writes: { servers: options.brokers.map(serverAt), name: options.topic },
     subjectStart: options.topic,
+    writesMetadata: true,
     keyScope: options.idempotency_header && `the topic "${options.topic}"`,
   }),
 };

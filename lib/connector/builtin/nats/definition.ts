@@ -129,6 +129,7 @@ export const natsSink: Spec<NatsSinkOptions> = {
   facts: (options) => ({
     uses: withSchemaUses(options, { hosts: options.servers }),
     subjectStart: options.subject,
+    writesMetadata: true,
     keyScope: `the subject "${options.subject}"`,
   }),
 };

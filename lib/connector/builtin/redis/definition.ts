@@ -130,6 +130,7 @@ export const redisSink: Spec<RedisSinkOptions> = {
       creates: keys,
       writes: { servers: [serverOf(url, redisPort)], name: stream },
       subjectStart: stream,
+      writesMetadata: fields === undefined,
       keyScope: `the ${
         hasIdempotencyKey(fields) ? `stream "${stream}"` : keys
       }`,

@@ -145,7 +145,9 @@ Deno.test("status shows the lag of a source, the age of the oldest records, and 
         sidecarStatuses: {},
         mirrors: {},
         gaps: {},
-        lags: { in: { amount: 0n, unit: "", ageMs: 0n, error: "", ...lag } },
+        lags: {
+          in: { amount: 0n, unit: "", ageMs: 0n, error: "", ended: "", ...lag },
+        },
         lagWarnings: [],
         deadLetters: { old: 4n },
       },
@@ -166,5 +168,9 @@ Deno.test("status shows the lag of a source, the age of the oldest records, and 
   assertEquals(
     (await rowsWith({ amount: 5n, unit: "messages", error: "no leader" }))[0],
     "in|at least 5 messages|-|0|cannot measure the lag: no leader",
+  );
+  assertEquals(
+    (await rowsWith({ unit: "bytes", ended: "it is done" }))[0],
+    "in|0 bytes|-|0|the source has ended: it is done",
   );
 });
