@@ -6,11 +6,13 @@ import {
   sharedFields,
 } from "../../data/batch_builder.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
+import type { InputFormat } from "../../formats/format.ts";
 import { outputBytes, outputRows } from "../../formats/limits.ts";
 import type { Position, RowEnd, RowOutput } from "../../formats/row.ts";
 import type { DataType } from "../../table/data_type.ts";
 import type { ReadRecords, StageContext } from "../contract.ts";
 import { sourceKey } from "../source/source_key.ts";
+import type { FolderColumns } from "./folder_columns.ts";
 
 /** The key of a row is `NAME:START`, or `NAME:START:CHECKSUM`. A cursor also names other files. */
 export interface RowKeys {
@@ -33,6 +35,7 @@ export class FileRecords implements RowOutput {
   readonly #keyStart: ByteWriter;
   readonly #checksumOf: RowKeys["checksumOf"];
   readonly #fields: NumberedFields;
+  #folders: FolderColumns | undefined;
   /** An idle file has no batch. */
   #batch: BatchBuilder | undefined;
   /** The numbers of a RowMark for each record of the batch. Later batches reuse the array. */
@@ -45,7 +48,9 @@ export class FileRecords implements RowOutput {
     recordType: string,
     { name, checksumOf }: RowKeys,
     stage: StageContext,
+    folders?: FolderColumns,
   ) {
+    this.#folders = folders;
     this.#file = file;
     this.#stage = stage;
     this.#keyStart = new ByteWriter().raw(sourceKey(stage, `${name}:`));
@@ -81,6 +86,10 @@ export class FileRecords implements RowOutput {
     if (this.#checksumOf) key.byte(0x3a).decimal(checksum);
     if (fault === undefined) this.#fields.write(fields, line);
     else fields.raw(this.#unreadable(fault, line));
+    if (this.#folders && fault === undefined) {
+      const rowStart = batch.borders[4 * batch.count + 2]!;
+      this.#folders.addTo(batch.payload, rowStart, fields);
+    }
     if (cells !== undefined) batch.cells(cells);
     this.#mark(batch, end, checksum);
   }
@@ -111,7 +120,13 @@ export class FileRecords implements RowOutput {
   }
 
   describe(type: DataType): Promise<void> | undefined {
-    return this.#stage.types?.announce(type);
+    return this.#stage.types?.announce(this.#folders?.typeWith(type) ?? type);
+  }
+
+  /** Announces the columns of the folders, for a file without a schema. A line of text gets none. */
+  describeFolders(format: InputFormat): Promise<void> | undefined {
+    if (format === "text") this.#folders = undefined;
+    return this.#folders && this.describe({ kind: "object", fields: [] });
   }
 
   /** Removes the records so far, and returns them as one event or none. */

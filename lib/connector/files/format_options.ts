@@ -86,6 +86,22 @@ export const readFields = {
   }),
 };
 
+/** For the sources that list folders. */
+export const lakeFields = {
+  folder_columns: optional(
+    flag,
+    "Adds each [folder such as `year=2026`](lakes.md#columns-in-folders) to the records as a field.",
+    { unset: "unless the sink refuses the fields", since: 4 },
+  ),
+  all_files: optional(
+    flag,
+    "Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables.",
+    { default: false, since: 4 },
+  ),
+};
+
+export type LakeOptions = Partial<ValuesOf<typeof lakeFields>>;
+
 export const writeFields = {
   encoding: optional(
     choice("utf-8", "utf-8-bom"),

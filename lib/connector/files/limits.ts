@@ -30,3 +30,7 @@ export const linksInPathMax = 64;
 export const readSpansMax = 256;
 /** Files or objects of a new span. A later time starts the next span. */
 export const readSpanEntries = 16;
+/** Names of columns in folders whose types a source infers. Further columns are texts. */
+export const folderColumnsMax = 100;
+/** Tables of Delta Lake, Hudi or Iceberg that a source warns of. Further ones are not named. */
+export const lakeTablesMax = 20;

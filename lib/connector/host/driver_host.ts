@@ -31,6 +31,7 @@ import type {
 import type { CursorStore } from "../cursor/cursor_store.ts";
 import type { Inspector } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
+import { FolderFallback } from "../sink/folder_fallback.ts";
 import type { SourceGaps } from "./gap_gate.ts";
 import { movedBytesMin, writeTimeoutShare } from "./limits.ts";
 import { Link, type LinkPort } from "./link.ts";
@@ -70,6 +71,7 @@ export class DriverHost implements DriverCalls {
   #loaded!: Loaded;
   #opening: Promise<Opened> | undefined;
   #reads: SourceReads | undefined;
+  #fallback: FolderFallback | undefined;
   #inspector: Promise<Inspector> | undefined;
   #isClosed = false;
 
@@ -192,7 +194,8 @@ export class DriverHost implements DriverCalls {
     const batch = BatchView.ofRequest(request.bytes);
     // The retry of a call that has timed out may have been written already.
     signal.throwIfAborted();
-    const failures = await writer.write(batch, callOf(request, signal)).catch(
+    const call = callOf(request, signal);
+    const failures = await this.#fallback!.write(writer, batch, call).catch(
       (thrown) => {
         if (thrown instanceof ConveyorError) throw thrown;
         return [{
@@ -276,7 +279,10 @@ export class DriverHost implements DriverCalls {
   async #open(): Promise<Opened> {
     const { driver, options, stage, setup, hide } = this.#loaded;
     const open = await driver.open(options, stage);
-    if ("write" in open) return open;
+    if ("write" in open) {
+      this.#fallback = new FolderFallback(stage);
+      return open;
+    }
     if ("find" in open) {
       const { LookupCalls } = await import("./lookup_calls.ts");
       return new LookupCalls(open, setup.lookup!, hide);

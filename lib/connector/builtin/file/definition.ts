@@ -1,5 +1,5 @@
 /** Defines `file`. */
-import { basename, dirname, resolve } from "node:path";
+import { basename, dirname, resolve, sep } from "node:path";
 import {
   type BinaryName,
   binaryNames,
@@ -24,6 +24,7 @@ import {
   compressionFields,
   fileCompression,
   formatChoice,
+  lakeFields,
   needsJson,
   readFields,
   writeFields,
@@ -44,7 +45,7 @@ import {
 } from "../../option.ts";
 import { fileSchemaField, withSchemaUses } from "../../schemas/options.ts";
 import { bulkBatch } from "../../sink/bulk_batch.ts";
-import { baseFolder, isPathPattern } from "./path_pattern.ts";
+import { baseFolder, filesBelow, isPathPattern } from "./path_pattern.ts";
 
 const multiline = group(
   {
@@ -92,10 +93,17 @@ const sourceOptions = group({
     // Earlier routers refuse a `*` in a folder, and read these files as text.
     since(
       3,
-      text("must be the path of a file, without .. after a *", isPathPattern),
+      since(
+        4,
+        text(
+          "must be the path of a file or a folder, without .. after a *",
+          isPathPattern,
+        ),
+        /\/$/,
+      ),
       /\*.*\/|\.(avro|parquet|zstd?)$/i,
     ),
-    "A file. `*` stands for any text in a name, and `**/` for any folders. Neither matches a hidden name.",
+    "A file, or a folder with all files below it. `*` stands for any text in a name, and `**/` for any folders. Neither matches a hidden name.",
   ),
   exclude: optional(
     list(text()),
@@ -127,6 +135,7 @@ const sourceOptions = group({
     "Removes a file when all its records are settled.",
     { unset: "files stay", since: 3 },
   ),
+  ...lakeFields,
   ...readFields,
   format: optional(
     since(3, formatChoice(...readFormats, ...binaryNames, "container"), [
@@ -225,7 +234,10 @@ const servers = ["local"];
 const eventRows = new URL("./event_rows.ts", import.meta.url);
 
 function sourceFacts(options: FileSourceOptions): Facts {
-  const { path, follow, format, when_done } = options;
+  const { follow, format, when_done } = options;
+  const path = options.path.endsWith("/")
+    ? filesBelow(options.path)
+    : options.path;
   const wayOut = `write to a place that "${path}" does not match`;
   return {
     // A rotated file has another name in the same folder. The file can be a link to another folder.
@@ -233,8 +245,10 @@ function sourceFacts(options: FileSourceOptions): Facts {
     reads: {
       servers,
       loopWith: ({ name }) =>
-        resolve(dirname(path)) === resolve(dirname(name)) &&
-        textPattern(basename(path))(basename(name)) &&
+        (resolve(dirname(path)) === resolve(dirname(name)) &&
+            textPattern(basename(path))(basename(name)) ||
+          !options.exclude &&
+            resolve(name).startsWith(resolve(options.path) + sep)) &&
         // Without `follow`, the records come back only at the next start.
         { wayOut, isCertain: follow },
     },

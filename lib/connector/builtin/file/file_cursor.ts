@@ -19,6 +19,8 @@ export interface Bookmark extends Position, FileNotes {
   readonly checked: number;
   /** For a copy: the identity and generation of the first file, so that the keys stay the same. */
   readonly origin: string | undefined;
+  /** Names the values of the folders, or is zero. A file in another partition is no copy. */
+  readonly partition: number;
   readonly open?: OpenEvents | undefined;
 }
 
@@ -77,8 +79,14 @@ export function cursorStart({ path, exclude = [] }: PathOptions): string {
 /** The text that a bookmark adds to a cursor. */
 export function bookmarkText(bookmark: Bookmark): string {
   const { id, generation, byte, line, checksum, start, checked } = bookmark;
-  const { isOwed, modifiedMs, changedMs, summed, sum, origin } = bookmark;
-  const notes = [[Number(isOwed)], [modifiedMs, changedMs], [summed], [sum]]
+  const { isOwed, modifiedMs, changedMs, summed, sum, origin, partition } =
+    bookmark;
+  const notes = [
+    [Number(isOwed)],
+    [modifiedMs, changedMs],
+    [summed],
+    partition ? [sum, partition] : [sum],
+  ]
     .map((part) => part.map((each) => each.toString(36)).join(".")).join(":");
   const open = bookmark.open?.map((at) => at ? `~${at.byte}.${at.line}` : "~");
   return ` ${id}:${generation}:${byte}:${line}:${checksum}:${start}:${checked}:${notes}${
@@ -122,6 +130,7 @@ function bookmarkOf(text: string, follow: boolean): Bookmark {
     changedMs: afterDot(7),
     summed: number(8, 36),
     sum: number(9, 36),
+    partition: afterDot(9),
     origin: parts.slice(10).join(":") || undefined,
     open: open.length > 0 ? open.map(positionOf) : undefined,
   };

@@ -4,6 +4,7 @@
  */
 import { messageOf } from "../../../base/errors.ts";
 import type { ReadEvent, StageContext } from "../../contract.ts";
+import type { Lake } from "../../files/lake.ts";
 import { reportDoubts } from "../../files/listing_doubts.ts";
 import { ClosedFiles } from "./closed_files.ts";
 import type { FileSettings } from "./definition.ts";
@@ -15,6 +16,7 @@ import {
   firstBookmark,
   spansOf,
 } from "./file_cursor.ts";
+import { lakeOf, leftoversOf } from "./file_lake.ts";
 import { openFilesMax } from "./limits.ts";
 import {
   failOn,
@@ -25,6 +27,7 @@ import {
   type Listing,
   matchingFiles,
   openFound,
+  slashed,
 } from "./listing.ts";
 import { gapOf } from "./losses.ts";
 import { type SourceFile, sourceFile } from "./open_binary_file.ts";
@@ -40,6 +43,9 @@ import {
 export class FileFinder implements Disposable {
   readonly #options: FileSettings;
   readonly #stage: StageContext;
+  readonly #lake: Lake;
+  readonly #partitionOf = ({ path }: FoundFile): number =>
+    this.#lake.partitionOf(slashed(path));
   /** By identity, in the order of reading. */
   readonly open = new Map<string, SourceFile>();
   /** The bookmarks of the cursor whose files are not open. */
@@ -65,6 +71,7 @@ export class FileFinder implements Disposable {
   constructor(options: FileSettings, cursor: string, stage: StageContext) {
     this.#options = options;
     this.#stage = stage;
+    this.#lake = lakeOf(options, stage);
     this.parked = bookmarksOf(cursor, options.follow);
     this.closed = new ClosedFiles(spansOf(cursor));
     this.#isSamePath = cursor.startsWith(cursorStart(options));
@@ -99,6 +106,12 @@ export class FileFinder implements Disposable {
     // If the folder is at fault, its files are not gone.
     if (files.size === 0 && this.open.size === 0) failOn(listing.faults);
     this.matching = files;
+    for (const { path } of files.values()) this.#lake.see(slashed(path));
+    this.#lake.report(
+      this.#isFirstScan
+        ? leftoversOf(listing, this.#lake, stage)
+        : listing.leftovers,
+    );
     this.#byReal = new Map(files.values().map((file) => [file.real, file]));
     const faultsBefore = this.faults;
     this.faults = new Map(listing.faults);
@@ -141,7 +154,12 @@ export class FileFinder implements Disposable {
     const file = this.#held.get(id)?.file ?? this.#tryOpen(found);
     if (file === undefined) return false;
     const from = this.parked.get(id) ?? this.closed.bookmarkOf(id);
-    const opened = sourceFile(file, found, from, this.#options, this.#stage);
+    const opened = sourceFile(file, found, from, {
+      options: this.#options,
+      stage: this.#stage,
+      folders: this.#lake.columnsOf(slashed(found.path)),
+      partition: this.#partitionOf(found),
+    });
     // With so many files, the source cannot watch each one for a minute.
     opened.countsAge = this.#options.follow && this.isCrowded;
     this.open.set(id, opened);
@@ -235,6 +253,7 @@ export class FileFinder implements Disposable {
         files.has(id) || follow && isFollowed(stemOf(real))
       ),
       (file) => this.#tryOpen(file, new Map()),
+      this.#partitionOf,
     );
     const traces = [
       ...lost.map((trace) => ({
@@ -285,7 +304,10 @@ export class FileFinder implements Disposable {
       const { nlink, size } = old.handle.statSync();
       if (nlink !== 0 || size !== old.bookmark.summed) continue;
       const open = (file: FoundFile) => this.#tryOpen(file, new Map());
-      const copy = (await findCopies([old.bookmark], [next], open)).get(id);
+      const copy =
+        (await findCopies([old.bookmark], [next], open, this.#partitionOf)).get(
+          id,
+        );
       if (copy === undefined) continue;
       this.open.delete(id);
       old.close();

@@ -4,6 +4,7 @@ import type { Position, RowEnd } from "../../../formats/row.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import type { ReadRecords, StageContext } from "../../contract.ts";
 import { FileRecords, type RowMark } from "../../files/file_records.ts";
+import type { FolderColumns } from "../../files/folder_columns.ts";
 import { type FileSettings, hasEvents } from "./definition.ts";
 import {
   type Bookmark,
@@ -15,11 +16,18 @@ import { startAt } from "./last_row.ts";
 import { fileCheckBytes } from "./limits.ts";
 import { LogEvents } from "./log_events.ts";
 
-export interface PassParts {
+/** What a source gives to each file that it opens. */
+export interface FileContext {
+  readonly options: FileSettings;
+  readonly stage: StageContext;
+  readonly folders: FolderColumns | undefined;
+  /** As in a bookmark. */
+  readonly partition: number;
+}
+
+export interface PassParts extends FileContext {
   readonly path: string;
   readonly format: InputFormat;
-  readonly settings: FileSettings;
-  readonly stage: StageContext;
   /** Absent for a compressed file, whose positions are not those of the disk. */
   readonly plain: Deno.FsFile | undefined;
   readonly checksumOf: (end: RowEnd) => number;
@@ -33,11 +41,17 @@ export class FilePass {
   readonly #checkedMax: number;
 
   constructor(from: Bookmark, parts: PassParts) {
-    const { path, format, settings, stage, plain, checksumOf } = parts;
+    const { path, format, options: settings, stage, plain, checksumOf } = parts;
     const name = from.origin ?? `${from.id}:${from.generation}`;
     const keys = { name, checksumOf };
-    this.from = from;
-    this.records = new FileRecords(path, settings.record_type, keys, stage);
+    this.from = { ...from, partition: parts.partition };
+    this.records = new FileRecords(
+      path,
+      settings.record_type,
+      keys,
+      stage,
+      format === "text" ? undefined : parts.folders,
+    );
     this.#checkedMax = plain ? fileCheckBytes : 0;
     if (hasEvents(settings)) {
       this.events = new LogEvents(
@@ -86,12 +100,21 @@ export class FilePass {
 }
 
 function bookmarkAt(
-  { id, generation, origin }: Bookmark,
+  { id, generation, origin, partition }: Bookmark,
   { length, ...mark }: RowMark,
   checkedMax: number,
   notes: FileNotes,
   open: OpenEvents | undefined,
 ): Bookmark {
   const checked = Math.min(length, checkedMax);
-  return { id, generation, origin, open, checked, ...mark, ...notes };
+  return {
+    id,
+    generation,
+    origin,
+    partition,
+    open,
+    checked,
+    ...mark,
+    ...notes,
+  };
 }

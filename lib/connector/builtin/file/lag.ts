@@ -6,6 +6,7 @@ import { ClosedFiles } from "./closed_files.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { diskError } from "./disk.ts";
 import { type Bookmark, bookmarksOf, spansOf } from "./file_cursor.ts";
+import { withFolderPath } from "./folder_path.ts";
 import {
   filesAround,
   type FoundFile,
@@ -27,11 +28,11 @@ export function filesLag(
 }
 
 async function distanceOf(
-  options: FileSourceOptions,
+  given: FileSourceOptions,
   cursor: string,
   stage: StageContext,
 ): Promise<Distance> {
-  const { follow } = options;
+  const options = withFolderPath(given, stage, cursor), { follow } = options;
   const bookmarks = bookmarksOf(cursor, follow);
   const closed = new ClosedFiles(spansOf(cursor));
   const listing = await matchingFiles(options, stage);

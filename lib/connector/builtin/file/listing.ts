@@ -1,10 +1,11 @@
 /** Finds and opens the files of a `file` source. No link leads out of the granted folders. */
-import { dirname, join } from "node:path";
+import { basename, dirname, join, sep } from "node:path";
 import { systemClock } from "../../../base/clock.ts";
 import { messageOf } from "../../../base/errors.ts";
 import { nextTurn } from "../../../base/pause.ts";
 import type { StageContext } from "../../contract.ts";
 import { grantedPath, realPath } from "../../files/granted_path.ts";
+import { Leftovers } from "../../files/lake.ts";
 import { ifFound } from "./disk.ts";
 import { identityOf } from "./file_cursor.ts";
 import { filesPerTurn, folderClockMs, foldersMax } from "./limits.ts";
@@ -27,6 +28,7 @@ export interface Listing {
   /** The targets of the links, also if they do not exist. */
   readonly targets: readonly string[];
   readonly folders: readonly Folder[];
+  readonly leftovers: Leftovers;
 }
 
 /** A folder that a listing has looked into. */
@@ -59,7 +61,8 @@ export async function filesAround(
   { targets, folders: listed }: Listing,
   stage: StageContext,
 ): Promise<FoundFile[]> {
-  const pattern = new PathPattern(options);
+  // A cursor can name a leftover.
+  const pattern = new PathPattern({ ...options, all_files: true });
   const listings = [await filesOf(pattern, () => true, stage)];
   const folders = new Set(targets.map((target) => dirname(target)));
   for (const { real, steps } of listed) {
@@ -131,7 +134,7 @@ async function filesOf(
   stage: StageContext,
 ): Promise<Listing> {
   const files: FoundFile[] = [], targets: string[] = [], folders: Folder[] = [];
-  const faults = new Map<string, string>();
+  const faults = new Map<string, string>(), leftovers = new Leftovers();
   const enter = (path: string, real: string, steps: Steps): void => {
     if (folders.length >= foldersMax) {
       throw new Error(`at most ${foldersMax} folders may match; use "exclude"`);
@@ -152,9 +155,16 @@ async function filesOf(
     const hasFiles = pattern.hasFiles(folder.steps);
     const [start, realStart] = [folder.path, folder.real]
       .map((each) => join(each, "x").slice(0, -1));
+    const parent = folder === folders[0] ? "" : basename(folder.path);
     entries.sort((a, b) => a.name < b.name ? -1 : 1);
     for (const { name, isSymlink, isFile } of entries) {
       const path = start + name;
+      const leftover = pattern.leftover(folder.steps, name, parent);
+      if (leftover !== undefined) {
+        if (leftover) leftovers.add(slashed(path));
+        else leftovers.noteTable(slashed(path));
+        continue;
+      }
       const mayBeFile = hasFiles && matches(name, path);
       const steps = isFile ? [] : pattern.below(folder.steps, name, isSymlink);
       const mayBeFolder = steps.length > 0 && !pattern.excludes(path, true);
@@ -180,7 +190,11 @@ async function filesOf(
   files.sort((a, b) => a.modifiedMs - b.modifiedMs);
   const byId = new Map<string, FoundFile>();
   for (const file of files) if (!byId.has(file.id)) byId.set(file.id, file);
-  return { files: byId, faults, targets, folders };
+  return { files: byId, faults, targets, folders, leftovers };
+}
+
+export function slashed(path: string): string {
+  return path.replaceAll(sep, "/");
 }
 
 function isGone(error: unknown): boolean {

@@ -14,10 +14,9 @@ import {
 } from "../../../formats/binary_format.ts";
 import { DamagedFile } from "../../../formats/format.ts";
 import { binarySampleBytes } from "../../../formats/limits.ts";
-import type { ReadRecords, StageContext } from "../../contract.ts";
+import type { ReadRecords } from "../../contract.ts";
 import { FileRecords } from "../../files/file_records.ts";
 import { ContentSum } from "./content_sum.ts";
-import type { FileSettings } from "./definition.ts";
 import { readAt } from "./disk.ts";
 import {
   type Bookmark,
@@ -27,6 +26,7 @@ import {
   timesOf,
   versionOf,
 } from "./file_cursor.ts";
+import type { FileContext } from "./file_pass.ts";
 import {
   fileQuietMs,
   firstWriteMs,
@@ -44,20 +44,17 @@ export function sourceFile(
   file: Deno.FsFile,
   found: FoundFile,
   from: Bookmark | undefined,
-  options: FileSettings,
-  stage: StageContext,
+  context: FileContext,
 ): SourceFile {
   const start = readAt(file, 0, binarySampleBytes);
-  const name = binaryNameOf(start, found.path, options);
+  const name = binaryNameOf(start, found.path, context.options);
   return name === undefined || from?.byte === 0 && from.line > 0
-    ? new OpenFile(file, found, from, options, stage)
-    : new OpenBinaryFile(file, found, from, { name, options, stage });
+    ? new OpenFile(file, found, from, context)
+    : new OpenBinaryFile(file, found, from, { name, ...context });
 }
 
-interface Settings {
+interface Settings extends FileContext {
   readonly name: BinaryName;
-  readonly options: FileSettings;
-  readonly stage: StageContext;
 }
 
 class OpenBinaryFile implements SourceFile {
@@ -89,8 +86,10 @@ class OpenBinaryFile implements SourceFile {
     this.handle = file;
     this.found = found;
     this.#settings = settings;
-    this.bookmark = from ??
-      { ...firstBookmark(found.id), isOwed: found.size > 0 };
+    this.bookmark = {
+      ...from ?? { ...firstBookmark(found.id), isOwed: found.size > 0 },
+      partition: settings.partition,
+    };
     this.#sum = new ContentSum(file, this.bookmark);
   }
 
@@ -241,10 +240,16 @@ class OpenBinaryFile implements SourceFile {
 
   #records(): FileRecords {
     const { id, generation, checksum, origin } = this.bookmark;
-    const { options, stage } = this.#settings;
+    const { options, stage, folders } = this.#settings;
     const name = origin ?? `${id}:${generation}`;
     const keys = { name, checksumOf: () => checksum };
-    return new FileRecords(this.found.path, options.record_type, keys, stage);
+    return new FileRecords(
+      this.found.path,
+      options.record_type,
+      keys,
+      stage,
+      folders,
+    );
   }
 
   /** Zero for a file that has no row yet. */

@@ -7,7 +7,7 @@ import { systemClock } from "../../../base/clock.ts";
 import { DamagedFile, type InputFormat } from "../../../formats/format.ts";
 import { binarySampleBytes, readChunkBytes } from "../../../formats/limits.ts";
 import { readWholeFile } from "../../../formats/whole_file.ts";
-import type { ReadRecords, StageContext } from "../../contract.ts";
+import type { ReadRecords } from "../../contract.ts";
 import {
   fileQuietMs,
   fileReadBytes,
@@ -28,7 +28,7 @@ import {
   timesOf,
   versionOf,
 } from "./file_cursor.ts";
-import { FilePass } from "./file_pass.ts";
+import { type FileContext, FilePass } from "./file_pass.ts";
 import { endsWithWholeRow, startAt } from "./last_row.ts";
 import type { FoundFile } from "./listing.ts";
 import { firstLines, skipping, withLastCursor } from "./rotated_events.ts";
@@ -50,7 +50,7 @@ export class OpenFile {
   /** True if a dead letter without the bytes stands for the rest of the file. */
   isDamaged = false;
   readonly #options: FileSettings;
-  readonly #stage: StageContext;
+  readonly #context: FileContext;
   readonly #format: InputFormat;
   #pass: FilePass;
   #check: ContentCheck;
@@ -71,13 +71,12 @@ export class OpenFile {
     file: Deno.FsFile,
     found: FoundFile,
     from: Bookmark | undefined,
-    options: FileSettings,
-    stage: StageContext,
+    context: FileContext,
   ) {
+    const { options } = this.#context = context;
     this.handle = file;
     this.found = found;
     this.#options = options;
-    this.#stage = stage;
     this.#format = sourceFormat(options, found.path);
     const bookmark = from ?? firstBookmark(found.id);
     this.isSkipped = this.#skipsPacked(bookmark) && !!compressionOfFile(file);
@@ -203,6 +202,7 @@ export class OpenFile {
   ): AsyncGenerator<ReadRecords> {
     const { size } = info;
     if (await this.checkOverwritten()) return;
+    await this.#pass.records.describeFolders(this.#format);
     this.#version = versionOf(info);
     this.#times = timesOf(info);
     this.#isBehind = true;
@@ -380,8 +380,7 @@ export class OpenFile {
     return new FilePass(from, {
       path: this.found.path,
       format: this.#format,
-      settings: this.#options,
-      stage: this.#stage,
+      ...this.#context,
       plain: ofWholeFile === undefined ? this.handle : undefined,
       checksumOf: (end) => ofWholeFile ?? this.#check.checksumOf(end),
     });
@@ -389,7 +388,7 @@ export class OpenFile {
 
   #warn(message: string): void {
     if (!this.#hasWarned) {
-      this.#stage.log.warn(message, { file: this.found.path });
+      this.#context.stage.log.warn(message, { file: this.found.path });
     }
     this.#hasWarned = true;
   }

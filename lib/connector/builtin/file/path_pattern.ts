@@ -3,10 +3,12 @@
  * used, so no pattern can take long.
  */
 import { basename, dirname, isAbsolute, resolve, sep } from "node:path";
+import { isLeftover } from "../../files/lake_names.ts";
 
 export interface PathOptions {
   readonly path: string;
   readonly exclude?: readonly string[] | undefined;
+  readonly all_files?: boolean | undefined;
 }
 
 /** The indexes of the parts of a pattern that a name in some folder can match. */
@@ -20,15 +22,17 @@ export class PathPattern {
   readonly first: Steps;
   /** The names below `base`. The last one is the name of the files. */
   readonly #parts: readonly string[];
+  readonly #skipsLeftovers: boolean;
   readonly #excluded: readonly (readonly string[])[];
 
   /** With `folder`, the files are in that folder, even if its name has a `*`. */
-  constructor({ path, exclude = [] }: PathOptions, folder?: string) {
+  constructor({ path, exclude = [], all_files }: PathOptions, folder?: string) {
     this.base = folder ?? baseFolder(path);
     const folders = folder === undefined ? foldersBelowBase(path) : [];
     // As the name of a file, `**` has always meant `*`.
     this.#parts = [...folders, basename(path).replace(/\*+/g, "*")];
     this.first = reach(this.#parts, [0]);
+    this.#skipsLeftovers = !all_files;
     this.#excluded = exclude.map(exclusionOf);
   }
 
@@ -53,6 +57,20 @@ export class PathPattern {
       !(isLink && parts[at] === anyFolders)
     ).map((at) => parts[at] === anyFolders ? at : at + 1);
     return reach(parts, next);
+  }
+
+  /**
+   * Undefined unless this name is a leftover of a job. Otherwise true if the pattern has a `*` that fits the
+   * name. A pattern such as `_SUCCESS` or `_committed_*` asks for the leftover.
+   */
+  leftover(steps: Steps, name: string, folder: string): boolean | undefined {
+    if (!this.#skipsLeftovers || !isLeftover(name, folder)) return undefined;
+    const fitting = steps.map((at) => this.#parts[at]!)
+      .filter((part) => fits(part, name, true));
+    const isAskedFor = fitting.some((part) =>
+      part === name || isLeftover(part.replaceAll("*", "0"))
+    );
+    return isAskedFor ? undefined : fitting.length > 0;
   }
 
   /** True if `exclude` names this file or folder. */
@@ -83,7 +101,11 @@ export function baseFolder(path: string): string {
 }
 
 export function isPathPattern(path: string): boolean {
-  return /[^/]$/.test(path) && !foldersBelowBase(path).includes("..");
+  return /[^/]/.test(path) && !foldersBelowBase(path).includes("..");
+}
+
+export function filesBelow(folder: string): string {
+  return `${folder.replace(/\/+$/, "")}/**/*`;
 }
 
 function foldersBelowBase(path: string): string[] {

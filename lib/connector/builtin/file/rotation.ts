@@ -37,6 +37,7 @@ export async function findCopies(
   lost: readonly Bookmark[],
   candidates: readonly FoundFile[],
   open: (file: FoundFile) => Deno.FsFile | undefined,
+  partitionOf: (file: FoundFile) => number,
 ): Promise<Map<string, Copy>> {
   const copies = new Map<string, Copy>();
   const left = new Set(candidates);
@@ -58,6 +59,7 @@ export async function findCopies(
   for await (const each of inTurns(lost.filter(({ byte }) => byte > 0))) {
     for await (const file of inTurns(likelyCopies(each))) {
       if (!left.has(file)) continue;
+      if (each.partition && each.partition !== partitionOf(file)) continue;
       if (++comparisons > fileComparisonsMax) return copies;
       using opened = open(file);
       const bookmark = opened && await bookmarkInCopy(opened, each);

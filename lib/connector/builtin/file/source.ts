@@ -24,14 +24,16 @@ import { diskError } from "./disk.ts";
 import { requireRemovable } from "./done_files.ts";
 import { endCursor } from "./end_cursor.ts";
 import { spansOf } from "./file_cursor.ts";
+import { lakeOf, leftoversOf } from "./file_lake.ts";
 import { FileSet } from "./file_set.ts";
+import { withFolderPath } from "./folder_path.ts";
 import { filesLag } from "./lag.ts";
 import { inTurns, matchingFiles, openFound } from "./listing.ts";
 import { seesWriters } from "./open_writers.ts";
 
 export const driver: SourceDriver<FileSourceOptions> = {
-  async check(options, stage) {
-    const { path } = options;
+  async check(given, stage) {
+    const { path } = given, options = withFolderPath(given, stage);
     try {
       await settingsOf(options);
       if (options.when_done) requireRemovable(options, stage);
@@ -70,11 +72,8 @@ async function warningsOf(
   stage: StageContext,
 ): Promise<readonly string[]> {
   const { path, follow } = options;
-  const { files, faults: ofNames } = await matchingFiles(
-    options,
-    stage,
-    openFilesMax,
-  );
+  const listing = await matchingFiles(options, stage, openFilesMax);
+  const { files, faults: ofNames } = listing;
   if (files.size + ofNames.size === 0) return [`No file matches "${path}" yet`];
   const faults = new Map(ofNames);
   for await (const file of inTurns(files.values())) {
@@ -87,6 +86,9 @@ async function warningsOf(
   const warnings = [...faults].slice(0, fileFaultsLoggedMax).map((
     [file, error],
   ) => `${quote(file)} is skipped until it can be read: ${error}`);
+  warnings.push(
+    ...leftoversOf(listing, lakeOf(options, stage), stage).warnings,
+  );
   return follow && compressionOfName(path)
     ? [
       ...warnings,
@@ -96,14 +98,15 @@ async function warningsOf(
 }
 
 async function* read(
-  options: FileSourceOptions,
+  given: FileSourceOptions,
   start: ReadStart,
   stage: StageContext,
   running: Set<FileSet>,
 ): AsyncGenerator<ReadEvent> {
-  const { path, follow } = options, { signal, until } = start;
+  const { path, follow } = given, { signal, until } = start;
   let { cursor = "" } = start;
   try {
+    const options = withFolderPath(given, stage, cursor);
     const settings = await settingsOf(options);
     if (options.start === "end" && spansOf(cursor) === "") {
       cursor = await endCursor(options, stage);

@@ -11,6 +11,7 @@ import {
   compressionFields,
   fileCompression,
   formatChoice,
+  lakeFields,
   needsJson,
   readFields,
   writeFields,
@@ -193,6 +194,7 @@ const sourceOptions = group({
   poll: optional(duration(10, 86_400_000), "The pause between listings.", {
     default: "10s",
   }),
+  ...lakeFields,
   ...readFields,
 }, bucketConflict);
 

@@ -21,6 +21,7 @@ import type {
   StageContext,
 } from "../../contract.ts";
 import { FileRecords } from "../../files/file_records.ts";
+import { Lake, Leftovers } from "../../files/lake.ts";
 import { reportDoubts } from "../../files/listing_doubts.ts";
 import { bytesAfter } from "../../files/unread_bytes.ts";
 import { answerError } from "../../http/http_answer.ts";
@@ -34,12 +35,14 @@ import {
   objectRangeBytes,
   objectsListedMax,
 } from "./limits.ts";
+import { isChosen, noteTablesAbove } from "./object_choice.ts";
 import { ObjectCursor, timeOf, versionOf } from "./object_cursor.ts";
 
 interface Reading {
   readonly bucket: Bucket;
   readonly options: S3SourceOptions;
   readonly cursor: ObjectCursor;
+  readonly lake: Lake;
   readonly signal: AbortSignal;
   readonly stage: StageContext;
 }
@@ -49,7 +52,13 @@ export const driver: SourceDriver<S3SourceOptions> = {
     using bucket = new Bucket(options, new AwsCredentials(options, stage));
     const answer = await bucket.probe(options.prefix);
     if (!answer.ok) throw s3Error(answer);
-    return [];
+    const leftovers = new Leftovers();
+    await noteTablesAbove(
+      bucket,
+      new Lake(options.prefix, options, stage.log),
+      leftovers,
+    );
+    return leftovers.warnings;
   },
   open: (options, stage) => new ObjectReader(options, stage),
 };
@@ -65,6 +74,7 @@ class ObjectReader implements Reader {
   readonly #options: S3SourceOptions;
   readonly #stage: StageContext;
   readonly #credentials: AwsCredentials;
+  readonly #lake: Lake;
   /** The errors of the last listing's refused objects. Each is logged once. */
   #refusals: ReadonlySet<string> = new Set();
   /** The cursor of the last read. It knows more than its text. */
@@ -81,6 +91,7 @@ class ObjectReader implements Reader {
     this.#options = options;
     this.#stage = stage;
     this.#credentials = new AwsCredentials(options, stage);
+    this.#lake = new Lake(options.prefix, options, stage.log);
     this.lag = objectsLag(options, this.#credentials);
   }
 
@@ -109,7 +120,17 @@ class ObjectReader implements Reader {
     using bucket = new Bucket(options, this.#credentials);
     const scope = [bucketUrl(options), options.prefix, options.suffix];
     const cursor = this.#cursor = new ObjectCursor(scope, stored, this.#cursor);
-    const reading = { bucket, options, cursor, signal, stage: this.#stage };
+    const lake = this.#lake, above = new Leftovers();
+    const reading = {
+      bucket,
+      options,
+      cursor,
+      lake,
+      signal,
+      stage: this.#stage,
+    };
+    await noteTablesAbove(bucket, lake, above);
+    lake.report(above);
     while (!signal.aborted) {
       const before = cursor.position;
       const objects = await unreadObjects(reading);
@@ -175,16 +196,22 @@ class ObjectReader implements Reader {
 }
 
 async function unreadObjects(
-  { bucket, options: { prefix, suffix }, cursor, signal }: Reading,
+  { bucket, options, cursor, lake, signal }: Reading,
 ): Promise<readonly ListedObject[]> {
   let oldest: ListedObject[] = [];
-  for await (const page of bucket.list(prefix, signal)) {
-    const unread = page.filter((object) =>
-      object.size > 0 && object.key.endsWith(suffix) && cursor.see(object)
-    );
+  const leftovers = new Leftovers();
+  for await (const page of bucket.list(options.prefix, signal)) {
+    const unread = page.filter((object) => {
+      const isWanted = isChosen(object, options, leftovers);
+      if (isWanted) lake.see(object.key);
+      // The spans of an earlier version have leftovers too, and must not miss them.
+      return object.size > 0 && object.key.endsWith(options.suffix) &&
+        cursor.see(object) && isWanted;
+    });
     oldest = [...oldest, ...unread].sort((a, b) => a.modifiedMs - b.modifiedMs)
       .slice(0, objectsListedMax);
   }
+  lake.report(leftovers);
   return oldest;
 }
 
@@ -216,6 +243,7 @@ async function* recordsOf(
     options.record_type,
     { name },
     stage,
+    reading.lake.columnsOf(object.key),
   );
   const cursorAt = cursor.textsIn(version);
   const steps = stepsOf(reading, fetched, records);
@@ -246,6 +274,7 @@ async function* stepsOf(
   const format = binaryNameOf(first, key, options) ?? options.format ??
     inputFormat(formatOfName(key));
   if (!isBinary(format)) {
+    await records.describeFolders(format);
     return yield* readWholeFile(
       new RowReader(format, options, records, from),
       (byte) => byte === 0 ? first : rangeOf(reading, object, byte),
@@ -312,7 +341,7 @@ function objectsLag(
       for await (const page of bucket.list(prefix, signal)) {
         for (const object of page) {
           const { key, size } = object;
-          if (!key.endsWith(suffix)) continue;
+          if (!isChosen(object, options)) continue;
           end += size;
           if (!cursor.see(object)) continue;
           amount += bytesAfter(cursor.startOf(versionOf(object)), key, size);
