@@ -4,6 +4,7 @@ import { Faults } from "../records/pipeline/faults.ts";
 import type { ConnectorSettings } from "../records/pipeline/types.ts";
 import { connectorNamed, connectors, specOf } from "./builtin/connectors.ts";
 import { namesOf } from "./definition.ts";
+import { checkPlaceholders } from "./names/placeholder_checks.ts";
 import { unknownName } from "./option.ts";
 import { withAssumedNumbers } from "./references/number_references.ts";
 import { type Secrets, withSecrets } from "./references/secret_references.ts";
@@ -49,6 +50,10 @@ export function readOptions(
     );
   }
   const { read, type } = spec.options;
+  const before = faults.count;
+  // Earlier releases took such texts as they are, and their pipelines must go on.
+  if (!faults.isStored) checkPlaceholders(value, type, at, faults);
+  if (faults.count > before) return undefined;
   return read(withAssumedNumbers(value, type), at, faults);
 }
 
@@ -57,7 +62,7 @@ export function resolvedOptions(
   connector: NamedConnector,
   secrets?: Secrets,
 ): unknown {
-  const faults = new Faults();
+  const faults = new Faults(true);
   const options = readOptions(connector, "connector", faults, secrets);
   if (faults.none && connector.lookup) {
     checkKeyFields(connector.lookup.keyFields, options, "lookup", faults);

@@ -21,6 +21,8 @@ export interface Option<T> {
 export type OptionType = Shape & {
   /** The command level from which routers know this value. See `since`. */
   readonly levelOf?: (value: unknown) => number;
+  /** The placeholders that a text can have: those of a record, or these. @default none */
+  readonly placeholders?: "record" | readonly string[];
 };
 
 type Shape =

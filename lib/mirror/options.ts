@@ -2,6 +2,7 @@
 import type { MessageInit } from "../../proto/codec.ts";
 import type { BatchPolicy } from "../../proto/messages/router.ts";
 import type { TableName } from "../connector/contract.ts";
+import { filledIn } from "../connector/names/template.ts";
 import {
   type Field,
   flag,
@@ -30,8 +31,6 @@ export const mirrorBatch: MessageInit<BatchPolicy> = {
   maxBytes: mirrorBatchBytes,
 };
 
-const placeholder = /\{\{(schema|table)\}\}/g;
-
 export function isMirror(options: unknown): boolean {
   return (options as Partial<MirrorOptions> | undefined)?.mirror === true;
 }
@@ -57,7 +56,8 @@ export function mirrorConflict(
   }
   const unused = Object.keys(plain).find((each) => plain[each]);
   if (unused) return `has "${unused}", which a mirror does not use: remove it`;
-  return /(?<!\$)\{(?![^{}]*:)/.test(template.replace(placeholder, ""))
+  const rest = targetName(template, { schema: "", name: "" });
+  return /(?<!\$)\{(?![^{}]*:)/.test(rest)
     ? `has the "${name}" ${
       JSON.stringify(template)
     }, but the only placeholders are {{schema}} and {{table}}`
@@ -69,8 +69,8 @@ export function targetName(
   template: string,
   { schema, name }: TableName,
 ): string {
-  return template.replace(
-    placeholder,
-    (_, part) => part === "schema" ? schema : name,
+  return filledIn(
+    template,
+    (part) => part === "schema" ? schema : part === "table" ? name : undefined,
   );
 }

@@ -51,7 +51,7 @@ export class Plan {
   }
 
   get reading(): Reading {
-    return this.#reading ??= readingOf(this.config);
+    return this.#reading ??= readingOf(this.config, !this.#written);
   }
 
   get stages(): readonly PlannedStage[] {

@@ -32,8 +32,8 @@ export interface PlannedStage {
   readonly facts: Facts;
 }
 
-export function readingOf(config: PipelineConfig): Reading {
-  const faults = new Faults(), bufferFaults = new Faults();
+export function readingOf(config: PipelineConfig, isStored = false): Reading {
+  const faults = new Faults(isStored), bufferFaults = new Faults(isStored);
   return {
     stages: config.stages.map((stage, index) =>
       readStage(config.id, stage, index, faults)

@@ -74,7 +74,10 @@ function samples(): readonly NamedConnector[] {
 }
 
 /** A release accepts these values, but gives them another meaning. */
-const misread = [/"tables":\["[^"]*\*/];
+const misread = [
+  /"tables":\["[^"]*\*/,
+  /"(table|path|folder|subject)":"[^"]*\{\{/,
+];
 
 /** The fields of a pipeline's messages, as `Stage.own_keys`. */
 function fieldsOf(root: typeof schema): ReadonlySet<string> {

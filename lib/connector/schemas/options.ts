@@ -6,6 +6,7 @@ import {
   clientConflict,
   clientFields,
 } from "../http/http_options.ts";
+import { hasPlaceholder } from "../names/template.ts";
 import {
   choice,
   group,
@@ -150,4 +151,15 @@ export function withSchemaUses(
     hosts: registry ? [...hosts, hostOf(registry.url)] : hosts,
     paths: [...paths, ...files],
   };
+}
+
+/** The default subjects of a registry begin with the name in the option `name`, so they need one name. */
+export function subjectConflict(
+  [name, template]: readonly [string, string],
+  { registry, value_schema, key_schema }: SchemaOptions,
+): string | undefined {
+  return registry && hasPlaceholder(template) &&
+      (!value_schema?.subject || key_schema && !key_schema.subject)
+    ? `has a placeholder in "${name}", so each schema needs a "subject"`
+    : undefined;
 }

@@ -12,12 +12,12 @@ export type Breach = string | { readonly rule: string; readonly found: string };
 /** The errors found so far. */
 export class Faults {
   readonly #found: (readonly [field: string, breach: Breach])[] = [];
-  readonly #isStored: boolean;
+  readonly isStored: boolean;
   #count = 0;
 
   /** `isStored` is true for a pipeline that was accepted before, possibly by the first release. */
   constructor(isStored = false) {
-    this.#isStored = isStored;
+    this.isStored = isStored;
   }
 
   /** True if no errors were found. */
@@ -40,7 +40,7 @@ export class Faults {
    * pipelines.
    */
   addIfNew(field: string, rule: string, found: unknown): void {
-    if (!this.#isStored) this.add(field, rule, found);
+    if (!this.isStored) this.add(field, rule, found);
   }
 
   /** Adds an error that is not about a single value. */

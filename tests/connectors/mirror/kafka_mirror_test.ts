@@ -391,7 +391,6 @@ Deno.test("kafka refuses options that do not fit a mirror, or need one", () => {
   for (
     const [given, words] of [
       [{}, 'must have "topic"'],
-      [{ topic: "a.{{table}}" }, "needs mirror: true"],
       [{ topic: "a", envelope: "debezium" }, "needs mirror: true"],
       [{ mirror: true, key: "json.id" }, "which a mirror does not use"],
       [{ mirror: true, topic: "{{date}}" }, "the only placeholders are"],

@@ -1,6 +1,7 @@
 /** The situations that every sink must pass. A new entry runs for all sinks. */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { connectorNamed } from "../../../lib/connector/builtin/connectors.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
@@ -171,6 +172,41 @@ export const sinkSituations = {
     const letters = await trial.takeDeadLetters();
     assertEquals(letters.map(({ record }) => textOf(record!.key)), ["7"]);
     assertMatch(letters[0]!.errorMessage, /is a delete \(a tombstone/);
+  },
+
+  /** The records give one letter of the target's name. A sink without such an option refuses a placeholder. */
+  async placeholders(trial, target): Promise<void> {
+    const { fields } = connectorNamed(trial.connector)!.sink!.options.type;
+    const given = target.options as Readonly<globalThis.Record<string, string>>;
+    const takers = Object.keys(fields)
+      .filter((name) => fields[name]!.type.placeholders);
+    const option = takers.find((name) => given[name]) ?? takers[0] ??
+      Object.keys(fields).find((name) => fields[name]!.type.kind === "text");
+    if (option === undefined) return;
+    const [, start, letter, end] = /^(.*?)(\w)([^/]*)$/
+      .exec(given[option] ?? "a")!;
+    const apply = (placeholder: string) =>
+      trial.apply({ ...given, [option]: start + placeholder + end }, { batch });
+    await assertRejects(() => apply("{{letter}}"), Error, "found {{letter}}");
+    if (takers.length === 0) return;
+    // The default subject of a registry is made of the name.
+    if (given["registry"]) {
+      return void await assertRejects(
+        () => apply("{{key}}"),
+        Error,
+        '"subject"',
+      );
+    }
+    await apply("{{metadata.letter}}");
+    const rows = rowsTo(80), metadata = { letter: letter! };
+    await trial.push(
+      recordsOf(target, rows)
+        .map((record, at) => at === 17 ? record : { ...record, metadata }),
+    );
+    await assertStored(trial, target, rows.toSpliced(17, 1));
+    const letters = await trial.takeDeadLetters();
+    assertEquals(letters.length, 1);
+    assertMatch(letters[0]!.errorMessage, /needs "metadata.letter"/);
   },
 
   async "hidden secrets"(trial, target): Promise<void> {

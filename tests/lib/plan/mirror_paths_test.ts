@@ -40,7 +40,7 @@ Deno.test("a mirror is refused unless it gets every change of one source in orde
       [{ edges: "in -> mask -> out, in -> out" }, "one chain of edges"],
       [{ edges: `${condition}, mask -> out` }, "drop rows in a function"],
       [{ top: buffer("") }, "partitions must be 1"],
-      [{ sink: 'table: "{schema}.a"' }, "the only placeholders"],
+      [{ sink: 'table: "{schema}.a"' }, "in double braces"],
       [{ sink: 'table: "{{table}}"' }, "without a schema"],
       [{ sink: "on_conflict: update" }, "a mirror does not use"],
     ] as const

@@ -8,6 +8,7 @@ import {
   clientFields,
   compressionField,
 } from "../../http/http_options.ts";
+import { nameOption } from "../../names/name_option.ts";
 import {
   choice,
   group,
@@ -37,8 +38,8 @@ const options = group({
     default: "default",
   }),
   table: optional(
-    text(),
-    "An existing table. For a mirror, a template for the name of each copy.",
+    nameOption(text(), /schema|table/),
+    "An existing table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`.",
     { unset: "required; for a mirror `{{schema}}_{{table}}`", readAs: "" },
   ),
   ...mirrorFields,

@@ -9,6 +9,8 @@ import type {
   WriteCall,
 } from "../../contract.ts";
 import { digest } from "../../digest.ts";
+import { withTargets } from "../../names/target_writer.ts";
+import { interleaved } from "../../names/template.ts";
 import {
   repeatingBeforeHalving,
   unknownFault,
@@ -35,7 +37,7 @@ import {
 import type { Dialect } from "./value_checks.ts";
 import { rehearsalsOf } from "./views.ts";
 
-export const driver: SinkDriver<ClickHouseOptions> = {
+const oneTable: SinkDriver<ClickHouseOptions> = {
   async check(options) {
     using server = new ClickHouse(options);
     const table = await describeTable(server, options);
@@ -60,6 +62,25 @@ export const driver: SinkDriver<ClickHouseOptions> = {
     };
   },
 };
+
+export const driver: SinkDriver<ClickHouseOptions> = withTargets(oneTable, {
+  naming: {
+    noun: "table",
+    compose: interleaved,
+    // The server reads escapes in a parameter, so these characters could name another table.
+    brokenRule: (name) =>
+      /[\\\p{Cc}]/u.test(name)
+        ? "must have a name without a backslash or a control character"
+        : undefined,
+    identity: (name) => name,
+  },
+  template: ({ table }) => table,
+  optionsFor: (options, table) => ({ ...options, table }),
+  async checkServer(options) {
+    using server = new ClickHouse(options);
+    await server.select("SHOW TABLES FROM {database:Identifier} LIMIT 0");
+  },
+});
 
 class Inserts {
   readonly #server: ClickHouse;

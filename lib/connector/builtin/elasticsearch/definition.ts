@@ -8,6 +8,8 @@ import {
   clientFields,
   compressionField,
 } from "../../http/http_options.ts";
+import { nameOption, templateText } from "../../names/name_option.ts";
+import { hasPlaceholder } from "../../names/template.ts";
 import {
   choice,
   group,
@@ -16,7 +18,7 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
-import { datedName } from "../../sink/dated_name.ts";
+import { indexRule, isIndex } from "./index_names.ts";
 
 const options = group({
   ...clientFields({
@@ -26,12 +28,8 @@ const options = group({
   ...basicLoginFields,
   compression: compressionField("gzip"),
   index: optional(
-    datedName(
-      'must be the name of an index in lower case, such as "orders"',
-      (name) => /^(?![-_+]|\.+$)[^\sA-Z\\/*?"<>|,#:]+$/.test(name),
-      ["schema", "table"],
-    ),
-    "An index, alias or data stream. `{{date}}` and `{{hour}}` are the record's event time in UTC, or else its time of ingestion. For a mirror, a template for the name of each index.",
+    nameOption(templateText(indexRule, isIndex), /date|hour|schema|table/),
+    "An index, alias or data stream. It can have [placeholders](../connectors.md#placeholders): `logs-{{date}}`.",
     { unset: "required; for a mirror `{{schema}}.{{table}}`", readAs: "" },
   ),
   ...mirrorFields,
@@ -64,13 +62,10 @@ const options = group({
   if (conflict || mirror) return conflict;
   if (index === "") return 'must have "index", or mirror: true';
   if (
-    tombstones && (!id || on_conflict === "nothing" || index.includes("{{"))
+    tombstones && (!id || on_conflict === "nothing" || hasPlaceholder(index))
   ) {
     return 'has tombstones: delete, which needs "id", on_conflict: replace, and an "index" without a placeholder';
   }
-  return /\{\{(schema|table)\}\}/.test(index)
-    ? 'has {{schema}} or {{table}} in "index", which needs mirror: true'
-    : undefined;
 });
 
 export type ElasticsearchOptions = ValueOf<typeof options>;

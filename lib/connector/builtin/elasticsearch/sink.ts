@@ -18,18 +18,21 @@ import {
   textOf,
 } from "../../http/http_answer.ts";
 import { HttpClient, urlBelow } from "../../http/http_client.ts";
-import { namesFor, timePlaceholder } from "../../sink/dated_name.ts";
+import { namesFor } from "../../names/record_names.ts";
+import { isRecordTime } from "../../names/record_values.ts";
+import { filledIn, templateOf } from "../../names/template.ts";
 import { type Encode, writeEncoded } from "../../sink/write_encoded.ts";
 import { deletedKey } from "../../sql/tombstones.ts";
 import { type Action, bulkFailures, itemsOf } from "./bulk_answer.ts";
 import type { ElasticsearchOptions } from "./definition.ts";
+import { indexNaming } from "./index_names.ts";
 import { documentIdBytesMax } from "./limits.ts";
 
 export const driver: SinkDriver<ElasticsearchOptions> = {
   async check(options) {
     using client = new HttpClient(options, options.compression);
     const { url, index } = options;
-    const name = encodeURIComponent(index.replace(timePlaceholder, "*"));
+    const name = encodeURIComponent(filledIn(index, () => "*"));
     const answer = await client.send(
       urlBelow(url, `${name}/_settings/index.uuid`),
     );
@@ -97,10 +100,13 @@ function repeatWarning(
   i: number,
   stored: string | undefined,
 ): string | undefined {
-  if (stored !== undefined && stored !== namesFor(index)(batch, i)) {
+  if (
+    stored !== undefined && stored !== namesFor(index, indexNaming)(batch, i)
+  ) {
     return "A repeated record can be in two indexes, if a rollover comes before the repeat. Drop repeats by _id in queries, or name the index with {{date}}";
   }
-  return index.includes("{{") && batch.eventTime(i) === undefined
+  return templateOf(index).names.some(isRecordTime) &&
+      batch.eventTime(i) === undefined
     ? "A repeated record can be in two indexes, because its time of ingestion names the index. Give the records an event time"
     : undefined;
 }
@@ -118,7 +124,7 @@ function documentEncoder(
   options: ElasticsearchOptions,
   action: Action,
 ): Encode {
-  const { index, id } = options, indexOf = namesFor(index);
+  const { index, id } = options, indexOf = namesFor(index, indexNaming);
   const start = `{"${action}":{"_index":`;
   const document = id?.jsonPath?.join(".") === "_id"
     ? lineWithoutId()

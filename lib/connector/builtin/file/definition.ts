@@ -31,6 +31,8 @@ import {
 } from "../../files/format_options.ts";
 import { mergeConflict, mergeField } from "../../files/merge_option.ts";
 import { partitionField } from "../../files/partitions.ts";
+import { nameOption } from "../../names/name_option.ts";
+import { filledIn, hasPlaceholder } from "../../names/template.ts";
 import {
   choice,
   duration,
@@ -174,14 +176,20 @@ export const fileSource: Spec<FileSourceOptions> = {
   words: wordsBy([/^file:(\S*)(.*)$/, filesWords]),
 };
 
+const sinkPath = nameOption(text(
+  "must be a path without .. after a placeholder",
+  (path) =>
+    path !== "" && !/\0.*\/\.\.(\/|$)/s.test(filledIn(path, () => "\0")),
+));
+
 const sinkOptions = group({
   folder: optional(
-    text(),
-    "Each batch becomes a new file in this folder. Set either `folder` or `path`.",
+    sinkPath,
+    "Each batch becomes a new file in this folder. Set either `folder` or `path`. Both can have [placeholders](../connectors.md#placeholders).",
   ),
   path: optional(
     // Earlier routers would append plain text to a compressed file.
-    since(3, text(), /\.(gz|zstd?)$/i),
+    since(3, sinkPath, /\.(gz|zstd?)$/i),
     "Each batch is appended to this file, which may be rotated.",
   ),
   format: optional(
@@ -204,6 +212,10 @@ const sinkOptions = group({
     const name = options.gzip ? "gzip" : "compression";
     return `has "${name}", which needs "folder"; a "path" is compressed if it ends with ".gz" or ".zst"`;
   }
+  // After a crash, no router would know in which folders a merge was running.
+  if (options.merge && hasPlaceholder(options.folder ?? "")) {
+    return 'has "merge", which needs a "folder" without placeholders: use "partition_by"';
+  }
   if (options.partition_by && options.path) {
     return 'has "partition_by", which needs "folder"';
   }
@@ -218,7 +230,7 @@ export type FileSinkOptions = ValueOf<typeof sinkOptions>;
 
 export const fileSink: Spec<FileSinkOptions> = {
   options: sinkOptions,
-  load: driverAt(new URL("./sink.ts", import.meta.url)),
+  load: driverAt(new URL("./sink_driver.ts", import.meta.url)),
   facts: sinkFacts,
 };
 

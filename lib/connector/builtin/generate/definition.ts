@@ -1,20 +1,34 @@
 /** Defines `generate`. */
 import { wordsBy } from "../../cursor/words.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
-import { group, integer, optional, text, type ValueOf } from "../../option.ts";
+import { filledIn, templateOf } from "../../names/template.ts";
+import {
+  group,
+  integer,
+  optional,
+  since,
+  text,
+  type ValueOf,
+} from "../../option.ts";
 
-export const placeholder = /\{\{(\w+)\}\}/g;
 const placeholders = ["n", "time", "uuid", "random"] as const;
 export type Placeholder = typeof placeholders[number];
 
-const template = text(
+// The check of a pipeline file cannot see into a reference, so the option has the rule too.
+const payload = text(
   `must be a text whose placeholders are ${
     placeholders.map((name) => `{{${name}}}`).join(", ")
   }`,
   (text) =>
-    [...text.matchAll(placeholder)].every(([, name]) =>
-      placeholders.includes(name as Placeholder)
+    templateOf(text).names.every((name) =>
+      /\W|^$/.test(name) || placeholders.includes(name as Placeholder)
     ),
+);
+// Earlier routers leave a placeholder with spaces as it is.
+const template = since(
+  4,
+  { ...payload, type: { ...payload.type, placeholders } },
+  /\{\{(\s+\w+\s*|\w+\s+)\}\}/,
 );
 
 const options = group({
@@ -45,7 +59,7 @@ export const generateSource: Spec<GenerateOptions> = {
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: ({ count, template }) => ({
-    gives: isJson(template.replace(placeholder, "1")) ? "data" : "text",
+    gives: isJson(filledIn(template, () => "1")) ? "data" : "text",
     endless: count === Infinity ? 'it has no "count"' : undefined,
   }),
   words: wordsBy([/^generate:(\d+)$/, (count) => `after record ${count}`]),

@@ -1,5 +1,6 @@
 /** Makes records from a template at a steady rate. The cursor counts them. */
 import { systemClock } from "../../../base/clock.ts";
+import { ownEntry } from "../../../base/own_entry.ts";
 import { pause } from "../../../base/pause.ts";
 import { systemRandom } from "../../../base/random.ts";
 import { BatchBuilder, sharedFields } from "../../../data/batch_builder.ts";
@@ -10,13 +11,10 @@ import type {
   SourceDriver,
   StageName,
 } from "../../contract.ts";
+import { filledIn } from "../../names/template.ts";
 import { ended } from "../../source/ended.ts";
 import { sourceKey } from "../../source/source_key.ts";
-import {
-  type GenerateOptions,
-  type Placeholder,
-  placeholder,
-} from "./definition.ts";
+import type { GenerateOptions, Placeholder } from "./definition.ts";
 
 export const driver: SourceDriver<GenerateOptions> = {
   open: (options, stage) => ({
@@ -72,8 +70,5 @@ const values: Record<Placeholder, (n: number) => string> = {
 };
 
 function filled(template: string, n: number): string {
-  return template.replace(
-    placeholder,
-    (_, name: Placeholder) => values[name](n),
-  );
+  return filledIn(template, (name) => ownEntry(values, name)?.(n));
 }

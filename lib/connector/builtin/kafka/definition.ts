@@ -1,7 +1,7 @@
 /** Defines `kafka`. */
 import { readTimestamp } from "../../../../proto/time_text.ts";
 import { msOf } from "../../../base/wire_time.ts";
-import { fieldNamed, type RecordField } from "../../../data/field.ts";
+import { plainFieldNames } from "../../../data/field.ts";
 import { mirrorConflict, mirrorFields } from "../../../mirror/options.ts";
 import type { Breach } from "../../../records/pipeline/faults.ts";
 import { plural, wordsBy } from "../../cursor/words.ts";
@@ -16,6 +16,17 @@ import {
 } from "../../login/aws_options.ts";
 import { oauthField, oauthHosts } from "../../login/oauth_option.ts";
 import { tls } from "../../login/tls_option.ts";
+import {
+  mirrorPlaceholders,
+  nameOption,
+  templateText,
+} from "../../names/name_option.ts";
+import {
+  isRecordTemplate,
+  type NameOf,
+  namesFor,
+} from "../../names/record_names.ts";
+import { hasPlaceholder } from "../../names/template.ts";
 import {
   address,
   choice,
@@ -37,17 +48,11 @@ import {
   keyedSchemaFields,
   schemaConflict,
   type SchemaOptions,
+  subjectConflict,
   withSchemaUses,
 } from "../../schemas/options.ts";
 import { deleteRule, messageTime } from "./message_options.ts";
-import {
-  isTemplate,
-  isTopic,
-  placeholdersIn,
-  readsTopic,
-  topicField,
-  topicRule,
-} from "./topic_names.ts";
+import { isTopic, readsTopic, topicNaming, topicRule } from "./topic_names.ts";
 
 const pattern = text(
   'must be a topic, or a pattern such as "orders.*"',
@@ -157,11 +162,21 @@ const sourceOptions = group({
     : loginConflict(options) ?? schemaConflict(options);
 });
 
+/** Routers of level 3 know the parts of a record, but not its time. */
+const earlierPlaceholders = new RegExp(
+  `(json|metadata)\\.[^{}]*[^{}\\s]|${
+    [...plainFieldNames, ...mirrorPlaceholders].join("|")
+  }`,
+);
+
 const givenSinkOptions = group({
   ...cluster,
   topic: optional(
-    since(3, text(topicRule, isTemplate), /\{\{/),
-    "The name of the topic, or a template such as `shop.{{json.kind}}`.",
+    nameOption(
+      since(3, templateText(topicRule, isTopic), /\{\{/),
+      earlierPlaceholders,
+    ),
+    "The topic. It can have [placeholders](../connectors.md#placeholders): `shop.{{json.kind}}`.",
     { unset: "required; for a mirror `{{schema}}.{{table}}`", readAs: "" },
   ),
   key: optional(
@@ -213,7 +228,7 @@ const givenSinkOptions = group({
   if (conflict || mirror) return conflict ?? avroMirrorConflict(options);
   if (topic === "") return 'must have "topic", or mirror: true';
   if (envelope !== "none") return 'has "envelope", which needs mirror: true';
-  return topic.includes("{{") ? templateConflict(topic, options) : undefined;
+  return subjectConflict(["topic", topic], options);
 });
 
 /** A schema changes the payload. The host lets each option that is a function read the record before that. */
@@ -221,28 +236,10 @@ const sinkOptions: Group<SinkOptions> = {
   type: givenSinkOptions.type,
   read: (value, path, faults) => {
     const options = givenSinkOptions.read(value, path, faults);
-    return options && { ...options, topicOf: topicField(options.topic ?? "") };
+    if (!isRecordTemplate(options?.topic ?? "")) return options;
+    return { ...options, topicOf: namesFor(options.topic, topicNaming) };
   },
 };
-
-function templateConflict(
-  topic: string,
-  { registry, value_schema, key_schema }: SchemaOptions,
-): Breach | undefined {
-  const wrong = placeholdersIn(topic).find((name) => !fieldNamed(name));
-  if (wrong === "schema" || wrong === "table") {
-    return `has {{${wrong}}} in "topic", which needs mirror: true`;
-  }
-  if (wrong !== undefined) {
-    const rule =
-      'must have parts of the record in "topic", such as {{json.kind}} or {{metadata.kafka.topic}}';
-    return { rule, found: `{{${wrong}}}` };
-  }
-  return registry &&
-      (!value_schema?.subject || key_schema && !key_schema.subject)
-    ? 'has a template as "topic", so each schema needs a "subject"'
-    : undefined;
-}
 
 function avroMirrorConflict(
   { registry, key_schema = {}, envelope }: SchemaOptions & { envelope: string },
@@ -258,7 +255,7 @@ function avroMirrorConflict(
 export type SourceOptions = ValueOf<typeof sourceOptions>;
 export type SinkOptions = ValueOf<typeof givenSinkOptions> & {
   /** Set if `topic` has parts of the record. */
-  readonly topicOf?: RecordField | undefined;
+  readonly topicOf?: NameOf;
 };
 export type TopicOptions = ValuesOf<typeof cluster> & {
   /** The topic that errors name. */
@@ -325,7 +322,7 @@ function uses(options: TopicOptions & SchemaOptions): Uses {
 function loopWith(source: SourceOptions, topic: string): Loop | false {
   if (topic === "{{metadata.kafka.topic}}") return loopBy("topic", topic);
   if (!readsTopic(source, topic)) return false;
-  const isCertain = !topic.includes("{{");
+  const isCertain = !hasPlaceholder(topic);
   return source.topics
     ? { wayOut: 'add the topics of the sink to "exclude"', isCertain }
     : loopBy("topic", topic, isCertain);

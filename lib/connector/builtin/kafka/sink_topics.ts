@@ -55,7 +55,7 @@ export class SinkTopics {
     const byName = new Map<string, number[]>();
     for (let i = 0; i < batch.count; i++) {
       try {
-        const name = topicOf(batch, i) as string;
+        const name = topicOf(batch, i);
         if (!byName.get(name)?.push(i)) byName.set(name, [i]);
       } catch (error) {
         refuse(i, encodingFault(error));

@@ -4,8 +4,19 @@ import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import { recordField } from "../../field_option.ts";
 import { loginConflict, loginFields } from "../../login/login_option.ts";
 import { tls } from "../../login/tls_option.ts";
+import { nameOption } from "../../names/name_option.ts";
+import {
+  isRecordTemplate,
+  type NameOf,
+  namesFor,
+  type Naming,
+  percentEscape,
+} from "../../names/record_names.ts";
+import { recordValue } from "../../names/record_values.ts";
+import { filledIn, interleaved } from "../../names/template.ts";
 import {
   address,
+  type Group,
   group,
   list,
   optional,
@@ -18,6 +29,7 @@ import {
 import {
   schemaConflict,
   schemaFields,
+  subjectConflict,
   withSchemaUses,
 } from "../../schemas/options.ts";
 import { natsSubjectCharsMax } from "./limits.ts";
@@ -84,25 +96,58 @@ const sourceOptions = group({
   ...schemaFields,
 }, (options) => connectionConflict(options) ?? schemaConflict(options));
 
-const sinkOptions = group({
-  ...connectionFields,
-  subject: required(
-    text(subjectRule, isSubject),
-    "The subject of the messages. A stream must have it.",
-  ),
-  subject_suffix: optional(
-    recordField,
-    "Follows `subject` after a dot: `type`, `json.country`.",
-  ),
-  ...schemaFields,
-}, (options) => connectionConflict(options) ?? schemaConflict(options));
+const givenSinkOptions = group(
+  {
+    ...connectionFields,
+    subject: required(
+      nameOption(
+        text(subjectRule, (subject) => isSubject(filledIn(subject, () => "0"))),
+      ),
+      "The subject of the messages, which can have [placeholders](../connectors.md#placeholders). A stream must have it.",
+    ),
+    subject_suffix: optional(
+      recordField,
+      "Follows `subject` after a dot: `type`, `json.country`.",
+    ),
+    ...schemaFields,
+  },
+  (options) =>
+    connectionConflict(options) ?? schemaConflict(options) ??
+      subjectConflict(["subject", options.subject], options),
+);
+
+/** A schema changes the payload. The host lets each option that is a function read the record before that. */
+const sinkOptions: Group<NatsSinkOptions> = {
+  type: givenSinkOptions.type,
+  read: (value, path, faults) => {
+    const options = givenSinkOptions.read(value, path, faults);
+    if (!isRecordTemplate(options?.subject ?? "")) return options;
+    return { ...options, subjectOf: namesFor(options.subject, subjectNaming) };
+  },
+};
+
+/** A value stays inside one token, and cannot begin a subject of the server, such as `$JS`. */
+const subjectNaming: Naming = {
+  noun: "subject",
+  compose: (texts, values) =>
+    interleaved(
+      texts,
+      values.map((value) => value.replace(/[%.]|^\$/g, percentEscape)),
+    ),
+  brokenRule: (name) => isSubject(name) ? undefined : subjectRule,
+};
 
 export type NatsSourceOptions = ValueOf<typeof sourceOptions>;
-export type NatsSinkOptions = ValueOf<typeof sinkOptions>;
+export type NatsSinkOptions = ValueOf<typeof givenSinkOptions> & {
+  /** Set if `subject` has parts of the record. */
+  readonly subjectOf?: NameOf;
+};
 
 /** Matches all subjects that a sink writes. */
 export function filterOf({ subject, subject_suffix }: NatsSinkOptions): string {
-  return subject_suffix ? `${subject}.>` : subject;
+  const filter = filledIn(subject, (name) => recordValue(name) && "*")
+    .replace(/[^.]*\*[^.]*/g, "*");
+  return subject_suffix ? `${filter}.>` : filter;
 }
 
 /** Only the server knows the subjects of a stream, so the driver finds a loop. */

@@ -159,7 +159,9 @@ async function publishAll(
   if (outages.length < messages.length) return failures;
   // A subject that no stream has looks like an outage, but no retry would help.
   const { subject: first } = messages[0]!;
-  if (options.subject_suffix && await isOutsideStreams(nats, first, options)) {
+  if (
+    hasManySubjects(options) && await isOutsideStreams(nats, first, options)
+  ) {
     const error = refusal(`no stream has the subject ${quote(first)}`);
     return messages.map(({ i, subject }) =>
       failureAt(i, subject === first ? error : undefined)
@@ -170,7 +172,7 @@ async function publishAll(
 
 /** A right or a limit can apply to one subject only. Other records then show who is at fault. */
 function faultOf(error: unknown, options: NatsSinkOptions): unknown {
-  const denied = options.subject_suffix && deniedSubject(error);
+  const denied = hasManySubjects(options) && deniedSubject(error);
   if (denied) {
     return new ConveyorError(unknownFault, missingRight(denied).message);
   }
@@ -225,11 +227,17 @@ function isRecordFault(error: unknown): boolean {
     error instanceof Error && error.name === "InvalidArgumentError";
 }
 
+function hasManySubjects(options: NatsSinkOptions): boolean {
+  return Boolean(options.subjectOf ?? options.subject_suffix);
+}
+
 function subjectOf(
   batch: BatchView,
   i: number,
-  { subject, subject_suffix: suffix }: NatsSinkOptions,
+  options: NatsSinkOptions,
 ): string {
+  const { subject_suffix: suffix } = options;
+  const subject = options.subjectOf?.(batch, i) ?? options.subject;
   if (!suffix) return subject;
   const whole = `${subject}.${fieldText(suffix(batch, i)) ?? ""}`;
   if (isSubject(whole)) return whole;

@@ -6,6 +6,7 @@ import { wordsBy } from "../../cursor/words.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import type { Uses } from "../../facts.ts";
 import { tls } from "../../login/tls_option.ts";
+import { nameOption } from "../../names/name_option.ts";
 import {
   flag,
   group,
@@ -53,8 +54,8 @@ const sinkOptions = group(
   {
     ...server,
     table: optional(
-      text(),
-      "The table. For a mirror, a template for the name of each copy.",
+      nameOption(text(), /schema|table/),
+      "The table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`.",
       { unset: "required; for a mirror `{{schema}}.{{table}}`", readAs: "" },
     ),
     ...mirrorFields,
@@ -141,7 +142,7 @@ export type ServerOptions = Pick<SinkOptions, keyof typeof server>;
 
 export const postgresSink: Spec<SinkOptions> = {
   options: sinkOptions,
-  load: driverAt(new URL("./sink.ts", import.meta.url)),
+  load: driverAt(new URL("./sink_driver.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
   facts: (options) => {
     const { url, table, mirror } = options;

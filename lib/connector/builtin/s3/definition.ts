@@ -30,6 +30,7 @@ import {
   awsRegion,
   awsUses,
 } from "../../login/aws_options.ts";
+import { nameOption, templateText } from "../../names/name_option.ts";
 import {
   choice,
   duration,
@@ -47,7 +48,6 @@ import {
 import { serverOf } from "../../place.ts";
 import { fileSchemaField, withSchemaUses } from "../../schemas/options.ts";
 import { bulkBatch } from "../../sink/bulk_batch.ts";
-import { datedName } from "../../sink/dated_name.ts";
 import { uploadPartBytesMax, uploadPartBytesMin } from "./limits.ts";
 
 const bucketFields = {
@@ -116,8 +116,14 @@ const sinkOptions = group(
   {
     ...bucketFields,
     prefix: optional(
-      datedName('must be a text without the folders "." and ".."', fitsUrl),
-      "The start of each key. `{{date}}` and `{{hour}}` are the record's event time in UTC, or else its time of ingestion.",
+      nameOption(
+        templateText(
+          'must be a text without the folders "." and ".."',
+          fitsUrl,
+        ),
+        /date|hour/,
+      ),
+      "The start of each key. It can have [placeholders](../connectors.md#placeholders): `logs/{{date}}/`.",
       { readAs: "" },
     ),
     format: optional(

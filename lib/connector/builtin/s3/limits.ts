@@ -25,3 +25,5 @@ export const objectsSkippedMax = 1_000;
 export const mergedObjectBytesMax = 256 * 1024 * 1024;
 /** The default size of the parts of a merged object. */
 export const mergePartBytes = 8 * 1024 * 1024;
+/** Bytes of a prefix with the values of a record, so that a key has at most 1,024. A longer prefix makes a dead letter. */
+export const prefixBytesMax = 940;

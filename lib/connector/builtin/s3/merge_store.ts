@@ -6,6 +6,7 @@ import type { MergeStore } from "../../files/file_merger.ts";
 import { type Answer, answerError, textOf } from "../../http/http_answer.ts";
 import type { HttpRequest } from "../../http/http_client.ts";
 import { element, xmlText } from "../../login/aws_xml.ts";
+import { fixedStart } from "../../names/template.ts";
 import { type Bucket, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
@@ -14,7 +15,7 @@ import { abortUploads, upload, withRight } from "./upload.ts";
 
 /** The folders that all keys of a sink begin with. The paths of the store are relative to them. */
 export function rootOf({ prefix }: S3SinkOptions): string {
-  return prefix.split("{{")[0]!.replace(/[^/]*$/, "");
+  return fixedStart(prefix).replace(/[^/]*$/, "");
 }
 
 export function objectStore(

@@ -4,6 +4,7 @@
  * can begin with the same record and end elsewhere. Then the sink skips records only if the digest
  * proves that the object has them.
  */
+import { Buffer } from "node:buffer";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { isBinary } from "../../../formats/binary_format.ts";
@@ -21,10 +22,12 @@ import { digest } from "../../digest.ts";
 import type { FileMerger } from "../../files/file_merger.ts";
 import { fileCompression } from "../../files/format_options.ts";
 import { foldersOf } from "../../files/partitions.ts";
+import { pathNaming } from "../../files/path_names.ts";
 import { isTemporary } from "../../http/http_answer.ts";
 import { AwsCredentials } from "../../login/aws_credentials.ts";
+import { namesFor, type Naming } from "../../names/record_names.ts";
+import { fixedStart } from "../../names/template.ts";
 import { fileWriters } from "../../schemas/file_writer.ts";
-import { namesFor } from "../../sink/dated_name.ts";
 import { repeatingBeforeHalving } from "../../sink/unknown_fault.ts";
 import {
   type Encode,
@@ -35,7 +38,7 @@ import {
 import { Bucket, errorName, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
-import { uploadsAtOnce } from "./limits.ts";
+import { prefixBytesMax, uploadsAtOnce } from "./limits.ts";
 import { objectStore, rootOf } from "./merge_store.ts";
 import { upload } from "./upload.ts";
 
@@ -65,11 +68,20 @@ interface Target {
 const countHeader = "x-amz-meta-conveyor-records";
 const digestHeader = "x-amz-meta-conveyor-digest";
 
+const prefixNaming: Naming = {
+  ...pathNaming,
+  noun: "prefix",
+  brokenRule: (prefix, start) =>
+    Buffer.byteLength(prefix) > prefixBytesMax
+      ? `must have at most ${prefixBytesMax} bytes`
+      : pathNaming.brokenRule(prefix, start),
+};
+
 export const driver: SinkDriver<S3SinkOptions> = {
   async check(options, stage) {
     await objectFormats(options, stage);
     using bucket = new Bucket(options, new AwsCredentials(options, stage));
-    const answer = await bucket.probe(options.prefix.split("{{")[0]!);
+    const answer = await bucket.probe(fixedStart(options.prefix));
     if (answer.ok) return [];
     const error = s3Error(answer);
     // Only a merge needs the right to list.
@@ -87,7 +99,7 @@ export const driver: SinkDriver<S3SinkOptions> = {
     const merger = merging &&
       new merging.FileMerger(objectStore(bucket, options), merge, stage);
     const { partition_by: partitions } = options,
-      named = namesFor(options.prefix);
+      named = namesFor(options.prefix, prefixNaming);
     const prefixOf: typeof named = partitions
       ? (batch, i) => named(batch, i) + foldersOf(partitions, batch, i)
       : named;

@@ -3,6 +3,7 @@ import { dirname, normalize } from "node:path";
 import { mirrorFields } from "../../../mirror/options.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import type { Uses } from "../../facts.ts";
+import { nameOption } from "../../names/name_option.ts";
 import {
   group,
   optional,
@@ -26,8 +27,8 @@ const path = required(
 const sinkOptions = group({
   path,
   table: optional(
-    text(),
-    "The table. For a mirror, a template for the name of each copy.",
+    nameOption(text(), /schema|table/),
+    "The table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`.",
     { unset: "required; for a mirror `{{schema}}_{{table}}`", readAs: "" },
   ),
   ...mirrorFields,
@@ -41,7 +42,7 @@ export type SinkOptions = ValueOf<typeof sinkOptions>;
 
 export const sqliteSink: Spec<SinkOptions> = {
   options: since(3, sinkOptions),
-  load: driverAt(new URL("./sink.ts", import.meta.url)),
+  load: driverAt(new URL("./sink_driver.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/store.ts", import.meta.url)),
   facts: (options) => ({
     ...tableFacts(

@@ -23,8 +23,7 @@ Deno.test("kafka refuses options that do not fit together", () => {
     [kafkaSource, { oauth, msk_iam }, "at most one login"],
     [kafkaSource, { msk_iam }, 'needs "tls"'],
     [kafkaSink, { oauth, oauth_extensions: { auth: "x" } }, 'found "auth"'],
-    [kafkaSink, { topic: "{{table}}" }, "needs mirror: true"],
-    [kafkaSink, { topic: "{{kind}}" }, "found {{kind}}"],
+    [kafkaSink, { topic: "{{kind}}" }, 'found "{{kind}}"'],
     [kafkaSink, { topic: 7 }, "found 7"],
     [kafkaSink, { topic: "{{key}}", mirror: true }, "only placeholders"],
     [

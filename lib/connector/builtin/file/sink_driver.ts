@@ -1,0 +1,34 @@
+/** The driver of the sink: the writer of one file or folder, for each path that the records name. */
+import type { SinkDriver } from "../../contract.ts";
+import { pathNaming } from "../../files/path_names.ts";
+import { withTargets } from "../../names/target_writer.ts";
+import { filledIn } from "../../names/template.ts";
+import { type FileSinkOptions, sinkFormat } from "./definition.ts";
+import { driver as oneTarget } from "./sink.ts";
+
+const ignoresCase = ["darwin", "windows"].includes(Deno.build.os);
+
+export const driver: SinkDriver<FileSinkOptions> = withTargets(oneTarget, {
+  naming: {
+    ...pathNaming,
+    identity: (path) => ignoresCase ? path.normalize().toLowerCase() : path,
+  },
+  template,
+  optionsFor,
+  checkServer: (options, stage) =>
+    oneTarget.check!(
+      optionsFor(options, filledIn(template(options), () => "_")),
+      stage,
+    ),
+});
+
+function template({ folder, path }: FileSinkOptions): string {
+  return folder ?? path!;
+}
+
+/** A value at the end of a path does not choose the format. */
+function optionsFor(options: FileSinkOptions, name: string): FileSinkOptions {
+  return options.folder === undefined
+    ? { ...options, path: name, format: sinkFormat(options) }
+    : { ...options, folder: name };
+}

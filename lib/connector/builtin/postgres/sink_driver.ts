@@ -1,0 +1,27 @@
+/** The driver of the sink: the writer of one table, for each table that the records name. */
+import type { SinkDriver, StageContext } from "../../contract.ts";
+import { withTargets } from "../../names/target_writer.ts";
+import { filledIn } from "../../names/template.ts";
+import { withDatabase } from "./database.ts";
+import type { SinkOptions } from "./definition.ts";
+import { driver as oneTable } from "./sink.ts";
+import { tableNaming } from "./table_names.ts";
+
+export const driver: SinkDriver<SinkOptions> = withTargets(oneTable, {
+  naming: tableNaming,
+  template: ({ table }) => table,
+  optionsFor: (options, table) => ({ ...options, table }),
+  checkServer,
+});
+
+/** With `create`, a name that stands for all shows if the options and the rights allow a new table. */
+function checkServer(
+  options: SinkOptions,
+  stage: StageContext,
+): Promise<unknown> {
+  const hasOneSchema = !/\0.*\./s.test(filledIn(options.table, () => "\0"));
+  const table = filledIn(options.table, () => "_");
+  return options.create && hasOneSchema
+    ? oneTable.check!({ ...options, table }, stage)
+    : withDatabase(options, (sql) => sql`select`);
+}

@@ -1,0 +1,40 @@
+/** Options that take placeholders. */
+import { type Option, since, text } from "../option.ts";
+import { recordValue } from "./record_values.ts";
+import { filledIn } from "./template.ts";
+
+/** The placeholders of a sink with `mirror: true`. */
+export const mirrorPlaceholders: readonly string[] = ["schema", "table"];
+
+/**
+ * The name of a sink's target. Routers below level 4 know only the placeholders that match `earlier`.
+ * They refuse the others, or take them as plain text.
+ */
+export function nameOption(
+  option: Option<string>,
+  earlier?: RegExp,
+): Option<string> {
+  const later = earlier ? `(?!(${earlier.source})\\}\\})` : "";
+  return since(
+    4,
+    { ...option, type: { ...option.type, placeholders: "record" } },
+    new RegExp(`\\{\\{${later}[^{}]*\\}\\}`),
+  );
+}
+
+/** A name that must follow a rule. `holds` gets it with a digit for each placeholder. */
+export function templateText(
+  rule: string,
+  holds: (name: string) => boolean,
+): Option<string> {
+  return text(rule, (template) => {
+    const name = filledIn(
+      template,
+      (each) =>
+        mirrorPlaceholders.includes(each) || recordValue(each)
+          ? "0"
+          : undefined,
+    );
+    return !name.includes("{{") && holds(name);
+  });
+}

@@ -1,0 +1,168 @@
+/**
+ * Makes a sink with one table, file or folder write to the target that each record names. Each target
+ * gets its records in their order, from a writer of its own.
+ */
+import { systemClock } from "../../base/clock.ts";
+import {
+  Code,
+  ConveyorError,
+  hasCode,
+  messageOf,
+  quote,
+} from "../../base/errors.ts";
+import { BatchView } from "../../data/batch_view.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import type {
+  Failure,
+  SinkDriver,
+  StageContext,
+  WriteCall,
+  Writer,
+} from "../contract.ts";
+import { encodingFault, failureAt } from "../sink/write_encoded.ts";
+import { targetsTimeShare } from "./limits.ts";
+import { OpenTargets } from "./open_targets.ts";
+import {
+  isRecordTemplate,
+  type NameOf,
+  namesFor,
+  type Naming,
+} from "./record_names.ts";
+import { hasPlaceholder } from "./template.ts";
+
+export interface Targets<Options> {
+  readonly naming: Naming;
+  /** The option that names the target. */
+  template(options: Options): string;
+  /** The options of a sink that has only this target. */
+  optionsFor(options: Options, name: string): Options;
+  /** Throws if no target could be written. It is all that `apply` can check. */
+  checkServer(options: Options, stage: StageContext): Promise<unknown>;
+}
+
+export function withTargets<Options>(
+  driver: SinkDriver<Options>,
+  targets: Targets<Options>,
+): SinkDriver<Options> {
+  const isPlain = (options: Options): boolean =>
+    !isRecordTemplate(targets.template(options));
+  return {
+    ...driver,
+    async check(options, stage, ...rest) {
+      const template = targets.template(options);
+      if (!hasPlaceholder(template)) {
+        return await driver.check!(options, stage, ...rest);
+      }
+      // The check of the pipeline file cannot see into a reference.
+      if (isPlain(options)) {
+        throw new ConveyorError(
+          Code.FailedPrecondition,
+          `The ${targets.naming.noun} has an unknown placeholder, found ${
+            quote(template)
+          }`,
+        );
+      }
+      await targets.checkServer(options, stage);
+      return [];
+    },
+    async open(options, stage) {
+      if (isPlain(options)) return await driver.open(options, stage);
+      await targets.checkServer(options, stage);
+      let hasWarned = false;
+      const open = async (name: string): Promise<Writer> => {
+        const own = targets.optionsFor(options, name);
+        try {
+          const warnings = await driver.check!(own, stage);
+          // The targets of a stage are alike, so their warnings are too.
+          if (!hasWarned) warnings.forEach((text) => stage.log.warn(text));
+          hasWarned ||= warnings.length > 0;
+          return await driver.open(own, stage);
+        } catch (error) {
+          if (!hasCode(error, Code.FailedPrecondition)) throw error;
+          await targets.checkServer(options, stage);
+          throw new TargetRefusal(Code.InvalidArgument, messageOf(error));
+        }
+      };
+      const nameOf = namesFor(targets.template(options), targets.naming);
+      return targetWriter(nameOf, new OpenTargets(open));
+    },
+  };
+}
+
+/** The server works, but one target does not. Its records become dead letters, so that the others need not wait. */
+class TargetRefusal extends ConveyorError {}
+
+function targetWriter(nameOf: NameOf, writers: OpenTargets): Writer {
+  return {
+    async write(batch, call) {
+      const failures: Failure[] = [];
+      const groups = new Map<string, number[]>();
+      for (let i = 0; i < batch.count; i++) {
+        try {
+          const name = nameOf(batch, i);
+          if (!groups.get(name)?.push(i)) groups.set(name, [i]);
+        } catch (error) {
+          failures.push(failureAt(i, encodingFault(error)));
+        }
+      }
+      let hasWritten = false, hasStopped = false;
+      for (const name of writers.openFirst(groups.keys())) {
+        const indexes = groups.get(name)!;
+        const whole = (error?: Error): readonly Failure[] => [
+          { from: 0, to: indexes.length, ...error && { error } },
+        ];
+        hasStopped ||= hasWritten &&
+          timeLeftMs(call) < call.timeoutMs * targetsTimeShare;
+        const own: readonly Failure[] = hasStopped ? whole() : await writers
+          .use(name, (writer) => writeSome(writer, batch, indexes, call))
+          .catch((error) => {
+            if (error instanceof TargetRefusal) return whole(error);
+            // The stage gets the error when the target is the first of a write.
+            if (!hasWritten) throw error;
+            hasStopped = true;
+            return whole();
+          });
+        hasWritten = true;
+        for (const { from, to, error } of own) {
+          for (let n = from; n < to; n++) {
+            failures.push(failureAt(indexes[n]!, error));
+          }
+        }
+      }
+      return failures;
+    },
+    finish: (waitMs) => writers.finish(waitMs),
+    close: () => writers.close(),
+  };
+}
+
+function timeLeftMs({ deadlineMs }: WriteCall): number {
+  return Math.max(1, Math.ceil(deadlineMs - systemClock.monotonicMs()));
+}
+
+function writeSome(
+  writer: Writer,
+  batch: BatchView,
+  indexes: readonly number[],
+  call: WriteCall,
+): Promise<readonly Failure[]> {
+  // The retry of a call that has timed out may have been written already.
+  call.signal.throwIfAborted();
+  return writer.write(
+    indexes.length === batch.count ? batch : copyOf(batch, indexes),
+    { ...call, timeoutMs: timeLeftMs(call) },
+  );
+}
+
+/** The tag of a record in a RecordBatch. */
+const recordTag = 0x12;
+
+function copyOf(batch: BatchView, indexes: readonly number[]): BatchView {
+  const { starts, ends } = batch.records, out = new ByteWriter();
+  for (const i of indexes) {
+    const record = out.open(recordTag);
+    out.range(batch.view, starts[i]!, ends[i]!);
+    out.close(record);
+  }
+  return new BatchView(out.written);
+}
