@@ -292,6 +292,8 @@ export interface ReadRecords {
    * cursors, when their records are settled. So this function should not keep payloads in memory.
    */
   readonly cursorAfter: (i: number) => string;
+  /** The host announces this type before it sends the records. */
+  readonly type?: DataType;
 }
 
 export interface ReadStart {

@@ -23,6 +23,8 @@ export type OptionType = Shape & {
   readonly levelOf?: (value: unknown) => number;
   /** The placeholders that a text can have: those of a record, or these. @default none */
   readonly placeholders?: "record" | readonly string[];
+  /** True if a text can stand for the mapping. See `withShorthand`. */
+  readonly hasShorthand?: true;
 };
 
 type Shape =
@@ -180,6 +182,18 @@ export function checked<T>(
       if (faults.count === before) check(found, path, faults);
       return found;
     },
+  };
+}
+
+/** Lets a text stand for the mapping that `expand` makes of it. */
+export function withShorthand<T>(
+  { type, read }: Option<T>,
+  expand: (text: string) => object,
+): Option<T> {
+  return {
+    type: { ...type, hasShorthand: true },
+    read: (value, path, faults) =>
+      read(typeof value === "string" ? expand(value) : value, path, faults),
   };
 }
 

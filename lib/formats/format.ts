@@ -1,5 +1,6 @@
 /** The formats of files, objects and requests, with their names and their options. */
 import type { BinaryName } from "./binary_format.ts";
+import type { GivenTypes } from "./cells/given_types.ts";
 
 export const formats = ["jsonl", "csv", "tsv", "text"] as const;
 export type Format = typeof formats[number];
@@ -18,6 +19,8 @@ export interface ReadOptions {
   readonly columns?: readonly string[] | undefined;
   /** For JSON: the names that lead to the array of records, with dots between them. */
   readonly records_at?: string | undefined;
+  /** The output of a reader applies them. */
+  readonly types?: GivenTypes | undefined;
 }
 
 /** All options but `encoding` are for CSV and TSV, which need `columns`. */

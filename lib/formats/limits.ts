@@ -16,6 +16,10 @@ export const readChunkBytes = 64 * 1024;
 /** Rows, and bytes of their payloads, that are passed on together. More go into the next batch. */
 export const outputRows = 2_000;
 export const outputBytes = 512 * 1024;
+/** Bytes at the start of a file that `types: infer` looks at. A later cell of another type stays text. */
+export const typeSampleBytes = 512 * 1024;
+/** Columns of an input whose types `"*"` announces and infers. Each further cell decides by itself. */
+export const typedColumnsMax = 4_000;
 /** Levels of brackets in the format `json`. A deeper value ends like one with broken syntax. */
 export const jsonDepthMax = 100_000;
 /** Code units of a name that are compared with `records_at`. A longer name does not match. */

@@ -34,6 +34,8 @@ export interface RowOutput {
   readonly isFull: boolean;
   /** A row of CSV or TSV has `cells`, a mark of `cell_marks.ts`. */
   endRow(end: RowEnd, fault?: string, cells?: string): void;
+  /** If set, it gets the payloads of the first rows of CSV or TSV before `endRow` does. */
+  readonly sample?: ((payload: Uint8Array) => void) | undefined;
   /** Gets the type of the rows before the first row, if the file has a schema. */
   describe?(type: DataType): Promise<void> | undefined;
 }

@@ -1,6 +1,7 @@
 /** Reads the rows of one file, object or request, from its start or from a position in it. */
 import { delimiterBelow } from "./csv_title.ts";
 import { binaryFault } from "./encoding.ts";
+import { FirstRows } from "./first_rows.ts";
 import {
   DamagedFile,
   type Format,
@@ -23,6 +24,7 @@ export class RowReader {
   #rows: FormatReader;
   /** Returns another reader if the first bytes need one. */
   #probe: ((start: Uint8Array) => FormatReader | false) | undefined;
+  readonly #first: FirstRows | undefined;
   readonly #encoding: string | undefined;
   readonly #parser: LineParser | undefined;
 
@@ -37,6 +39,11 @@ export class RowReader {
       new LineRows(format, options, out, from);
     this.#encoding = options.encoding;
     this.#parser = typeof format === "string" ? undefined : format;
+    if (out.sample && typeof format === "string" && /^[ct]sv/.test(format)) {
+      const readerFor = (rows: RowOutput) =>
+        new RowReader(format, options, rows);
+      this.#first = new FirstRows(readerFor, out.sample);
+    }
     if (format === "json" || options.records_at !== undefined) {
       this.#rows = new JsonRows(options, out, from);
     } else if (format === "json or jsonl") {
@@ -57,7 +64,7 @@ export class RowReader {
 
   /** The position of the byte that `push` expects next. It never goes back. */
   get nextByte(): number {
-    return this.#rows.nextByte;
+    return Math.min(this.#rows.nextByte, this.#first?.nextByte ?? Infinity);
   }
 
   get hasUnfinishedRow(): boolean {
@@ -73,6 +80,9 @@ export class RowReader {
 
   /** Reads some of the bytes: `nextByte` says how many. The caller may then reuse their memory. */
   push(bytes: Uint8Array): void {
+    const start = this.nextByte;
+    this.#first?.push(bytes, start);
+    if (start < this.#rows.nextByte) return;
     const chunk = bytes.subarray(0, readChunkBytes);
     this.#rows = this.#probe?.(chunk) || this.#rows;
     this.#probe = undefined;

@@ -40,6 +40,7 @@ function defaultText(field: Field): string {
 }
 
 function typeText(type: OptionType): string {
+  if (type.hasShorthand) return "text or mapping";
   switch (type.kind) {
     case "text":
     case "duration":

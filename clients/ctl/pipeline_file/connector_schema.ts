@@ -81,7 +81,8 @@ function fieldSchema(field: Field): JsonSchema {
   };
 }
 
-function typeSchema(type: OptionType): JsonSchema {
+function typeSchema({ hasShorthand, ...type }: OptionType): JsonSchema {
+  if (hasShorthand) return { ...typeSchema(type), type: ["object", "string"] };
   switch (type.kind) {
     case "text":
       // Any text can refer to a secret, so it has no pattern.

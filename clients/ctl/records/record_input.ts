@@ -22,6 +22,7 @@ import {
   binaryNameOf,
   binaryNames,
 } from "../../../lib/formats/binary_format.ts";
+import { RowTyping } from "../../../lib/formats/cells/row_typing.ts";
 import { compressionOf } from "../../../lib/formats/compression.ts";
 import {
   type InputFormat,
@@ -217,11 +218,12 @@ async function* rowsOf(
 ): AsyncGenerator<readonly InputRow[]> {
   const iterator = chunks[Symbol.asyncIterator]();
   const next = async () => (await iterator.next()).value ?? none;
-  const first = await next(), unread = [first], rows = new RowList();
+  const first = await next(), unread = [first];
+  const rows = new RowList(options.types && new RowTyping(options.types));
   const binary = binaryNameOf(first, path, { format: flag });
   if (binary) {
     await iterator.return?.();
-    return yield* binaryRows(path, binary);
+    return yield* binaryRows(path, binary, rows);
   }
   if (compressionOf(first) === "zstd") {
     requireDeno("read zstd from a pipe", "conveyor push --file");
@@ -237,9 +239,10 @@ async function* rowsOf(
 async function* binaryRows(
   path: string,
   name: BinaryName,
+  rows: RowList,
 ): AsyncGenerator<readonly InputRow[]> {
   await using file = await openSeekable(path, name);
-  const rows = new RowList(), format = await binaryFormat(name);
+  const format = await binaryFormat(name);
   try {
     for await (const _ of format.read(file, rows, 0)) yield rows.take();
   } catch (error) {
@@ -295,6 +298,7 @@ function readOptions(flags: Flags, base: ReadOptions | undefined): ReadOptions {
     skip_lines: integerFlag(flags, "skip-lines", 0) ?? base?.skip_lines ?? 0,
     columns: flags.text("columns")?.split(",") ?? base?.columns,
     records_at: path ?? base?.records_at,
+    types: base?.types,
   };
 }
 

@@ -6,6 +6,8 @@ import {
   sharedFields,
 } from "../../data/batch_builder.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
+import type { GivenTypes } from "../../formats/cells/given_types.ts";
+import { RowTyping } from "../../formats/cells/row_typing.ts";
 import type { InputFormat } from "../../formats/format.ts";
 import { outputBytes, outputRows } from "../../formats/limits.ts";
 import type { Position, RowEnd, RowOutput } from "../../formats/row.ts";
@@ -13,6 +15,7 @@ import type { DataType } from "../../table/data_type.ts";
 import type { ReadRecords, StageContext } from "../contract.ts";
 import { sourceKey } from "../source/source_key.ts";
 import type { FolderColumns } from "./folder_columns.ts";
+import { warnOfMissingColumns } from "./types_option.ts";
 
 /** The key of a row is `NAME:START`, or `NAME:START:CHECKSUM`. A cursor also names other files. */
 export interface RowKeys {
@@ -25,6 +28,11 @@ export interface RowMark extends Position {
   readonly start: number;
   readonly length: number;
   readonly checksum: number;
+}
+
+interface RecordOptions {
+  readonly record_type: string;
+  readonly types?: GivenTypes | undefined;
 }
 
 const markNumbers = 5;
@@ -42,10 +50,14 @@ export class FileRecords implements RowOutput {
   #marks: number[] = [];
   #lastTaken: RowMark | undefined;
   #faults = 0;
+  readonly #typing: RowTyping | undefined;
+  readonly sample: RowOutput["sample"];
+  /** True after the first batch with a readable row. */
+  #hasCheckedColumns = false;
 
   constructor(
     file: string,
-    recordType: string,
+    { record_type: recordType, types }: RecordOptions,
     { name, checksumOf }: RowKeys,
     stage: StageContext,
     folders?: FolderColumns,
@@ -53,6 +65,8 @@ export class FileRecords implements RowOutput {
     this.#folders = folders;
     this.#file = file;
     this.#stage = stage;
+    this.#typing = types && new RowTyping(types);
+    this.sample = this.#typing?.sample;
     this.#keyStart = new ByteWriter().raw(sourceKey(stage, `${name}:`));
     this.#checksumOf = checksumOf;
     this.#fields = new NumberedFields(
@@ -81,15 +95,20 @@ export class FileRecords implements RowOutput {
     const batch = this.#batch ??= new BatchBuilder();
     const { line, start } = end;
     const { idempotencyKey: key, fields } = batch;
+    const rowStart = batch.borders[4 * batch.count + 2]!;
+    if (fault === undefined) {
+      this.#folders?.addTo(batch.payload, rowStart, fields);
+    }
+    if (this.#typing && fault === undefined) {
+      fault = this.#typing.apply(batch.payload, rowStart, cells);
+      if (fault !== undefined) fault = `line ${line} ${fault}`;
+      else if (!this.#typing.leavesCells) cells = undefined;
+    }
     const checksum = this.#checksumOf?.(end) ?? 0;
     key.range(this.#keyStart.view, 0, this.#keyStart.length).decimal(start);
     if (this.#checksumOf) key.byte(0x3a).decimal(checksum);
     if (fault === undefined) this.#fields.write(fields, line);
     else fields.raw(this.#unreadable(fault, line));
-    if (this.#folders && fault === undefined) {
-      const rowStart = batch.borders[4 * batch.count + 2]!;
-      this.#folders.addTo(batch.payload, rowStart, fields);
-    }
     if (cells !== undefined) batch.cells(cells);
     this.#mark(batch, end, checksum);
   }
@@ -120,7 +139,8 @@ export class FileRecords implements RowOutput {
   }
 
   describe(type: DataType): Promise<void> | undefined {
-    return this.#stage.types?.announce(this.#folders?.typeWith(type) ?? type);
+    const own = this.#folders?.typeWith(type) ?? type;
+    return this.#stage.types?.announce(this.#typing?.typeOver(own) ?? own);
   }
 
   /** Announces the columns of the folders, for a file without a schema. A line of text gets none. */
@@ -138,7 +158,16 @@ export class FileRecords implements RowOutput {
     if (!this.isFull) this.#marks = [];
     this.#batch = undefined;
     const cursorAfter = (i: number): string => cursorAt(markAt(marks, i), i);
-    return batch?.count ? [{ kind: "records", batch, cursorAfter }] : [];
+    if (!batch?.count) return [];
+    const type = this.#typing?.typeOver();
+    this.#checkColumns();
+    return [{ kind: "records", batch, cursorAfter, ...type && { type } }];
+  }
+
+  #checkColumns(): void {
+    if (!this.#typing?.hasRows || this.#hasCheckedColumns) return;
+    this.#hasCheckedColumns = true;
+    warnOfMissingColumns(this.#typing, this.#stage.log, { file: this.#file });
   }
 
   /** One unreadable record that stands for the rest of the file. */

@@ -21,6 +21,7 @@ import {
   text,
   type ValuesOf,
 } from "../option.ts";
+import { typesOption } from "./types_option.ts";
 
 const delimiter = text(
   "must be one character other than a quote or a line end",
@@ -79,6 +80,11 @@ export const readFields = {
     ),
     "The array of records inside a JSON document, such as `data.items`. The format is then `json`.",
     { since: 3 },
+  ),
+  types: optional(
+    typesOption,
+    "Gives records real values: `infer`, or a type for each column, such as `{ id: integer }`.",
+    { unset: "cells are text", since: 4 },
   ),
   record_type: optional(text(), "The type of all records.", {
     unset: "empty",

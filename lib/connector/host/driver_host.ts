@@ -291,6 +291,7 @@ export class DriverHost implements DriverCalls {
       store: cursorsOf(this.#router),
       gaps: gapsOf(this.#router),
       log: stage.log,
+      types: stage.types,
       admit: (batch) => this.#router.call("admit", batch),
     });
   }

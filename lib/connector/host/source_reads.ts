@@ -13,7 +13,13 @@ import type {
   SentBatch,
   SettledRanges,
 } from "../../records/pull/local_source.ts";
-import type { Listener, Reader, ReadEvent, ReadStart } from "../contract.ts";
+import type {
+  Listener,
+  PipelineTypes,
+  Reader,
+  ReadEvent,
+  ReadStart,
+} from "../contract.ts";
 import { CursorRead } from "../cursor/cursor_read.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
 import { Deliveries, notTaken } from "./deliveries.ts";
@@ -25,6 +31,7 @@ export interface SourceParts {
   readonly store: CursorStore;
   readonly gaps: SourceGaps;
   readonly log: Log;
+  readonly types?: PipelineTypes | undefined;
   readonly admit: (batch: OfRead<SentBatch>) => Promise<unknown>;
 }
 
@@ -97,6 +104,7 @@ export class SourceReads {
       for await (const event of read.items(gated, cursorsIn, signal)) {
         noteForLag(event);
         if (event.kind === "records" && event.batch.count > 0) {
+          if (event.type) await this.#parts.types?.announce(event.type);
           const first = read.ledger.add(event.batch.count, event.cursorAfter);
           await this.#send(request, event.batch, first)
             .finally(() => admitted = this.#admitted);

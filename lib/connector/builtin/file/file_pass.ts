@@ -47,7 +47,7 @@ export class FilePass {
     this.from = { ...from, partition: parts.partition };
     this.records = new FileRecords(
       path,
-      settings.record_type,
+      settings,
       keys,
       stage,
       format === "text" ? undefined : parts.folders,

@@ -245,7 +245,7 @@ class OpenBinaryFile implements SourceFile {
     const keys = { name, checksumOf: () => checksum };
     return new FileRecords(
       this.found.path,
-      options.record_type,
+      options,
       keys,
       stage,
       folders,

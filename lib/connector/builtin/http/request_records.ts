@@ -7,6 +7,7 @@ import { unreadableType } from "../../../base/unreadable_type.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import { fieldJson } from "../../../data/field.ts";
 import { JsonFlag, scanJson } from "../../../data/json_scan.ts";
+import type { CellRow } from "../../../formats/cells/row_typing.ts";
 import {
   type Format,
   isEncoding,
@@ -84,13 +85,11 @@ const formatsByType = new Map<string, Format>([
   [mediaTypes.csv, "csv"],
 ]);
 
-type BodyRow = Pick<Row, "payload" | "cells">;
-
 function rowsIn(
   body: Uint8Array,
   contentType: string,
   options: HttpSourceOptions,
-): readonly BodyRow[] {
+): readonly CellRow[] {
   // RowReader follows `records_at`, whatever the format is.
   if (options.records_at !== undefined && options.format !== "jsonl") {
     return rowsIn(body, contentType, { ...options, format: "jsonl" });
@@ -119,7 +118,7 @@ function rowsOf(
   format: ReadFormat,
   contentType: string,
   options: HttpSourceOptions,
-): readonly BodyRow[] {
+): readonly CellRow[] {
   const encoding = options.encoding ??
     /charset="?([\w-]+)/i.exec(contentType)?.[1];
   if (encoding !== undefined && !isEncoding(encoding)) {

@@ -1,12 +1,18 @@
 /** Receives webhooks. A request is answered when its records are settled. */
 import { systemClock } from "../../../base/clock.ts";
 import { asConveyorError, Code, quote } from "../../../base/errors.ts";
-import type { Deliver, Listener, SourceDriver } from "../../contract.ts";
+import type {
+  Deliver,
+  Listener,
+  SourceDriver,
+  StageContext,
+} from "../../contract.ts";
 import { requireSender } from "../../http/http_credentials.ts";
 import { HttpPort } from "../../http/http_port.ts";
 import { RefusedRequest } from "../../http/refused_request.ts";
 import type { HttpSourceOptions } from "./definition.ts";
 import { recordsOfRequest } from "./request_records.ts";
+import { RequestTyping } from "./request_typing.ts";
 import { Signatures } from "./signatures.ts";
 
 export const driver: SourceDriver<HttpSourceOptions> = {
@@ -20,9 +26,10 @@ const headersByStatus: Readonly<Record<number, HeadersInit>> = {
   503: { "retry-after": "1" },
 };
 
-function webhook(options: HttpSourceOptions): Listener {
+function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
   const port = new HttpPort(options);
   const signatures = options.signature && new Signatures(options.signature);
+  const typing = options.types && new RequestTyping(options.types, stage);
   const answer = async (request: Request, deliver: Deliver) => {
     let body: Uint8Array | undefined;
     try {
@@ -44,7 +51,7 @@ function webhook(options: HttpSourceOptions): Listener {
       if (signed?.kind === "refused") {
         throw new RefusedRequest(401, signed.reason);
       }
-      const records = recordsOfRequest(
+      const read = recordsOfRequest(
         headers,
         path,
         queryOf(url),
@@ -52,6 +59,7 @@ function webhook(options: HttpSourceOptions): Listener {
         options,
         signed?.id,
       );
+      const records = typing ? await typing.typed(read, path) : read;
       const reasons = records.length > 0 ? await deliver(records) : [];
       // Slack would show the body of the answer to its user.
       if (options.signature?.scheme === "slack" && reasons.length === 0) {

@@ -240,7 +240,7 @@ async function* recordsOf(
   const name = `${options.bucket}:${version}`;
   const records = new FileRecords(
     object.key,
-    options.record_type,
+    options,
     { name },
     stage,
     reading.lake.columnsOf(object.key),

@@ -1,0 +1,112 @@
+/** The option `types` of the sources that read files, objects and requests. */
+import type { Log } from "../../base/log.ts";
+import {
+  type ColumnRule,
+  givenType,
+  type GivenTypes,
+  otherColumns,
+  typeNames,
+} from "../../formats/cells/given_types.ts";
+import type { RowTyping } from "../../formats/cells/row_typing.ts";
+import { formatRule } from "../../formats/cells/time_format.ts";
+import {
+  checked,
+  flag,
+  group,
+  list,
+  mapping,
+  type Option,
+  optional,
+  parsed,
+  text,
+  withShorthand,
+} from "../option.ts";
+
+const typeName = parsed(
+  `must be one of ${typeNames.join(", ")}`,
+  (name) =>
+    typeof name === "string" && (name === "infer" || givenType(name))
+      ? name
+      : undefined,
+);
+
+const nullText = parsed(
+  "must be a text or a number",
+  (value) => /string|number/.test(typeof value) ? `${value}` : undefined,
+  { kind: "scalar" },
+);
+
+const column = group({
+  type: optional(typeName, "The type of the column.", { default: "infer" }),
+  format: optional(
+    text(),
+    "The form of a date or a time, such as `%d.%m.%Y`.",
+    { unset: "ISO 8601" },
+  ),
+  decimal_comma: optional(flag, "Numbers look like `1,5`.", {
+    unset: "`false`",
+  }),
+  thousands: optional(
+    parsed(
+      "must be a comma, a point, a space or an apostrophe",
+      (value) => [",", ".", " ", "'"].find((each) => each === value),
+    ),
+    "The comma, point, space or apostrophe between groups of three digits.",
+  ),
+  nulls: optional(list(nullText), "The texts that mean NULL, such as `[NA]`."),
+});
+
+export const columnFields = column.type.fields;
+
+const columns = mapping(withShorthand(column, (type) => ({ type })));
+
+/** A named column has the spelling of numbers and the `nulls` of `"*"`, unless it has its own. */
+const rules: Option<GivenTypes> = {
+  type: columns.type,
+  read(value, path, faults) {
+    const given = columns.read(value, path, faults);
+    const others = given.get(otherColumns);
+    return new Map(Array.from(given, ([name, own]) => [name, {
+      type: givenType(own?.type),
+      format: own?.format,
+      decimal_comma: own?.decimal_comma ?? others?.decimal_comma,
+      thousands: own?.thousands ?? others?.thousands,
+      nulls: own?.nulls ?? others?.nulls,
+    }]));
+  },
+};
+
+export const typesOption: Option<GivenTypes> = withShorthand(
+  checked(rules, (types, path, faults) => {
+    for (const [name, rule] of types) {
+      const [field, broken] = conflictOf(rule) ?? [];
+      if (!field) continue;
+      const place = `${path}[${JSON.stringify(name)}].${field}`;
+      faults.add(place, broken!, rule[field]);
+    }
+  }),
+  (type) => ({ [otherColumns]: type }),
+);
+
+export function warnOfMissingColumns(
+  typing: RowTyping,
+  log: Log,
+  place: { readonly file: string } | { readonly path: string },
+): void {
+  for (const column of typing.missing) {
+    log.warn(`Input lacks a column that "types" names: ${column}`, place);
+  }
+}
+
+function conflictOf(
+  { type, format, decimal_comma: hasComma, thousands }: ColumnRule,
+): ["format" | "thousands", string] | undefined {
+  if (thousands === (hasComma ? "," : ".")) {
+    return ["thousands", 'must differ from the point; see "decimal_comma"'];
+  }
+  if (format === undefined) return undefined;
+  const rule = type?.kind === "time"
+    ? formatRule(format, type.form)
+    : "needs the type date, time, timestamp or timestamptz";
+  return rule ? ["format", rule] : undefined;
+}

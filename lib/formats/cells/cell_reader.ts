@@ -1,0 +1,173 @@
+/**
+ * Reads the values of one column as a given type. It takes more spellings than inference does, such as
+ * ` 007` for 7 and `yes` for true, because the user has said what the column means.
+ */
+import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
+import { JsonFlag, scanJson } from "../../data/json_scan.ts";
+import {
+  type DataType,
+  isFloat,
+  isInteger,
+  isText,
+} from "../../table/data_type.ts";
+import { fits, stringIn } from "../../table/fitting.ts";
+import { timeDigitsMax } from "../../table/limits.ts";
+import { textIn } from "../../table/number_text.ts";
+import { writeTyped } from "../../table/typed_json.ts";
+import type { Spelling } from "./given_types.ts";
+import { type TimeReader, timeReader } from "./time_format.ts";
+
+const quote = 0x22;
+
+export class CellReader {
+  readonly #type: DataType;
+  /** What a value must be, for a message. */
+  readonly expected: string;
+  readonly #readTime: TimeReader | undefined;
+  readonly #plainNumber: ((text: string) => string | undefined) | undefined;
+  readonly #respelled = new ByteWriter();
+
+  constructor(type: DataType, rule: Spelling = {}) {
+    // A value keeps all its digits, and a sink decides what it can store.
+    this.#type = isFloat(type)
+      ? { kind: "bigDecimal" }
+      : type.kind === "time"
+      ? { ...type, digits: timeDigitsMax }
+      : type;
+    this.expected = expectedOf(type, rule);
+    if (type.kind === "time" && rule.format !== undefined) {
+      this.#readTime = timeReader(rule.format, type.form);
+    }
+    if (isNumber(type)) this.#plainNumber = numberSpelling(rule);
+  }
+
+  /** Writes a range of JSON that is not null. Returns false, and writes nothing, if the value has another type. */
+  write(
+    out: ByteWriter,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): boolean {
+    const type = this.#type, isString = bytes[start] === quote;
+    if (type.kind === "string" && !isString) {
+      out.text(JSON.stringify(textIn(bytes, start, end)));
+      return true;
+    }
+    if (type.kind === "json" && isString) {
+      return writeJsonText(out, stringIn(bytes, start, end));
+    }
+    const isPlain = !isString || !this.#plainNumber && !this.#readTime &&
+        !(type.kind === "time" && type.form !== "date");
+    if (isPlain && fits(type, bytes, start, end, true)) {
+      writeTyped(out, type, bytes, start, end);
+      return true;
+    }
+    const text = isString
+      ? stringIn(bytes, start, end).trim()
+      : textIn(bytes, start, end);
+    const plain = text && this.#plainText(text, isString);
+    if (plain === undefined) return false;
+    const made = this.#respelled;
+    made.length = 0;
+    made.text(JSON.stringify(plain));
+    if (!fits(type, made.bytes, 0, made.length, true)) return false;
+    writeTyped(out, type, made.bytes, 0, made.length);
+    return true;
+  }
+
+  #plainText(text: string, isString: boolean): string | undefined {
+    const type = this.#type;
+    if (type.kind === "time") return isoTime(this.#readTime?.(text) ?? text);
+    if (type.kind === "uuid") return text.toLowerCase();
+    if (type.kind === "boolean") {
+      if (/^(true|t|yes|y|1)$/i.test(text)) return "true";
+      return /^(false|f|no|n|0)$/i.test(text) ? "false" : undefined;
+    }
+    if (!isNumber(type)) return text;
+    const plain = isString && this.#plainNumber
+      ? this.#plainNumber(text)
+      : text;
+    // pandas writes 5.0 in a column of integers that has a NULL.
+    return plain?.replace(/^(?:\+|(-))?0*(?=\d)/, "$1")
+      .replace(isInteger(type) ? /(?<=^-?\d+)\.0*$/ : /(?<=^-?\d+)\.$/, "");
+  }
+}
+
+function isNumber(type: DataType): boolean {
+  return isInteger(type) || isFloat(type) || type.kind === "decimal" ||
+    type.kind === "bigDecimal";
+}
+
+/**
+ * Returns a function that gives a number a point and no separator of thousands. Its result is undefined
+ * for a text with a point or a separator in a wrong place. Undefined if the rule has the plain spelling.
+ */
+export function numberSpelling(
+  { decimal_comma: hasComma, thousands }: Spelling,
+): ((text: string) => string | undefined) | undefined {
+  if (!hasComma && !thousands) return undefined;
+  // Spreadsheets write a space that does not break.
+  const separator = thousands === " " ? "[ \u00a0\u202f]" : `[${thousands}]`;
+  const grouped = new RegExp(
+    `^[+-]?[1-9]\\d{0,2}(${separator}\\d{3})+(?=$|[${hasComma ? "," : "."}])`,
+  );
+  return (text) => {
+    const whole = thousands
+      ? text.replace(grouped, (digits) => digits.replace(/[^\d+-]/g, ""))
+      : text;
+    if (!hasComma) return whole;
+    return whole.includes(".") ? undefined : whole.replace(",", ".");
+  };
+}
+
+/** The spelling that `new Date` and each schema read: with `T`, seconds, and a colon in the offset. */
+export function isoTime(text: string): string {
+  if (text.length <= "2026-01-31".length) {
+    return /^\d\d:\d\d$/.test(text) ? `${text}:00` : text;
+  }
+  const parts =
+    /^(.{10})[T ](\d\d:\d\d)(:[\d.]+)?(?:(Z)|([+-]\d\d)(?::?(\d\d))?)?$/
+      .exec(text);
+  if (!parts) return text;
+  const [, date, clock, seconds = ":00", utc = "", hours, minutes] = parts;
+  const zone = hours ? `${hours}:${minutes ?? "00"}` : utc;
+  return `${date}T${clock}${seconds}${zone}`;
+}
+
+function writeJsonText(out: ByteWriter, text: string): boolean {
+  const json = new TextEncoder().encode(text.trim() || "null");
+  const flags = scanJson(viewOf(json), 0, json.length);
+  if (flags === 0) return false;
+  const hasLines = flags & JsonFlag.LineEnds;
+  out.raw(hasLines ? json.map((byte) => byte < 32 ? 32 : byte) : json);
+  return true;
+}
+
+const timeExamples = {
+  date: 'a date such as "2026-01-31"',
+  clock: 'a time such as "13:45:00"',
+  local: 'a timestamp without an offset, such as "2026-01-31 13:45:00"',
+  instant: 'a timestamp with an offset, such as "2026-01-31T13:45:00Z"',
+};
+
+function expectedOf(
+  type: DataType,
+  { format, decimal_comma: hasComma, thousands = "" }: Spelling,
+): string {
+  const example = `such as "1${thousands}234${hasComma ? "," : "."}5"`;
+  switch (type.kind) {
+    case "time":
+      return format
+        ? `a valid date or time in the format ${JSON.stringify(format)}`
+        : timeExamples[type.form];
+    case "boolean":
+      return "true or false";
+    case "decimal":
+      return `a number with at most ${type.digits} digits before the point and ${type.scale} after it`;
+    case "json":
+      return "JSON";
+    default:
+      if (isText(type)) return "a UUID";
+      return isInteger(type) ? "an integer of 64 bits" : `a number ${example}`;
+  }
+}

@@ -1,0 +1,165 @@
+/** Gives the rows of one input real values, by the option `types`. A row that is no JSON object stays as it is. */
+import { quote } from "../../base/errors.ts";
+import { nearest } from "../../base/nearest.ts";
+import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
+import { emptyCellsIn, onlyNulls } from "../../data/cell_marks.ts";
+import {
+  JsonFlag,
+  type JsonLayout,
+  JsonParts,
+  scanJson,
+} from "../../data/json_scan.ts";
+import type { DataType } from "../../table/data_type.ts";
+import { stringIn } from "../../table/fitting.ts";
+import { typedColumnsMax } from "../limits.ts";
+import { Misfit } from "../misfit.ts";
+import { type GivenTypes, otherColumns } from "./given_types.ts";
+import { TypedColumn } from "./typed_column.ts";
+
+/** A payload, and the mark of its cells if it has some. */
+export interface CellRow {
+  readonly payload: Uint8Array;
+  readonly cells?: string | undefined;
+}
+
+interface Member {
+  readonly name: string;
+  /** Undefined if no rule applies. */
+  readonly column: TypedColumn | undefined;
+}
+
+export class RowTyping {
+  /** Adds a row of cells to the sample. Undefined if no column is inferred. */
+  readonly sample: ((payload: Uint8Array) => void) | undefined;
+  /** True if the cells of some columns stay text, so that rows keep their mark. */
+  readonly leavesCells: boolean;
+  readonly #types: GivenTypes;
+  readonly #members = new Map<string, Member>();
+  /** For the fields beyond `typedColumnsMax`. */
+  readonly #further: TypedColumn | undefined;
+  readonly #parts = new JsonParts();
+  readonly #typed = new ByteWriter();
+  /** The members of the row that was scanned last. Most rows have its layout. */
+  readonly #row: Member[] = [];
+  #layout: JsonLayout | undefined;
+
+  constructor(types: GivenTypes) {
+    const others = types.get(otherColumns);
+    this.#types = types;
+    this.#further = others && new TypedColumn(others);
+    const infers = types.values().some(({ type }) => !type);
+    this.sample = infers ? (payload) => this.#sample(payload) : undefined;
+    this.leavesCells = !others;
+  }
+
+  /** The type of the rows so far. `described` is the type that the input itself has. */
+  typeOver(described?: DataType): DataType {
+    const own = described?.kind === "object" ? described : undefined;
+    const fields = new Map(own?.fields);
+    for (const name of fields.keys()) this.#named(name);
+    for (const { name, column } of this.#members.values()) {
+      if (column && column.type.kind !== "null") fields.set(name, column.type);
+    }
+    return { kind: "object", name: own?.name ?? "", fields: [...fields] };
+  }
+
+  get hasRows(): boolean {
+    return this.#members.size > 0;
+  }
+
+  /** The quoted names of the columns of `types` that no row has had, each with a hint. */
+  get missing(): readonly string[] {
+    const found = [...this.#members.keys()];
+    return [...this.#types.keys()]
+      .filter((name) => name !== otherColumns && !this.#members.has(name))
+      .map((name) => {
+        const near = nearest(name, found);
+        return quote(name) + (near ? `; did you mean ${quote(near)}?` : "");
+      });
+  }
+
+  /** Returns a copy of a row with its values. Throws a Misfit with the fault of `apply`. */
+  typed({ payload, cells }: CellRow): CellRow {
+    const out = new ByteWriter(new Uint8Array(payload.length)).raw(payload);
+    const fault = this.apply(out, 0, cells);
+    if (fault !== undefined) throw new Misfit(fault);
+    return { payload: out.written, ...this.leavesCells && cells && { cells } };
+  }
+
+  #sample(payload: Uint8Array): void {
+    if (!this.#scan(payload, viewOf(payload), 0, payload.length)) return;
+    const { count, valueStarts, valueEnds } = this.#parts;
+    for (let k = 0; k < count; k++) {
+      this.#row[k]!.column?.sample(payload, valueStarts[k]!, valueEnds[k]!);
+    }
+  }
+
+  /**
+   * Replaces the row from `start` to the end of `rows`. `cells` is its mark, if it has one. If a value
+   * does not fit, the row stays, and the result is the fault as it follows "line 7".
+   */
+  apply(rows: ByteWriter, start: number, cells?: string): string | undefined {
+    const { bytes, view, length } = rows, out = this.#typed;
+    if (!this.#scan(bytes, view, start, length)) return undefined;
+    const { count, valueStarts, valueEnds } = this.#parts;
+    let copied = start;
+    out.length = 0;
+    for (let k = 0; k < count; k++) {
+      const { name, column } = this.#row[k]!;
+      if (!column) continue;
+      const from = valueStarts[k]!, to = valueEnds[k]!;
+      out.range(view, copied, from);
+      copied = to;
+      const isEmpty = to - from === 2 && bytes[from] === 0x22;
+      try {
+        if (isEmpty && isNull(cells, name)) out.text("null");
+        else column.write(out, bytes, from, to, cells !== undefined);
+      } catch (error) {
+        if (!(error instanceof Misfit)) throw error;
+        return `does not fit "types": the column ${
+          quote(name)
+        } ${error.message}`;
+      }
+    }
+    out.range(view, copied, length);
+    rows.length = start;
+    rows.range(out.view, 0, out.length);
+    return undefined;
+  }
+
+  #scan(
+    bytes: Uint8Array,
+    view: DataView,
+    start: number,
+    end: number,
+  ): boolean {
+    const parts = this.#parts;
+    if (!(scanJson(view, start, end, parts) & JsonFlag.Object)) return false;
+    if (parts.layout && parts.layout === this.#layout) return true;
+    this.#layout = parts.layout;
+    for (let k = 0; k < parts.count; k++) {
+      const from = parts.nameStarts[k]! - 1, to = parts.nameEnds[k]! + 1;
+      this.#row[k] = this.#named(stringIn(bytes, from, to));
+    }
+    return true;
+  }
+
+  #named(name: string): Member {
+    const known = this.#members.get(name);
+    if (known) return known;
+    const own = this.#types.get(name), others = this.#types.get(otherColumns);
+    if (!own && this.#members.size >= typedColumnsMax) {
+      return { name, column: this.#further };
+    }
+    const rule = own ?? others;
+    const member = { name, column: rule && new TypedColumn(rule) };
+    this.#members.set(name, member);
+    return member;
+  }
+}
+
+function isNull(cells: string | undefined, name: string): boolean {
+  return cells === undefined || cells.length === 1
+    ? cells === onlyNulls
+    : emptyCellsIn(cells).some(([each, isNull]) => isNull && each === name);
+}
