@@ -22,15 +22,26 @@ export function cellMark(empty: readonly EmptyCell[]): string {
 
 /** True if the empty text in the field `name` of record `i` is NULL. */
 export function isNullCell(batch: BatchView, i: number, name: string): boolean {
-  const mark = batch.cells(i);
-  if (mark === undefined || mark.length === 1) return mark === onlyNulls;
+  const mark = batch.cells(i) ?? noNulls;
+  return mark.length === 1
+    ? mark === onlyNulls
+    : isNullIn(mark, batch.payload(i), name);
+}
+
+/** The same for a payload of JSON and its mark. */
+export function isNullIn(
+  mark: string,
+  payload: Uint8Array,
+  name: string,
+): boolean {
+  if (mark.length === 1) return mark === onlyNulls;
   const empty = emptyCellsIn(mark);
   return (empty.find(([each]) => each === name) ??
-    renamedCell(empty, batch.payload(i), name))?.[1] ?? false;
+    renamedCell(empty, payload, name))?.[1] ?? false;
 }
 
 /** The list of a row with both kinds. A service can send any text, which then counts as an empty list. */
-export function emptyCellsIn(mark: string): readonly EmptyCell[] {
+function emptyCellsIn(mark: string): readonly EmptyCell[] {
   try {
     return JSON.parse(mark).filter(Array.isArray);
   } catch {

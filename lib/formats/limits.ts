@@ -29,6 +29,8 @@ export const binarySampleBytes = 1_024;
 
 /** Levels of a value in Avro, Protobuf or JSON Schema, and of a schema. A deeper one is refused. */
 export const valueDepthMax = 100;
+/** Parts of a JSON Schema that describe one field. The types of further parts do not convert a CSV cell. */
+export const schemaAlternativesMax = 100;
 /** Bytes of the JSON of one Avro or Protobuf value. A larger value is unreadable. */
 export const decodedBytesMax = 16 * 1024 * 1024;
 /** Digits of a decimal, and its scale. A longer one is refused. */

@@ -2,6 +2,7 @@
 import type { ByteWriter } from "../data/byte_writer.ts";
 import type { DataType } from "../table/data_type.ts";
 import type { ByteReader } from "./byte_reader.ts";
+import type { SchemaColumn } from "./cells/schema_cells.ts";
 
 export const schemaTypes = ["avro", "protobuf", "json"] as const;
 export type SchemaType = typeof schemaTypes[number];
@@ -26,14 +27,23 @@ export interface CodecOptions {
  */
 export type Decode = (input: ByteReader, out: ByteWriter) => string;
 
-/** Appends the bytes for a JSON text. Throws a Misfit, or InvalidArgument if it is not JSON. */
-export type Encode = (json: Uint8Array, out: ByteWriter) => void;
+/**
+ * Appends the bytes for a JSON text. Throws a Misfit, or InvalidArgument if it is not JSON. The encoder of a
+ * sink also gets the mark of a row of cells.
+ */
+export type Encode = (
+  json: Uint8Array,
+  out: ByteWriter,
+  cells?: string,
+) => void;
 
 /** The functions throw InvalidSchema. */
 export interface MessageFormat {
   /** With `wanted`, the JSON has the form of that schema, and not of the writer's. */
   decoder(schema: Schema, options: CodecOptions, wanted?: Schema): Decode;
   encoder(schema: Schema, options: CodecOptions): Encode | Promise<Encode>;
+  /** The fields that `encoder` takes at the top of a value. */
+  columns(schema: Schema, options: CodecOptions): readonly SchemaColumn[];
   /** The type of the JSON that `decoder` makes with this schema. */
   dataType?(schema: Schema, options: CodecOptions): DataType;
   /** The names of the files that a text imports, without the files that the format has itself. */

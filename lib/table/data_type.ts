@@ -120,6 +120,12 @@ export function isFloat({ kind }: DataType): boolean {
   return kind === "float" || kind === "double";
 }
 
+export function isNumeric(type: DataType): boolean {
+  const { kind } = type;
+  return kind === "number" || kind === "decimal" || kind === "bigDecimal" ||
+    isFloat(type) || isInteger(type);
+}
+
 /** True if each value is a JSON string that no sink converts to a time, a number or bytes. */
 export function isText({ kind }: DataType): boolean {
   return kind === "string" || kind === "enum" || kind === "uuid" ||

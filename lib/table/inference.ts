@@ -2,7 +2,13 @@
  * Finds the most useful type that holds the values of a column without loss. An announced type is a hint,
  * because a function may have changed the values. `fitting.ts` says what a value and a cell are.
  */
-import { type DataType, isFloat, isText, unknownType } from "./data_type.ts";
+import {
+  type DataType,
+  isFloat,
+  isNumeric,
+  isText,
+  unknownType,
+} from "./data_type.ts";
 import {
   booleanIn,
   fits,
@@ -14,7 +20,7 @@ import {
 import { inferredDigitsMax } from "./limits.ts";
 import { nonFiniteIn, numberIn } from "./number_text.ts";
 import { timeIn } from "./time_text.ts";
-import { asDecimal, joined } from "./widening.ts";
+import { joined } from "./widening.ts";
 
 const text: DataType = { kind: "string" };
 const mixed: DataType = { kind: "mixed" };
@@ -164,10 +170,6 @@ function joinedValues(a: DataType, b: DataType): DataType | undefined {
   }
   const type = joined(a, b);
   return type.kind === "mixed" ? undefined : type;
-}
-
-function isNumeric(type: DataType): boolean {
-  return type.kind === "number" || isFloat(type) || !!asDecimal(type);
 }
 
 function joinedNumeric(a: DataType, b: DataType): DataType {

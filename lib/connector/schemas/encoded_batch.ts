@@ -82,7 +82,9 @@ export class EncodedBatch {
     if (keys.length > 0) this.#encode("key", keys, key!, out);
     const keepsPayload = !value || deletes && deletes(batch, i) ||
       isTombstone(batch, i);
-    if (!keepsPayload) this.#encode("payload", [payload], value, out);
+    if (!keepsPayload) {
+      this.#encode("payload", [payload], value, out, batch.cells(i));
+    }
     reader.pos = batch.records.starts[i]!;
     for (reader.end = batch.records.ends[i]!; reader.pos < reader.end;) {
       const start = reader.pos, tag = reader.field();
@@ -99,12 +101,13 @@ export class EncodedBatch {
     texts: readonly Uint8Array[],
     encode: Encode,
     out: ByteWriter,
+    cells?: string,
   ): void {
     const start = out.open(tags[part]);
     let first: Misfit | undefined;
     for (const json of texts) {
       try {
-        encode(json, out);
+        encode(json, out, cells);
         return void out.close(start);
       } catch (error) {
         if (!(error instanceof Misfit)) throw error;

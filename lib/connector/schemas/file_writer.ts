@@ -6,10 +6,12 @@ import {
   type FileWriter,
 } from "../../formats/binary_format.ts";
 import type { PageCompression } from "../../formats/format.ts";
+import type { Schema } from "../../formats/message_codec.ts";
 import { basicType } from "../../table/basic_type.ts";
 import { changedPaths, type DataType } from "../../table/data_type.ts";
 import type { StageContext } from "../contract.ts";
 import { digest } from "../digest.ts";
+import { withCellsRead } from "./cell_rows.ts";
 import { localSchema, usable } from "./local_schema.ts";
 import type { FileSchemaChoice } from "./options.ts";
 import { Registry } from "./registry.ts";
@@ -36,6 +38,8 @@ export async function fileWriters(
   stage: StageContext,
 ): Promise<() => Promise<FileWriter>> {
   const format = await binaryFormat(name);
+  const writerOf = (schema: Schema): Promise<FileWriter> =>
+    withCellsRead(format.writer(schema, compression), schema);
   if (choice?.registry) {
     const { registry: options, subject } = choice;
     const latest = () =>
@@ -44,7 +48,7 @@ export async function fileWriters(
         const { schema } = await registry.bySubject(subject!).finally(() =>
           registry.close()
         );
-        if (schema.type === "avro") return format.writer(schema, compression);
+        if (schema.type === "avro") return await writerOf(schema);
         throw new Error(`it must be Avro, found ${schema.type}`);
       });
     await latest();
@@ -70,7 +74,7 @@ export async function fileWriters(
     await localSchema({ ...choice, type: "avro" }, stage);
   const writer = await usable(
     choice ?? {},
-    () => format.writer(schema, compression),
+    () => schema ? writerOf(schema) : format.writer(undefined, compression),
   );
   return () => Promise.resolve(writer);
 }

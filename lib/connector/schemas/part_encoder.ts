@@ -1,6 +1,7 @@
 /** Finds the schema for the keys or the values of a sink, and keeps up with the latest version. */
 import { systemClock } from "../../base/clock.ts";
 import { viewOf } from "../../data/byte_writer.ts";
+import { SchemaCells } from "../../formats/cells/schema_cells.ts";
 import {
   type Encode,
   messageFormat,
@@ -84,10 +85,15 @@ export class PartEncoder {
   }
 
   async #encoderOf(schema: Schema): Promise<Encode> {
-    return await (await messageFormat(schema.type)).encoder(schema, {
+    const format = await messageFormat(schema.type);
+    const options = {
       isFramed: this.#registry !== undefined,
       message: this.#choice.message,
-    });
+    };
+    const encode = await format.encoder(schema, options);
+    const columns = new SchemaCells(format.columns(schema, options));
+    return (json, out, cells) =>
+      encode(cells ? columns.read(json, cells) : json, out);
   }
 }
 
@@ -95,5 +101,5 @@ export class PartEncoder {
 export function framed(id: number, encode: Encode): Encode {
   const frame = new Uint8Array(frameBytes);
   viewOf(frame).setInt32(1, id);
-  return (json, out) => encode(json, out.raw(frame));
+  return (json, out, cells) => encode(json, out.raw(frame), cells);
 }

@@ -1,6 +1,7 @@
 /** Describes the JSON that an Avro schema decodes to. */
 import { type DataType, decimalType } from "../../table/data_type.ts";
 import { joined } from "../../table/widening.ts";
+import type { SchemaColumn } from "../cells/schema_cells.ts";
 import { describedPartsMax, valueDepthMax } from "../limits.ts";
 import type { AvroType } from "./schema.ts";
 
@@ -38,10 +39,28 @@ export function avroDataType(root: AvroType): DataType {
         return avroLeafType(avro);
     }
   };
-  return (root.kind === "union" ? root.branches : [root])
+  return branchesOf(root)
     .reduce<DataType>((all, each) => joined(all, typeOf(each, [])), {
       kind: "null",
     });
+}
+
+export function avroColumns(row: AvroType): readonly SchemaColumn[] {
+  const [record, other] = branchesOf(row).filter(({ kind }) => kind !== "null");
+  if (record?.kind !== "record" || other) return [];
+  return record.fields.map(({ name, type }) => {
+    const all = branchesOf(type),
+      own = all.filter(({ kind }) => kind !== "null");
+    return {
+      name,
+      type: own.length === 1 ? avroLeafType(own[0]!) : { kind: "json" },
+      absent: own.length < all.length ? "null" : undefined,
+    };
+  });
+}
+
+function branchesOf(type: AvroType): readonly AvroType[] {
+  return type.kind === "union" ? type.branches : [type];
 }
 
 /** A type that has parts is JSON. */

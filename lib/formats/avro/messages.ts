@@ -4,7 +4,7 @@ import { ByteReader } from "../byte_reader.ts";
 import type { CodecOptions, Encode, MessageFormat } from "../message_codec.ts";
 import { Misfit } from "../misfit.ts";
 import { exactJson } from "../typed_values.ts";
-import { avroDataType } from "./data_type.ts";
+import { avroColumns, avroDataType } from "./data_type.ts";
 import { avroReader, type Read } from "./decoder.ts";
 import { writeAvro } from "./encoder.ts";
 import { type AvroType, avroType, type BytesType } from "./schema.ts";
@@ -29,6 +29,7 @@ export const format: MessageFormat = {
       throw new Misfit(`has ${input.end - input.at} bytes after its end`);
     };
   },
+  columns: (schema) => avroColumns(avroType(schema)),
   dataType: (schema) => avroDataType(avroType(schema)),
   encoder(schema, options) {
     const type = avroType(schema);

@@ -8,6 +8,7 @@ import {
   type DataType,
   isFloat,
   isInteger,
+  isNumeric,
   isText,
 } from "../../table/data_type.ts";
 import { fits, stringIn } from "../../table/fitting.ts";
@@ -38,7 +39,7 @@ export class CellReader {
     if (type.kind === "time" && rule.format !== undefined) {
       this.#readTime = timeReader(rule.format, type.form);
     }
-    if (isNumber(type)) this.#plainNumber = numberSpelling(rule);
+    if (isNumeric(type)) this.#plainNumber = numberSpelling(rule);
   }
 
   /** Writes a range of JSON that is not null. Returns false, and writes nothing, if the value has another type. */
@@ -83,7 +84,7 @@ export class CellReader {
       if (/^(true|t|yes|y|1)$/i.test(text)) return "true";
       return /^(false|f|no|n|0)$/i.test(text) ? "false" : undefined;
     }
-    if (!isNumber(type)) return text;
+    if (!isNumeric(type)) return text;
     const plain = isString && this.#plainNumber
       ? this.#plainNumber(text)
       : text;
@@ -91,11 +92,6 @@ export class CellReader {
     return plain?.replace(/^(?:\+|(-))?0*(?=\d)/, "$1")
       .replace(isInteger(type) ? /(?<=^-?\d+)\.0*$/ : /(?<=^-?\d+)\.$/, "");
   }
-}
-
-function isNumber(type: DataType): boolean {
-  return isInteger(type) || isFloat(type) || type.kind === "decimal" ||
-    type.kind === "bigDecimal";
 }
 
 /**

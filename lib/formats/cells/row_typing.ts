@@ -2,7 +2,7 @@
 import { quote } from "../../base/errors.ts";
 import { nearest } from "../../base/nearest.ts";
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
-import { emptyCellsIn, onlyNulls } from "../../data/cell_marks.ts";
+import { isNullIn, onlyNulls } from "../../data/cell_marks.ts";
 import {
   JsonFlag,
   type JsonLayout,
@@ -26,6 +26,8 @@ interface Member {
   readonly name: string;
   /** Undefined if no rule applies. */
   readonly column: TypedColumn | undefined;
+  /** True if the input has a type for it, so that its texts are no cells. */
+  isDescribed?: true;
 }
 
 export class RowTyping {
@@ -56,7 +58,7 @@ export class RowTyping {
   typeOver(described?: DataType): DataType {
     const own = described?.kind === "object" ? described : undefined;
     const fields = new Map(own?.fields);
-    for (const name of fields.keys()) this.#named(name);
+    for (const name of fields.keys()) this.#named(name).isDescribed = true;
     for (const { name, column } of this.#members.values()) {
       if (column && column.type.kind !== "null") fields.set(name, column.type);
     }
@@ -105,15 +107,17 @@ export class RowTyping {
     let copied = start;
     out.length = 0;
     for (let k = 0; k < count; k++) {
-      const { name, column } = this.#row[k]!;
+      const { name, column, isDescribed } = this.#row[k]!;
       if (!column) continue;
       const from = valueStarts[k]!, to = valueEnds[k]!;
       out.range(view, copied, from);
       copied = to;
-      const isEmpty = to - from === 2 && bytes[from] === 0x22;
+      const isNull = to - from === 2 && bytes[from] === 0x22 && cells &&
+        (cells === onlyNulls ||
+          isNullIn(cells, bytes.subarray(start, length), name));
       try {
-        if (isEmpty && isNull(cells, name)) out.text("null");
-        else column.write(out, bytes, from, to, cells !== undefined);
+        if (isNull) out.text("null");
+        else column.write(out, bytes, from, to, !!cells && !isDescribed);
       } catch (error) {
         if (!(error instanceof Misfit)) throw error;
         return `does not fit "types": the column ${
@@ -156,10 +160,4 @@ export class RowTyping {
     this.#members.set(name, member);
     return member;
   }
-}
-
-function isNull(cells: string | undefined, name: string): boolean {
-  return cells === undefined || cells.length === 1
-    ? cells === onlyNulls
-    : emptyCellsIn(cells).some(([each, isNull]) => isNull && each === name);
 }

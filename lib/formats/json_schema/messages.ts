@@ -4,6 +4,7 @@ import { brokenJsonRule } from "../../data/field.ts";
 import { scanJson } from "../../data/json_scan.ts";
 import type { MessageFormat } from "../message_codec.ts";
 import { InvalidSchema, Misfit } from "../misfit.ts";
+import { jsonSchemaColumns } from "./columns.ts";
 
 const validator = new URL("./validator.ts", import.meta.url);
 
@@ -15,6 +16,7 @@ export const format: MessageFormat = {
     out.range(view, at, end);
     return "";
   },
+  columns: ({ text }) => jsonSchemaColumns(text),
   async encoder(schema) {
     const { validatorOf } = await import(validator.href).catch((error) => {
       throw new InvalidSchema(

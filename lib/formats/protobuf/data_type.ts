@@ -1,6 +1,7 @@
 /** Describes the JSON that a Protobuf message decodes to. */
-import type { DataType } from "../../table/data_type.ts";
+import { type DataType, typeAt } from "../../table/data_type.ts";
 import { joined } from "../../table/widening.ts";
+import type { SchemaColumn } from "../cells/schema_cells.ts";
 import { describedPartsMax, valueDepthMax } from "../limits.ts";
 import { plainForms } from "./known_types.ts";
 import {
@@ -53,6 +54,15 @@ export function protoDataType(roots: readonly ProtoMessage[]): DataType {
   return roots.reduce<DataType>((all, each) => joined(all, typeOf(each, [])), {
     kind: "null",
   });
+}
+
+export function protoColumns(row: ProtoMessage): readonly SchemaColumn[] {
+  const type = protoDataType([row]);
+  return Array.from(row.fields.values(), ({ name, rule }) => ({
+    name,
+    type: typeAt(type, [name]),
+    absent: rule === "required" ? undefined : "null",
+  }));
 }
 
 /** The first message of a file, and each other message that is no field of one. */

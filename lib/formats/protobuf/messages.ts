@@ -4,7 +4,7 @@ import type { ByteReader } from "../byte_reader.ts";
 import type { MessageFormat } from "../message_codec.ts";
 import { InvalidSchema, Misfit } from "../misfit.ts";
 import { exactJson, writeZigzag } from "../typed_values.ts";
-import { outermost, protoDataType } from "./data_type.ts";
+import { outermost, protoColumns, protoDataType } from "./data_type.ts";
 import { readMessage } from "./decoder.ts";
 import { writeMessage } from "./encoder.ts";
 import { isKnownFile } from "./known_types.ts";
@@ -46,6 +46,8 @@ export const format: MessageFormat = {
         : [named(all, message).type],
     );
   },
+  columns: (schema, { message }) =>
+    protoColumns(named(protoMessages(schema), message).type),
   encoder(schema, { isFramed, message }) {
     const { type, path } = named(protoMessages(schema), message);
     // An empty path stands for the first type.
