@@ -55,8 +55,14 @@ function withBatch({ config, options, facts }: PlannedStage): Stage {
   if (defaults === undefined || config.batch?.linger) return config;
   // Encoding and decoding fills in the missing fields.
   const batch = policyCodec.decode(policyCodec.encode(defaults));
+  // Without a linger no batch waits to be full, so a small queue only makes batches smaller.
+  const room = !batch.linger && config.queueRecords || Infinity;
+  const maxRecords = Math.min(batch.maxRecords, room);
   return {
     ...config,
-    batch: { ...config.batch ?? batch, linger: batch.linger },
+    batch: {
+      ...config.batch ?? { ...batch, maxRecords },
+      linger: batch.linger,
+    },
   };
 }

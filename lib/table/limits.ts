@@ -11,3 +11,5 @@ export const bigScaleMax = 16_383;
 export const timeDigitsMax = 9;
 /** From this length on, Base64 does not look like hex text by chance. */
 export const certainHexChars = 16;
+/** Digits of a `numeric` with a precision in PostgreSQL. A decimal with more gets a column without one. */
+export const numericPrecisionMax = 1_000;

@@ -4,14 +4,17 @@
  */
 import type { SourceColumn } from "../data/table_change.ts";
 import {
+  type ByType,
   type DataType,
   decimalType,
+  entryFor,
+  fitsDigits,
   innermost,
-  isSameType,
   type TimeType,
 } from "./data_type.ts";
+import { numericPrecisionMax } from "./limits.ts";
 
-/** Each type has its id in the catalog. If two names have the same type, a new column gets the first. */
+/** Each type has its id in the catalog. */
 const builtIn: readonly (readonly [name: string, id: number, DataType])[] = [
   ["boolean", 16, { kind: "boolean" }],
   ["smallint", 21, { kind: "short" }],
@@ -91,9 +94,43 @@ export function typeWithId(id: number, modifier: number): DataType {
   return decimalType(modifier - 4 >> 16, modifier - 4 << 21 >> 21);
 }
 
-/** The type of a new column. It is `text` unless a built-in type without a size is the same. */
+/** The types of new columns. Each other type is text. */
+const newNames: ByType<string> = {
+  boolean: "boolean",
+  tiny: "smallint",
+  utiny: "smallint",
+  short: "smallint",
+  ushort: "integer",
+  int: "integer",
+  uint: "bigint",
+  long: "bigint",
+  ulong: "numeric(20,0)",
+  float: "real",
+  double: "double precision",
+  decimal: "numeric",
+  bigDecimal: "numeric",
+  uuid: "uuid",
+  bytes: "bytea",
+  date: "date",
+  clock: "time without time zone",
+  zonedClock: "time with time zone",
+  local: "timestamp without time zone",
+  instant: "timestamp with time zone",
+  json: "jsonb",
+  object: "jsonb",
+  map: "jsonb",
+};
+
+/** The type of a new column. A list of plain values is an array. A time keeps only microseconds. */
 export function nameOfType(type: DataType): string {
-  return builtIn.find(([, , each]) => isSameType(each, type))?.[0] ?? "text";
+  if (type.kind === "number") return type.isInteger ? "bigint" : "numeric";
+  if (type.kind === "decimal" && fitsDigits(type, numericPrecisionMax)) {
+    return `numeric(${type.digits + type.scale},${type.scale})`;
+  }
+  if (type.kind !== "list") return entryFor(newNames, type) ?? "text";
+  return /^(null|mixed|json|object|map|list|bytes)$/.test(type.item.kind)
+    ? "jsonb"
+    : `${nameOfType(type.item)}[]`;
 }
 
 /** True if the text has the form of a type's name, so that it is safe in a statement. */

@@ -4,11 +4,12 @@
  */
 import { fieldJson } from "../../data/field.ts";
 import { base64Bytes } from "../../formats/typed_values.ts";
-import { innermost, typeAt } from "../../table/data_type.ts";
+import { innermost } from "../../table/data_type.ts";
 import type { PipelineTypes } from "../contract.ts";
 import { char } from "./cells.ts";
+import { announcedFor } from "./column_types.ts";
 import type { Rows } from "./rows.ts";
-import type { Column } from "./table.ts";
+import type { Column, Table } from "./table.ts";
 
 export class BinaryValues {
   readonly #types: PipelineTypes | undefined;
@@ -23,25 +24,19 @@ export class BinaryValues {
     for (const column of rows.table.columns) {
       if (!column.isBytes) continue;
       const found = convertedIn(rows, column);
-      if (found.size === 0 || !await this.#getsBytes(column)) continue;
+      if (found.size === 0 || !await this.#getsBytes(column, rows.table)) {
+        continue;
+      }
       for (const [i, json] of found) rows.cells.setJson(column, i, json);
       rows.doubts.delete(column);
     }
   }
 
-  async #getsBytes(column: Column): Promise<boolean> {
+  async #getsBytes(column: Column, table: Table): Promise<boolean> {
     if (this.#known.has(column)) return true;
     if (!this.#types || !column.jsonPath) return false;
     const { atSource } = await this.#types.load();
-    // Without the option `columns`, a field can differ from its column in case.
-    const [name, ...rest] = column.jsonPath;
-    const twin = !column.field && atSource.kind === "object" &&
-      atSource.fields.find(([each]) =>
-        each.toLowerCase() === name!.toLowerCase()
-      )?.[0];
-    let type = typeAt(atSource, column.jsonPath);
-    if (twin && type.kind === "null") type = typeAt(atSource, [twin, ...rest]);
-    type = innermost(type);
+    const type = innermost(announcedFor(atSource, column, table));
     const isBase64 = type.kind === "bytes" && !type.isHex;
     if (isBase64) this.#known.add(column);
     return isBase64;

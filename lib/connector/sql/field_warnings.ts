@@ -15,6 +15,8 @@ export class FieldWarnings {
   #version = "";
   /** The columns for which a record has had a value. */
   readonly #filled = new Set<string>();
+  /** The columns that have got the warning of empty cells. */
+  readonly #keptEmpty = new Set<string>();
 
   constructor(stage: StageContext) {
     this.#stage = stage;
@@ -35,6 +37,14 @@ export class FieldWarnings {
     }
     for (const [{ name }, records] of rows.rounded) {
       warnings.add(rounded, name, records, { table });
+    }
+    for (const { name } of rows.keptEmpty) {
+      if (this.#keptEmpty.has(name)) continue;
+      this.#keptEmpty.add(name);
+      this.#stage.log.warn(
+        'Column gets the empty text for empty cells without quotes. To store NULL, set "types" on the source',
+        { table, column: name },
+      );
     }
     for (const column of columns) {
       if (!column.field && !column.isAlwaysIdentity) continue;

@@ -2,5 +2,7 @@
 
 /** Columns up to which `create` adds columns. Further fields count as fields without a column. */
 export const createdColumnsMax = 1_000;
-/** Changes of a table that `create` makes for one batch. If the batch needs more, it is tried again. */
-export const tableChangesMax = 5;
+/** Bytes of a field's name in the name of a column that ends with a checksum. The rest is cut. */
+export const columnStemBytesMax = 54;
+/** Times that a sink reads and changes its table for one batch. If the batch needs more, it is tried again. */
+export const tableChangesMax = 20;

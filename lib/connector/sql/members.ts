@@ -29,7 +29,7 @@ export class Member {
   readonly members: Member[] = [];
   /** True if each of them can be an element of an array. */
   hasOnlyPositions = true;
-  /** A stray is on no path. Its twin is the only member whose name differs just in case. */
+  /** A stray is on no path. Its twin is the member with its alias, or the only one whose name differs just in case. */
   isStray = false;
   twin: Member | undefined = undefined;
   /** The stray of the current record that has this member as its twin. Null if there are several. */
@@ -47,6 +47,12 @@ export class Member {
     this.position = /^(0|[1-9]\d{0,8})$/.test(name) ? Number(name) : -1;
   }
 
+  /** The name of the field that has given the current value. */
+  get field(): string {
+    const { claimant } = this;
+    return claimant?.start === this.start ? claimant.name : this.name;
+  }
+
   add(column: Column, [name, ...rest]: readonly string[]): void {
     if (name === undefined) return void this.columns.push(column);
     this.innerColumns.push(column);
@@ -60,16 +66,20 @@ export class Member {
   }
 
   /** Makes the member for a name that `named` does not know. It is kept for the next records. */
-  stray(name: string): Member {
+  stray(name: string, aliases: readonly string[] = []): Member {
     const stray = new Member(name);
     const folded = name.toLowerCase();
     const twins = this.members.filter((each) =>
       each.name.toLowerCase() === folded
     );
     stray.isStray = true;
-    if (twins.length === 1) stray.twin = twins[0];
+    const aliased = aliases.map((alias) => this.named(alias))
+      .find((member) => member && !member.isStray);
+    stray.twin = aliased ?? (twins.length === 1 ? twins[0] : undefined);
     const hasRoom = this.#names.size < this.members.length + warnedNamesMax;
-    if (hasRoom && name.length <= warnedNameCharsMax) this.#keep(stray);
+    if (aliased || hasRoom && name.length <= warnedNameCharsMax) {
+      this.#keep(stray);
+    }
     return stray;
   }
 
@@ -89,6 +99,33 @@ export class Member {
     const { view, length } = member.nameBytes;
     this.#names.set(member.name, member);
     (this.#buckets[bucketOf(view, 0, length)] ??= []).push(member);
+  }
+}
+
+/**
+ * Each of the first `count` strays gives its value to its twin, unless another field of the record could
+ * also be meant. `onUnknown` gets the names of the other strays.
+ */
+export function placeStrays(
+  strays: readonly Member[],
+  count: number,
+  onUnknown: (name: string) => void,
+): void {
+  for (let k = 0; k < count; k++) {
+    const { twin } = strays[k]!;
+    if (twin) twin.claimant = twin.end === 0 ? undefined : null;
+  }
+  for (let k = 0; k < count; k++) {
+    const stray = strays[k]!, { twin } = stray;
+    if (!twin || twin.claimant === stray) continue;
+    twin.claimant = twin.claimant === undefined ? stray : null;
+  }
+  for (let k = 0; k < count; k++) {
+    const stray = strays[k]!, { twin } = stray;
+    if (twin?.claimant === stray) {
+      twin.start = stray.start;
+      twin.end = stray.end;
+    } else onUnknown(stray.name);
   }
 }
 

@@ -3,10 +3,12 @@ import type { RecordField } from "../../data/field.ts";
 import { mirrorConflict, type MirrorOptions } from "../../mirror/options.ts";
 import type { Facts } from "../facts.ts";
 import { hasIdempotencyKey, readsJson, recordFields } from "../field_option.ts";
+import { inferenceFields } from "../inference_option.ts";
 import { choice, type Field, flag, list, optional, text } from "../option.ts";
 
 export interface RowOptions {
   readonly create: boolean;
+  readonly infer_types: boolean;
   readonly columns: ReadonlyMap<string, RecordField> | undefined;
   readonly on_conflict: "error" | "nothing" | "update";
   readonly key: readonly string[] | undefined;
@@ -27,6 +29,7 @@ export const rowFields: {
     "Creates a missing table, and adds a column for each new field.",
     { default: false, since: 3 },
   ),
+  ...inferenceFields,
   columns: optional(recordFields, "The value of each column.", {
     unset: "the payload's fields, by name",
   }),
@@ -64,6 +67,7 @@ export function tableConflict(
   const { table, create, columns, key, on_conflict, version } = options;
   const conflict = mirrorConflict(options, ["table", table], {
     create,
+    infer_types: !options.infer_types,
     columns,
     key,
     version,

@@ -59,10 +59,24 @@ export function unknownFieldRefusal(field: string, { name }: Table): Error {
 export function noColumnRefusal(field: string, { name, names }: Table): Error {
   const reason = names.length >= createdColumnsMax
     ? `the table has ${createdColumnsMax} columns or more`
-    : "its name is reserved or too long, or differs from a column only in case";
+    : "other fields have taken the names that it could get";
   return refusal(
     `The field ${quote(field)} cannot get a column in ${name}: ${reason}. ` +
       'Choose names in "columns", change the record in a function, or set unknown_fields: ignore',
+  );
+}
+
+export function misfitRefusal(
+  { name, type }: Column,
+  wanted: string,
+  reason: string,
+): Error {
+  return refusal(
+    `The value for column ${
+      quote(name)
+    } (${type}) needs the type ${wanted}, but the sink cannot change the column: ${
+      reason.replace(/\.$/, "")
+    }. Remove that obstacle, and replay the record`,
   );
 }
 

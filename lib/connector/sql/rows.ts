@@ -1,5 +1,6 @@
 /** Finds the value of each column in the records of a batch, and refuses records that are no rows. */
 import type { BatchView } from "../../data/batch_view.ts";
+import { isNullCell } from "../../data/cell_marks.ts";
 import { fieldJson, notJson, rawJSON } from "../../data/field.ts";
 import { readJson } from "../../data/json_reader.ts";
 import {
@@ -13,7 +14,7 @@ import { warnedNamesMax } from "../limits.ts";
 import { deleteRefusal, refuseTombstone } from "../sink/removals.ts";
 import { encodingFault } from "../sink/write_encoded.ts";
 import { Cells, char, hasEscape } from "./cells.ts";
-import { type Member, payloadOf } from "./members.ts";
+import { type Member, payloadOf, placeStrays } from "./members.ts";
 import {
   bareKeyRefusal,
   emptyRefusal,
@@ -34,7 +35,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   readonly table: Table<C>;
   readonly cells: Cells;
   /** The indexes of the records that are rows, and the reasons why the others are not. */
-  readonly accepted: number[] = [];
+  accepted: number[] = [];
   readonly refusals: Map<number, Error> = new Map();
   /** The fields without a column, each with the number of its records. */
   readonly unknownFields: Map<string, number> = new Map();
@@ -43,6 +44,8 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     new Map();
   /** The columns that round values, each with the number of records. */
   readonly rounded: Map<Column, number> = new Map();
+  /** The columns that get an empty text for a cell that means NULL. */
+  readonly keptEmpty: Set<Column> = new Set();
   readonly #batch: BatchView;
   readonly #parts = new JsonParts();
   readonly #payload: Member;
@@ -71,6 +74,12 @@ export class Rows<C extends StoredColumn = StoredColumn> {
         this.refusals.set(i, encodingFault(error));
       }
     }
+  }
+
+  /** Refuses records that were accepted. */
+  refuse(indexes: readonly number[], refusal: Error): void {
+    for (const i of indexes) this.refusals.set(i, refusal);
+    this.accepted = this.accepted.filter((i) => !this.refusals.has(i));
   }
 
   #read(i: number): void {
@@ -173,7 +182,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       member.start = parts.valueStarts[k]!;
       member.end = parts.valueEnds[k]!;
     }
-    if (strays > 0) this.#placeStrays(strays);
+    if (strays > 0) placeStrays(this.#strays, strays, this.#unknown);
   }
 
   #membersOf(layout: JsonLayout, flags: number): (Member | undefined)[] {
@@ -194,7 +203,8 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       ? outer.named(this.#nameAt(start, end))
       : outer.namedAt(view, start, end);
     if (!member && this.table.matchesByName) {
-      member = outer.stray(this.#nameAt(start, end));
+      const name = this.#nameAt(start, end);
+      member = outer.stray(name, this.table.aliasesOf?.(name));
     }
     return member;
   }
@@ -213,31 +223,9 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     }
   }
 
-  /** A stray gives its value to its twin, unless another field of the record could also be meant. */
-  #placeStrays(count: number): void {
-    const strays = this.#strays;
-    for (let k = 0; k < count; k++) {
-      const { twin } = strays[k]!;
-      if (twin) twin.claimant = twin.end === 0 ? undefined : null;
-    }
-    for (let k = 0; k < count; k++) {
-      const stray = strays[k]!, { twin } = stray;
-      if (!twin || twin.claimant === stray) continue;
-      twin.claimant = twin.claimant === undefined ? stray : null;
-    }
-    for (let k = 0; k < count; k++) {
-      const stray = strays[k]!, { twin } = stray;
-      if (twin?.claimant === stray) {
-        twin.start = stray.start;
-        twin.end = stray.end;
-      } else if (this.table.unknownFields !== "ignore") {
-        this.#unknown(stray.name);
-      }
-    }
-  }
-
-  #unknown(name: string): void {
+  readonly #unknown = (name: string): void => {
     const { table, unknownFields } = this;
+    if (table.unknownFields === "ignore") return;
     if (table.unknownFields === "dead_letter") {
       throw unknownFieldRefusal(name, table);
     }
@@ -248,16 +236,16 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     if (count > 0 || unknownFields.size < warnedNamesMax) {
       unknownFields.set(name, count + 1);
     }
-  }
+  };
 
-  #take({ columns, start, end }: Member, i: number): void {
+  #take(member: Member, i: number): void {
     const batch = this.#batch;
-    const { cells } = this;
+    const { cells } = this, { columns, start, end } = member;
     for (let k = 0; k < columns.length; k++) {
       const column = columns[k]!;
       const first = batch.bytes[start]!;
       const isEmpty = first === char.quote && end - start === 2;
-      if (first === char.n || isEmpty && column.emptyIsNull) {
+      if (first === char.n || isEmpty && this.#isNull(column, i, member)) {
         cells.setNull(column, i);
         continue;
       }
@@ -278,6 +266,20 @@ export class Rows<C extends StoredColumn = StoredColumn> {
         this.#make(column, i, readJson(batch, start, end, rawJSON));
       } else this.#make(column, i, fieldJson(batch, start, end));
     }
+  }
+
+  /** True if an empty text is NULL. A key has no NULL, so it keeps the text. */
+  #isNull(column: Column, i: number, { field }: Member): boolean {
+    const { table } = this, batch = this.#batch;
+    if (column.emptyIsNull) return true;
+    if (!batch.hasCells(i)) return false;
+    if (column.chosen && !column.isText) return !column.isKey;
+    if (!table.infersTypes || column.isNotNull) return false;
+    if (table.isTyped) return isNullCell(batch, i, field);
+    if (!this.keptEmpty.has(column) && isNullCell(batch, i, field)) {
+      this.keptEmpty.add(column);
+    }
+    return false;
   }
 
   /** An update must keep the stored value then. */

@@ -17,12 +17,21 @@ export interface Catalog<C extends StoredColumn = StoredColumn> {
   readonly columns: readonly C[];
   /** The names of all columns, also of computed ones. */
   readonly names: readonly string[];
+  /** True if `create` has made the table with `infer_types`, so that a column has the mark of a `ChosenType`. */
+  readonly isTyped: boolean;
   /** The primary key is first. A plain key has no condition and no expression. */
   readonly keys: readonly {
     readonly columns: readonly string[];
     readonly isPlain: boolean;
     readonly matchesNulls: boolean;
   }[];
+}
+
+/** The type that the sink has chosen for a column, and widens if a value needs that. It is "null" before the first value. */
+export interface ChosenType {
+  readonly type: DataType;
+  /** See `spelling.ts`. */
+  readonly spelling?: string | undefined;
 }
 
 export interface StoredColumn {
@@ -42,8 +51,10 @@ export interface StoredColumn {
   /** True if the type has no value for an empty text, such as an empty cell of CSV. */
   readonly emptyIsNull: boolean;
   readonly precision: Precision;
-  /** Set if `create` has chosen the type for this kind of value. Another kind makes the column text. */
-  readonly madeFor: DataType["kind"] | undefined;
+  /** The sink checks the values of such a column itself, so the database never rounds or casts them. */
+  readonly chosen: ChosenType | undefined;
+  /** Set if `create` has made the column for this kind of JSON, in a table that is not typed. Another kind makes it text. */
+  readonly madeFor: "bigDecimal" | "boolean" | undefined;
   readonly hasDefault: boolean;
   /** True if a key without this value can still find its row, by a default or a trigger. */
   readonly hasFixedDefault: boolean;
@@ -58,6 +69,8 @@ export interface StoredColumn {
 
 export type Column<C extends StoredColumn = StoredColumn> = C & {
   readonly index: number;
+  /** True if the column is NOT NULL and in a unique key. */
+  readonly isKey: boolean;
   /** The part of the record that the option `columns` names. */
   readonly field: RecordField | undefined;
   /** The place of the value in the JSON of the payload, if it has one. */
@@ -65,7 +78,7 @@ export type Column<C extends StoredColumn = StoredColumn> = C & {
 };
 
 export interface Table<C extends StoredColumn = StoredColumn>
-  extends Pick<Catalog, "name" | "version" | "names"> {
+  extends Pick<Catalog, "name" | "version" | "names" | "isTyped"> {
   readonly onConflict: TableOptions["on_conflict"];
   /** The columns that the sink writes. */
   readonly columns: readonly Column<C>[];
@@ -82,6 +95,10 @@ export interface Table<C extends StoredColumn = StoredColumn>
   readonly unknownFields: TableOptions["unknown_fields"];
   /** Set if `create` adds columns. Returns true for a field that can never get a column. */
   readonly cannotAdd?: (field: string) => boolean;
+  /** Set if a field can have a column with another name. See `column_names.ts`. */
+  readonly aliasesOf?: (field: string) => readonly string[];
+  /** True with `infer_types`. An empty cell without quotes is then NULL if the table is typed, or gets a warning. */
+  readonly infersTypes: boolean;
   /** True if the columns take the new row of a change, and nothing that would show a delete. */
   readonly hidesDeletes: boolean;
   /** True with `tombstones: delete`. */
@@ -137,11 +154,13 @@ export function tableOf<C extends StoredColumn>(
     );
   }
   const columns = catalog.columns.filter(({ name }) => written.includes(name))
-    .map((column, index) => columnOf(column, index, options));
+    .map((column, index) => columnOf(column, index, catalog, options));
   return {
     name: catalog.name,
     version: catalog.version,
     names: catalog.names,
+    isTyped: catalog.isTyped,
+    infersTypes: options.infer_types,
     onConflict: options.on_conflict,
     columns,
     requiredColumns: catalog.columns.filter(({ isRequired }) => isRequired),
@@ -195,12 +214,15 @@ export function keyWarnings(
 function columnOf<C extends StoredColumn>(
   column: C,
   index: number,
+  { keys }: Catalog,
   options: TableOptions,
 ): Column<C> {
   const field = options.columns?.get(column.name);
   const whole = field === payloadJson;
   return {
     index,
+    isKey: column.isNotNull &&
+      keys.some(({ columns }) => columns.includes(column.name)),
     field,
     jsonPath: !field ? [column.name] : whole ? [] : field.jsonPath,
     ...column,

@@ -1,124 +1,159 @@
 /**
- * Keeps the description of a sink's table. With `create: true` it also decides how the table must change
- * before a batch, so that each field has a column that holds its values unchanged.
+ * Keeps the description of a sink's table. It also decides how the table must change before a batch, so
+ * that each field has a column that holds its values unchanged.
  */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import type { Log } from "../../base/log.ts";
 import type { BatchView } from "../../data/batch_view.ts";
-import { fieldNamed } from "../../data/field.ts";
 import { isTombstone } from "../../data/tombstone.ts";
 import { unknownType } from "../../table/data_type.ts";
 import type { SessionCall } from "../connection/session_writer.ts";
 import type { StageContext } from "../contract.ts";
 import { BinaryValues } from "./binary_values.ts";
-import { createdColumnsMax, tableChangesMax } from "./limits.ts";
-import { fieldsOf, type NewColumn, valueType } from "./new_columns.ts";
+import { aliasesOf, canName, newColumnName } from "./column_names.ts";
+import { ColumnValues } from "./column_types.ts";
+import { tableChangesMax } from "./limits.ts";
+import {
+  draftOf,
+  firstNames,
+  furtherNames,
+  type NewNames,
+  primaryKeyOf,
+} from "./new_columns.ts";
 import type { TableOptions } from "./options.ts";
-import { noFieldRefusal } from "./row_refusals.ts";
+import { misfitRefusal, noFieldRefusal } from "./row_refusals.ts";
 import { Rows } from "./rows.ts";
 import {
   type Catalog,
-  namedColumns,
+  type Column,
   type StoredColumn,
   type Table,
   tableMisfit,
   tableOf,
 } from "./table.ts";
+import {
+  FixedColumn,
+  reportChange,
+  type TableChange,
+  type TableStore,
+  textType,
+  type Widening,
+} from "./table_change.ts";
 
-export interface TableStore<C extends StoredColumn> {
-  /** Undefined if the table does not exist. */
-  read(): Promise<Catalog<C> | undefined>;
-  /** Is atomic, and leaves out what another writer has done in the meantime. */
-  change(change: TableChange): Promise<void>;
-  /** True if a column can have this name beside the others. */
-  canName(name: string, others: readonly string[]): boolean;
-}
-
-export interface TableChange {
-  /** Set for a new table: its primary key, which may be empty. */
-  readonly key?: readonly string[];
-  readonly added: readonly NewColumn[];
-  /** The columns that become text. */
-  readonly widened: readonly string[];
+/** Another writer has changed the table. The records from `from` on are not written. */
+export class TableChanged extends Error {
+  constructor(readonly from = 0) {
+    super("The table has changed");
+  }
 }
 
 export class TableKeeper<C extends StoredColumn> {
   readonly #options: TableOptions;
   readonly #store: TableStore<C>;
-  readonly #log: Log;
+  readonly #stage: StageContext;
   readonly #binaries: BinaryValues;
-  /** The table as the last batch found it. */
+  /** The table as the last batch found it, and the announced type of the payloads at that time. */
   #table: Table<C> | undefined;
+  #atSource = unknownType;
+  /** The columns without values whose type cannot be changed. They stay text. */
+  readonly #stayText = new Set<string>();
 
   constructor(
     options: TableOptions,
     store: TableStore<C>,
-    { log, types }: StageContext,
+    stage: StageContext,
   ) {
-    this.#binaries = new BinaryValues(types);
-    this.#options = options;
+    // `key` and `version` may name a field whose column has another name.
+    const usable = (name: string): string =>
+      options.create && !options.columns &&
+        newColumnName(name, [], store.names) || name;
+    this.#options = {
+      ...options,
+      key: options.key?.map(usable),
+      version: options.version && usable(options.version),
+    };
+    this.#binaries = new BinaryValues(stage.types);
     this.#store = store;
-    this.#log = log;
+    this.#stage = stage;
   }
 
   /** Throws FailedPrecondition if no record could be written. Undefined if a batch will create the table. */
   async check(): Promise<Table<C> | undefined> {
     const options = this.#options, catalog = await this.#read();
-    const names = catalog?.names ?? [];
-    const added = this.#lacking(names);
-    for (const [at, name] of added.entries()) {
-      if (this.#canName(name, [...names, ...added.slice(0, at)])) continue;
-      throw tableMisfit(options, `no column can have the name ${quote(name)}`);
-    }
+    const added = this.#lacking(catalog);
     if (!catalog) return void primaryKeyOf(options);
     const columns = options.columns &&
-      new Map([...options.columns].filter(([name]) => !added.includes(name)));
+      new Map([...options.columns].filter(([name]) => !added.has(name)));
     return tableOf(catalog, { ...options, columns });
   }
 
   /** The rows for the table of the last batch. Undefined if there is none, or if it must change. */
   async rowsAsBefore(batch: BatchView): Promise<Rows<C> | undefined> {
     const rows = this.#table && new Rows(batch, this.#table);
-    if (!rows || this.#changeFor(batch, rows)) return undefined;
+    if (!rows || this.#newNames(rows).size > 0 || this.#widening(rows)) {
+      return undefined;
+    }
     await this.#binaries.convert(rows);
     return rows;
   }
 
-  /** Reads the table again. Undefined if it is missing, and all records were refused for having no field. */
-  async rows(
+  /**
+   * Reads the table again, changes it for the batch, and gives the rows to `commit`. If that throws
+   * `TableChanged`, the same is done for the rest. Reports the records that are no rows, and returns the
+   * last rows. Undefined if the table is missing, and no record has a field.
+   */
+  async write(
     batch: BatchView,
     call: Pick<SessionCall, "refuse">,
+    commit: (rows: Rows<C>, indexes: readonly number[]) => Promise<void>,
   ): Promise<Rows<C> | undefined> {
-    const options = this.#options;
-    for (let round = 0; round <= tableChangesMax; round++) {
+    for (let from = 0, round = 0; round <= tableChangesMax; round++) {
+      const rows = await this.#rows(batch);
+      if (!rows) return void this.#refuseAll(batch, call);
+      let end = batch.count;
+      try {
+        await commit(rows, rows.accepted.filter((i) => i >= from));
+      } catch (error) {
+        if (!(error instanceof TableChanged)) throw error;
+        end = Math.max(from, error.from);
+      }
+      for (const [i, refusal] of rows.refusals) {
+        if (i >= from && i < end) call.refuse(i, refusal);
+      }
+      if (end === batch.count) return rows;
+      from = end;
+    }
+    throw this.#restless();
+  }
+
+  async #rows(batch: BatchView): Promise<Rows<C> | undefined> {
+    /** The refusal for the misfits of each column that the database cannot widen. */
+    const fixed = new Map<string, Error>();
+    for (let round = 0; round <= tableChangesMax + fixed.size; round++) {
       const catalog = await this.#read();
-      let change = catalog
-        ? this.#additions(batch, catalog.names, this.#lacking(catalog.names))
-        : this.#creation(batch);
-      if (catalog && !change) {
+      if (catalog?.isTyped ?? this.#options.infer_types) {
+        const announced = await this.#stage.types?.load();
+        this.#atSource = announced?.atSource ?? unknownType;
+      }
+      let names = this.#lacking(catalog);
+      if (!catalog) {
+        names = firstNames(batch, this.#options, this.#store.names);
+        if (names.size === 0) return undefined;
+      } else if (names.size === 0) {
         const rows = new Rows(batch, this.#table = this.#tableOf(catalog));
-        change = this.#changeFor(batch, rows);
-        if (!change) {
+        this.#refuseMisfits(rows, fixed);
+        names = this.#newNames(rows);
+        const change = names.size === 0 && this.#widening(rows);
+        if (change) await this.#widen(change, rows.table, fixed);
+        else if (names.size === 0) {
           await this.#binaries.convert(rows);
           return rows;
         }
       }
-      if (!change) {
-        for (let i = 0; i < batch.count; i++) {
-          if (options.tombstones === "delete" && isTombstone(batch, i)) {
-            continue;
-          }
-          call.refuse(i, noFieldRefusal(batch, i, options.table));
-        }
-        return undefined;
+      if (names.size > 0) {
+        await this.#change(this.#addition(batch, catalog, names));
       }
-      await this.#store.change(change);
-      this.#report(change);
     }
-    throw new ConveyorError(
-      Code.Unavailable,
-      `Table ${quote(options.table)} changes while the sink adds its columns`,
-    );
+    throw this.#restless();
   }
 
   async #read(): Promise<Catalog<C> | undefined> {
@@ -130,130 +165,164 @@ export class TableKeeper<C extends StoredColumn> {
     );
   }
 
-  #tableOf(catalog: Catalog<C>): Table<C> {
-    const table = tableOf(catalog, this.#options), { names } = catalog;
-    if (!this.#options.create) return table;
-    const cannotAdd = (name: string): boolean =>
-      !names.includes(name) && !this.#canName(name, names);
-    return { ...table, cannotAdd };
+  #tableOf<S extends StoredColumn>(catalog: Catalog<S>): Table<S> {
+    const { create } = this.#options, rules = this.#store.names;
+    const cannotAdd = (field: string): boolean =>
+      !catalog.names.includes(field) &&
+      !newColumnName(field, catalog.names, rules);
+    return {
+      ...tableOf(catalog, this.#options),
+      ...create && { cannotAdd },
+      ...(create || catalog.isTyped) &&
+        { aliasesOf: (field: string) => aliasesOf(field, rules) },
+    };
   }
 
-  /** The entries of `columns` that `create` must add. */
-  #lacking(names: readonly string[]): readonly string[] {
-    const { create, columns } = this.#options;
-    return create && columns
-      ? [...columns.keys()].filter((name) => !names.includes(name))
-      : [];
-  }
-
-  #creation(batch: BatchView): TableChange | undefined {
-    const options = this.#options;
-    const fields = fieldsOf(
-      batch,
-      options.columns,
-      (name) => this.#canName(name, []),
-    );
-    if (fields.length === 0) return undefined;
-    // A field that differs from an earlier name only in case goes to that column.
-    const byFolded = new Map<string, NewColumn>();
-    const named = namedColumns(options);
-    for (const field of options.columns ? [] : fields) {
-      const folded = field.name.toLowerCase();
-      const name = named.find((each) => each.toLowerCase() === folded) ??
-        field.name;
-      if (!byFolded.has(folded)) byFolded.set(folded, { ...field, name });
+  /** The entries of `columns` that `create` must add. Throws FailedPrecondition for a name that is not usable. */
+  #lacking(catalog: Catalog | undefined): NewNames {
+    const options = this.#options, stored = catalog?.names ?? [];
+    const added = new Map<string, string>();
+    for (const name of options.create && options.columns?.keys() || []) {
+      if (stored.includes(name)) continue;
+      if (!canName(name, [...stored, ...added.keys()], this.#store.names)) {
+        throw tableMisfit(
+          options,
+          `no column can have the name ${quote(name)}`,
+        );
+      }
+      added.set(name, name);
     }
-    const found = [...byFolded.values()];
-    const rest = [...new Set(named)]
-      .filter((name) => !found.some((each) => each.name === name));
-    const added = [...found, ...withTypes(rest, fields)];
-    return { key: primaryKeyOf(options), added, widened: [] };
+    return added;
   }
 
-  #additions(
+  #newNames({ unknownFields, table }: Rows): NewNames {
+    const fields = this.#options.create ? unknownFields.keys() : [];
+    return furtherNames(fields, table, this.#store.names);
+  }
+
+  /** Creates the table if there is no `catalog`. */
+  #addition(
     batch: BatchView,
-    names: readonly string[],
-    wanted: Iterable<string>,
-  ): TableChange | undefined {
-    const all = [...names];
-    for (const name of wanted) if (this.#canName(name, all)) all.push(name);
-    const added = all.slice(names.length);
-    if (added.length === 0) return undefined;
-    const { columns } = this.#options;
-    const fields = fieldsOf(batch, columns, (name) => added.includes(name));
-    return { added: withTypes(added, fields), widened: [] };
-  }
-
-  #changeFor(batch: BatchView, rows: Rows<C>): TableChange | undefined {
-    if (!this.#options.create) return undefined;
-    const { table, cells, accepted, unknownFields } = rows;
-    // As text, the version "10" would be lower than "9", and updates would be lost.
-    const widened = table.columns.filter((column) =>
-      column.madeFor && column !== table.versionColumn &&
-      accepted.some((i) =>
-        !cells.deletes?.has(i) &&
-        (valueType(cells.firstByte(column, i))?.kind ?? column.madeFor) !==
-          column.madeFor
-      )
-    ).map(({ name }) => name);
-    return widened.length > 0
-      ? { added: [], widened }
-      : this.#additions(batch, table.names, unknownFields.keys());
-  }
-
-  #canName(name: string, others: readonly string[]): boolean {
-    return others.length < createdColumnsMax && name.isWellFormed() &&
-      !name.includes("\0") && this.#store.canName(name, others);
-  }
-
-  #report({ key, added, widened }: TableChange): void {
-    const { table, version } = this.#options;
-    if (added.length > 0) {
-      const columns = added.map(({ name }) => name).join(", ");
-      this.#log.info(key ? "Table created" : "Columns added", {
-        table,
-        columns,
+    catalog: Catalog | undefined,
+    names: NewNames,
+  ): TableChange {
+    const options = this.#options;
+    const key = catalog ? undefined : primaryKeyOf(options);
+    const isTyped = options.infer_types && (catalog?.isTyped ?? true);
+    const draft = this.#tableOf(draftOf(catalog, names, key ?? []));
+    const rows = new Rows(batch, { ...draft, unknownFields: "ignore" });
+    // The type of a column that is not typed never gets narrower, so it needs all values.
+    if (!isTyped) rows.accepted.push(...rows.refusals.keys());
+    const added = draft.columns.filter(({ name }) => names.has(name))
+      .map((column) => {
+        const values = this.#values(rows, column), { name } = column;
+        const type = isTyped ? values.firstType() : { type: values.jsonType() };
+        return { name, field: names.get(name)!, ...type };
       });
+    return { ...key && { key }, isTyped, added, widened: [] };
+  }
+
+  /** The next columns to widen: all that get their first values, or else one other. */
+  #widening(rows: Rows<C>): TableChange | undefined {
+    const all = rows.table.columns
+      .flatMap((column) => this.#wideningOf(column, rows) ?? []);
+    if (all.length === 0) return undefined;
+    const isTyped = all.some((each) => each.isTyped);
+    const alike = all.filter((each) => each.isTyped === isTyped);
+    const first = alike.filter(({ from }) => from.type.kind === "null");
+    return { isTyped, added: [], widened: first.length > 0 ? first : alike };
+  }
+
+  #wideningOf(
+    column: Column,
+    rows: Rows,
+  ): Widening & { readonly isTyped: boolean } | undefined {
+    const { name, chosen: from, madeFor } = column;
+    if (from && from.type.kind !== "string" && !this.#stayText.has(name)) {
+      const values = this.#values(rows, column);
+      const to = from.type.kind === "null"
+        ? values.firstType()
+        : values.widerType(from.type);
+      const isSame = to.type === from.type || to.type.kind === "null";
+      return isSame ? undefined : { name, from, ...to, isTyped: true };
     }
-    const versionType = added.find(({ name }) => name === version)?.type;
-    if (versionType && versionType.kind !== "bigDecimal") {
-      this.#log.warn(
-        'Version column is text, so "10" is lower than "9". Unless it has ISO times, make its values numbers in a function',
-        { table, column: version },
+    // As text, the version "10" would be lower than "9", and updates would be lost.
+    if (!madeFor || column === rows.table.versionColumn) return undefined;
+    const { kind } = this.#values(rows, column).jsonType();
+    if (kind === "null" || kind === madeFor) return undefined;
+    return {
+      name,
+      from: { type: { kind: madeFor } },
+      type: textType,
+      isTyped: false,
+    };
+  }
+
+  /** If several columns cannot be widened together, each is tried alone. */
+  async #widen(
+    change: TableChange,
+    table: Table,
+    fixed: Map<string, Error>,
+  ): Promise<void> {
+    try {
+      await this.#change(change);
+    } catch (error) {
+      if (!(error instanceof FixedColumn)) throw error;
+      if (change.widened.length > 1) {
+        for (const each of change.widened) {
+          await this.#widen({ ...change, widened: [each] }, table, fixed);
+        }
+        return;
+      }
+      const { name, from, type } = change.widened[0]!, reason = error.message;
+      if (from.type.kind !== "null") {
+        const column = table.columns.find((each) => each.name === name)!;
+        const wanted = this.#store.typeName(type);
+        return void fixed.set(name, misfitRefusal(column, wanted, reason));
+      }
+      this.#stayText.add(name);
+      this.#stage.log.warn(
+        "Column stays text, because the sink cannot change its type",
+        { table: this.#options.table, column: name, reason },
       );
     }
-    for (const column of widened) {
-      this.#log.warn("Column became text, to keep its values exact", {
-        table,
-        column,
-      });
+  }
+
+  #refuseMisfits(rows: Rows, fixed: ReadonlyMap<string, Error>): void {
+    for (const column of rows.table.columns) {
+      const refusal = fixed.get(column.name);
+      if (!refusal || !column.chosen) continue;
+      const values = this.#values(rows, column);
+      rows.refuse(values.misfits(column.chosen.type), refusal);
     }
   }
-}
 
-function withTypes(
-  names: readonly string[],
-  fields: readonly NewColumn[],
-): readonly NewColumn[] {
-  return names.map((name) =>
-    fields.find((each) => each.name === name) ?? { name, type: unknownType }
-  );
-}
+  async #change(wanted: TableChange): Promise<void> {
+    const store = this.#store, made = await store.change(wanted);
+    if (made) {
+      reportChange(made, this.#options, this.#stage.log, store.typeName);
+    }
+  }
 
-/** The key of a new table. Throws FailedPrecondition if the options do not show it. */
-function primaryKeyOf(options: TableOptions): readonly string[] {
-  const { key, columns, on_conflict } = options;
-  const unwritten = columns &&
-    namedColumns(options).find((name) => !columns.has(name));
-  if (unwritten) {
-    throw tableMisfit(options, `"columns" lacks ${quote(unwritten)}`);
+  #values(rows: Rows, column: Column): ColumnValues {
+    const { columnType } = this.#store;
+    return new ColumnValues(rows, column, this.#atSource, columnType);
   }
-  if (key || on_conflict === "error") return key ?? [];
-  for (const [name, field] of columns ?? []) {
-    if (field === fieldNamed("idempotency_key")) return [name];
+
+  #refuseAll(batch: BatchView, call: Pick<SessionCall, "refuse">): void {
+    const { tombstones, table } = this.#options;
+    for (let i = 0; i < batch.count; i++) {
+      if (tombstones === "delete" && isTombstone(batch, i)) continue;
+      call.refuse(i, noFieldRefusal(batch, i, table));
+    }
   }
-  throw tableMisfit(
-    options,
-    `it does not exist, and on_conflict: ${on_conflict} needs a unique key. Name its columns in "key"`,
-  );
+
+  #restless(): ConveyorError {
+    return new ConveyorError(
+      Code.Unavailable,
+      `Table ${
+        quote(this.#options.table)
+      } changes while the sink adds its columns`,
+    );
+  }
 }

@@ -83,16 +83,6 @@ export async function sharedSteps(
     assertEquals(narrow, "ok");
   });
 
-  await t.step("refuses a record whose field can get no column", async () => {
-    await using sink = await open("boxes");
-    const records = ['{"n":1,"xmin":2,"Name":"a","name":"b"}', '{"n":2}'];
-    const outcomes = await sink.write(records);
-    assertMatch(outcomes.join(), /"(xmin|name)" cannot get a column.*,ok$/);
-    assertEquals(await rows("select n from boxes"), ["2"]);
-    await using lax = await open("boxes", { unknown_fields: "ignore" });
-    assertEquals(await lax.write(records), ["ok", "ok"]);
-  });
-
   await t.step(
     "keeps a version numeric, so that no update is lost",
     async () => {

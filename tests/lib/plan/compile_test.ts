@@ -20,6 +20,12 @@ Deno.test("compileWithFacts() lets a sink that makes files collect, unless its s
     [`${folder}, batch: { max_records: 20 }`, 20, 1_000],
     [`${folder}, batch: { linger: 0ms }`, 500, 0],
     ["connector: { file: { path: out.jsonl } }", 500, 0],
+    ["connector: { sqlite: { path: a, table: a } }", 10_000, 0],
+    [
+      "connector: { sqlite: { path: a, table: a } }, queue_records: 600",
+      600,
+      0,
+    ],
     ["connector: log, batch: { linger: 30ms }", 500, 30],
   ];
   for (const [sink, ...expected] of cases) {

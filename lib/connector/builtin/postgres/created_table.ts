@@ -1,37 +1,63 @@
 /** The table of a sink as `TableKeeper` needs it, with the statements of `create: true`. */
+import postgres from "postgres";
 import { quote } from "../../../base/errors.ts";
 import { nameOfType } from "../../../table/postgres_types.ts";
 import { identifier } from "../../sql/clauses.ts";
+import type { NameRules } from "../../sql/column_names.ts";
 import { tableMisfit } from "../../sql/table.ts";
-import type { TableChange, TableStore } from "../../sql/table_keeper.ts";
-import { type Sql, textParameter } from "./database.ts";
-import type { SinkOptions } from "./definition.ts";
-import { postgresLockTimeoutMs, postgresNameBytesMax } from "./limits.ts";
+import {
+  FixedColumn,
+  isStillDue,
+  type TableChange,
+  type TableStore,
+  textType,
+  type Widening,
+} from "../../sql/table_change.ts";
 import {
   canWiden,
+  columnType,
+  commentOf,
+  conversionOf,
   madeComment,
-  type PostgresColumn,
-  readCatalog,
-} from "./table.ts";
+  printSettings,
+} from "./column_types.ts";
+import { isTemporary, type Sql, textParameter, wordsOf } from "./database.ts";
+import type { SinkOptions } from "./definition.ts";
+import {
+  postgresLockTimeoutMs,
+  postgresNameBytesMax,
+  postgresSetupTimeoutMs,
+} from "./limits.ts";
+import { type PostgresColumn, readCatalog } from "./table.ts";
 
 const reserved = ["", "tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"];
 const encoder = new TextEncoder();
+
+const names: NameRules = {
+  isUsable: (name) =>
+    !reserved.includes(name) &&
+    encoder.encode(name).length <= postgresNameBytesMax,
+  fold: (name) => name,
+};
+
+/** Writers take turns, and each reads the table again when it has the lock. */
+const lockSql = [
+  "begin isolation level read committed",
+  `set local lock_timeout = ${postgresLockTimeoutMs}`,
+  `set local idle_in_transaction_session_timeout = ${postgresSetupTimeoutMs}`,
+  "select pg_advisory_xact_lock(hashtext('conveyor create'))",
+].join(";");
 
 export function tableStore(
   sql: Sql,
   options: SinkOptions,
 ): TableStore<PostgresColumn> {
   return {
+    names,
+    columnType,
+    typeName: nameOfType,
     read: () => readCatalog(sql, options),
-    change: async (change) => {
-      const name = await nameOf(sql, options);
-      // One message is one transaction. The server ends a long rewrite even if the sink no longer waits.
-      await sql.unsafe(statementsOf(name.map(identifier).join("."), change))
-        .simple();
-    },
-    canName: (name, others) =>
-      !others.includes(name) && !reserved.includes(name) &&
-      encoder.encode(name).length <= postgresNameBytesMax,
+    change: (change) => makeChange(sql, options, change),
   };
 }
 
@@ -61,30 +87,84 @@ async function nameOf(sql: Sql, { table }: SinkOptions): Promise<string[]> {
   return found!.parts;
 }
 
+async function makeChange(
+  client: Sql,
+  options: SinkOptions,
+  wanted: TableChange,
+): Promise<TableChange | undefined> {
+  const table = (await nameOf(client, options)).map(identifier).join(".");
+  using sql = await client.reserve();
+  try {
+    await sql.unsafe(lockSql).simple();
+    if (!isStillDue(wanted, await readCatalog(sql, options), names)) {
+      return void await sql`rollback`;
+    }
+    const widened = [];
+    for (const each of wanted.widened) {
+      widened.push(await forStoredValues(sql, table, each));
+    }
+    const change = { ...wanted, widened };
+    // The server ends a long rewrite even if the sink no longer waits.
+    await sql.unsafe([...statementsOf(table, change), "commit"].join(";"))
+      .simple();
+    return change;
+  } catch (error) {
+    await sql`rollback`.catch(() => {});
+    const isFixed = wanted.isTyped && wanted.widened.length > 0 &&
+      error instanceof postgres.PostgresError && error.severity !== "FATAL" &&
+      !isTemporary(error);
+    throw isFixed ? new FixedColumn(wordsOf(error)) : error;
+  }
+}
+
+/** Another program may have put texts into a column that has had no value from the sink. */
+async function forStoredValues(
+  sql: Pick<Sql, "unsafe">,
+  table: string,
+  widening: Widening,
+): Promise<Widening> {
+  const { name, from, type } = widening;
+  if (from.type.kind !== "null" || type.kind === "string") return widening;
+  await sql.unsafe(`lock table ${table}`);
+  const found = await sql.unsafe(
+    `select from ${table} where ${identifier(name)} <> '' limit 1`,
+  );
+  return found.length === 0 ? widening : { name, from, type: textType };
+}
+
 function statementsOf(
   table: string,
-  { key, added, widened }: TableChange,
-): string {
+  { key, isTyped, added, widened }: TableChange,
+): readonly string[] {
   const columns = added.map(({ name, type }) =>
     `${identifier(name)} ${nameOfType(type)}`
   );
   const primary = key?.length ? [`primary key (${key.map(identifier)})`] : [];
   const changes = [
-    ...columns.map((column) => `add column if not exists ${column}`),
-    ...widened.map((name) => `alter column ${identifier(name)} type text`),
+    ...columns.map((column) => `add column ${column}`),
+    ...widened.filter(({ from, type }) =>
+      nameOfType(from.type) !== nameOfType(type)
+    ).map((each) =>
+      `alter column ${identifier(each.name)} type ${
+        nameOfType(each.type)
+      } using ${conversionOf(each)}`
+    ),
   ];
-  const comment = (name: string, text: string): string =>
-    `comment on column ${table}.${identifier(name)} is ${text}`;
+  const comments = [...added, ...widened].map((column) => {
+    const comment = isTyped
+      ? commentOf(column)
+      : canWiden(column.type) && madeComment;
+    return `comment on column ${table}.${identifier(column.name)} is ${
+      comment ? `'${comment}'` : "null"
+    }`;
+  });
   return [
-    `set local lock_timeout = ${postgresLockTimeoutMs}`,
-    // IF NOT EXISTS fails if two routers create the table at the same moment.
-    "select pg_advisory_xact_lock(hashtext('conveyor create'))",
+    ...printSettings,
     ...key
-      ? [`create table if not exists ${table} (${[...columns, ...primary]})`]
+      ? [`create table ${table} (${[...columns, ...primary]})`]
+      : changes.length > 0
+      ? [`alter table ${table} ${changes}`]
       : [],
-    `alter table ${table} ${changes}`,
-    ...added.filter(({ type }) => canWiden(type))
-      .map(({ name }) => comment(name, `'${madeComment}'`)),
-    ...widened.map((name) => comment(name, "null")),
-  ].join(";");
+    ...comments,
+  ];
 }

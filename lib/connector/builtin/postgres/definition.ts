@@ -21,6 +21,7 @@ import {
 import { loopBy, serverOf } from "../../place.ts";
 import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
+import { postgresBatchBytes, postgresBatchRecords } from "./limits.ts";
 import { hasParts, hasWildcard, matcherOf } from "./table_patterns.ts";
 
 const port = 5432;
@@ -149,6 +150,12 @@ export const postgresSink: Spec<SinkOptions> = {
     return {
       ...tableFacts(options, `the table "${table.replace(/^public\./, "")}"`),
       uses: uses(options),
+      ...!mirror && {
+        batch: {
+          maxRecords: postgresBatchRecords,
+          maxBytes: postgresBatchBytes,
+        },
+      },
       // A mirror asks the servers whether it is in a loop.
       writes: mirror
         ? undefined

@@ -2,9 +2,9 @@
 
 /** Copied rows of a table from which a mirror uses COPY. Fewer are inserted. */
 export const postgresCopyRowsMin = 200;
-/** A mirror sends the data of COPY in pieces of this size, so the server works while it encodes. */
+/** The data of COPY is sent in pieces of this size, so the server works while the next is encoded. */
 export const postgresCopyPieceBytes = 64 * 1024;
-/** Batches that a mirror inserts after a COPY has met an existing row. Then it tries COPY again. */
+/** Batches that are inserted after a COPY has failed, as for an existing row. Then COPY is tried again. */
 export const postgresCopyPauseBatches = 32;
 /** Time for PostgreSQL to accept a connection. Then it counts as unavailable. */
 export const postgresConnectTimeoutMs = 5_000;
@@ -18,7 +18,12 @@ export const postgresNewRowsMin = 20_000;
 export const postgresPlainInsertRowsMin = 100;
 /** Bytes of parameters whose memory a sink keeps for its next batch. More are freed. */
 export const postgresKeptBytesMax = 2 * 1024 * 1024;
-/** Bytes of a name in PostgreSQL. `create` makes no column for a longer field. */
+/** Records and bytes of a batch for the sink. Each batch waits for the server's disk. More go into the next batch. */
+export const postgresBatchRecords = 10_000;
+export const postgresBatchBytes = 4 * 1024 * 1024;
+/** New rows of a batch from which a sink uses COPY. For fewer, the further round trips cost too much. */
+export const postgresSinkCopyRowsMin = 2_500;
+/** Bytes of a name in PostgreSQL. The column of a longer field gets a shorter name. */
 export const postgresNameBytesMax = 63;
 /** Time between status messages to a slot. A cursor without records moves at most this often. */
 export const postgresStatusMs = 1_000;

@@ -1,6 +1,6 @@
 /**
- * Writes each batch to a table in one transaction, with two round trips. If the server refuses a row,
- * the sink writes the batch in halves until that row fails alone.
+ * Writes each batch to a table in one transaction: with INSERT in two round trips, or with COPY in four.
+ * If the server refuses a row, the sink inserts the batch in halves until that row fails alone.
  */
 import { Code } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
@@ -13,7 +13,8 @@ import {
 import type { SinkDriver, StageContext } from "../../contract.ts";
 import { FieldWarnings } from "../../sql/field_warnings.ts";
 import { keyWarnings } from "../../sql/table.ts";
-import { TableKeeper } from "../../sql/table_keeper.ts";
+import { TableChanged, TableKeeper } from "../../sql/table_keeper.ts";
+import { canCopy, copyRows } from "./copied_rows.ts";
 import { requireCreate, tableStore } from "./created_table.ts";
 import {
   connect,
@@ -35,6 +36,7 @@ import {
   type Parameter,
 } from "./inserts.ts";
 import {
+  postgresCopyPauseBatches,
   postgresKeptBytesMax,
   postgresNewRowsMin,
   postgresPlainInsertRowsMin,
@@ -80,16 +82,15 @@ function keeperOf(
 
 /** The timeouts make the server release the locks of a sink that has lost its connection. */
 const openingSql = `
-  select ${versionSql} as version,
-    set_config('statement_timeout', $2, true),
-    set_config('idle_in_transaction_session_timeout', $2, true),
+  select set_config('statement_timeout', $1, true),
+    set_config('idle_in_transaction_session_timeout', $1, true),
     case current_setting('synchronous_commit')
       when 'off' then set_config('synchronous_commit', 'on', true) end`;
 
-/** What a transaction takes for granted. If the version is wrong, the transaction is rolled back. */
-interface Guess {
-  readonly version: string;
-  readonly allRowsAreNew: boolean;
+/** Faster ways to write a batch, which fail if a row has a conflict or a fault. */
+interface Shortcuts {
+  readonly allRowsAreNew?: boolean;
+  readonly copies?: boolean;
 }
 
 class TableSession implements Session {
@@ -101,6 +102,8 @@ class TableSession implements Session {
   /** The rows since the last conflict, and the number from which no conflict is expected. */
   #newRows = 0;
   #newRowsMin = postgresNewRowsMin;
+  /** The batches until COPY is tried again. */
+  #copyPause = 0;
   /** True if the current batch has keys that only the server knows to be equal. */
   #oneRowEach = false;
 
@@ -120,12 +123,13 @@ class TableSession implements Session {
     try {
       let rows = await this.#keeper.rowsAsBefore(batch);
       if (!rows || !await this.#writeAsBefore(rows, call)) {
-        rows = await this.#keeper.rows(batch, call);
-        if (!rows) return;
-        await this.#writeInHalves(rows, rows.accepted, call);
+        rows = await this.#keeper.write(
+          batch,
+          call,
+          (rows, indexes) => this.#writeInHalves(rows, indexes, call),
+        );
       }
-      for (const [i, refusal] of rows.refusals) call.refuse(i, refusal);
-      this.#warnings.add(rows);
+      if (rows) this.#warnings.add(rows);
     } catch (error) {
       throw serverFault(this.#options, error);
     }
@@ -140,22 +144,25 @@ class TableSession implements Session {
    * NOTHING is a third of the server's work, so the clause is omitted while no row needs it.
    */
   async #writeAsBefore(rows: Rows, call: SessionCall): Promise<boolean> {
-    const { accepted, table: { version, onConflict } } = rows;
+    const { accepted, table: { onConflict } } = rows;
     const allRowsAreNew = onConflict === "nothing" &&
       this.#newRows >= this.#newRowsMin &&
       accepted.length >= postgresPlainInsertRowsMin;
+    const copies = (allRowsAreNew || onConflict === "error") &&
+      this.#copyPause-- <= 0 && canCopy(rows);
     try {
-      return await this.#commit(rows, accepted, call, {
-        version,
-        allRowsAreNew,
-      });
+      await this.#commit(rows, accepted, call, { allRowsAreNew, copies });
     } catch (error) {
+      if (error instanceof TableChanged) return false;
       if (serverFault(this.#options, error).code === Code.Unavailable) {
         throw error;
       }
       if (allRowsAreNew) this.#newRowsMin *= 2;
+      if (copies) this.#copyPause = postgresCopyPauseBatches;
       return false;
     }
+    for (const [i, refusal] of rows.refusals) call.refuse(i, refusal);
+    return true;
   }
 
   async #writeInHalves(
@@ -166,6 +173,7 @@ class TableSession implements Session {
     try {
       await this.#commit(rows, indexes, call);
     } catch (error) {
+      if (error instanceof TableChanged) throw error;
       if (isRepeatedKey(error) && !this.#oneRowEach) {
         this.#oneRowEach = true;
         return await this.#writeInHalves(rows, indexes, call);
@@ -173,7 +181,12 @@ class TableSession implements Session {
       const convert = () =>
         this.#sql.batch(this.#queries(rows, indexes, conversionOf));
       const refusal = indexes.length > 0 && await rowFault(error, convert);
-      if (!refusal) throw writeFault(this.#options, error);
+      if (!refusal) {
+        const fault = writeFault(this.#options, error);
+        const isChanged = fault.code === Code.Aborted &&
+          (await this.#version(this.#sql))[0]!.version !== rows.table.version;
+        throw isChanged ? new TableChanged(indexes[0]) : fault;
+      }
       if (indexes.length === 1) return call.refuse(indexes[0]!, refusal);
       const half = indexes.length >> 1;
       await this.#writeInHalves(rows, indexes.slice(0, half), call);
@@ -181,40 +194,52 @@ class TableSession implements Session {
     }
   }
 
-  /** COMMIT has its own round trip, so a write that has timed out cannot commit after its retry. */
+  /**
+   * COMMIT has its own round trip, so a write that has timed out cannot commit after its retry. Throws
+   * `TableChanged` if the rows were made for another version of the table.
+   */
   async #commit(
     rows: Rows,
     indexes: readonly number[],
     { timeoutMs, written }: SessionCall,
-    guess?: Guess,
-  ): Promise<boolean> {
+    { allRowsAreNew, copies }: Shortcuts = {},
+  ): Promise<void> {
     const { table } = rows;
-    const onConflict = guess?.allRowsAreNew ? "error" : table.onConflict;
+    const onConflict = allRowsAreNew ? "error" : table.onConflict;
     // A client that is not reserved could reconnect, and then commit nothing without an error.
     using sql = await this.#sql.reserve();
-    const settings = [this.#options.table, `${timeoutMs}`];
-    const [, [opening], ...inserts] = await sql.batch([
-      sql`begin`,
-      sql.unsafe(openingSql, settings.map((text) => textParameter(sql, text))),
-      ...this.#queries(
-        rows,
-        indexes,
-        (each) => insertOf(each, table, onConflict),
-      ),
-    ]).catch(async (error) => {
+    let added = 0;
+    try {
+      const textOf = (each: readonly Parameter[]) =>
+        insertOf(each, table, onConflict);
+      // After an INSERT the transaction has the table's lock, so no change can follow the version.
+      // COPY needs no such order, because the server reads its texts by the types that the columns have.
+      const [, , ...results] = await sql.batch([
+        sql`begin`,
+        sql.unsafe(openingSql, [textParameter(sql, `${timeoutMs}`)]),
+        ...copies ? [] : this.#queries(rows, indexes, textOf),
+        this.#version(sql),
+      ]);
+      if (results.pop()![0]!.version !== table.version) {
+        throw new TableChanged(indexes[0]);
+      }
+      added = copies
+        ? await copyRows(sql, rows)
+        : results.reduce((sum, { count }) => sum + count, 0);
+    } catch (error) {
       // If the connection is closed, the first error has the reason.
       await sql`rollback`.catch(() => {});
       throw error;
-    });
-    if (guess && opening!.version !== guess.version) {
-      await sql`rollback`;
-      return false;
     }
     await sql`commit`;
     written(indexes);
-    const added = inserts.reduce((sum, { count }) => sum + count, 0);
     this.#newRows = added === indexes.length ? this.#newRows + added : 0;
-    return true;
+  }
+
+  #version(sql: Pick<Sql, "unsafe" | "typed">): ReturnType<Sql["unsafe"]> {
+    return sql.unsafe(`select ${versionSql} as version`, [
+      textParameter(sql, this.#options.table),
+    ]);
   }
 
   /** The queries must be sent before the next call, which reuses their memory. */

@@ -17,6 +17,12 @@ import {
   type StoredColumn,
   tableMisfit,
 } from "../../sql/table.ts";
+import {
+  canWiden,
+  chosenIn,
+  isChosenComment,
+  madeComment,
+} from "./column_types.ts";
 import { type Sql, textParameter } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 
@@ -30,15 +36,6 @@ export interface PostgresColumn extends StoredColumn, CatalogColumn {
    * of a JSON object. The last is the slowest, and works for all types.
    */
   readonly input: "text" | "json" | "member";
-}
-
-/** Marks a column whose type `create` has chosen. Tables store it, so it never changes. */
-export const madeComment =
-  "Conveyor makes this column text if a value needs that";
-
-/** True for the types of new columns that get this mark. */
-export function canWiden({ kind }: DataType): boolean {
-  return kind === "bigDecimal" || kind === "boolean";
 }
 
 interface CatalogColumn {
@@ -70,6 +67,8 @@ interface CatalogColumn {
   readonly isIdentity: boolean;
   readonly isAlwaysIdentity: boolean;
   readonly comment: string | null;
+  /** True if COPY does the same as INSERT: for a table without rules and row security. */
+  readonly takesCopy: boolean;
 }
 
 const clock = '"13:45:00"', moment = '"2026-01-31 13:45:00"';
@@ -94,16 +93,16 @@ export const versionSql = `
   )::text || array(
     select (indexrelid, indisvalid, indisprimary)
     from pg_index where indrelid = to_regclass($1) and indisunique order by indexrelid
-  )::text`;
+  )::text || array(select relhasrules from pg_class where oid = to_regclass($1))::text`;
 
-interface CatalogEntry extends Omit<Catalog, "columns"> {
+interface CatalogEntry extends Omit<Catalog, "columns" | "isTyped"> {
   readonly mayInsert: boolean;
   readonly columns: readonly CatalogColumn[];
 }
 
 /** Undefined if the table does not exist. */
 export async function readCatalog(
-  sql: Sql,
+  sql: Pick<Sql, "unsafe" | "typed">,
   options: SinkOptions,
 ): Promise<Catalog<PostgresColumn> | undefined> {
   const entry = await catalogEntry(sql, options.table);
@@ -112,7 +111,8 @@ export async function readCatalog(
     throw tableMisfit(options, "the user lacks the INSERT privilege");
   }
   const columns = entry.columns.map((each) => columnOf(each, options));
-  return { ...entry, columns };
+  const isTyped = columns.some(({ comment }) => isChosenComment(comment));
+  return { ...entry, columns, isTyped };
 }
 
 function columnOf(
@@ -127,6 +127,7 @@ function columnOf(
     : undefined;
   const isNeverEmpty = neverEmptyOutputs.test(output) ||
     neverEmptyCategories.includes(category) && !column.hasEmptyLabel;
+  const chosen = chosenIn(column.comment, type);
   return {
     input: isCast ? "text" : bareType === "jsonb" ? "json" : "member",
     keepsSpelling: spellingOutputs.test(output),
@@ -134,10 +135,17 @@ function columnOf(
     isBytes: output === "byteaout",
     dropsOffset: output === "timestamp_out" || output === "time_out",
     precision: precisionOf(typeNamed(column.baseType)),
+    chosen,
     madeFor,
     hasFixedDefault: hasFixedDefault(column),
     isRequired: column.isNotNull && !column.hasDefault && column.mayCopy,
     ...column,
+    ...chosen && {
+      isTime: false,
+      keepsSpelling: !column.isText,
+      emptyIsNull: false,
+      precision: exact,
+    },
   };
 }
 
@@ -170,7 +178,7 @@ function hasFixedDefault(column: CatalogColumn): boolean {
 }
 
 async function catalogEntry(
-  sql: Sql,
+  sql: Pick<Sql, "unsafe" | "typed">,
   table: string,
 ): Promise<CatalogEntry | undefined> {
   const query = `
@@ -204,6 +212,7 @@ async function catalogEntry(
             and has_column_privilege(c.oid, attnum, 'insert'),
           'isIdentity', attidentity <> '',
           'isAlwaysIdentity', attidentity = 'a',
+          'takesCopy', relkind in ('r', 'p') and not relhasrules and not relrowsecurity,
           'comment', col_description(c.oid, attnum))
         from pg_attribute join pg_type t on t.oid = atttypid
           left join pg_type base on base.oid = t.typbasetype

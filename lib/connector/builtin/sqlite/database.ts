@@ -28,6 +28,9 @@ const failedExpression = 1;
 /** A value is too large, breaks a constraint, or is no integer for the row id. */
 const ofRow = [18, 19, 20];
 
+/** In `rebuild`, this SQL function gives the shortest text that has all digits of a REAL. */
+export const numberTextFunction = "conveyor_number_text";
+
 export class Database {
   /** Names the file in errors. */
   readonly label: string;
@@ -91,6 +94,25 @@ export class Database {
     }
   }
 
+  /**
+   * As `write`, for work that replaces a table. Foreign keys do not act, and views and other tables keep
+   * the name of a table that is renamed.
+   */
+  async rebuild<T>(work: () => T): Promise<T> {
+    const connection = await this.#whenFree(() => this.#connect(false));
+    connection.function(numberTextFunction, String);
+    connection.exec(
+      "pragma foreign_keys = off; pragma legacy_alter_table = on",
+    );
+    try {
+      return await this.write(work);
+    } finally {
+      this.#connection?.exec(
+        `pragma legacy_alter_table = off; pragma ${this.#pragma}`,
+      );
+    }
+  }
+
   /** Changes with each change of the schema. Like the next methods, it needs a transaction. */
   version(): string {
     const [row] = this.all<{ schema_version: bigint }>("pragma schema_version");
@@ -99,6 +121,11 @@ export class Database {
 
   exec(sql: string): void {
     this.#connection!.exec(sql);
+  }
+
+  /** As `exec` for one statement, but its error has SQLite's code. */
+  run(sql: string): void {
+    this.#connection!.prepare(sql).run();
   }
 
   all<Row>(sql: string, ...values: SQLInputValue[]): Row[] {

@@ -9,6 +9,9 @@ import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { fieldJson } from "../../../data/field.ts";
 import { JsonFlag } from "../../../data/json_scan.ts";
 import { hexBytes } from "../../../formats/typed_values.ts";
+import type { DataType } from "../../../table/data_type.ts";
+import { booleanIn } from "../../../table/fitting.ts";
+import { nonFiniteIn, numberIn } from "../../../table/number_text.ts";
 import { bufferOf } from "../../connection/node_buffer.ts";
 import { type Cells, char, hasEscape } from "../../sql/cells.ts";
 import { conflictClause, keptColumns, namesOf } from "../../sql/clauses.ts";
@@ -90,11 +93,12 @@ export class Inserts {
     );
     for (let n = 0; n < given.length; n++) {
       const column = given[n]!, firstCell = cells.cell(column, 0);
+      const takesText = !column.chosen || !isConverted(column.chosen.type);
       for (let at = n, r = from; at < values.length; at += given.length, r++) {
         const i = run[r]!;
         const start = ranges[firstCell + 2 * i]!,
           end = ranges[firstCell + 2 * i + 1]!;
-        const isPlain = end > 0 && bytes[start] === char.quote &&
+        const isPlain = takesText && end > 0 && bytes[start] === char.quote &&
           (flags[i]! & notPlain) === 0;
         values[at] = isPlain
           ? chars.slice(start + 1 - shift, end - 1 - shift)
@@ -111,6 +115,15 @@ export class Inserts {
     const first = source.view.getUint8(start);
     if (first === char.n) return null;
     const flags = cells.flags[i]!, quotes = first === char.quote ? 1 : 0;
+    const converted = column.chosen && isConverted(column.chosen.type)
+      ? cellValue(
+        column.chosen.type,
+        source.bytes,
+        start + quotes,
+        size - quotes,
+      )
+      : undefined;
+    if (converted !== undefined) return converted;
     if (
       quotes && flags & JsonFlag.Escapes && hasEscape(source.view, start, size)
     ) {
@@ -135,6 +148,24 @@ export class Inserts {
       ? BigInt(number)
       : number;
   }
+}
+
+/** SQLite's own reading of a text knows no booleans, and can miss the nearest double. */
+function isConverted({ kind }: DataType): boolean {
+  return kind === "double" || kind === "boolean";
+}
+
+/** Undefined if the text is no value of the type. SQLite would store NaN as NULL, so it is a text. */
+function cellValue(
+  { kind }: DataType,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): SQLInputValue | undefined {
+  if (kind === "boolean") return booleanIn(bytes, start, end) ? 1n : 0n;
+  if (numberIn(bytes, start, end)) return Number(textIn(bytes, start, end));
+  const special = nonFiniteIn(bytes, start, end);
+  return Number.isNaN(special) ? "NaN" : special;
 }
 
 function deleteOf(key: readonly Column[], { name }: Table): string {

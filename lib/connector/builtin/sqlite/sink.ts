@@ -13,12 +13,14 @@ import {
 import type { SinkDriver, StageContext } from "../../contract.ts";
 import { unknownFault } from "../../sink/unknown_fault.ts";
 import { FieldWarnings } from "../../sql/field_warnings.ts";
+import type { Rows } from "../../sql/rows.ts";
 import { keyWarnings } from "../../sql/table.ts";
-import { TableKeeper } from "../../sql/table_keeper.ts";
+import { TableChanged, TableKeeper } from "../../sql/table_keeper.ts";
+import { tableStore } from "./created_table.ts";
 import { Database, isFailedExpression, labelOf, rowFault } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { Inserts } from "./inserts.ts";
-import { type SqliteColumn, tableStore } from "./table.ts";
+import type { SqliteColumn } from "./table.ts";
 
 export const driver: SinkDriver<SinkOptions> = {
   check,
@@ -70,17 +72,14 @@ class TableSession implements Session {
     const database = this.#database;
     try {
       let rows = await this.#keeper.rowsAsBefore(batch);
-      const isCurrent = rows && database.exists &&
-        rows.table.version === await database.read(() => database.version());
-      if (!isCurrent) rows = await this.#keeper.rows(batch, call);
-      if (!rows) return;
-      const inserts = new Inserts(database, rows), { accepted } = rows;
-      await database.write(() => inserts.run(accepted)).catch((error) => {
-        if (!refusalOf(error)) throw this.#writeFault(error);
-        return this.#writeEach(inserts, accepted, call);
-      });
-      for (const [i, refusal] of rows.refusals) call.refuse(i, refusal);
-      this.#warnings.add(rows);
+      if (!rows || !await this.#writeAsBefore(rows, call)) {
+        rows = await this.#keeper.write(
+          batch,
+          call,
+          (rows, indexes) => this.#writeAll(rows, indexes, call),
+        );
+      }
+      if (rows) this.#warnings.add(rows);
     } catch (error) {
       throw database.fault(error);
     }
@@ -90,15 +89,62 @@ class TableSession implements Session {
     this.#database.close();
   }
 
-  /** A deferred constraint or RAISE(ROLLBACK) fails the whole transaction. Then the rows go in halves. */
-  async #writeEach(
-    inserts: Inserts,
+  /** Guesses that the table is unchanged and takes all rows. Returns false if nothing was written. */
+  async #writeAsBefore(
+    rows: Rows<SqliteColumn>,
+    call: SessionCall,
+  ): Promise<boolean> {
+    if (!this.#database.exists) return false;
+    try {
+      const { accepted } = rows;
+      await this.#commit(rows, accepted, (inserts) => inserts.run(accepted));
+    } catch (error) {
+      if (error instanceof TableChanged || refusalOf(error)) return false;
+      throw this.#writeFault(error);
+    }
+    for (const [i, refusal] of rows.refusals) call.refuse(i, refusal);
+    return true;
+  }
+
+  async #writeAll(
+    rows: Rows<SqliteColumn>,
     indexes: readonly number[],
     call: SessionCall,
   ): Promise<void> {
     try {
-      const refusals = await this.#database.write(() =>
-        indexes.map((i) => this.#insertAlone(inserts, i))
+      await this.#commit(rows, indexes, (inserts) => inserts.run(indexes));
+    } catch (error) {
+      if (!refusalOf(error)) throw this.#writeFault(error);
+      await this.#writeEach(rows, indexes, call);
+    }
+  }
+
+  /** Throws `TableChanged` if the rows were made for another version of the table. */
+  #commit<T>(
+    rows: Rows<SqliteColumn>,
+    indexes: readonly number[],
+    work: (inserts: Inserts) => T,
+  ): Promise<T> {
+    const database = this.#database;
+    return database.write(() => {
+      if (database.version() !== rows.table.version) {
+        throw new TableChanged(indexes[0]);
+      }
+      return work(new Inserts(database, rows));
+    });
+  }
+
+  /** A deferred constraint or RAISE(ROLLBACK) fails the whole transaction. Then the rows go in halves. */
+  async #writeEach(
+    rows: Rows<SqliteColumn>,
+    indexes: readonly number[],
+    call: SessionCall,
+  ): Promise<void> {
+    try {
+      const refusals = await this.#commit(
+        rows,
+        indexes,
+        (inserts) => indexes.map((i) => this.#insertAlone(inserts, i)),
       );
       refusals.forEach((refusal, at) => {
         if (refusal) call.refuse(indexes[at]!, refusal);
@@ -110,8 +156,8 @@ class TableSession implements Session {
       if (indexes.length === 1) return call.refuse(indexes[0]!, refusal);
       await nextTurn();
       const half = indexes.length >> 1;
-      await this.#writeEach(inserts, indexes.slice(0, half), call);
-      await this.#writeEach(inserts, indexes.slice(half), call);
+      await this.#writeEach(rows, indexes.slice(0, half), call);
+      await this.#writeEach(rows, indexes.slice(half), call);
     }
   }
 

@@ -1,12 +1,10 @@
-/** Reads the table of a sink from the schema, and makes the changes of `create: true`. */
+/** Reads the table of a sink from the schema. */
 import { textIn } from "../../../../proto/text_cache.ts";
 import { identifier } from "../../sql/clauses.ts";
-import type { NewColumn } from "../../sql/new_columns.ts";
 import { exact, float64, type Precision } from "../../sql/precision.ts";
 import type { Catalog, StoredColumn } from "../../sql/table.ts";
-import type { TableStore } from "../../sql/table_keeper.ts";
+import { markedColumn } from "./column_types.ts";
 import type { Database } from "./database.ts";
-import type { SinkOptions } from "./definition.ts";
 import { exactNumber } from "./numbers.ts";
 
 /** How a column converts its values, by the rules of "Datatypes In SQLite". `blob` converts nothing. */
@@ -45,30 +43,6 @@ const precisions: Readonly<Record<Affinity, Precision>> = {
   blob: exact,
 };
 
-export function tableStore(
-  database: Database,
-  { table, create, version }: SinkOptions,
-): TableStore<SqliteColumn> {
-  return {
-    read: async () =>
-      create && !database.exists
-        ? undefined
-        : await database.read(() => readCatalog(database, table)),
-    change: ({ key = [], added }) =>
-      database.write(() => {
-        const name = identifier(table);
-        const { names } = readCatalog(database, table) ?? {};
-        const columns = added.filter((each) => canName(each.name, names ?? []))
-          .map((column) => definitionOf(column, key, version));
-        if (!names) return database.exec(creationOf(table, columns, key));
-        for (const column of columns) {
-          database.exec(`alter table ${name} add column ${column}`);
-        }
-      }),
-    canName,
-  };
-}
-
 export function creationOf(
   table: string,
   columns: readonly string[],
@@ -82,29 +56,12 @@ export function creationOf(
   })`;
 }
 
-/**
- * A numeric type would turn a later "007" into 7. A column without a type keeps each value as it is.
- * Only a version needs that conversion, because SQLite sorts each text above each number.
- */
-function definitionOf(
-  { name, type: { kind } }: NewColumn,
-  key: readonly string[],
-  version: string | undefined,
-): string {
-  return identifier(name) +
-    (kind === "bigDecimal" && name === version ? " numeric" : "") +
-    (kind === "string" || kind === "json" ? " text" : "") +
-    (key.includes(name) ? " not null" : "");
-}
-
-/** SQLite ignores the case of ASCII letters in names. */
-function canName(name: string, others: readonly string[]): boolean {
-  const folded = (text: string) =>
-    text.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
-  const wanted = folded(name);
-  return !others.some((other) =>
-    other.length === name.length && folded(other) === wanted
-  );
+/** The CREATE statement of a table, or the empty text for a view. It needs a transaction. */
+export function tableSqlOf(database: Database, table: string): string {
+  return database.all<{ sql: string }>(
+    "select sql from sqlite_schema where type = 'table' and name = ? collate nocase",
+    table,
+  )[0]?.sql ?? "";
 }
 
 /** Undefined if the table does not exist. It needs a transaction. */
@@ -140,12 +97,15 @@ export function readCatalog(
   const isStrict =
     database.all("select 1 from pragma_table_list(?) where strict", table)
       .length > 0;
+  const sql = tableSqlOf(database, table);
+  const columns = all.filter(({ hidden }) => !hidden)
+    .map((info) => columnOf(info, info === id, isStrict, sql));
   return {
     name: identifier(table),
     version: database.version(),
     names: all.map(({ name }) => name),
-    columns: all.filter(({ hidden }) => !hidden)
-      .map((info) => columnOf(info, info === id, isStrict)),
+    columns,
+    isTyped: columns.some(({ chosen }) => chosen),
     keys,
   };
 }
@@ -154,21 +114,24 @@ function columnOf(
   { name, type, notnull, dflt_value }: ColumnInfo,
   isIdentity: boolean,
   isStrict: boolean,
+  tableSql: string,
 ): SqliteColumn {
   const affinity = isStrict && /^any$/i.test(type) ? "blob" : affinityOf(type);
   const hasDefault = dflt_value !== null || isIdentity;
+  const chosen = markedColumn(tableSql, name, type)?.chosen;
   return {
     name,
     type,
     affinity,
     isArray: false,
-    isText: affinity === "text",
+    isText: affinity === "text" || chosen?.type.kind === "null",
     isTime: false,
     isBytes: affinity === "blob" && /blob/i.test(type),
     dropsOffset: false,
     keepsSpelling: true,
-    emptyIsNull: affinity !== "text" && affinity !== "blob",
-    precision: precisions[affinity],
+    emptyIsNull: !chosen && affinity !== "text" && affinity !== "blob",
+    precision: chosen ? exact : precisions[affinity],
+    chosen,
     madeFor: undefined,
     hasDefault,
     hasFixedDefault: dflt_value !== null && !isIdentity &&

@@ -25,7 +25,7 @@ import {
 } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { inspectionLockMs } from "../limits.ts";
-import { writeArray } from "./cell_texts.ts";
+import { writeArray } from "../cell_texts.ts";
 import { sameKey } from "./table_statements.ts";
 import {
   alone,

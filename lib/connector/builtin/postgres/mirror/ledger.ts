@@ -3,11 +3,11 @@
  * Each transaction of the mirror also updates the position, and fails if another router has written
  * since the state was read. So a late write can neither repeat nor overtake a change.
  */
-import { finished } from "node:stream/promises";
 import postgres from "postgres";
 import type { MirrorSession } from "../../../../mirror/session.ts";
 import { mirrorStop } from "../../../../mirror/stops.ts";
 import { type Sql, textParameter, textsParameter } from "../database.ts";
+import { copyIn } from "../copied_rows.ts";
 import { postgresLockTimeoutMs } from "../limits.ts";
 import { type Copy, free, type Statement } from "./table_statements.ts";
 
@@ -171,14 +171,7 @@ export class Ledger {
         this.#opening(timeoutMs),
         ...this.#queries(statements),
       ]);
-      const stream = await sql.unsafe(text).writable();
-      const ended = finished(stream);
-      for (const piece of pieces) {
-        const sent = new Promise((resolve) => stream.write(piece, resolve));
-        await Promise.race([sent, ended]);
-      }
-      stream.end();
-      await ended;
+      await copyIn(sql, text, pieces);
       await this.#advance(
         sql,
         reached(),

@@ -2,9 +2,9 @@ import { assert, assertEquals } from "@std/assert";
 import {
   copyPieces,
   writeArray,
-} from "../../../../../../lib/connector/builtin/postgres/mirror/cell_texts.ts";
-import { ByteWriter } from "../../../../../../lib/data/byte_writer.ts";
-import { rowsOf } from "../../../../../fixtures/drivers/table_rows.ts";
+} from "../../../../../lib/connector/builtin/postgres/cell_texts.ts";
+import { ByteWriter } from "../../../../../lib/data/byte_writer.ts";
+import { rowsOf } from "../../../../fixtures/drivers/table_rows.ts";
 
 Deno.test("writeArray() and copyPieces() escape a value as the server reads it", () => {
   for (

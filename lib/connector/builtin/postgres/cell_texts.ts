@@ -3,10 +3,10 @@
  * Turns the JSON values of changes into the server's text, as rows of COPY or as arrays. Both forms
  * escape much as JSON does, so most strings are copied as they are.
  */
-import { textIn } from "../../../../../proto/text_cache.ts";
-import { ByteWriter } from "../../../../data/byte_writer.ts";
-import type { JsonSource } from "../../../../data/json_scan.ts";
-import { type Cells, sqlNull } from "../../../../mirror/changes/rows.ts";
+import { textIn } from "../../../../proto/text_cache.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
+import type { JsonSource } from "../../../data/json_scan.ts";
+import { type Cells, sqlNull } from "../../../mirror/changes/rows.ts";
 
 /** Rows whose values are in a batch. The cells of row `r` start at entry `r * width`. */
 export interface CellRows {
@@ -147,6 +147,17 @@ function charEnd(bytes: Uint8Array, at: number, least: number): number {
     at += bytes[at] !== backslash ? 1 : bytes[at + 1] === 0x75 ? 6 : 2;
   }
   return at;
+}
+
+/** Writes one value of a line of COPY. */
+export function writeCopyValue(
+  out: ByteWriter,
+  source: JsonSource,
+  start: number,
+  end: number,
+  isJson: boolean,
+): void {
+  writeValue(out, source, start, end, isJson, inCopy);
 }
 
 function writeValue(

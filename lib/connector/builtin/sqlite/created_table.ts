@@ -1,0 +1,165 @@
+/** The table of a sink as `TableKeeper` needs it, with the statements of `create: true`. */
+import { messageOf } from "../../../base/errors.ts";
+import { identifier, namesOf } from "../../sql/clauses.ts";
+import type { NameRules } from "../../sql/column_names.ts";
+import { booleanWords } from "../../sql/spelling.ts";
+import type { Catalog } from "../../sql/table.ts";
+import {
+  FixedColumn,
+  isStillDue,
+  type TableChange,
+  type TableStore,
+  textType,
+  type Widening,
+} from "../../sql/table_change.ts";
+import {
+  columnType,
+  markedColumn,
+  plainDefinition,
+  typedDefinition,
+  typeName,
+} from "./column_types.ts";
+import {
+  type Database,
+  isFailedExpression,
+  numberTextFunction,
+  rowFault,
+} from "./database.ts";
+import type { SinkOptions } from "./definition.ts";
+import {
+  creationOf,
+  readCatalog,
+  type SqliteColumn,
+  tableSqlOf,
+} from "./table.ts";
+
+/** SQLite ignores the case of ASCII letters in names. */
+const names: NameRules = {
+  isUsable: (name) => name !== "",
+  fold: (name) => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
+};
+
+const narrowTable = "_conveyor_narrow";
+
+export function tableStore(
+  database: Database,
+  options: SinkOptions,
+): TableStore<SqliteColumn> {
+  const { table, create } = options;
+  return {
+    names,
+    columnType,
+    typeName,
+    read: async () =>
+      create && !database.exists
+        ? undefined
+        : await database.read(() => readCatalog(database, table)),
+    change: (change) => {
+      const make = (): TableChange | undefined => {
+        const catalog = readCatalog(database, table);
+        if (!isStillDue(change, catalog, names)) return undefined;
+        if (change.widened.length > 0) {
+          return widen(database, table, catalog!, change);
+        }
+        add(database, options, change);
+        return change;
+      };
+      return change.widened.length > 0
+        ? database.rebuild(make)
+        : database.write(make);
+    },
+  };
+}
+
+function add(
+  database: Database,
+  { table, version }: SinkOptions,
+  { key, isTyped, added }: TableChange,
+): void {
+  const columns = added.map((column) => {
+    const isKey = key?.includes(column.name) ?? false;
+    const definition = isTyped
+      ? typedDefinition(column.name, column, isKey)
+      : plainDefinition(column, column.name === version);
+    return isKey ? `${definition} not null` : definition;
+  });
+  if (key) return database.exec(creationOf(table, columns, key));
+  for (const column of columns) {
+    database.exec(`alter table ${identifier(table)} add column ${column}`);
+  }
+}
+
+/** SQLite cannot change the type of a column, so the rows move to a new table with the same indexes and triggers. */
+function widen(
+  database: Database,
+  table: string,
+  { name, columns, keys, names: allNames }: Catalog,
+  change: TableChange,
+): TableChange {
+  const widened = change.widened
+    .map((each) => forStoredValues(database, name, each));
+  let sql = tableSqlOf(database, table);
+  for (const each of widened) {
+    const { type } = columns.find((column) => column.name === each.name)!;
+    const { start, end } = markedColumn(sql, each.name, type)!;
+    const isKey = keys.some(({ columns }) => columns.includes(each.name));
+    sql = sql.slice(0, start) + typedDefinition(each.name, each, isKey) +
+      sql.slice(end);
+  }
+  const dependents = database.all<{ sql: string }>(
+    `select sql from sqlite_schema where tbl_name = ? collate nocase
+      and type in ('index', 'trigger') and sql is not null`,
+    table,
+  );
+  const rowId = ["rowid", "_rowid_", "oid"]
+    .filter((id) => !allNames.some((each) => names.fold(each) === id))
+    .slice(0, 1);
+  const values = columns.map((column) => {
+    const widening = widened.find((each) => each.name === column.name);
+    return widening ? conversionOf(widening) : identifier(column.name);
+  });
+  try {
+    for (
+      const statement of [
+        `alter table ${name} rename to ${narrowTable}`,
+        sql,
+        `insert into ${name} (${[...rowId, ...namesOf(columns)]})
+          select ${[...rowId, ...values]} from ${narrowTable}`,
+        `drop table ${narrowTable}`,
+        ...dependents.map(({ sql }) => sql),
+      ]
+    ) database.run(statement);
+  } catch (error) {
+    const isFixed = rowFault(error) || isFailedExpression(error);
+    throw isFixed ? new FixedColumn(messageOf(error)) : error;
+  }
+  return { ...change, widened };
+}
+
+/** A double has no room for each integer, and another program may have filled a column without a type. */
+function forStoredValues(
+  database: Database,
+  table: string,
+  widening: Widening,
+): Widening {
+  const { name, from, type } = widening, value = identifier(name);
+  if (type.kind === "string") return widening;
+  const misfit = from.type.kind === "null"
+    ? `${value} <> ''`
+    : `typeof(${value}) = 'integer' and ${value} not between ${Number.MIN_SAFE_INTEGER} and ${Number.MAX_SAFE_INTEGER}`;
+  const found = database.all(`select 1 from ${table} where ${misfit} limit 1`);
+  return found.length === 0 ? widening : { name, from, type: textType };
+}
+
+/** The stored value for the wider column. */
+function conversionOf({ name, from, type }: Widening): string {
+  const value = identifier(name);
+  if (type.kind !== "string") return from.type.kind === "null" ? "null" : value;
+  const [no, yes] = booleanWords(from.spelling);
+  return from.type.kind === "boolean"
+    ? `case ${value} when 1 then '${yes}' when 0 then '${no}' else ${value} end`
+    : `case typeof(${value})
+        when 'real' then ${numberTextFunction}(${value})
+        when 'blob' then '\\x' || lower(hex(${value}))
+        else ${value} end`;
+}

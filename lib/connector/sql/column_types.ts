@@ -1,0 +1,202 @@
+/**
+ * Chooses the type of a column by the values that a batch has for it. `lib/table/` says which type holds a
+ * value. This file adds what a table needs: the types of its database, keys, and versions.
+ */
+import { textIn } from "../../../proto/text_cache.ts";
+import {
+  type DataType,
+  isSameType,
+  typeAt,
+  unknownType,
+} from "../../table/data_type.ts";
+import { fits } from "../../table/fitting.ts";
+import { TypeSample, widened } from "../../table/inference.ts";
+import { numberIn } from "../../table/number_text.ts";
+import { joined } from "../../table/widening.ts";
+import { char } from "./cells.ts";
+import type { Rows } from "./rows.ts";
+import { spellingOf } from "./spelling.ts";
+import type { ChosenType, Column, Table } from "./table.ts";
+import { type NewColumn, textType } from "./table_change.ts";
+
+/** The types of JSON values in a table that is not typed. */
+const number: DataType = { kind: "bigDecimal" };
+const boolean: DataType = { kind: "boolean" };
+const json: DataType = { kind: "json" };
+
+/** Gets a value as `fits` does. Returns true to stop. */
+type Visitor = (
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  isCell: boolean,
+  i: number,
+) => boolean | void;
+
+/** The values of one column in one batch. */
+export class ColumnValues {
+  readonly #rows: Rows;
+  readonly #column: Column;
+  readonly #announced: DataType;
+  readonly #columnType: (type: DataType) => DataType;
+
+  /** `atSource` is the announced type of the payloads, and `columnType` is that of `TableStore`. */
+  constructor(
+    rows: Rows,
+    column: Column,
+    atSource: DataType,
+    columnType: (type: DataType) => DataType,
+  ) {
+    this.#rows = rows;
+    this.#column = column;
+    this.#announced = announcedFor(atSource, column, rows.table);
+    this.#columnType = columnType;
+  }
+
+  /** The type for a column that has no values yet. */
+  firstType(): Omit<NewColumn, "name" | "field"> {
+    const sample = new TypeSample(this.#announced);
+    this.#each((bytes, start, end, isCell) =>
+      sample.add(bytes, start, end, isCell)
+    );
+    const shown = sample.type, first = this.#columnType(shown);
+    const chosen = this.widerType(first);
+    const isTextToBeExact = chosen.type.kind === "string" &&
+      (first.kind !== "string" || shown.kind === "number");
+    return { ...chosen, isTextToBeExact };
+  }
+
+  /** The narrowest type that holds the values of `type` and these. It is `type` itself if they fit. */
+  widerType(type: DataType): ChosenType {
+    for (let wider = type;; type = wider) {
+      this.#eachMisfit(type, (bytes, start, end, isCell) => {
+        wider = this.#widened(type, bytes, start, end, isCell);
+        return true;
+      });
+      if (wider === type) return { type, spelling: this.#spelling(type) };
+    }
+  }
+
+  /** The records whose value the type does not hold. */
+  misfits(type: DataType): readonly number[] {
+    const found: number[] = [];
+    this.#eachMisfit(type, (...[, , , , i]) => void found.push(i));
+    return found;
+  }
+
+  /** The kind of JSON, for a table that is not typed. A text is never read as a number or a time. */
+  jsonType(): DataType {
+    let type = unknownType;
+    this.#each((bytes, start, _end, _isCell, i) => {
+      if (this.#rows.cells.deletes?.has(i)) return;
+      const own = jsonTypeOf(bytes[start]!);
+      if (own !== type) type = joined(type, own);
+    });
+    return type;
+  }
+
+  #widened(
+    type: DataType,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    isCell: boolean,
+  ): DataType {
+    if (type.kind === "list") return json;
+    const sample = new TypeSample();
+    sample.add(bytes, start, end, isCell);
+    // A number that only text holds would also be rounded in the wider type.
+    const own = sample.type;
+    if (own.kind === "number" && this.#columnType(own).kind === "string") {
+      return textType;
+    }
+    const wanted = widened(type, bytes, start, end, isCell);
+    // A decimal with a larger scale would add zeros to the stored values.
+    const wider = this.#columnType(wanted.kind === "decimal" ? number : wanted);
+    return !isSameType(wider, type) && fits(wider, bytes, start, end, isCell)
+      ? wider
+      : textType;
+  }
+
+  #eachMisfit(type: DataType, visit: Visitor): void {
+    if (type.kind === "string" || type.kind === "json") return;
+    const announced = this.#announced;
+    // Only a source's schema says that a text is Base64.
+    const asGiven = type.kind === "bytes" && announced.kind === "bytes"
+      ? announced
+      : type;
+    // As text, the version "10" would be lower than "9", and updates would be lost.
+    const staysNumber = this.#column === this.#rows.table.versionColumn &&
+      fits(type, one, 0, 1, false);
+    this.#each((bytes, start, end, isCell, i) => {
+      if (fits(asGiven, bytes, start, end, isCell)) return false;
+      if (!staysNumber || isCell) return visit(bytes, start, end, isCell, i);
+      const wider = this.#widened(type, bytes, start, end, true);
+      return !fits(type, bytes, start, end, true) && wider.kind !== "string" &&
+        visit(bytes, start, end, true, i);
+    });
+  }
+
+  #spelling(type: DataType): string | undefined {
+    let spelling: string | undefined;
+    if (type.kind !== "boolean" && type.kind !== "time") return undefined;
+    this.#each((bytes, start, end) => {
+      if (bytes[start] !== char.quote) return true;
+      if (end - start === 2) return false;
+      spelling = spellingOf(type, textIn(bytes, start + 1, end - 1));
+      // A column of timestamps can begin with dates.
+      return spelling !== undefined || "form" in type && type.form !== "local";
+    });
+    return spelling;
+  }
+
+  /** Visits the values of accepted records, except null. */
+  #each(visit: Visitor): void {
+    const { cells, accepted } = this.#rows, column = this.#column;
+    const { ranges, batch, made, deletes } = cells;
+    const firstCell = cells.cell(column, 0);
+    for (let k = 0; k < accepted.length; k++) {
+      const i = accepted[k]!, signedEnd = ranges[firstCell + 2 * i + 1]!;
+      const { bytes } = signedEnd < 0 ? made : batch;
+      const start = ranges[firstCell + 2 * i]!, end = Math.abs(signedEnd) | 0;
+      if (end === 0 || bytes[start] === char.n) continue;
+      // The key of a tombstone can be a text that stands for a number.
+      const isCell = (!!column.jsonPath && batch.hasCells(i) ||
+        deletes !== undefined && deletes.has(i)) &&
+        (!column.isKey || keepsKey(bytes, start, end));
+      if (visit(bytes, start, end, isCell, i)) return;
+    }
+  }
+}
+
+const one = new TextEncoder().encode("1");
+
+/** The type that the source has announced for the field of a column. */
+export function announcedFor(
+  atSource: DataType,
+  { field, jsonPath, name }: Column,
+  { aliasesOf }: Table,
+): DataType {
+  if (field) return jsonPath ? typeAt(atSource, jsonPath) : unknownType;
+  if (atSource.kind !== "object") return unknownType;
+  const { fields } = atSource, folded = name.toLowerCase();
+  const found = fields.find(([each]) => each === name) ??
+    fields.find(([each]) => aliasesOf?.(each).includes(name)) ??
+    fields.find(([each]) => each.toLowerCase() === folded);
+  return found?.[1] ?? unknownType;
+}
+
+/** False for a cell that must stay text in a key: an empty one, and `1.10`, which as a number is the key `1.1`. */
+function keepsKey(bytes: Uint8Array, start: number, end: number): boolean {
+  if (bytes[start] !== char.quote) return true;
+  if (end - start === 2) return false;
+  const found = numberIn(bytes, start + 1, end - 1);
+  return !found || found.isWhole ||
+    /^-?\d+\.\d*[1-9]$/.test(textIn(bytes, start + 1, end - 1));
+}
+
+function jsonTypeOf(first: number): DataType {
+  if (first === char.quote) return textType;
+  if (first <= 0x39) return number;
+  return first === 0x74 || first === 0x66 ? boolean : json;
+}

@@ -1,0 +1,110 @@
+/** The changes that a sink makes to its table, and what a database must do for them. */
+import type { Log } from "../../base/log.ts";
+import { type DataType, isSameType } from "../../table/data_type.ts";
+import type { NameRules } from "./column_names.ts";
+import type { TableOptions } from "./options.ts";
+import type { Catalog, ChosenType, StoredColumn } from "./table.ts";
+
+export interface TableStore<C extends StoredColumn> {
+  readonly names: NameRules;
+  /** The type of the column that the database has for this type. A text column holds all values. */
+  columnType(type: DataType): DataType;
+  typeName(type: DataType): string;
+  /** Undefined if the table does not exist. */
+  read(): Promise<Catalog<C> | undefined>;
+  /**
+   * Makes the change in one transaction, if `isStillDue` says so under a lock. Returns what it has done: a
+   * column becomes text if the wanted type does not hold the stored values. Can throw `FixedColumn`.
+   */
+  change(change: TableChange): Promise<TableChange | undefined>;
+}
+
+export interface TableChange {
+  /** Set for a new table: its primary key, which may be empty. */
+  readonly key?: readonly string[];
+  /** True if the columns get the mark of a `ChosenType`. False for a table that keeps texts as text. */
+  readonly isTyped: boolean;
+  readonly added: readonly NewColumn[];
+  readonly widened: readonly Widening[];
+}
+
+export interface NewColumn extends ChosenType {
+  readonly name: string;
+  /** The name of the field, which can differ. */
+  readonly field: string;
+  /** True if the values are numbers or times, but only text holds them. */
+  readonly isTextToBeExact?: boolean;
+}
+
+export interface Widening extends ChosenType {
+  readonly name: string;
+  readonly from: ChosenType;
+}
+
+/** The database cannot change the type of a column, as when a view uses it. The message is its reason. */
+export class FixedColumn extends Error {}
+
+export const textType: DataType = { kind: "string" };
+
+/** False if another writer has made a part of the change, or another change to its columns. */
+export function isStillDue(
+  { key, isTyped, added, widened }: TableChange,
+  catalog: Catalog | undefined,
+  { fold }: NameRules,
+): boolean {
+  if (key || !catalog) return !!key && !catalog;
+  const names = new Set(catalog.names.map(fold));
+  return !added.some(({ name }) => names.has(fold(name))) &&
+    widened.every(({ name, from }) => {
+      const column = catalog.columns.find((each) => each.name === name);
+      return isTyped
+        ? column?.chosen && isSameType(column.chosen.type, from.type)
+        : column?.madeFor;
+    });
+}
+
+/** Logs a change that was made. `typeName` gives the database's name of a type. */
+export function reportChange(
+  { key, added, widened }: TableChange,
+  { table, version }: TableOptions,
+  log: Log,
+  typeName: (type: DataType) => string,
+): void {
+  if (added.length > 0) {
+    const columns = added.map(({ name }) => name).join(", ");
+    log.info(key ? "Table created" : "Columns added", { table, columns });
+  }
+  for (const { name: column, field, isTextToBeExact } of added) {
+    if (column !== field) {
+      log.warn(
+        "Field got a column with another name, because its own is reserved, too long or taken",
+        { table, field, column },
+      );
+    }
+    if (isTextToBeExact) {
+      log.warn("Column is text, because no other type keeps all its digits", {
+        table,
+        column,
+      });
+    }
+  }
+  for (const { name: column, from, type } of widened) {
+    const details = { table, column, type: typeName(type) };
+    if (from.type.kind === "null") log.info("Column got its type", details);
+    else {
+      log.warn(
+        type.kind === "string"
+          ? "Column became text, to keep its values exact"
+          : "Column was widened, because a value did not fit",
+        { ...details, was: typeName(from.type) },
+      );
+    }
+  }
+  const versions = [...added, ...widened].find(({ name }) => name === version);
+  if (versions && /^(string|mixed|json)$/.test(versions.type.kind)) {
+    log.warn(
+      'Version column is text, so "10" is lower than "9". Unless it has ISO times, make its values numbers in a function',
+      { table, column: version },
+    );
+  }
+}
