@@ -3,11 +3,20 @@
  * the number of rows before it. The code of each format is loaded on first use.
  */
 import type { BatchView } from "../data/batch_view.ts";
-import { type ByteWriter, viewOf } from "../data/byte_writer.ts";
+import type { ByteWriter } from "../data/byte_writer.ts";
 import type { DataType } from "../table/data_type.ts";
-import { DamagedFile, type PageCompression } from "./format.ts";
+import {
+  DamagedFile,
+  formatOfName,
+  type InputFormat,
+  inputFormat,
+  type PageCompression,
+  readFormats,
+  type ReadOptions,
+} from "./format.ts";
+import { binaryFault } from "./encoding.ts";
 import type { Schema } from "./message_codec.ts";
-import type { RowOutput } from "./row.ts";
+import { noBytes, type PartOutput, type RowOutput } from "./row.ts";
 
 export interface BinaryInput {
   readonly size: number;
@@ -15,7 +24,13 @@ export interface BinaryInput {
   readAt(byte: number, length: number): Uint8Array | Promise<Uint8Array>;
 }
 
-export interface BinaryFormat {
+export interface BinaryReading {
+  /** The line of the last row that is skipped. */
+  readonly line: number;
+  readonly options: ReadOptions & { readonly format?: string | undefined };
+}
+
+export interface BinaryReader {
   /** Differs for a file that replaces this file. It stays the same if rows are appended. */
   checksum(input: BinaryInput): Promise<number>;
   /**
@@ -24,9 +39,13 @@ export interface BinaryFormat {
    */
   read(
     input: BinaryInput,
-    out: RowOutput,
+    out: PartOutput,
     skipped: number,
+    reading: BinaryReading,
   ): AsyncIterable<void>;
+}
+
+export interface BinaryFormat extends BinaryReader {
   /** Throws InvalidSchema. Only Parquet can infer its schema, and has a choice of the compression. */
   writer(
     schema: Schema | undefined,
@@ -65,8 +84,16 @@ const known = {
   },
 } as const;
 
+/** A workbook is a zip too. Both are only read. */
+const zip = {
+  magics: ["PK\x03\x04", "PK\x05\x06"],
+  module: new URL("./zip/format.ts", import.meta.url),
+};
+
 export type BinaryName = keyof typeof known;
 export const binaryNames = Object.keys(known) as readonly BinaryName[];
+
+export type ReaderName = BinaryName | "zip";
 
 export function isBinary(format: unknown): format is BinaryName {
   return binaryNames.includes(format as BinaryName);
@@ -76,24 +103,44 @@ export async function binaryFormat(name: BinaryName): Promise<BinaryFormat> {
   return (await import(known[name].module.href)).format;
 }
 
+export async function binaryReader(name: ReaderName): Promise<BinaryReader> {
+  return (await import((name === "zip" ? zip : known[name]).module.href))
+    .format;
+}
+
 /**
  * The binary format of a file that begins with these bytes, if it has one. The name counts only for a
- * file that is shorter than the magic bytes, because earlier versions wrote text under any name.
+ * file that is shorter than the magic bytes, because earlier versions wrote text under any name. In a zip,
+ * `format` is that of the members.
  */
 export function binaryNameOf(
   start: Uint8Array,
   fileName: string,
   { format }: { readonly format?: string | undefined },
-): BinaryName | undefined {
-  if (format !== undefined) return isBinary(format) ? format : undefined;
+): ReaderName | undefined {
   const text = String.fromCharCode(...start.subarray(0, 8));
+  if (zip.magics.includes(text.slice(0, 4))) return "zip";
+  if (format === "xlsx") {
+    return binaryFault(start, undefined) ? undefined : "zip";
+  }
+  if (format !== undefined) return isBinary(format) ? format : undefined;
+  if (zip.magics[0]!.startsWith(text) && /\.(zip|xls[xm])$/i.test(fileName)) {
+    return "zip";
+  }
   return binaryNames.find((name) =>
     text.startsWith(known[name].magic) || known[name].magic.startsWith(text) &&
       fileName.toLowerCase().endsWith(`.${name}`)
   );
 }
 
-const raw = { view: viewOf(new Uint8Array(0)), start: 0, end: 0 };
+/** The format of a file for which `binaryNameOf` has found none. */
+export function textFormat(
+  { format }: { readonly format?: string | undefined },
+  fileName: string,
+): InputFormat {
+  return readFormats.find((each) => each === format) ??
+    inputFormat(formatOfName(fileName), fileName);
+}
 
 /** Ends the row whose payload was appended. `rows` counts it and all rows before it. */
 export function endBinaryRow(
@@ -101,5 +148,5 @@ export function endBinaryRow(
   rows: number,
   fault?: string,
 ): void {
-  out.endRow({ byte: rows, line: rows, start: rows - 1, raw }, fault);
+  out.endRow({ byte: rows, line: rows, start: rows - 1, raw: noBytes }, fault);
 }

@@ -12,6 +12,7 @@ import { cellMark, type EmptyCell } from "../data/cell_marks.ts";
 import { type RowForm, writeUsualRow } from "./csv_row.ts";
 import { delimiterOf, headerDelimiter, isTitle } from "./csv_title.ts";
 import type { ReadOptions } from "./format.ts";
+import { uniqueNames } from "./header_names.ts";
 import { csvNameCharsMax, csvRowLinesMax, lineBytesMax } from "./limits.ts";
 import type { Line, LineParser, Refuse } from "./line.ts";
 import type { Position, RowOutput } from "./row.ts";
@@ -239,16 +240,11 @@ export class CsvParser implements LineParser {
     return undefined;
   }
 
-  /** An empty or repeated name gets the number of its column, so that no value is lost. */
   #setNames(names: readonly string[]): void {
-    const taken = new Set<string>();
-    names.forEach((name, at) => {
-      let unique = name || `column_${at + 1}`;
-      while (taken.has(unique)) unique += `_${at + 1}`;
-      taken.add(unique);
-    });
     this.#names = names;
-    this.#members = [...taken].map((name) => `${JSON.stringify(name)}:`);
+    this.#members = uniqueNames(names).map((name) =>
+      `${JSON.stringify(name)}:`
+    );
     const delimiter = this.#delimiter!.charCodeAt(0);
     if (delimiter > 127 || this.#delimiter === '"') return;
     const json = new ByteWriter();

@@ -24,7 +24,6 @@ const signatures: readonly (readonly [string, RegExp])[] = Object.entries({
   "Arrow": "ARROW1\0",
   "Avro": "Obj\x01",
   "SQLite": "SQLite format 3\0",
-  "old Excel or Word": "\xd0\xcf\x11\xe0",
   "PDF": "%PDF-\\d\\.\\d",
   "PNG": "\x89PNG\r\n",
   "JPEG": "\xff\xd8\xff",
@@ -45,6 +44,10 @@ export function binaryFault(
 ): string | undefined {
   const sample = start.subarray(0, binarySampleBytes);
   const latin = Buffer.from(sample).toString("latin1");
+  if (latin.startsWith("\xd0\xcf\x11\xe0")) {
+    return "it is a binary file (.xls, .doc, or a workbook with a password); " +
+      "save a workbook as .xlsx without a password, or leave the file out of the input";
+  }
   const name = signatures.find(([, pattern]) => pattern.test(latin))?.[0];
   if (name === undefined && !isNoise(sample, label)) return undefined;
   return `it is a binary file${name ? ` (${name})` : ""}; ` +

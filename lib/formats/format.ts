@@ -21,6 +21,10 @@ export interface ReadOptions {
   readonly records_at?: string | undefined;
   /** The output of a reader applies them. */
   readonly types?: GivenTypes | undefined;
+  /** For a workbook: a pattern for the names of its sheets. @default the first sheet with data */
+  readonly sheet?: string | undefined;
+  /** For a zip: patterns for the names of its members. @default all data files */
+  readonly members?: readonly string[] | undefined;
 }
 
 /** All options but `encoding` are for CSV and TSV, which need `columns`. */
@@ -75,11 +79,16 @@ export function formatOfName(name: string): ReadFormat {
   return readFormats.find((format) => format === extension) ?? "text";
 }
 
-/** The names `.json` and `.tsv` each stand for two formats. The first bytes of the file decide. */
-export type InputFormat = ReadFormat | "json or jsonl" | "tsv or csv";
+/** The names `.json`, `.tsv` and `.txt` each stand for two formats. The first bytes of the file decide. */
+export type InputFormat =
+  | ReadFormat
+  | "json or jsonl"
+  | "tsv or csv"
+  | "text or tsv";
 
 /** The format for an input whose options set none. */
-export function inputFormat(named: ReadFormat): InputFormat {
+export function inputFormat(named: ReadFormat, name: string): InputFormat {
+  if (named === "text" && /\.txt$/i.test(name)) return "text or tsv";
   if (named === "tsv") return "tsv or csv";
   return named === "json" ? "json or jsonl" : named;
 }

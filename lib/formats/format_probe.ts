@@ -1,6 +1,7 @@
 /** Tells from the first bytes of a file whether it has another format than its name says. */
 import { scanJson } from "../data/json_scan.ts";
 import type { ReadOptions } from "./format.ts";
+import { csvTitleLines } from "./limits.ts";
 import { LineSplitter } from "./line_splitter.ts";
 import { trimmedEnd, trimmedStart } from "./white_space.ts";
 
@@ -31,4 +32,44 @@ export function hasCsv(start: Uint8Array, options: ReadOptions): boolean {
     return first.trim() === "";
   }).push(start, false);
   return !first.includes("\t") && /[,;|]/.test(first);
+}
+
+/** A time of day, a date or a level shows a line of a log. */
+const ofLog =
+  /\d:\d\d|\d[-/.]\d\d?[-/.]\d|^\W*(TRACE|DEBUG|INFO|WARN(ING)?|ERROR|FATAL)\W*$/;
+
+/**
+ * True for Excel's "Unicode text": UTF-16 with a byte order mark, a line of names with tabs between
+ * them, and rows with as many fields. A log has no such header, and repeats the words of its first line.
+ */
+export function hasUnicodeTable(
+  start: Uint8Array,
+  options: ReadOptions,
+): boolean {
+  if (start[0] !== 0xff || start[1] !== 0xfe) return false;
+  const rows: string[][] = [];
+  let row = "", quotes = 0;
+  new LineSplitter(options.encoding, (line) => {
+    if (line.line <= options.skip_lines) return true;
+    const text = line.toString();
+    row += text;
+    quotes += text.split('"').length - 1;
+    if (quotes % 2 === 1 && /(^|\t)"/.test(row)) return true;
+    if (row.trim() !== "") {
+      rows.push(row.replace(/"[^"]*"/g, withoutTabs).split("\t"));
+    }
+    [row, quotes] = ["", 0];
+    return rows.length < csvTitleLines;
+  }).push(start, false);
+  const [header = [], ...others] = rows;
+  const names = header.filter((name) => name !== "");
+  const isRepeated = (name: string, at: number) =>
+    /\p{L}/u.test(name) && others.some((fields) => fields[at] === name);
+  return names.length > 1 && /\p{L}/u.test(names[0]!) && others.length > 0 &&
+    !names.some((name) => ofLog.test(name)) && !header.some(isRepeated) &&
+    others.every(({ length }) => length === header.length);
+}
+
+function withoutTabs(text: string): string {
+  return text.replaceAll("\t", " ");
 }

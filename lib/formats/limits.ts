@@ -73,3 +73,23 @@ export const parquetGroupUnpackedBytes = 128 * 1024 * 1024;
 export const inferredColumnsMax = 2_000;
 /** Parts of a schema that a source describes to the sinks. Further parts are JSON. */
 export const describedPartsMax = 4_000;
+
+/** Members of a zip, and the bytes of their names and notes. A zip with more is unreadable. */
+export const zipMembersMax = 100_000;
+export const zipDirectoryBytesMax = 32 * 1024 * 1024;
+/** A zip or a workbook is unreadable if it unpacks to more than this many times its size, and to more than these bytes. */
+export const zipRatioMax = 200;
+export const zipAnyRatioBytes = 32 * 1024 * 1024;
+/** Bytes of a member. The rest of a larger one is unreadable. Stored cursors count with this number, so it must never change. */
+export const zipMemberBytesMax = 2 ** 36;
+/** Bytes of a member in Parquet, Avro or Excel's format, which is held in memory. A larger one is unreadable. */
+export const zipHeldBytesMax = 128 * 1024 * 1024;
+/** Bytes of memory for the texts and styles that the sheets of a workbook share. A workbook with more is unreadable. */
+export const workbookSharedBytesMax = 256 * 1024 * 1024;
+/** Sheets of a workbook. A workbook with more is unreadable. */
+export const workbookSheetsMax = 4_000;
+/** Rows and columns of a sheet. A sheet with more is damaged. Stored cursors count with the rows, so that number must never change. */
+export const sheetRowsMax = 2 ** 24;
+export const sheetColumnsMax = 16_384;
+/** Ranges of merged cells that can be part of a header. Lower ones do not count. */
+export const sheetMergesMax = 2_000;

@@ -2,7 +2,7 @@
  * How a reader passes on its rows. It appends each payload to the bytes of its output, so a row needs
  * no object. Nothing here depends on how a format separates its rows.
  */
-import type { ByteWriter } from "../data/byte_writer.ts";
+import { type ByteWriter, viewOf } from "../data/byte_writer.ts";
 import type { DataType } from "../table/data_type.ts";
 
 /** A position between two rows: the bytes and the lines before it. */
@@ -18,6 +18,12 @@ export interface ByteRange {
   start: number;
   end: number;
 }
+
+export const noBytes: ByteRange = {
+  view: viewOf(new Uint8Array(0)),
+  start: 0,
+  end: 0,
+};
 
 /** The last line of a row, and the position after it. The reader reuses the object and its bytes. */
 export interface RowEnd extends Position {
@@ -40,6 +46,23 @@ export interface RowOutput {
   describe?(type: DataType): Promise<void> | undefined;
 }
 
+/** A member of a zip, a sheet of a workbook, or a sheet of a member. */
+export interface Part {
+  /** Is added to the positions in the part, so that they are positions in the file. */
+  readonly offset: number;
+  readonly member?: string;
+  readonly sheet?: string;
+}
+
+/** The output for a file that can have parts. */
+export interface PartOutput extends RowOutput {
+  /** The next rows are from this part. */
+  enter(part: Part): void;
+  /** Says that data of the file is in no record, so the file must not be deleted. */
+  keepFile(): void;
+  warn(message: string, details: Record<string, string | number>): void;
+}
+
 /** The reader of one format. `RowReader` describes the members. */
 export interface FormatReader {
   readonly nextByte: number;
@@ -52,4 +75,11 @@ export interface FormatReader {
 export interface Start extends Position {
   /** True if the row before it was taken without a line end. */
   readonly isInLine?: boolean;
+}
+
+/** Names a part before a fault, such as `member "a.xlsx": sheet "May": `. */
+export function partWords({ member, sheet }: Omit<Part, "offset">): string {
+  return Object.entries({ member, sheet })
+    .map(([kind, name]) => name ? `${kind} ${JSON.stringify(name)}: ` : "")
+    .join("");
 }

@@ -2,25 +2,31 @@
 import { ByteWriter } from "../data/byte_writer.ts";
 import type { RowTyping } from "./cells/row_typing.ts";
 import { outputBytes, outputRows } from "./limits.ts";
-import type { Position, RowEnd, RowOutput } from "./row.ts";
+import type { Part, PartOutput, Position, RowEnd } from "./row.ts";
 
 export interface Row {
   readonly end: Position;
   readonly payload: Uint8Array;
   readonly fault: string | undefined;
   readonly cells?: string;
+  readonly part?: Part;
 }
 
-export class RowList implements RowOutput {
+export class RowList implements PartOutput {
   payload: ByteWriter = new ByteWriter();
   #rows: Row[] = [];
   #start = 0;
-  readonly #typing: RowTyping | undefined;
-  readonly sample: RowOutput["sample"];
+  #part: Part | undefined;
+  #typing: RowTyping | undefined;
+  readonly warn: PartOutput["warn"];
 
-  constructor(typing?: RowTyping) {
+  constructor(typing?: RowTyping, warn: PartOutput["warn"] = () => {}) {
     this.#typing = typing;
-    this.sample = typing?.sample;
+    this.warn = warn;
+  }
+
+  get sample(): PartOutput["sample"] {
+    return this.#typing?.sample;
   }
 
   get isFull(): boolean {
@@ -36,13 +42,22 @@ export class RowList implements RowOutput {
     const { bytes, length } = this.payload;
     const payload = bytes.subarray(this.#start, length);
     this.#rows.push({
-      end: { byte, line },
+      end: { byte: byte + (this.#part?.offset ?? 0), line },
       payload,
       fault,
       ...cells && { cells },
+      ...this.#part && { part: this.#part },
     });
     this.#start = length;
   }
+
+  enter(part: Part): void {
+    this.#part = part;
+    this.#typing = this.#typing?.forNextInput();
+  }
+
+  /** Commands and requests delete no file. */
+  keepFile(): void {}
 
   /** Removes the rows and returns them. */
   take(): Row[] {

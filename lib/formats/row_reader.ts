@@ -8,7 +8,7 @@ import {
   type InputFormat,
   type ReadOptions,
 } from "./format.ts";
-import { hasCsv, hasJsonLines } from "./format_probe.ts";
+import { hasCsv, hasJsonLines, hasUnicodeTable } from "./format_probe.ts";
 import { JsonRows } from "./json_rows.ts";
 import { readChunkBytes } from "./limits.ts";
 import type { LineParser } from "./line.ts";
@@ -39,7 +39,7 @@ export class RowReader {
       new LineRows(format, options, out, from);
     this.#encoding = options.encoding;
     this.#parser = typeof format === "string" ? undefined : format;
-    if (out.sample && typeof format === "string" && /^[ct]sv/.test(format)) {
+    if (out.sample && typeof format === "string" && /[ct]sv/.test(format)) {
       const readerFor = (rows: RowOutput) =>
         new RowReader(format, options, rows);
       this.#first = new FirstRows(readerFor, out.sample);
@@ -49,6 +49,9 @@ export class RowReader {
     } else if (format === "json or jsonl") {
       this.#rows = new JsonRows(options, out, from);
       this.#probe = (start) => hasJsonLines(start, options) && lines("jsonl");
+    } else if (format === "text or tsv") {
+      this.#rows = lines("text");
+      this.#probe = (start) => hasUnicodeTable(start, options) && lines("tsv");
     } else if (format === "tsv or csv") {
       this.#rows = lines("tsv");
       this.#probe = (start) => hasCsv(start, options) && lines("csv");

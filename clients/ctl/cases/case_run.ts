@@ -44,7 +44,7 @@ export async function runCase(
       note(`Stage "${id}" needs a service, so records pass it unchanged`);
     }
     const events: TrialEvent[] = [];
-    for await (const records of inputOf(given)) {
+    for await (const records of inputOf(given, note)) {
       for await (const event of trial.run(given.source, records)) {
         events.push(event);
       }
@@ -120,12 +120,13 @@ function keyFault(
 /** A file is read as its source would read it. */
 async function* inputOf(
   { input, source: { selector: { serviceName: sourceId, hosted } } }: Case,
+  note: (text: string) => void,
 ): AsyncGenerator<readonly MessageInit<Record>[]> {
   const reading = hosted?.kind === "connector"
     ? sourceReading(hosted)
     : undefined;
   const chunks = typeof input === "string"
-    ? readRecords(input, readFlags(inputFlags, []).flags, reading)
+    ? readRecords(input, readFlags(inputFlags, []).flags, reading, note)
     : [input.map((record, at) => ({
       line: at + 1,
       record: {

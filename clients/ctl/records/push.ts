@@ -62,6 +62,7 @@ async function push(call: Call): Promise<void> {
     path,
     flags,
     connector && sourceReading(connector),
+    call.note,
   );
   if (
     id.partition === undefined &&

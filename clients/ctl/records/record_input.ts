@@ -17,10 +17,11 @@ import { BatchBuilder } from "../../../lib/data/batch_builder.ts";
 import { BatchView } from "../../../lib/data/batch_view.ts";
 import { fieldNamed, fieldText } from "../../../lib/data/field.ts";
 import {
-  binaryFormat,
-  type BinaryName,
   binaryNameOf,
   binaryNames,
+  binaryReader,
+  type BinaryReading,
+  type ReaderName,
 } from "../../../lib/formats/binary_format.ts";
 import { RowTyping } from "../../../lib/formats/cells/row_typing.ts";
 import { compressionOf } from "../../../lib/formats/compression.ts";
@@ -33,12 +34,14 @@ import {
   readFormats,
   type ReadOptions,
 } from "../../../lib/formats/format.ts";
+import { type Part, partWords } from "../../../lib/formats/row.ts";
 import { RowList } from "../../../lib/formats/row_list.ts";
 import { RowReader } from "../../../lib/formats/row_reader.ts";
 import { readWholeFile } from "../../../lib/formats/whole_file.ts";
 import { messageBytesMax } from "../../../lib/net/limits.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { pushBatchRecords } from "../../limits.ts";
+import type { Call } from "../command.ts";
 import { isRegularFile, openSeekable, readBytes } from "../files.ts";
 import { integerFlag } from "../integer_flag.ts";
 import { shownFormat, type SourceReading } from "./source_reading.ts";
@@ -47,7 +50,7 @@ export const inputFlags: readonly Flag[] = [
   {
     name: "format",
     value: "FORMAT",
-    help: "json, jsonl, csv, tsv, text, avro, parquet or whole",
+    help: "json, jsonl, csv, tsv, text, avro, parquet, xlsx or whole",
   },
   { name: "encoding", value: "NAME", help: "encoding, if not UTF-8 or UTF-16" },
   {
@@ -66,6 +69,7 @@ export const inputFlags: readonly Flag[] = [
     value: "PATH",
     help: "array of records inside a JSON document",
   },
+  { name: "sheet", value: "NAME", help: "sheet of a workbook; * for all" },
   { name: "type", value: "TYPE", help: "type of the records" },
   {
     name: "key",
@@ -94,6 +98,7 @@ interface InputRow {
   readonly end: { readonly line: number };
   readonly payload: Uint8Array;
   readonly fault?: string | undefined;
+  readonly part?: Part;
   readonly cells?: string | undefined;
   readonly time?:
     | { readonly seconds: number; readonly nanos: number }
@@ -108,7 +113,8 @@ interface InputRow {
 export function readRecords(
   path: string,
   flags: Flags,
-  source?: SourceReading,
+  source: SourceReading | undefined,
+  note: Call["note"],
 ): AsyncGenerator<readonly InputRecord[]> {
   const named = shownFormat(path);
   const ofSource = source?.format ?? source?.namedFormat;
@@ -117,10 +123,10 @@ export function readRecords(
     named.startsWith("json") !== ofSource.startsWith("json");
   const format = flags.text("format") ??
     (isSample ? named : source?.format ?? named ?? ofSource ?? "text");
-  if (![...readFormats, ...binaryNames, "whole"].includes(format)) {
+  if (![...readFormats, ...binaryNames, "xlsx", "whole"].includes(format)) {
     throw invalidArgument(
       "--format",
-      "must be text, json, jsonl, csv, tsv, avro, parquet or whole",
+      "must be text, json, jsonl, csv, tsv, avro, parquet, xlsx or whole",
       format,
     );
   }
@@ -138,9 +144,10 @@ export function readRecords(
       path,
       chunks,
       flags.text("format"),
-      isSet ? known : inputFormat(known),
+      isSet ? known : inputFormat(known, path),
       options,
       hasFinishedRecords ? undefined : source?.loadRowReader,
+      note,
     ),
     recordMaker(flags, path, source),
     path === "-" ? "standard input" : `"${path}"`,
@@ -148,7 +155,7 @@ export function readRecords(
   );
 }
 
-/** True under Node.js for a file in zstd, Avro or Parquet. Only Deno has their codecs. */
+/** True under Node.js for a file in zstd or in a binary format. Only Deno has their codecs. */
 export async function needsDeno(path: string, flags: Flags): Promise<boolean> {
   if (denoVersion !== undefined || !isRegularFile(path)) return false;
   for await (const first of readBytes(path)) {
@@ -170,7 +177,7 @@ async function* recordsOf(
       for (const row of rows) {
         const { end: { line }, payload } = row;
         if (row.fault !== undefined) {
-          const fault = withFlagNames(row.fault);
+          const fault = partWords(row.part ?? {}) + withFlagNames(row.fault);
           if (file === undefined) throw new Error(fault);
           const error = `Cannot read ${name}: ${fault}`;
           const metadata = { file, line: `${line}`, error };
@@ -202,7 +209,7 @@ async function* recordsOf(
 /** Errors of the readers name the options of a connector, but `ctl` has flags. */
 function withFlagNames(fault: string): string {
   return fault.replaceAll(
-    /"(encoding|delimiter|skip_lines|columns|records_at)"/g,
+    /"(encoding|delimiter|skip_lines|columns|records_at|sheet)"/g,
     (_, name: string) => `--${name.replace("_", "-")}`,
   );
 }
@@ -215,15 +222,20 @@ async function* rowsOf(
   format: InputFormat,
   options: ReadOptions,
   loadRowReader: SourceReading["loadRowReader"],
+  note: Call["note"],
 ): AsyncGenerator<readonly InputRow[]> {
   const iterator = chunks[Symbol.asyncIterator]();
   const next = async () => (await iterator.next()).value ?? none;
   const first = await next(), unread = [first];
-  const rows = new RowList(options.types && new RowTyping(options.types));
+  const rows = new RowList(
+    options.types && new RowTyping(options.types),
+    (message, details) =>
+      note(`Warning: ${withFlagNames(message)} ${JSON.stringify(details)}`),
+  );
   const binary = binaryNameOf(first, path, { format: flag });
   if (binary) {
     await iterator.return?.();
-    return yield* binaryRows(path, binary, rows);
+    return yield* binaryRows(path, binary, rows, { ...options, format: flag });
   }
   if (compressionOf(first) === "zstd") {
     requireDeno("read zstd from a pipe", "conveyor push --file");
@@ -238,13 +250,17 @@ async function* rowsOf(
 
 async function* binaryRows(
   path: string,
-  name: BinaryName,
+  name: ReaderName,
   rows: RowList,
+  options: BinaryReading["options"],
 ): AsyncGenerator<readonly InputRow[]> {
   await using file = await openSeekable(path, name);
-  const format = await binaryFormat(name);
+  const steps = (await binaryReader(name)).read(file, rows, 0, {
+    line: 0,
+    options,
+  });
   try {
-    for await (const _ of format.read(file, rows, 0)) yield rows.take();
+    for await (const _ of steps) yield rows.take();
   } catch (error) {
     yield rows.take();
     throw error;
@@ -299,6 +315,8 @@ function readOptions(flags: Flags, base: ReadOptions | undefined): ReadOptions {
     columns: flags.text("columns")?.split(",") ?? base?.columns,
     records_at: path ?? base?.records_at,
     types: base?.types,
+    sheet: flags.text("sheet") ?? base?.sheet,
+    members: base?.members,
   };
 }
 
@@ -322,7 +340,7 @@ function recordMaker(
     throw invalidArgument("--key", "must be json.PATH or text", keyName);
   }
   const keyOf = keyName && fieldNamed(keyName);
-  return ({ payload, end, time, cells }) => {
+  return ({ payload, end, time, cells, part }) => {
     const record = {
       recordType,
       key: none,
@@ -332,7 +350,8 @@ function recordMaker(
       ...time && { eventTime: { ...time, seconds: BigInt(time.seconds) } },
     };
     if (source?.readsFiles) {
-      record.metadata = { file, line: `${end.line}`, ...metadata };
+      const { offset: _, ...names } = part ?? {};
+      record.metadata = { file, ...names, line: `${end.line}`, ...metadata };
     }
     if (!keyOf) return record;
     try {

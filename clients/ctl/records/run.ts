@@ -60,6 +60,7 @@ async function run(call: Call): Promise<void> {
     path,
     flags,
     hosted?.kind === "connector" ? sourceReading(hosted) : undefined,
+    note,
   );
   const sourceId = source.selector.serviceName || source.id;
   const { PipelineTrial } = await import(

@@ -10,7 +10,13 @@ import type { GivenTypes } from "../../formats/cells/given_types.ts";
 import { RowTyping } from "../../formats/cells/row_typing.ts";
 import type { InputFormat } from "../../formats/format.ts";
 import { outputBytes, outputRows } from "../../formats/limits.ts";
-import type { Position, RowEnd, RowOutput } from "../../formats/row.ts";
+import {
+  type Part,
+  type PartOutput,
+  partWords,
+  type Position,
+  type RowEnd,
+} from "../../formats/row.ts";
 import type { DataType } from "../../table/data_type.ts";
 import type { ReadRecords, StageContext } from "../contract.ts";
 import { sourceKey } from "../source/source_key.ts";
@@ -37,21 +43,25 @@ interface RecordOptions {
 
 const markNumbers = 5;
 
-export class FileRecords implements RowOutput {
+export class FileRecords implements PartOutput {
+  /** True if data of the file is in no record. */
+  mustKeepFile = false;
+  readonly #recordType: string;
   readonly #file: string;
   readonly #stage: StageContext;
   readonly #keyStart: ByteWriter;
   readonly #checksumOf: RowKeys["checksumOf"];
-  readonly #fields: NumberedFields;
+  #fields: NumberedFields;
   #folders: FolderColumns | undefined;
+  #offset = 0;
+  #part: Omit<Part, "offset"> = {};
   /** An idle file has no batch. */
   #batch: BatchBuilder | undefined;
   /** The numbers of a RowMark for each record of the batch. Later batches reuse the array. */
   #marks: number[] = [];
   #lastTaken: RowMark | undefined;
   #faults = 0;
-  readonly #typing: RowTyping | undefined;
-  readonly sample: RowOutput["sample"];
+  #typing: RowTyping | undefined;
   /** True after the first batch with a readable row. */
   #hasCheckedColumns = false;
 
@@ -66,17 +76,18 @@ export class FileRecords implements RowOutput {
     this.#file = file;
     this.#stage = stage;
     this.#typing = types && new RowTyping(types);
-    this.sample = this.#typing?.sample;
     this.#keyStart = new ByteWriter().raw(sourceKey(stage, `${name}:`));
     this.#checksumOf = checksumOf;
-    this.#fields = new NumberedFields(
-      { recordType, metadata: { file } },
-      "line",
-    );
+    this.#recordType = recordType;
+    this.#fields = this.#newFields();
   }
 
   get payload(): ByteWriter {
     return (this.#batch ??= new BatchBuilder()).payload;
+  }
+
+  get sample(): PartOutput["sample"] {
+    return this.#typing?.sample;
   }
 
   get isFull(): boolean {
@@ -93,7 +104,7 @@ export class FileRecords implements RowOutput {
 
   endRow(end: RowEnd, fault?: string, cells?: string): void {
     const batch = this.#batch ??= new BatchBuilder();
-    const { line, start } = end;
+    const { line } = end, start = end.start + this.#offset;
     const { idempotencyKey: key, fields } = batch;
     const rowStart = batch.borders[4 * batch.count + 2]!;
     if (fault === undefined) {
@@ -130,12 +141,39 @@ export class FileRecords implements RowOutput {
   #mark(batch: BatchBuilder, end: RowEnd, checksum: number): void {
     const { byte, line, start, raw } = end;
     const marks = this.#marks, at = batch.count * markNumbers;
-    marks[at] = byte;
+    marks[at] = byte + this.#offset;
     marks[at + 1] = line;
     marks[at + 2] = start;
     marks[at + 3] = raw.end - raw.start;
     marks[at + 4] = checksum | 0;
     batch.end();
+  }
+
+  enter({ offset, ...part }: Part): void {
+    this.#offset = offset;
+    this.#part = part;
+    this.#typing = this.#typing?.forNextInput();
+    this.#fields = this.#newFields();
+  }
+
+  #newFields(): NumberedFields {
+    const metadata = { file: this.#file, ...this.#part };
+    return new NumberedFields(
+      { recordType: this.#recordType, metadata },
+      "line",
+    );
+  }
+
+  keepFile(): void {
+    this.mustKeepFile = true;
+  }
+
+  warn(message: string, details: Record<string, string | number>): void {
+    this.#stage.log.warn(message, {
+      file: this.#file,
+      ...this.#part,
+      ...details,
+    });
   }
 
   describe(type: DataType): Promise<void> | undefined {
@@ -145,7 +183,7 @@ export class FileRecords implements RowOutput {
 
   /** Announces the columns of the folders, for a file without a schema. A line of text gets none. */
   describeFolders(format: InputFormat): Promise<void> | undefined {
-    if (format === "text") this.#folders = undefined;
+    if (format.startsWith("text")) this.#folders = undefined;
     return this.#folders && this.describe({ kind: "object", fields: [] });
   }
 
@@ -182,7 +220,9 @@ export class FileRecords implements RowOutput {
   /** Returns the fields of the record. */
   #unreadable(fault: string, line?: number): Uint8Array {
     const file = this.#file;
-    const error = `Cannot read ${JSON.stringify(file)}: ${fault}`;
+    const error = `Cannot read ${JSON.stringify(file)}: ${
+      partWords(this.#part)
+    }${fault}`;
     // A wrong option makes every line unreadable, so only the 1st, 10th, 100th, … is logged.
     if (Number.isInteger(Math.log10(++this.#faults))) {
       this.#stage.log.warn("Input is unreadable", {
@@ -192,7 +232,12 @@ export class FileRecords implements RowOutput {
     }
     return sharedFields({
       recordType: unreadableType,
-      metadata: { file, ...line !== undefined && { line: `${line}` }, error },
+      metadata: {
+        file,
+        ...this.#part,
+        ...!!line && { line: `${line}` },
+        error,
+      },
     });
   }
 }

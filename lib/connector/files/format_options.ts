@@ -32,7 +32,7 @@ const delimiter = text(
 export function formatChoice<const Name extends string>(
   ...names: readonly Name[]
 ): Option<Name> {
-  return since(3, choice(...names), [
+  return since(3, since(4, choice(...names), ["xlsx"]), [
     "tsv",
     "form",
     "container",
@@ -42,10 +42,11 @@ export function formatChoice<const Name extends string>(
 
 export const readFields = {
   format: optional(
-    since(3, formatChoice(...readFormats, ...binaryNames), ["json"]),
+    since(3, formatChoice(...readFormats, ...binaryNames, "xlsx"), ["json"]),
     "The format of the files.",
     {
-      unset: "by the name, or by the first bytes for `avro` and `parquet`",
+      unset:
+        "by the name, or by the first bytes for `avro`, `parquet` and `xlsx`",
     },
   ),
   encoding: optional(
@@ -68,7 +69,7 @@ export const readFields = {
   ),
   columns: optional(
     list(text()),
-    "The names, for CSV or TSV without a header.",
+    "The names, for CSV, TSV or a sheet without a header.",
     {
       unset: "the header",
     },
@@ -85,6 +86,16 @@ export const readFields = {
     typesOption,
     "Gives records real values: `infer`, or a type for each column, such as `{ id: integer }`.",
     { unset: "cells are text", since: 4 },
+  ),
+  sheet: optional(
+    text(),
+    'The sheet of a [workbook](excel.md). `*` stands for any text, so `"*"` reads all sheets.',
+    { unset: "the first sheet with data", since: 4 },
+  ),
+  members: optional(
+    list(text()),
+    'Patterns of the files in a [zip](excel.md#zip) to read, such as `["*.csv"]`.',
+    { unset: "all data files", since: 4 },
   ),
   record_type: optional(text(), "The type of all records.", {
     unset: "empty",

@@ -13,7 +13,7 @@ import {
   pairsOf,
 } from "./folder_columns.ts";
 import type { LakeOptions } from "./format_options.ts";
-import { logFolders, tableKindOf } from "./lake_names.ts";
+import { logFolders, tableKindOf } from "../../formats/lake_names.ts";
 import { lakeTablesMax } from "./limits.ts";
 
 /** The files and folders that one listing has left out. */

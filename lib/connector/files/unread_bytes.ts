@@ -15,7 +15,8 @@ export function bytesAfter(
   name: string,
   size: number,
 ): number {
-  return isCompressed(name) || byte === line || byte > size
+  return isCompressed(name) || /\.(zip|xls[xm])$/i.test(name) ||
+      byte === line || byte > size
     ? size
     : size - byte;
 }

@@ -54,6 +54,11 @@ export class RowTyping {
     this.leavesCells = !others;
   }
 
+  /** Each member of a zip has its own sample, so that a restart in it infers the same types. */
+  forNextInput(): RowTyping {
+    return new RowTyping(this.#types);
+  }
+
   /** The type of the rows so far. `described` is the type that the input itself has. */
   typeOver(described?: DataType): DataType {
     const own = described?.kind === "object" ? described : undefined;

@@ -253,7 +253,9 @@ Deno.test("run and test read a log as its source does, and a sample as it is", (
       const options = JSON.stringify({ path: "*.log", ...given });
       const source = sourceReading({ name: "file", options });
       const { flags } = readFlags(inputFlags, args);
-      const chunks = await Array.fromAsync(readRecords(path, flags, source));
+      const chunks = await Array.fromAsync(
+        readRecords(path, flags, source, () => {}),
+      );
       return chunks.flat().map(({ record }) => record);
     };
     const shown = (record: Follower["records"][number]) =>

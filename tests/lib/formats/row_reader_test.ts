@@ -190,3 +190,27 @@ Deno.test("RowReader reads a file named .tsv whose header has commas as CSV", ()
   assertEquals(read("sep=;\na;b\n1;2\n"), ['{"a":"1","b":"2"}']);
   assertEquals(read("a\n1,5\n"), ['{"a":"1,5"}']);
 });
+
+Deno.test("RowReader tells Excel's Unicode text from a log in UTF-16", () => {
+  const read = (text: string, given = {}) =>
+    rowsOf("text or tsv", Buffer.from(text, "utf16le"), given).map(shown);
+  const table = 'id\t2024\r\n1\t"a\t""\nb"\r\n2\t5" disk\r\n';
+  const rows = [{ id: "1", 2024: 'a\t"\nb' }, { id: "2", 2024: '5" disk' }];
+  for (
+    const found of [
+      read(`\ufeff${table}`),
+      read(`\ufeffSales\t\r\n${table}`, { skip_lines: 1 }),
+    ]
+  ) assertEquals(found.map((row) => JSON.parse(row)), rows);
+  for (
+    const log of [
+      "\ufeffService started\r\nService stopped",
+      "\ufeff2026-01-31 08:00\tstarted\r\n2026-01-31 08:01\tstopped",
+      "\ufeffINFO\tstarted\r\nWARN\tdisk is full",
+      "\ufeffweb1\tstarted\r\nweb1\tstopped",
+      "\ufeffsetup\tstarted\r\ncopying files",
+      "\ufeffsetup\tstarted",
+      "id\tname\r\n1\ta",
+    ]
+  ) assertEquals(read(log), log.replace("\ufeff", "").split("\r\n"));
+});

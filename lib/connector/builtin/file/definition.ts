@@ -4,6 +4,7 @@ import {
   type BinaryName,
   binaryNames,
   isBinary,
+  textFormat,
 } from "../../../formats/binary_format.ts";
 import {
   extensionOf,
@@ -11,7 +12,6 @@ import {
   formatOfName,
   formats,
   type InputFormat,
-  inputFormat,
   readFormats,
 } from "../../../formats/format.ts";
 import { textPattern } from "../../../records/pipeline/text_pattern.ts";
@@ -101,7 +101,7 @@ const sourceOptions = group({
           "must be the path of a file or a folder, without .. after a *",
           isPathPattern,
         ),
-        /\/$/,
+        /\/$|\.(zip|xls[xm])$/i,
       ),
       /\*.*\/|\.(avro|parquet|zstd?)$/i,
     ),
@@ -140,9 +140,13 @@ const sourceOptions = group({
   ...lakeFields,
   ...readFields,
   format: optional(
-    since(3, formatChoice(...readFormats, ...binaryNames, "container"), [
-      "json",
-    ]),
+    since(
+      3,
+      formatChoice(...readFormats, ...binaryNames, "xlsx", "container"),
+      [
+        "json",
+      ],
+    ),
     "`container` reads the logs of container runtimes.",
     { unset: readFields.format.unset! },
   ),
@@ -314,7 +318,7 @@ export function sourceFormat(
 ): InputFormat {
   if (multiline || format === "container") return "text";
   if (records_at || isBinary(format)) return "json";
-  return format ?? inputFormat(formatOfName(path));
+  return textFormat({ format }, path);
 }
 
 export function sinkFolder({ folder, path }: FileSinkOptions): string {

@@ -1,16 +1,16 @@
 /**
  * One file of a `file` source in a binary format. In its bookmark, `byte` and `line` count rows,
  * `checksum` is that of the format, and `start` is the size of the file once all of it is reported.
- * `checked` is 1 if the file is damaged.
+ * `checked` is 1 if the file is damaged, or has data that is in no record. Zips have their own positions.
  */
 import { systemClock } from "../../../base/clock.ts";
 import { nextTurn } from "../../../base/pause.ts";
 import {
-  binaryFormat,
   type BinaryInput,
-  type BinaryName,
   binaryNameOf,
+  binaryReader,
   CutFile,
+  type ReaderName,
 } from "../../../formats/binary_format.ts";
 import { DamagedFile } from "../../../formats/format.ts";
 import { binarySampleBytes } from "../../../formats/limits.ts";
@@ -54,7 +54,7 @@ export function sourceFile(
 }
 
 interface Settings extends FileContext {
-  readonly name: BinaryName;
+  readonly name: ReaderName;
 }
 
 class OpenBinaryFile implements SourceFile {
@@ -155,7 +155,7 @@ class OpenBinaryFile implements SourceFile {
       origin: isUnread ? this.#originOfContent() : before.origin,
       checksum: await this.#checksum(size),
       start: 0,
-      checked: 0,
+      checked: before.isOwed ? before.checked : 0,
       isOwed: true,
     };
     try {
@@ -200,17 +200,21 @@ class OpenBinaryFile implements SourceFile {
   }
 
   async *#rows(others: string): AsyncGenerator<ReadRecords> {
-    const format = await binaryFormat(this.#settings.name);
+    const format = await binaryReader(this.#settings.name);
     const from = this.bookmark, records = this.#records();
     const take = (): readonly ReadRecords[] => {
       const { byte, line } = records.last ?? from;
-      this.bookmark = { ...from, byte, line };
+      const checked = records.mustKeepFile ? 1 : from.checked;
+      this.bookmark = { ...from, byte, line, checked };
       return records.take(({ byte, line }) =>
-        others + bookmarkText({ ...from, byte, line })
+        others + bookmarkText({ ...from, byte, line, checked })
       );
     };
     try {
-      const steps = format.read(this.#input(this.size), records, from.byte);
+      const steps = format.read(this.#input(this.size), records, from.byte, {
+        line: from.line,
+        options: this.#settings.options,
+      });
       for await (const _ of steps) if (records.isFull) yield* take();
     } catch (error) {
       yield* take();
@@ -254,7 +258,7 @@ class OpenBinaryFile implements SourceFile {
 
   /** Zero for a file that has no row yet. */
   async #checksum(size: number): Promise<number> {
-    const format = await binaryFormat(this.#settings.name);
+    const format = await binaryReader(this.#settings.name);
     return await format.checksum(this.#input(size)).catch((error) => {
       if (error instanceof DamagedFile) return 0;
       throw error;

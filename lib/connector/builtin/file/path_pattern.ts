@@ -3,7 +3,7 @@
  * used, so no pattern can take long.
  */
 import { basename, dirname, isAbsolute, resolve, sep } from "node:path";
-import { isLeftover } from "../../files/lake_names.ts";
+import { isLeftover } from "../../../formats/lake_names.ts";
 
 export interface PathOptions {
   readonly path: string;

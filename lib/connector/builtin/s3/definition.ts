@@ -193,7 +193,7 @@ const sourceOptions = group({
     { readAs: "" },
   ),
   suffix: optional(
-    since(3, text(), /(avro|parquet|zstd?)$/i),
+    since(3, since(4, text(), /(zip|xls[xm])$/i), /(avro|parquet|zstd?)$/i),
     "Only keys that end with this text are read.",
     { readAs: "" },
   ),

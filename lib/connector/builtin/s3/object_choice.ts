@@ -1,7 +1,7 @@
 /** Chooses the objects of a listing that an `s3` source reads. */
 import { textOf } from "../../http/http_answer.ts";
 import type { Lake, Leftovers } from "../../files/lake.ts";
-import { isLeftover } from "../../files/lake_names.ts";
+import { isLeftover } from "../../../formats/lake_names.ts";
 import { element } from "../../login/aws_xml.ts";
 import type { Bucket, ListedObject } from "./bucket.ts";
 import type { S3SourceOptions } from "./definition.ts";

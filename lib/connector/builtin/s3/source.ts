@@ -2,15 +2,11 @@
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import {
-  binaryFormat,
   binaryNameOf,
-  isBinary,
+  binaryReader,
+  textFormat,
 } from "../../../formats/binary_format.ts";
-import {
-  DamagedFile,
-  formatOfName,
-  inputFormat,
-} from "../../../formats/format.ts";
+import { DamagedFile } from "../../../formats/format.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import { readWholeFile } from "../../../formats/whole_file.ts";
 import type {
@@ -271,9 +267,9 @@ async function* stepsOf(
   const { options, cursor } = reading, { key, size } = object;
   const from = cursor.startOf(versionOf(object));
   const first = start ?? await rangeOf(reading, object, 0);
-  const format = binaryNameOf(first, key, options) ?? options.format ??
-    inputFormat(formatOfName(key));
-  if (!isBinary(format)) {
+  const name = binaryNameOf(first, key, options);
+  if (name === undefined) {
+    const format = textFormat(options, key);
     await records.describeFolders(format);
     return yield* readWholeFile(
       new RowReader(format, options, records, from),
@@ -284,10 +280,11 @@ async function* stepsOf(
     byte + length <= first.length
       ? first.subarray(byte, byte + length)
       : rangeOf(reading, object, byte, length);
-  yield* (await binaryFormat(format)).read(
+  yield* (await binaryReader(name)).read(
     { size, readAt },
     records,
     from.byte,
+    { line: from.line, options },
   );
 }
 

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Lake, Leftovers } from "../../../../lib/connector/files/lake.ts";
-import { isLeftover } from "../../../../lib/connector/files/lake_names.ts";
+import { isLeftover } from "../../../../lib/formats/lake_names.ts";
 import { ByteWriter } from "../../../../lib/data/byte_writer.ts";
 import { stageOf, textOf } from "../../../fixtures/drivers/direct_stage.ts";
 

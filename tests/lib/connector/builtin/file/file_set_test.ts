@@ -193,12 +193,12 @@ Deno.test("FileSet continues inside a JSON array with the same keys", () =>
 
 Deno.test("FileSet refuses a binary file once, and reads the next one", () =>
   inFolder(async (folder) => {
-    append(`${folder}/a.xlsx`, "PK\x03\x04\n1\n2\n");
+    append(`${folder}/a.pdf`, "%PDF-1.7\n1\n2\n");
     append(`${folder}/b`, "1\n");
     using first = new Follower(`${folder}/*`);
     assertMatch(
       (await first.read()).join(),
-      /a.xlsx": it is a binary file \(ZIP.*input,1$/,
+      /a.pdf": it is a binary file \(PDF.*input,1$/,
     );
     using next = new Follower(`${folder}/*`, first.cursor);
     assertEquals(await next.read(), []);

@@ -1,0 +1,98 @@
+// Pure
+/** Finds the header among the first rows of a sheet: below its titles, and with its merged cells. */
+import type { Cell, SheetRow } from "./sheet_rows.ts";
+
+/** Merged cells. The first cell has the value. */
+export interface Merge {
+  readonly top: number;
+  readonly bottom: number;
+  readonly left: number;
+  readonly right: number;
+}
+
+export interface Header {
+  /** The rows above the header. */
+  readonly titles: readonly SheetRow[];
+  /** The number of its last row. */
+  readonly end: number;
+  /** For each column from the first one of the sheet. A column without a name has an empty text. */
+  readonly names: readonly string[];
+}
+
+/** `rows` has at least one row. */
+export function headerOf(
+  rows: readonly SheetRow[],
+  merges: readonly Merge[],
+  mayHaveTitles: boolean,
+): Header {
+  const first = mayHaveTitles
+    ? Math.max(0, rows.findLastIndex((_, at) => isBelowTitles(rows, at)))
+    : 0;
+  const levels = [rows[first]!];
+  for (const row of rows.slice(first + 1)) {
+    if (!hasNamesUnder(levels.at(-1)!, row, merges)) break;
+    levels.push(row);
+  }
+  const names: string[] = [];
+  for (const { number, cells } of levels) {
+    for (const cell of cells) {
+      const right = mergeAt(merges, number, cell)?.right ?? cell.column;
+      for (let at = cell.column; at <= right; at++) {
+        names[at] = `${names[at] ?? ""} ${cellText(cell)}`.trim();
+      }
+    }
+  }
+  return {
+    titles: rows.slice(0, first),
+    end: levels.at(-1)!.number,
+    names: Array.from(names, (name) => name ?? ""),
+  };
+}
+
+export function cellText({ json }: Cell): string {
+  return (json.startsWith('"') ? JSON.parse(json) : json).trim();
+}
+
+/**
+ * A title is one cell at the left, directly above a row of texts. If an empty row sets the titles off,
+ * they can be anywhere, and half as wide as the header.
+ */
+function isBelowTitles(rows: readonly SheetRow[], at: number): boolean {
+  const { number, cells } = rows[at]!, above = rows.slice(0, at);
+  if (at === 0 || cells.length < 2 || !cells[0]!.isText) return false;
+  if (above.at(-1)!.number < number - 1) {
+    return above.every((row) => 2 * row.cells.length <= cells.length);
+  }
+  return cells.every(({ isText }) => isText) &&
+    above.every(({ cells: [only, other] }) =>
+      !other && (only?.column ?? 0) <= cells[0]!.column
+    );
+}
+
+/** True if `row` names the columns of a group such as "2024" above "Q1" and "Q2". */
+function hasNamesUnder(
+  upper: SheetRow,
+  row: SheetRow,
+  merges: readonly Merge[],
+): boolean {
+  if (row.number !== upper.number + 1) return false;
+  const groups = merges.filter(({ top, bottom, left, right }) =>
+    top === upper.number && bottom === top && left < right
+  );
+  const isInGroup = ({ column }: Cell) =>
+    groups.some(({ left, right }) => column >= left && column <= right);
+  const named = new Set(upper.cells.map(({ column }) => column));
+  const isBelowName = (cell: Cell) =>
+    named.has(cell.column) && !isInGroup(cell);
+  // A row of data also has values below the names that stand alone.
+  return row.cells.some(isInGroup) && !row.cells.some(isBelowName) &&
+    row.cells.every(({ isText }) => isText);
+}
+
+function mergeAt(
+  merges: readonly Merge[],
+  row: number,
+  { column }: Cell,
+): Merge | undefined {
+  return merges.find(({ top, left }) => top === row && left === column);
+}

@@ -1,0 +1,127 @@
+/**
+ * Reads the sheets of an Excel workbook as they unpack, so only the shared texts stay in memory. A
+ * position is the sheet's number times `sheetRowsMax`, plus the number of the row.
+ */
+import { Buffer } from "node:buffer";
+import { quote } from "../../base/errors.ts";
+import { textPattern } from "../../records/pipeline/text_pattern.ts";
+import type { BinaryReading } from "../binary_format.ts";
+import { DamagedFile } from "../format.ts";
+import { sheetColumnsMax, sheetMergesMax, sheetRowsMax } from "../limits.ts";
+import type { Part, PartOutput } from "../row.ts";
+import { Archive } from "../zip/archive.ts";
+import { type Book, readBook, type Sheet } from "./book.ts";
+import type { Merge } from "./sheet_header.ts";
+import { columnOf, SheetRows } from "./sheet_rows.ts";
+import { SheetTable } from "./sheet_table.ts";
+import { readXml } from "./xml.ts";
+
+/** `part` is the place of the workbook in its file. Throws DamagedFile. */
+export async function* readWorkbook(
+  archive: Archive,
+  out: PartOutput,
+  skipped: number,
+  { options }: BinaryReading,
+  { packedBytes, ...part }: Part & { readonly packedBytes: number },
+): AsyncGenerator<void> {
+  Archive.requireUsualSize(archive.members, packedBytes);
+  const book = await readBook(archive);
+  const chosen = options.sheet === undefined
+    ? await firstSheet(archive, book, out)
+    : matchingSheets(book, options.sheet);
+  for (const sheet of chosen) {
+    const offset = book.sheets.indexOf(sheet) * sheetRowsMax;
+    if (skipped >= offset + sheetRowsMax) continue;
+    out.enter({ ...part, offset: part.offset + offset, sheet: sheet.name });
+    const merges: Merge[] = [], rows = new SheetRows(book);
+    const from = Math.max(0, skipped - offset);
+    const table = new SheetTable(out, options, merges, from);
+    const chunks = archive.chunks(sheet.member, mergeFinder(merges));
+    for await (const _ of readXml(sheet.member.name, chunks, rows)) {
+      yield* table.add(rows.rows.splice(0));
+      yield;
+    }
+    yield* table.finish();
+  }
+}
+
+/** The first sheet with data. A hidden sheet comes last. */
+async function firstSheet(
+  archive: Archive,
+  book: Book,
+  out: PartOutput,
+): Promise<readonly Sheet[]> {
+  if (book.sheets.length < 2) return book.sheets;
+  const filled: Sheet[] = [];
+  for (const sheet of book.sheets) {
+    if (await hasData(archive, book, sheet)) filled.push(sheet);
+  }
+  const first = filled.find(({ isHidden }) => !isHidden) ?? filled[0];
+  if (filled.length > 1) {
+    out.keepFile();
+    out.warn(
+      'Sheets with data are not read: set "sheet" to a name, or to "*" for all',
+      {
+        read: first!.name,
+        unread: namesOf(filled.filter((each) => each !== first)),
+      },
+    );
+  }
+  return first ? [first] : [];
+}
+
+async function hasData(
+  archive: Archive,
+  book: Book,
+  { member }: Sheet,
+): Promise<boolean> {
+  const rows = new SheetRows(book);
+  for await (const _ of readXml(member.name, archive.chunks(member), rows)) {
+    if (rows.rows.length > 0) return true;
+  }
+  return false;
+}
+
+/** Excel does not tell the case of names apart. */
+function matchingSheets({ sheets }: Book, pattern: string): readonly Sheet[] {
+  const matches = textPattern(pattern.toLowerCase());
+  const found = sheets.filter(({ name }) => matches(name.toLowerCase()));
+  if (found.length > 0) return found;
+  throw new DamagedFile(
+    `it has no sheet ${quote(pattern)}; set "sheet" to one of ${
+      namesOf(sheets)
+    }`,
+  );
+}
+
+function namesOf(sheets: readonly Sheet[]): string {
+  const names = sheets.slice(0, 20).map(({ name }) => quote(name)).join(", ");
+  return sheets.length > 20 ? `${names} and ${sheets.length - 20} more` : names;
+}
+
+/**
+ * The header needs the merged cells, but the XML lists them after all rows. So they are taken from the
+ * pass that verifies the checksum. Only the highest ones are kept.
+ */
+function mergeFinder(merges: Merge[]): (chunk: Uint8Array) => void {
+  const tag = /<(?:\w+:)?mergeCell\s+ref=["']([A-Z]+)(\d+):([A-Z]+)(\d+)["']/g;
+  let rest = "";
+  return ({ buffer, byteOffset, length }) => {
+    const text = rest +
+      Buffer.from(buffer, byteOffset, length).toString("latin1");
+    const end = text.lastIndexOf(">") + 1;
+    rest = text.slice(Math.max(end, text.length - 100));
+    if (!text.includes("mergeCell")) return;
+    for (
+      const [, left, top, right, bottom] of text.slice(0, end).matchAll(tag)
+    ) {
+      merges.push({
+        top: Number(top),
+        bottom: Number(bottom),
+        left: columnOf(left!),
+        right: Math.min(columnOf(right!), sheetColumnsMax - 1),
+      });
+    }
+    merges.sort((a, b) => a.top - b.top).splice(sheetMergesMax);
+  };
+}

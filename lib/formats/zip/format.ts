@@ -1,0 +1,189 @@
+/**
+ * Reads a zip: a workbook, or data files, each by its own format. A position is the member's number
+ * times `zipMemberBytesMax`, plus the position in the member. So a resume opens no earlier member.
+ */
+import { Buffer } from "node:buffer";
+import { crc32 } from "node:zlib";
+import { quote } from "../../base/errors.ts";
+import { textPattern } from "../../records/pipeline/text_pattern.ts";
+import {
+  type BinaryInput,
+  binaryNameOf,
+  type BinaryReader,
+  binaryReader,
+  type BinaryReading,
+  textFormat,
+} from "../binary_format.ts";
+import { DamagedFile } from "../format.ts";
+import { isLeftover } from "../lake_names.ts";
+import { readChunkBytes, zipMemberBytesMax } from "../limits.ts";
+import { noBytes, type PartOutput } from "../row.ts";
+import { RowReader } from "../row_reader.ts";
+import { readWholeFile } from "../whole_file.ts";
+import { Archive, type Member, unpackedBytesMax } from "./archive.ts";
+
+const workbookModule = new URL("../excel/workbook.ts", import.meta.url);
+
+export const format: BinaryReader = {
+  async checksum(input) {
+    const { members } = await Archive.open(input);
+    return members.reduce(
+      (sum, each) => crc32(`${each.name} ${each.crc32}`, sum),
+      0,
+    );
+  },
+  async *read(input, out, skipped, reading) {
+    const archive = await Archive.open(input);
+    if (isDocument(archive)) {
+      const part = { offset: 0, packedBytes: input.size };
+      return yield* workbookRows(archive, out, skipped, reading, part);
+    }
+    const chosen = dataMembers(archive.members, reading.options.members);
+    Archive.requireUsualSize([...chosen], input.size);
+    for (const [index, member] of archive.members.entries()) {
+      const offset = index * zipMemberBytesMax, last = zipMemberBytesMax - 1;
+      if (!chosen.has(member) || skipped >= offset + last) continue;
+      const from = Math.max(0, skipped - offset);
+      const inner = { ...reading, line: from > 0 ? reading.line : 0 };
+      out.enter({ offset, member: member.name });
+      try {
+        yield* memberRows({ archive, member, offset }, out, from, inner);
+      } catch (error) {
+        if (!(error instanceof DamagedFile)) throw error;
+        out.enter({ offset, member: member.name });
+        out.keepFile();
+        const end = { byte: last, line: 0, start: last, raw: noBytes };
+        yield out.endRow(end, error.message);
+      }
+    }
+  },
+};
+
+/** True for the files of Office and OpenDocument, whose members are no data files. */
+function isDocument({ members }: Archive): boolean {
+  const has = (name: string) => members.some((each) => each.name === name);
+  return has("[Content_Types].xml") ||
+    has("mimetype") && has("META-INF/manifest.xml");
+}
+
+async function* workbookRows(
+  ...given: Parameters<typeof import("../excel/workbook.ts").readWorkbook>
+): AsyncGenerator<void> {
+  yield* (await import(workbookModule.href)).readWorkbook(...given);
+}
+
+/** Hidden names, and what macOS, Windows and Excel leave beside data. */
+const ofDesktop = /^(\.(?!\.?$)|~\$|(__MACOSX|Thumbs\.db|desktop\.ini)$)/i;
+
+function isDataFile({ name }: Member): boolean {
+  return !name.endsWith("/") &&
+    !name.split("/").some((each) => ofDesktop.test(each) || isLeftover(each));
+}
+
+function dataMembers(
+  members: readonly Member[],
+  patterns: readonly string[] | undefined,
+): ReadonlySet<Member> {
+  const files = members.filter(isDataFile);
+  const tests = (patterns ?? ["*"]).map(textPattern);
+  const chosen = files.filter(({ name }) =>
+    tests.some((test) => test(name) || test(name.replace(/.*\//s, "")))
+  );
+  if (chosen.length > 0 || files.length === 0) return new Set(chosen);
+  throw new DamagedFile(
+    `no member matches "members"; the first one is ${quote(files[0]!.name)}`,
+  );
+}
+
+interface OpenMember {
+  readonly archive: Archive;
+  readonly member: Member;
+  readonly offset: number;
+}
+
+async function* memberRows(
+  open: OpenMember,
+  out: PartOutput,
+  skipped: number,
+  reading: BinaryReading,
+): AsyncGenerator<void> {
+  const { archive, member, offset } = open, { line, options } = reading;
+  const chunks = archive.chunks(member);
+  try {
+    const { first, readAt } = await inOrder(chunks);
+    if (first.length === 0) return;
+    const name = binaryNameOf(first, member.name, options);
+    if (name === undefined) {
+      const format = textFormat(options, member.name);
+      const rows = new RowReader(format, options, out, { byte: skipped, line });
+      for await (const _ of readWholeFile(rows, readAt)) {
+        requireUsualPosition(rows.nextByte, member);
+        yield;
+      }
+      return;
+    }
+    const input = await archive.whole(member);
+    if (name !== "zip") {
+      const reader = await binaryReader(name);
+      return yield* reader.read(input, out, skipped, reading);
+    }
+    const part = {
+      offset,
+      member: member.name,
+      packedBytes: member.compressedSize,
+    };
+    yield* workbookRows(
+      await innerWorkbook(input),
+      out,
+      skipped,
+      reading,
+      part,
+    );
+  } finally {
+    await chunks.return(undefined);
+  }
+}
+
+async function innerWorkbook(input: BinaryInput): Promise<Archive> {
+  const inner = await Archive.open(input);
+  if (isDocument(inner)) return inner;
+  throw new DamagedFile(
+    "it is a zip inside a zip; unpack the outer zip, and read its files",
+  );
+}
+
+/** A member in gzip or zstd unpacks a second time, to a size that the directory does not state. */
+function requireUsualPosition(byte: number, member: Member): void {
+  const bytesMax = Math.min(
+    zipMemberBytesMax - 2,
+    Math.max(member.uncompressedSize, unpackedBytesMax(member.compressedSize)),
+  );
+  if (byte <= bytesMax) return;
+  throw new DamagedFile(
+    `it unpacks to more than ${bytesMax} bytes; unpack the zip, and read its files`,
+  );
+}
+
+/** Reads chunks at positions that never go back. The first chunk is long enough to show the format. */
+async function inOrder(chunks: AsyncIterator<Uint8Array>): Promise<{
+  first: Uint8Array;
+  readAt: (byte: number) => Promise<Uint8Array>;
+}> {
+  let chunk: Uint8Array = new Uint8Array(0), start = 0;
+  while (chunk.length < readChunkBytes) {
+    const { done, value } = await chunks.next();
+    if (done) break;
+    chunk = Buffer.concat([chunk, value]);
+  }
+  return {
+    first: chunk,
+    async readAt(byte) {
+      while (byte >= start + chunk.length) {
+        const { done, value } = await chunks.next();
+        if (done) break;
+        [start, chunk] = [start + chunk.length, value];
+      }
+      return chunk.subarray(byte - start, byte - start + readChunkBytes);
+    },
+  };
+}
