@@ -183,9 +183,9 @@ export function stringIn(
 
 /** Hex text of an even length is also valid Base64, but of other bytes. */
 export function isLikeHex(text: string): boolean {
-  // Base64 has `AAAA` for three zeros.
+  // Base64 of small bytes has only the first capitals, and `AAAA` for three zeros.
   return /^[\da-f]+$/.test(text) ||
-    /^[\dA-F]+$/.test(text) && !text.includes("AAAA");
+    /^[\dA-F]+$/.test(text) && /\d/.test(text) && !text.includes("AAAA");
 }
 
 function isBytes(text: string, isHex = false): boolean {

@@ -18,7 +18,7 @@ import { writeTyped } from "../../table/typed_json.ts";
 import type { Spelling } from "./given_types.ts";
 import { type TimeReader, timeReader } from "./time_format.ts";
 
-const quote = 0x22;
+const quote = 0x22, minus = 0x2d, colon = 0x3a;
 
 export class CellReader {
   readonly #type: DataType;
@@ -57,10 +57,9 @@ export class CellReader {
     if (type.kind === "json" && isString) {
       return writeJsonText(out, stringIn(bytes, start, end));
     }
-    const isPlain = !isString || !this.#plainNumber && !this.#readTime &&
-        !(type.kind === "time" && type.form !== "date");
+    const isPlain = !isString || !this.#plainNumber && !this.#readTime;
     if (isPlain && fits(type, bytes, start, end, true)) {
-      writeTyped(out, type, bytes, start, end);
+      writeValue(out, type, bytes, start, end);
       return true;
     }
     const text = isString
@@ -72,13 +71,15 @@ export class CellReader {
     made.length = 0;
     made.text(JSON.stringify(plain));
     if (!fits(type, made.bytes, 0, made.length, true)) return false;
-    writeTyped(out, type, made.bytes, 0, made.length);
+    writeValue(out, type, made.bytes, 0, made.length);
     return true;
   }
 
   #plainText(text: string, isString: boolean): string | undefined {
     const type = this.#type;
-    if (type.kind === "time") return isoTime(this.#readTime?.(text) ?? text);
+    if (type.kind === "time") {
+      return this.#readTime?.(text) ?? text.replace(/^\d\d:\d\d$/, "$&:00");
+    }
     if (type.kind === "uuid") return text.toLowerCase();
     if (type.kind === "boolean") {
       if (/^(true|t|yes|y|1)$/i.test(text)) return "true";
@@ -116,18 +117,33 @@ export function numberSpelling(
   };
 }
 
-/** The spelling that `new Date` and each schema read: with `T`, seconds, and a colon in the offset. */
-export function isoTime(text: string): string {
-  if (text.length <= "2026-01-31".length) {
-    return /^\d\d:\d\d$/.test(text) ? `${text}:00` : text;
+/**
+ * Writes a value that fits its type. A timestamp gets the spelling that `new Date` and each schema read:
+ * with `T`, seconds, and a colon in the offset.
+ */
+export function writeValue(
+  out: ByteWriter,
+  type: DataType,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): void {
+  const minutesEnd = start + '"2026-01-31T13:45'.length, last = end - 1;
+  if (type.kind !== "time" || type.form === "clock" || minutesEnd > last) {
+    return writeTyped(out, type, bytes, start, end);
   }
-  const parts =
-    /^(.{10})[T ](\d\d:\d\d)(:[\d.]+)?(?:(Z)|([+-]\d\d)(?::?(\d\d))?)?$/
-      .exec(text);
-  if (!parts) return text;
-  const [, date, clock, seconds = ":00", utc = "", hours, minutes] = parts;
-  const zone = hours ? `${hours}:${minutes ?? "00"}` : utc;
-  return `${date}T${clock}${seconds}${zone}`;
+  const target = out.reserve(end - start + ":00:00".length);
+  const between = out.length + '"2026-01-31'.length;
+  let at = start;
+  while (at < minutesEnd) target[out.length++] = bytes[at++]!;
+  target[between] = 0x54;
+  if (bytes[at] !== colon) out.text(":00");
+  while (at < last && bytes[at]! > minus) target[out.length++] = bytes[at++]!;
+  if (at < last) {
+    const minutes = last - at > 3 ? textIn(bytes, last - 2, last) : "00";
+    out.text(textIn(bytes, at, at + 3)).byte(colon).text(minutes);
+  }
+  out.byte(quote);
 }
 
 function writeJsonText(out: ByteWriter, text: string): boolean {

@@ -1,12 +1,12 @@
 /** Gives the values of one column their type by a rule of `types`. */
 import { ByteWriter } from "../../data/byte_writer.ts";
 import type { DataType } from "../../table/data_type.ts";
-import { stringIn } from "../../table/fitting.ts";
+import { fits, stringIn } from "../../table/fitting.ts";
 import { TypeSample, widened } from "../../table/inference.ts";
 import { numberIn, textIn } from "../../table/number_text.ts";
 import { writeTyped } from "../../table/typed_json.ts";
 import { Misfit } from "../misfit.ts";
-import { CellReader, isoTime, numberSpelling } from "./cell_reader.ts";
+import { CellReader, numberSpelling, writeValue } from "./cell_reader.ts";
 import type { ColumnRule } from "./given_types.ts";
 
 const quote = 0x22;
@@ -76,11 +76,11 @@ export class TypedColumn {
     const plain = this.#plainCell(bytes, start, end);
     if (plain === null) return false;
     if (plain) [bytes, start, end] = [plain.bytes, 0, plain.length];
-    const type = widened(this.type, bytes, start, end, true);
+    // Later numbers often have more digits than the sample.
+    const isNumber = kind === "number" && fits(anyNumber, bytes, start, end, true);
+    const type = isNumber ? anyNumber : widened(this.type, bytes, start, end, true);
     if (type.kind === "string") return false;
-    if (type.kind === "time" && end - start > '"2026-01-31"'.length) {
-      out.text(`"${isoTime(textIn(bytes, start + 1, end - 1))}"`);
-    } else writeTyped(out, type, bytes, start, end);
+    writeValue(out, type, bytes, start, end);
     return true;
   }
 
@@ -120,3 +120,4 @@ export class TypedColumn {
 }
 
 const text: DataType = { kind: "string" };
+const anyNumber: DataType = { kind: "double" };

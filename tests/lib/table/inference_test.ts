@@ -122,6 +122,7 @@ Deno.test("TypeSample takes an announced type only if it holds the values", () =
     [{ kind: "list", item: { kind: "int" } }, "[1,null]|[]", "list"],
     [{ kind: "list", item: { kind: "int" } }, "[1.5]", "json"],
     [bytes, '"aGVsbG8="|"cafe"|""|"AAAAAAAAAAAAAAA0"', "bytes"],
+    [bytes, '"AAEC"', "bytes"],
     [bytes, '"cafe"|""', "string"],
     [bytes, '"507F1F77BCF86CD799439011"', "string"],
     [bytes, '"aGVsbG8="|"507f1f77bcf86cd799439011"', "string"],
