@@ -282,7 +282,7 @@ function resultOf(
       originalId: record.id,
       status: statusOf(outputs.length),
       outputRecords: outputs.map((each) =>
-        withId(viewed ? withoutViews(each, viewed) : each, record)
+        withOrigin(viewed ? withoutViews(each, viewed) : each, record)
       ),
     };
   } catch (error) {
@@ -303,8 +303,9 @@ function errorOf(record: Record, error: unknown): Result {
 }
 
 /** The codec checks the fields of the result. */
-function withId(made: Output, origin: Record): MessageInit<Record> {
-  const record = made as MessageInit<Record>;
+function withOrigin(made: Output, origin: Record): MessageInit<Record> {
+  const { cells } = origin;
+  const record = (cells ? { cells, ...made } : made) as MessageInit<Record>;
   return record.id?.sourceId ? record : { ...record, id: origin.id };
 }
 

@@ -77,8 +77,11 @@ export class TypedColumn {
     if (plain === null) return false;
     if (plain) [bytes, start, end] = [plain.bytes, 0, plain.length];
     // Later numbers often have more digits than the sample.
-    const isNumber = kind === "number" && fits(anyNumber, bytes, start, end, true);
-    const type = isNumber ? anyNumber : widened(this.type, bytes, start, end, true);
+    const isNumber = kind === "number" &&
+      fits(anyNumber, bytes, start, end, true);
+    const type = isNumber
+      ? anyNumber
+      : widened(this.type, bytes, start, end, true);
     if (type.kind === "string") return false;
     writeValue(out, type, bytes, start, end);
     return true;

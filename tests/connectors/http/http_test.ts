@@ -435,3 +435,22 @@ Deno.test("http source reads a chunked body, and a path in any spelling", async 
   await sender.read(new Uint8Array(1_000));
   assertEquals(source.payloads(), ["123", "4"]);
 });
+
+Deno.test("http source marks the cells of CSV, and gives them real values with types", async () => {
+  const csv = { "content-type": "text/csv" }, body = "n,zip\n1,7\n,007";
+  await using plain = await webhook({});
+  await post(plain.url, body, csv);
+  assertEquals(plain.records.map(({ cells }) => cells), ["t", "n"]);
+  await using hook = await webhook({ types: { n: "integer", "*": "infer" } });
+  await post(hook.url, body, csv);
+  await post(hook.url, '{"n":"2","zip":"7"}');
+  assertMatch(
+    await post(hook.url, "n\n3\nx", csv),
+    /^400 .*record 2 does not fit .*n\\" must be an integer.*found \\"x/,
+  );
+  assertEquals(hook.payloads(), [
+    '{"n":1,"zip":"7"}',
+    '{"n":null,"zip":"007"}',
+    '{"n":2,"zip":"7"}',
+  ]);
+});

@@ -1,4 +1,5 @@
 /** Joins the records of small files, because the router's work for a batch is more than that for a file. */
+import { joined as joinedType } from "../../../table/widening.ts";
 import type { ReadRecords } from "../../contract.ts";
 import { joinedBytesMax, smallEventBytes } from "./limits.ts";
 
@@ -31,9 +32,11 @@ function joined(events: readonly ReadRecords[]): ReadRecords {
     other.release();
     return { from, cursorAfter };
   });
+  const types = events.flatMap(({ type }) => type ?? []);
   return {
     kind: "records",
     batch,
+    ...types.length > 0 && { type: types.reduce((a, b) => joinedType(a, b)) },
     cursorAfter(i) {
       const { from, cursorAfter } = parts.findLast(({ from }) => from <= i)!;
       return cursorAfter(i - from);

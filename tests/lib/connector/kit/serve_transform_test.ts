@@ -82,6 +82,17 @@ Deno.test("serveTransform() returns a status for each record that fits its outpu
   });
 });
 
+Deno.test("serveTransform() gives each output the mark of its record's cells", async () => {
+  await withTransform(obedient, async (client) => {
+    const records = typed("split").map((each) => ({ ...each, cells: "n" }));
+    const { results } = await client.processBatch({ batchId: "b", records });
+    assertEquals(results[0]!.outputRecords.map(({ cells }) => cells), [
+      "n",
+      "n",
+    ]);
+  });
+});
+
 Deno.test("serveTransform() fails a record if the function returns nothing", async () => {
   for (const given of [undefined, [undefined], "text", 0]) {
     const forgetful = (() => given) as unknown as TransformFunction;

@@ -1,0 +1,124 @@
+/** What a sink knows about the cells of CSV at the end of a whole pipeline. */
+import { DatabaseSync } from "node:sqlite";
+import { assertEquals, assertMatch } from "@std/assert";
+import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { natsMissing, NatsServer } from "../servers/nats.ts";
+
+const file = (options: object) => ({ connector: { file: options } });
+const table = {
+  connector: { sqlite: { path: "out.db", table: "t", create: true } },
+};
+
+/** Each row as SQL, which shows the type of each value. */
+function rowsIn({ path }: OnceFolder, columns: string): string[] {
+  using database = new DatabaseSync(`${path}/out.db`);
+  const values = columns.replace(/\w+/g, "quote($&)");
+  return database.prepare(`select ${values} from t order by 1`).all()
+    .map((row) => Object.values(row).join());
+}
+
+testOrSkip(
+  natsMissing,
+  "cells keep their meaning through a buffer, a function that renames them, and a replay",
+  async () => {
+    await using nats = await NatsServer.start();
+    const buffer = { jetstream: { servers: [nats.address], stream: "cells" } };
+    const stages = (fails: string) => ({
+      read: file({ path: "in.*" }),
+      rename: {
+        function: `export default ({ json: { id, a, b, ...rest } }) => {
+          if (${fails}) throw new Error("a bug");
+          return { json: { n: id, first: a, second: b, ...rest } };
+        };`,
+      },
+      store: table,
+    });
+    using folder = new OnceFolder().pipeline(stages('id > "2"'), { buffer })
+      .write("in.csv", 'id,a,b\n1,x,y\n2,"",\n3,,""\n4,,\n')
+      .write("in.jsonl", '{"id":0,"a":"","code":"12"}\n');
+    const { stdout, stderr } = await folder.run("once p.yaml");
+    const letters = folder.names().find((name) => name.includes("refused"));
+    assertMatch(stdout + stderr, /3 written/);
+    await folder.pipeline(stages("false")).once(`--replay ${letters}`);
+    assertEquals(rowsIn(folder, "n, first, second, code"), [
+      "0,'',NULL,'12'",
+      "1,'x','y',NULL",
+      "2,'',NULL,NULL",
+      "3,NULL,'',NULL",
+      "4,NULL,NULL,NULL",
+    ]);
+  },
+);
+
+Deno.test("types give a function real values, and a new table the given types", async () => {
+  const types = {
+    zip: "text",
+    amount: { type: "decimal", decimal_comma: true, thousands: "." },
+    booked: { type: "date", format: "%d.%m.%Y" },
+    paid: "boolean",
+  };
+  using folder = new OnceFolder().pipeline({
+    read: file({ path: "in.csv", types }),
+    twice: {
+      function:
+        "export default ({ json }) => ({ json: { ...json, amount: json.amount + json.amount } });",
+    },
+    store: table,
+  }).write(
+    "in.csv",
+    "zip;amount;booked;n;payd\n10115;1.000,25;1.2.2026;5;\n10117;x;;6;\n",
+  );
+  const { stderr } = await folder.run("once p.yaml");
+  assertMatch(stderr, /line 3 .* "amount" must be a number .* found "x"/);
+  assertMatch(stderr, /lacks a column .* "paid"; did you mean "payd"/);
+  assertEquals(rowsIn(folder, "zip, amount, booked, n"), [
+    "'10115',2000.5,'2026-02-01',5",
+  ]);
+});
+
+Deno.test("a given schema reads cells, in files and in messages", async () => {
+  const fields = Object.entries({
+    ok: "boolean",
+    n: ["null", "double"],
+    day: { type: "int", logicalType: "date" },
+    note: ["null", "string"],
+  }).map(([name, type]) => ({ name, type }));
+  const text = JSON.stringify({ type: "record", name: "Row", fields });
+  const value_schema = { type: "avro", text };
+  const messages: Uint8Array[] = [];
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    async (request) => {
+      messages.push(await request.bytes());
+      return new Response();
+    },
+  );
+  const url = `http://127.0.0.1:${server.addr.port}`;
+  const formats = ["avro", "parquet"] as const;
+  const sinks = {
+    post: { connector: { http: { url, value_schema } } },
+    ...Object.fromEntries(formats.map((format) => [
+      format,
+      file({ folder: format, format, value_schema: { text } }),
+    ])),
+  };
+  using folder = new OnceFolder()
+    .pipeline({ read: file({ path: "in.csv" }), ...sinks }, {
+      edges: Object.keys(sinks).map((id) => `read -> ${id}`),
+    })
+    .write("in.csv", 'ok,n,day,note\nTrue,.5,1970-01-02,\nf,,1970-01-03,""\n');
+  await folder.once();
+  for (const format of formats) {
+    const path = `${folder.path}/${format}/${folder.names(format)[0]}`;
+    assertEquals((await binaryRowsOf(format, Deno.readFileSync(path))).flat(), [
+      '{"ok":true,"n":0.5,"day":"1970-01-02","note":null}',
+      '{"ok":false,"n":null,"day":"1970-01-03","note":""}',
+    ]);
+  }
+  assertEquals(messages.map((each) => each.toHex()).sort(), [
+    "0000040200",
+    "0102000000000000e03f0200",
+  ]);
+});
