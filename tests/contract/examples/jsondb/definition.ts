@@ -4,6 +4,7 @@ import {
   driverAt,
   type Spec,
 } from "../../../../lib/connector/definition.ts";
+import { nameOption } from "../../../../lib/connector/names/name_option.ts";
 import {
   group,
   optional,
@@ -24,9 +25,13 @@ const level = 3;
 const options = group(
   {
     folder: required(text(), "An existing folder."),
-    table: optional(text(), "A template for the name of each file.", {
-      default: "{{schema}}.{{table}}",
-    }),
+    table: optional(
+      nameOption(text(), /schema|table/),
+      "A template for the name of each file.",
+      {
+        default: "{{schema}}.{{table}}",
+      },
+    ),
     ...mirrorFields,
   },
   (options) =>
