@@ -17,7 +17,7 @@ import { char } from "./cells.ts";
 import type { Rows } from "./rows.ts";
 import { spellingOf } from "./spelling.ts";
 import type { ChosenType, Column, Table } from "./table.ts";
-import { type NewColumn, textType } from "./table_change.ts";
+import { type FirstType, textType } from "./table_change.ts";
 
 /** The types of JSON values in a table that is not typed. */
 const number: DataType = { kind: "bigDecimal" };
@@ -54,7 +54,7 @@ export class ColumnValues {
   }
 
   /** The type for a column that has no values yet. */
-  firstType(): Omit<NewColumn, "name" | "field"> {
+  firstType(): FirstType {
     const sample = new TypeSample(this.#announced);
     this.#each((bytes, start, end, isCell) =>
       sample.add(bytes, start, end, isCell)
@@ -150,16 +150,18 @@ export class ColumnValues {
     return spelling;
   }
 
-  /** Visits the values of accepted records, except null. */
+  /** Visits the values of accepted records, except those that any type of the column would hold. */
   #each(visit: Visitor): void {
     const { cells, accepted } = this.#rows, column = this.#column;
     const { ranges, batch, made, deletes } = cells;
     const firstCell = cells.cell(column, 0);
+    const isDay = "form" in this.#announced && this.#announced.form !== "clock";
     for (let k = 0; k < accepted.length; k++) {
       const i = accepted[k]!, signedEnd = ranges[firstCell + 2 * i + 1]!;
       const { bytes } = signedEnd < 0 ? made : batch;
       const start = ranges[firstCell + 2 * i]!, end = Math.abs(signedEnd) | 0;
       if (end === 0 || bytes[start] === char.n) continue;
+      if (isDay && isEndless(bytes, start, end)) continue;
       // The key of a tombstone can be a text that stands for a number.
       const isCell = (!!column.jsonPath && batch.hasCells(i) ||
         deletes !== undefined && deletes.has(i)) &&
@@ -193,6 +195,12 @@ function keepsKey(bytes: Uint8Array, start: number, end: number): boolean {
   const found = numberIn(bytes, start + 1, end - 1);
   return !found || found.isWhole ||
     /^-?\d+\.\d*[1-9]$/.test(textIn(bytes, start + 1, end - 1));
+}
+
+/** PostgreSQL has these two among its dates and timestamps, and SQLite stores times as text. */
+function isEndless(bytes: Uint8Array, start: number, end: number): boolean {
+  return bytes[end - 2] === 0x79 &&
+    /^"-?infinity"$/.test(textIn(bytes, start, end));
 }
 
 function jsonTypeOf(first: number): DataType {

@@ -28,15 +28,19 @@ export interface TableChange {
   readonly widened: readonly Widening[];
 }
 
-export interface NewColumn extends ChosenType {
-  readonly name: string;
-  /** The name of the field, which can differ. */
-  readonly field: string;
+/** The type that the first values of a column give it. */
+export interface FirstType extends ChosenType {
   /** True if the values are numbers or times, but only text holds them. */
   readonly isTextToBeExact?: boolean;
 }
 
-export interface Widening extends ChosenType {
+export interface NewColumn extends FirstType {
+  readonly name: string;
+  /** The name of the field, which can differ. */
+  readonly field: string;
+}
+
+export interface Widening extends FirstType {
   readonly name: string;
   readonly from: ChosenType;
 }
@@ -74,13 +78,15 @@ export function reportChange(
     const columns = added.map(({ name }) => name).join(", ");
     log.info(key ? "Table created" : "Columns added", { table, columns });
   }
-  for (const { name: column, field, isTextToBeExact } of added) {
+  for (const { name: column, field } of added) {
     if (column !== field) {
       log.warn(
         "Field got a column with another name, because its own is reserved, too long or taken",
         { table, field, column },
       );
     }
+  }
+  for (const { name: column, isTextToBeExact } of [...added, ...widened]) {
     if (isTextToBeExact) {
       log.warn("Column is text, because no other type keeps all its digits", {
         table,

@@ -8,6 +8,7 @@ import { isTombstone } from "../../data/tombstone.ts";
 import { unknownType } from "../../table/data_type.ts";
 import type { SessionCall } from "../connection/session_writer.ts";
 import type { StageContext } from "../contract.ts";
+import { hasRouterBelow } from "../host/router_level.ts";
 import { BinaryValues } from "./binary_values.ts";
 import { aliasesOf, canName, newColumnName } from "./column_names.ts";
 import { ColumnValues } from "./column_types.ts";
@@ -24,7 +25,6 @@ import { misfitRefusal, noFieldRefusal } from "./row_refusals.ts";
 import { Rows } from "./rows.ts";
 import {
   type Catalog,
-  type Column,
   type StoredColumn,
   type Table,
   tableMisfit,
@@ -35,9 +35,11 @@ import {
   reportChange,
   type TableChange,
   type TableStore,
-  textType,
-  type Widening,
 } from "./table_change.ts";
+import { refuseMisfits, type ValuesOf, wideningFor } from "./widenings.ts";
+
+/** The command level of the first version that keeps typed tables. */
+const typedTablesLevel = 4;
 
 /** Another writer has changed the table. The records from `from` on are not written. */
 export class TableChanged extends Error {
@@ -128,30 +130,30 @@ export class TableKeeper<C extends StoredColumn> {
   async #rows(batch: BatchView): Promise<Rows<C> | undefined> {
     /** The refusal for the misfits of each column that the database cannot widen. */
     const fixed = new Map<string, Error>();
+    let hasHints = false;
     for (let round = 0; round <= tableChangesMax + fixed.size; round++) {
       const catalog = await this.#read();
-      if (catalog?.isTyped ?? this.#options.infer_types) {
-        const announced = await this.#stage.types?.load();
-        this.#atSource = announced?.atSource ?? unknownType;
-      }
-      let names = this.#lacking(catalog);
+      let rows: Rows<C> | undefined, names = this.#lacking(catalog);
       if (!catalog) {
         names = firstNames(batch, this.#options, this.#store.names);
         if (names.size === 0) return undefined;
       } else if (names.size === 0) {
-        const rows = new Rows(batch, this.#table = this.#tableOf(catalog));
-        this.#refuseMisfits(rows, fixed);
+        rows = new Rows(batch, this.#table = this.#tableOf(catalog));
+        refuseMisfits(rows, fixed, this.#values);
         names = this.#newNames(rows);
-        const change = names.size === 0 && this.#widening(rows);
-        if (change) await this.#widen(change, rows.table, fixed);
-        else if (names.size === 0) {
+        if (names.size === 0 && !this.#widening(rows)) {
           await this.#binaries.convert(rows);
           return rows;
         }
       }
-      if (names.size > 0) {
-        await this.#change(this.#addition(batch, catalog, names));
+      // Only a change needs the cluster's answer.
+      if (!hasHints && (catalog?.isTyped ?? this.#options.infer_types)) {
+        const announced = await this.#stage.types?.load();
+        this.#atSource = announced?.atSource ?? unknownType;
+        hasHints = true;
       }
+      if (names.size > 0) await this.#add(batch, catalog, names);
+      else await this.#widen(this.#widening(rows!), rows!.table, fixed);
     }
     throw this.#restless();
   }
@@ -201,17 +203,18 @@ export class TableKeeper<C extends StoredColumn> {
   }
 
   /** Creates the table if there is no `catalog`. */
-  #addition(
+  async #add(
     batch: BatchView,
     catalog: Catalog | undefined,
     names: NewNames,
-  ): TableChange {
+  ): Promise<void> {
     const options = this.#options;
     const key = catalog ? undefined : primaryKeyOf(options);
-    const isTyped = options.infer_types && (catalog?.isTyped ?? true);
+    const isTyped = options.infer_types &&
+      (catalog?.isTyped ?? await this.#mayCreateTyped());
     const draft = this.#tableOf(draftOf(catalog, names, key ?? []));
     const rows = new Rows(batch, { ...draft, unknownFields: "ignore" });
-    // The type of a column that is not typed never gets narrower, so it needs all values.
+    // Without a value, such a column would be text for good. So the values of refused records count too.
     if (!isTyped) rows.accepted.push(...rows.refusals.keys());
     const added = draft.columns.filter(({ name }) => names.has(name))
       .map((column) => {
@@ -219,51 +222,30 @@ export class TableKeeper<C extends StoredColumn> {
         const type = isTyped ? values.firstType() : { type: values.jsonType() };
         return { name, field: names.get(name)!, ...type };
       });
-    return { ...key && { key }, isTyped, added, widened: [] };
+    await this.#change({ ...key && { key }, isTyped, added, widened: [] });
   }
 
-  /** The next columns to widen: all that get their first values, or else one other. */
-  #widening(rows: Rows<C>): TableChange | undefined {
-    const all = rows.table.columns
-      .flatMap((column) => this.#wideningOf(column, rows) ?? []);
-    if (all.length === 0) return undefined;
-    const isTyped = all.some((each) => each.isTyped);
-    const alike = all.filter((each) => each.isTyped === isTyped);
-    const first = alike.filter(({ from }) => from.type.kind === "null");
-    return { isTyped, added: [], widened: first.length > 0 ? first : alike };
+  /** An earlier version does not widen typed columns, so the database would cast or refuse its values. */
+  async #mayCreateTyped(): Promise<boolean> {
+    if (!await hasRouterBelow(typedTablesLevel, this.#stage)) return true;
+    this.#stage.log.warn(
+      "New table is created as with infer_types: false, because a router of the cluster has an earlier version",
+      { table: this.#options.table },
+    );
+    return false;
   }
 
-  #wideningOf(
-    column: Column,
-    rows: Rows,
-  ): Widening & { readonly isTyped: boolean } | undefined {
-    const { name, chosen: from, madeFor } = column;
-    if (from && from.type.kind !== "string" && !this.#stayText.has(name)) {
-      const values = this.#values(rows, column);
-      const to = from.type.kind === "null"
-        ? values.firstType()
-        : values.widerType(from.type);
-      const isSame = to.type === from.type || to.type.kind === "null";
-      return isSame ? undefined : { name, from, ...to, isTyped: true };
-    }
-    // As text, the version "10" would be lower than "9", and updates would be lost.
-    if (!madeFor || column === rows.table.versionColumn) return undefined;
-    const { kind } = this.#values(rows, column).jsonType();
-    if (kind === "null" || kind === madeFor) return undefined;
-    return {
-      name,
-      from: { type: { kind: madeFor } },
-      type: textType,
-      isTyped: false,
-    };
+  #widening(rows: Rows): TableChange | undefined {
+    return wideningFor(rows, this.#stayText, this.#values);
   }
 
   /** If several columns cannot be widened together, each is tried alone. */
   async #widen(
-    change: TableChange,
+    change: TableChange | undefined,
     table: Table,
     fixed: Map<string, Error>,
   ): Promise<void> {
+    if (!change) return;
     try {
       await this.#change(change);
     } catch (error) {
@@ -288,15 +270,6 @@ export class TableKeeper<C extends StoredColumn> {
     }
   }
 
-  #refuseMisfits(rows: Rows, fixed: ReadonlyMap<string, Error>): void {
-    for (const column of rows.table.columns) {
-      const refusal = fixed.get(column.name);
-      if (!refusal || !column.chosen) continue;
-      const values = this.#values(rows, column);
-      rows.refuse(values.misfits(column.chosen.type), refusal);
-    }
-  }
-
   async #change(wanted: TableChange): Promise<void> {
     const store = this.#store, made = await store.change(wanted);
     if (made) {
@@ -304,10 +277,8 @@ export class TableKeeper<C extends StoredColumn> {
     }
   }
 
-  #values(rows: Rows, column: Column): ColumnValues {
-    const { columnType } = this.#store;
-    return new ColumnValues(rows, column, this.#atSource, columnType);
-  }
+  readonly #values: ValuesOf = (rows, column) =>
+    new ColumnValues(rows, column, this.#atSource, this.#store.columnType);
 
   #refuseAll(batch: BatchView, call: Pick<SessionCall, "refuse">): void {
     const { tombstones, table } = this.#options;

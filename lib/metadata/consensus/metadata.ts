@@ -99,6 +99,12 @@ export class Metadata<Event> {
     return this.#parts.driver.requests.levelOpen;
   }
 
+  /** The lowest level that a member has sent. A member that has been silent since this node started does not count. */
+  get lowestKnownLevel(): number {
+    const { levels } = this.#parts.driver.requests;
+    return Math.min(...this.members.map(({ id }) => levels.of(id) ?? Infinity));
+  }
+
   status(): Status {
     return this.#parts.driver.status();
   }

@@ -1,10 +1,12 @@
 /** `create: true` in PostgreSQL. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
+import { type DataType, decimalType } from "../../../lib/table/data_type.ts";
 import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { refusal, sharedSteps, trialOf } from "../sql/created_tables.ts";
+import { announcing, cells, typedSteps } from "../sql/typed_tables.ts";
 
 testOrSkip(postgresMissing, "create in postgres", async (t) => {
   await using server = await PostgresServer.start();
@@ -15,7 +17,153 @@ testOrSkip(postgresMissing, "create in postgres", async (t) => {
     (text) => sql.unsafe(text).values(),
   );
   const { open, check, rows } = trial;
+  const typesOf = (table: string) =>
+    rows(`select format_type(atttypid, atttypmod) from pg_attribute
+      where attrelid = '${table}'::regclass and attnum > 0 order by attnum`);
+  // No stored value may depend on these settings.
+  await sql.unsafe(`alter user postgres set datestyle = 'SQL, DMY';
+    alter user postgres set timezone = 'Asia/Tokyo';
+    alter user postgres set extra_float_digits = 0;
+    alter user postgres set bytea_output = escape`);
   await sharedSteps(t, trial);
+  await typedSteps(t, trial, typesOf);
+
+  await t.step(
+    "gives columns the announced types, and widens them",
+    async () => {
+      const nanos = { kind: "time", form: "local", digits: 9 } as const;
+      const id = "123e4567-e89b-12d3-a456-426614174000";
+      const columns: [
+        DataType,
+        first: unknown,
+        string,
+        later: unknown,
+        string,
+      ][] = [
+        [{ kind: "short" }, 5, "smallint", 40_000, "bigint"],
+        [{ kind: "ulong" }, 5, "numeric(20,0)", 0.5, "numeric"],
+        [decimalType(5, 2), 1.25, "numeric(5,2)", 1.125, "numeric"],
+        [{ kind: "float" }, 0.1, "real", 0.123456789, "double precision"],
+        [{ kind: "double" }, 0.1 + 0.2, "double precision", "x", "text"],
+        [{ kind: "double" }, 5, "double precision", "NaN", "double precision"],
+        [{ kind: "uuid" }, id, "uuid", id.toUpperCase(), "text"],
+        [{ kind: "string" }, "2026-01-31", "text", 5, "text"],
+        [
+          { ...nanos, form: "date", digits: 0 },
+          "infinity",
+          "date",
+          "2026-01-31",
+          "date",
+        ],
+        [
+          nanos,
+          "2026-01-31T13:45:00.123456",
+          "timestamp without time zone",
+          "2026-01-31T13:45:00.123456789",
+          "text",
+        ],
+        [
+          { kind: "list", item: { kind: "int" } },
+          [1, null],
+          "integer[]",
+          [0.5],
+          "jsonb",
+        ],
+        [{ kind: "map", item: { kind: "int" } }, { a: 1 }, "jsonb", 5, "jsonb"],
+      ];
+      const part = <K extends number>(k: K) => columns.map((each) => each[k]);
+      const named = <T>(values: readonly T[]) =>
+        Object.fromEntries(values.map((value, at) => [`c${at}`, value]));
+      await using sink = await open(
+        "known",
+        {},
+        await announcing(named(part(0))),
+      );
+      for (const k of [1, 3]) {
+        assertEquals(await sink.write([JSON.stringify(named(part(k)))]), [
+          "ok",
+        ]);
+        assertEquals(await typesOf("known"), part(k + 1));
+      }
+      const stored = await rows(
+        "select to_json(known)::text from known order by c0",
+      );
+      const expected = [part(1), part(3)].map((values) =>
+        named(
+          values.map((value, at) =>
+            columns[at]![4] === "text" ? `${value}` : value
+          ),
+        )
+      );
+      assertEquals(
+        stored.map((text) => JSON.parse(text)),
+        expected,
+      );
+    },
+  );
+
+  await t.step("widens a date to a timestamp", async () => {
+    await using sink = await open("days");
+    await sink.write([cells({ day: "2026-01-31" })]);
+    await sink.write([cells({ day: "2026-02-01 13:45:00" })]);
+    assertEquals(await rows("select day::text from days order by days.day"), [
+      "2026-01-31 00:00:00",
+      "2026-02-01 13:45:00",
+    ]);
+  });
+
+  await t.step(
+    "refuses only the misfits of a column that a view holds",
+    async () => {
+      const stage = stageOf();
+      await using sink = await open("held", {}, stage);
+      await sink.write(['{"n":1,"free":1,"late":null}']);
+      await sql`create view holding as select n, late from held`;
+      const misfit = '{"n":1.5}';
+      const outcomes = await sink.write([
+        misfit,
+        '{"n":2,"free":0.5,"late":7}',
+      ]);
+      assertMatch(
+        outcomes.join(),
+        /"n" \(bigint\) needs the type numeric.*view holding.*,ok$/,
+      );
+      assertMatch(stage.logged.join(), /stays text.*"late"/s);
+      await sql`drop view holding`;
+      assertEquals(await sink.write([misfit]), ["ok"]);
+      assertEquals(await rows("select * from held order by n"), [
+        "1|1|null",
+        "1.5|null|null",
+        "2|0.5|7",
+      ]);
+    },
+  );
+
+  await t.step(
+    "leaves a column whose type or comment a user has changed",
+    async () => {
+      await using sink = await open("pinned");
+      await sink.write(['{"a":1,"b":1}']);
+      await sql`alter table pinned alter a type int`;
+      await sql`comment on column pinned.b is null`;
+      const outcomes = await sink.write(['{"a":"x"}', '{"b":"x"}']);
+      assertMatch(outcomes.join(), /refused the row.*refused the row/);
+      assertEquals(await typesOf("pinned"), ["integer", "bigint"]);
+    },
+  );
+
+  await t.step(
+    "fits a row of many integers and texts into a page",
+    async () => {
+      await using sink = await open("survey");
+      const row = Array.from(
+        { length: 900 },
+        (_, k) => [`q${k}`, k % 2 ? "3" : "disagree"],
+      );
+      assertEquals(await sink.write([cells(Object.fromEntries(row))]), ["ok"]);
+      assertEquals(await rows("select sum(q899) from survey"), ["3"]);
+    },
+  );
 
   const plain = { infer_types: false };
   await t.step(

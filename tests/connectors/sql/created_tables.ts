@@ -32,7 +32,7 @@ export async function trialOf<T>(
   };
 }
 
-type Trial = Awaited<ReturnType<typeof trialOf>>;
+export type Trial = Awaited<ReturnType<typeof trialOf>>;
 
 export async function sharedSteps(
   t: Deno.TestContext,
@@ -81,6 +81,18 @@ export async function sharedSteps(
     const [wide, narrow] = await sink.write([`{${fields}}`, '{"f0":1}']);
     assertMatch(wide!, /"f1000" cannot get a column.*1000 columns/);
     assertEquals(narrow, "ok");
+  });
+
+  await t.step("gives a later field a column with another name", async () => {
+    await using sink = await open("boxes");
+    await sink.write(['{"n":1,"xmin_":1,"Name":"a"}']);
+    const record = '{"n":2,"xmin":2,"xmin_":3,"Name":"b","name":"c"}';
+    assertEquals(await sink.write([record, record]), ["ok", "ok"]);
+    assertEquals(await rows("select * from boxes order by n"), [
+      "1|1|a|null|null",
+      "2|3|b|2|c",
+      "2|3|b|2|c",
+    ]);
   });
 
   await t.step(

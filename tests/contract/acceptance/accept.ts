@@ -8,6 +8,7 @@ import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { changeSituations, DirectMirror } from "./change_situations.ts";
+import { createSituations } from "./create_situations.ts";
 import { faultSituations } from "./fault_situations.ts";
 import { lookupSituations } from "./lookup_situations.ts";
 import { Mirror } from "./mirror.ts";
@@ -71,7 +72,7 @@ export function accept<Server = undefined>(subject: Subject<Server>): void {
 }
 
 function* stepsOf<Server>(
-  { source, sink, faults, table, lookup }: Subject<Server>,
+  { source, sink, faults, table, created, lookup }: Subject<Server>,
   server: Server,
 ): Generator<Step> {
   yield* steps(
@@ -100,6 +101,7 @@ function* stepsOf<Server>(
   yield* opened("sink", sink, sinkSituations);
   yield* opened("sink", faults, faultSituations);
   yield* opened("sink", table, tableSituations);
+  yield* opened("sink", created, createSituations);
   yield* opened("lookup", lookup, lookupSituations);
 }
 

@@ -2,6 +2,7 @@
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import type { changeSituations } from "./change_situations.ts";
+import type { createSituations } from "./create_situations.ts";
 import type { faultSituations } from "./fault_situations.ts";
 import type { lookupSituations } from "./lookup_situations.ts";
 import type { mirrorSituations } from "./mirror_situations.ts";
@@ -27,6 +28,8 @@ export interface Subject<Server> {
   readonly sink?: Part<Server, Target, typeof sinkSituations>;
   /** For a sink that puts fields into columns. */
   readonly table?: Part<Server, TableTarget, typeof tableSituations>;
+  /** For a sink with `create: true`. */
+  readonly created?: Part<Server, CreatedTarget, typeof createSituations>;
   /** For a sink whose server runs the user's code. */
   readonly faults?: Part<Server, FaultyTarget, typeof faultSituations>;
   /** For a sink with `mirror: true`. Its situations run behind each source in `from`. */
@@ -133,6 +136,12 @@ export interface Target extends Place {
 export interface TableTarget extends Place {
   /** The rows in the order of `n`, such as "1 1.25" and "2 null". */
   read(): Promise<readonly string[]>;
+}
+
+/** A database that lacks the table `trial.name`. Its `options` have `create: true`. */
+export interface CreatedTarget extends Place {
+  /** Runs a statement of standard SQL, and returns its rows as "1|null|text". */
+  query(sql: string): Promise<readonly string[]>;
 }
 
 /** A target that also knows `endlessRow` and `slowRow`. */

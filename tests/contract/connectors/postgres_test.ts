@@ -120,6 +120,15 @@ const subject: Subject<PostgresServer> = {
       };
     },
   },
+  created: {
+    open: ({ name }, { sql, url }) => ({
+      options: { url, table: name, create: true },
+      query: async (text) =>
+        (await sql.unsafe(text).values()).map((row) =>
+          row.map(String).join("|")
+        ),
+    }),
+  },
   faults: {
     async open(trial, server) {
       const { name } = trial, { sql } = server;

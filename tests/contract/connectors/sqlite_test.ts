@@ -63,6 +63,18 @@ accept({
       });
     },
   },
+  created: {
+    open({ stack, name }) {
+      const file = stack.use(new SqliteFile());
+      return {
+        options: { path: file.path, table: name, create: true },
+        query: (sql) =>
+          Promise.resolve(
+            file.values(sql).map((row) => row.map(String).join("|")),
+          ),
+      };
+    },
+  },
   mirror: {
     from: mirrorSources,
     open: ({ stack }) => sqliteCopies(stack.use(new SqliteFile())),

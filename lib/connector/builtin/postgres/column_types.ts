@@ -8,10 +8,36 @@ import {
   timestampSpelling,
 } from "../../sql/spelling.ts";
 import type { ChosenType } from "../../sql/table.ts";
-import type { Widening } from "../../sql/table_change.ts";
+import type { TableChange, Widening } from "../../sql/table_change.ts";
+import { postgresRowBytesMax } from "./limits.ts";
 
 export function columnType(type: DataType): DataType {
   return type.kind === "null" ? type : typeNamed(nameOfType(type));
+}
+
+/**
+ * A row must fit one page, and a `bigint` takes up to 15 bytes of it with its padding. So if a table with
+ * columns of the types `stored` is very wide, its new integers get `numeric`, where a small one takes 5.
+ */
+export function withinRow(
+  change: TableChange,
+  stored: readonly string[],
+): TableChange {
+  const all = [...stored, ...change.added.map(({ type }) => nameOfType(type))];
+  const bytes = all.reduce(
+    (sum, name) => sum + (name === "bigint" ? 8 : 32),
+    0,
+  );
+  if (bytes <= postgresRowBytesMax) return change;
+  const compact = <T extends ChosenType>(column: T): T =>
+    column.type.kind === "long"
+      ? { ...column, type: { kind: "bigDecimal" } }
+      : column;
+  return {
+    ...change,
+    added: change.added.map(compact),
+    widened: change.widened.map(compact),
+  };
 }
 
 /** The comments that mark columns. Tables store them, so they never change. This one is for `madeFor`. */

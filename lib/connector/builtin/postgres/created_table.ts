@@ -20,6 +20,7 @@ import {
   conversionOf,
   madeComment,
   printSettings,
+  withinRow,
 } from "./column_types.ts";
 import { isTemporary, type Sql, textParameter, wordsOf } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
@@ -96,14 +97,14 @@ async function makeChange(
   using sql = await client.reserve();
   try {
     await sql.unsafe(lockSql).simple();
-    if (!isStillDue(wanted, await readCatalog(sql, options), names)) {
-      return void await sql`rollback`;
-    }
+    const catalog = await readCatalog(sql, options);
+    if (!isStillDue(wanted, catalog, names)) return void await sql`rollback`;
     const widened = [];
     for (const each of wanted.widened) {
       widened.push(await forStoredValues(sql, table, each));
     }
-    const change = { ...wanted, widened };
+    const stored = catalog?.columns.map(({ type }) => type) ?? [];
+    const change = withinRow({ ...wanted, widened }, stored);
     // The server ends a long rewrite even if the sink no longer waits.
     await sql.unsafe([...statementsOf(table, change), "commit"].join(";"))
       .simple();

@@ -23,6 +23,8 @@ export const postgresBatchRecords = 10_000;
 export const postgresBatchBytes = 4 * 1024 * 1024;
 /** New rows of a batch from which a sink uses COPY. For fewer, the further round trips cost too much. */
 export const postgresSinkCopyRowsMin = 2_500;
+/** Bytes of the values of a row in a page. If a row could need more, `create` chooses smaller types. */
+export const postgresRowBytesMax = 8_000;
 /** Bytes of a name in PostgreSQL. The column of a longer field gets a shorter name. */
 export const postgresNameBytesMax = 63;
 /** Time between status messages to a slot. A cursor without records moves at most this often. */

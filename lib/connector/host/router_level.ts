@@ -1,0 +1,12 @@
+/** Lets a driver ask whether routers of an earlier version run its stage too. */
+import type { StageContext } from "../contract.ts";
+
+/** The name under which a stage's memory gives the lowest command level of the cluster's routers. */
+export const levelName = "level";
+
+export async function hasRouterBelow(
+  level: number,
+  { memory }: StageContext,
+): Promise<boolean> {
+  return Number(await memory?.load(levelName)) < level;
+}

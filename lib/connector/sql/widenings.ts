@@ -1,0 +1,48 @@
+/** Finds the columns that do not hold the values of a batch, among those whose type the sink may change. */
+import type { ColumnValues } from "./column_types.ts";
+import type { Rows } from "./rows.ts";
+import type { Column } from "./table.ts";
+import { type TableChange, textType, type Widening } from "./table_change.ts";
+
+export type ValuesOf = (rows: Rows, column: Column) => ColumnValues;
+
+/** Undefined if all values fit. The columns in `stayText` are left out. */
+export function wideningFor(
+  rows: Rows,
+  stayText: ReadonlySet<string>,
+  valuesOf: ValuesOf,
+): TableChange | undefined {
+  const { columns, versionColumn } = rows.table;
+  const typed: Widening[] = [], plain: Widening[] = [];
+  for (const column of columns) {
+    const { name, chosen: from, madeFor } = column;
+    if (from && from.type.kind !== "string" && !stayText.has(name)) {
+      const values = valuesOf(rows, column);
+      const to = from.type.kind === "null"
+        ? values.firstType()
+        : values.widerType(from.type);
+      if (to.type === from.type || to.type.kind === "null") continue;
+      typed.push({ name, from, ...to });
+    } else if (madeFor && column !== versionColumn) {
+      // A version is left out. As text, "10" would be lower than "9", and updates would be lost.
+      const { kind } = valuesOf(rows, column).jsonType();
+      if (kind === "null" || kind === madeFor) continue;
+      plain.push({ name, from: { type: { kind: madeFor } }, type: textType });
+    }
+  }
+  const isTyped = typed.length > 0, widened = isTyped ? typed : plain;
+  return widened.length > 0 ? { isTyped, added: [], widened } : undefined;
+}
+
+/** `fixed` has the refusal for each column that the database cannot widen. */
+export function refuseMisfits(
+  rows: Rows,
+  fixed: ReadonlyMap<string, Error>,
+  valuesOf: ValuesOf,
+): void {
+  for (const column of rows.table.columns) {
+    const refusal = fixed.get(column.name);
+    if (!refusal || !column.chosen) continue;
+    rows.refuse(valuesOf(rows, column).misfits(column.chosen.type), refusal);
+  }
+}
