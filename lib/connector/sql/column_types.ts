@@ -161,7 +161,7 @@ export class ColumnValues {
       const { bytes } = signedEnd < 0 ? made : batch;
       const start = ranges[firstCell + 2 * i]!, end = Math.abs(signedEnd) | 0;
       if (end === 0 || bytes[start] === char.n) continue;
-      if (isDay && isEndless(bytes, start, end)) continue;
+      if (isDay && isFarTime(bytes, start, end)) continue;
       // The key of a tombstone can be a text that stands for a number.
       const isCell = (!!column.jsonPath && batch.hasCells(i) ||
         deletes !== undefined && deletes.has(i)) &&
@@ -197,10 +197,12 @@ function keepsKey(bytes: Uint8Array, start: number, end: number): boolean {
     /^-?\d+\.\d*[1-9]$/.test(textIn(bytes, start + 1, end - 1));
 }
 
-/** PostgreSQL has these two among its dates and timestamps, and SQLite stores times as text. */
-function isEndless(bytes: Uint8Array, start: number, end: number): boolean {
-  return bytes[end - 2] === 0x79 &&
-    /^"-?infinity"$/.test(textIn(bytes, start, end));
+const farTime = /^"(-?infinity|\d{4}-[\d\-:.+TZ ]+ BC|\d{5,6}-[\d\-:.+TZ ]+)"$/;
+
+/** PostgreSQL has dates and timestamps outside the years 1 to 9999, and SQLite stores times as text. */
+function isFarTime(bytes: Uint8Array, start: number, end: number): boolean {
+  return (bytes[start + 5] !== 0x2d || bytes[end - 2] === 0x43) &&
+    farTime.test(textIn(bytes, start, end));
 }
 
 function jsonTypeOf(first: number): DataType {

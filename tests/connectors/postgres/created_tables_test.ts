@@ -52,7 +52,7 @@ testOrSkip(postgresMissing, "create in postgres", async (t) => {
           { ...nanos, form: "date", digits: 0 },
           "infinity",
           "date",
-          "2026-01-31",
+          "0044-03-15 BC",
           "date",
         ],
         [
