@@ -1,7 +1,7 @@
 /**
- * Reads CSV (RFC 4180) as JSON objects whose values are texts. If a row with several lines is
- * malformed, only its first line is unreadable, and the others are read again. So a stray quote does
- * not swallow the rows after it.
+ * Reads CSV (RFC 4180) as JSON objects whose values are texts. If the quotes of a row close, all its lines
+ * belong to it, even if it is unreadable. Otherwise its quote is stray: only the first line is unreadable,
+ * and the others are read again. A row that is broken at a `\"` gets a second try with Spark's escape.
  *
  * Spreadsheets quote the fields of TSV as in CSV, but most exports do not quote at all. So if the
  * quotes of a TSV line make no row, they are ordinary characters.
@@ -9,14 +9,22 @@
 import { quote } from "../base/errors.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { cellMark, type EmptyCell } from "../data/cell_marks.ts";
+import type { CsvFields, Dialect, QuoteEscape } from "./csv_fields.ts";
+import { CsvLines } from "./csv_lines.ts";
 import { type RowForm, writeUsualRow } from "./csv_row.ts";
-import { delimiterOf, headerDelimiter, isTitle } from "./csv_title.ts";
+import { headerDelimiter, isTitle } from "./csv_title.ts";
 import type { ReadOptions } from "./format.ts";
 import { uniqueNames } from "./header_names.ts";
-import { csvNameCharsMax, csvRowLinesMax, lineBytesMax } from "./limits.ts";
-import type { Line, LineParser, Refuse } from "./line.ts";
-import type { Position, RowOutput } from "./row.ts";
+import {
+  csvNameCharsMax,
+  csvSurplusFieldsMax,
+  lineBytesMax,
+} from "./limits.ts";
+import { bytesIn, type Line, type LineParser, type Refuse } from "./line.ts";
+import type { OpenQuote, Position, RowOutput } from "./row.ts";
 import { trimmedStart } from "./white_space.ts";
+
+type Fields = Pick<CsvFields, "values" | "emptyTexts">;
 
 const openQuote = "has a quote that is not closed";
 
@@ -25,39 +33,42 @@ export class CsvParser implements LineParser {
   readonly #refuseLine: Refuse;
   readonly #isTsv: boolean;
   readonly #fromByte: number;
-  #delimiter: string | undefined;
+  readonly #dialect: Dialect;
+  /** Undefined if a broken row gets a second try. */
+  readonly #escape: QuoteEscape | undefined;
   /** True until the first row, if the header shows no delimiter. It may then be a title. */
   #mayHaveTitle = false;
   /** True if a blank line follows such a header. */
   #isSetOff = false;
   #isDelimiterGuessed = false;
-  /** True if the header has a space after each delimiter. Then such spaces are no part of a value. */
-  #isSpaced = false;
   #names: readonly string[] | undefined;
   /** Each name as the start of a JSON member. */
   #members: readonly string[] = [];
   #form: RowForm | undefined;
   /** If the header is unreadable, so are all rows. No row may take its place. */
   #headerFault: string | undefined;
-  /** The lines and the fields of the unfinished row, and the text of its open quote. */
-  #lines: Line[] = [];
-  #fields: string[] = [];
-  #quoted: string | undefined;
-  /** The places of its empty fields that have quotes. */
-  #emptyTexts = new Set<number>();
+  /** The places of the first name, and after the last name. */
+  #named = { from: 0, to: 0 };
+  #row: CsvLines | undefined;
+  /** The tries of the present row that have failed. The third try repeats the first, to report its fault. */
+  #tries = 0;
 
   constructor(
     format: "csv" | "tsv",
     out: RowOutput,
     refuse: Refuse,
-    { delimiter, columns }: ReadOptions,
+    { delimiter, columns, quote_escape }: ReadOptions,
     from: Position,
   ) {
     this.#out = out;
     this.#refuseLine = refuse;
     this.#isTsv = format === "tsv";
     this.#fromByte = from.byte;
-    this.#delimiter = delimiter ?? (this.#isTsv ? "\t" : columns && ",");
+    this.#dialect = {
+      delimiter: delimiter ?? (this.#isTsv ? "\t" : columns && ","),
+      isSpaced: false,
+    };
+    this.#escape = quote_escape ?? (this.#isTsv ? "quote" : undefined);
     if (columns) this.#setNames(columns);
   }
 
@@ -70,26 +81,50 @@ export class CsvParser implements LineParser {
   }
 
   get hasUnfinishedRow(): boolean {
-    return this.#lines.length > 0;
+    return this.#row !== undefined;
   }
 
-  add(line: Line): void {
-    if (!this.hasUnfinishedRow && (this.#skips(line) || this.#addUsual(line))) {
-      return;
-    }
-    const lines = this.#lines;
-    lines.push(line);
-    if (lines.length === 2 && lines.every((it) => this.#isPlainRow(it))) {
-      return this.#refuse(openQuote);
-    }
-    const fault = this.#headerFault ?? this.#split(line) ??
-      (this.#quoted === undefined ? this.#endRow(line) : undefined);
-    if (fault !== undefined) this.#refuse(fault);
-    else if (this.hasUnfinishedRow) lines[lines.length - 1] = line.copy();
+  get openQuote(): OpenQuote | undefined {
+    const row = this.#row;
+    if (!row?.count) return undefined;
+    return {
+      start: row.first.start,
+      looksStray: row.rowLike > 0 && row.looksStray,
+    };
   }
 
-  finish(): void {
-    while (this.hasUnfinishedRow) this.#refuse(openQuote);
+  add(line: Line): Position | void {
+    if (!this.#row && (this.#skips(line) || this.#addUsual(line))) return;
+    if (this.#headerFault !== undefined) {
+      return this.#refuseLine(line, this.#headerFault);
+    }
+    const row = this.#row ??= this.#newRow(), text = line.toString();
+    if (row.count > 0 && this.#isPlainRow(text)) {
+      row.rowLike++;
+      if (row.count === 1 && this.#isUnquotedTsv(row)) {
+        return this.#fail(row, openQuote);
+      }
+    } else if (row.count > 0 && text === "") row.blank++;
+    if (row.add(line, text)) return this.#endRow(row, line);
+    const fieldsMax = (this.#names?.length ?? Infinity) + csvSurplusFieldsMax;
+    if (row.fields.count > fieldsMax) return this.#fail(row, openQuote);
+  }
+
+  addLong(text: string): void {
+    if (this.#headerFault !== undefined) return;
+    (this.#row ??= this.#newRow()).addLong(text);
+  }
+
+  finish(): Position | void {
+    const row = this.#row;
+    if (!row?.count) return;
+    return this.#fail(row, openQuote, row.looksStray ? undefined : row.last);
+  }
+
+  #newRow(): CsvLines {
+    this.#isDelimiterGuessed ||= this.#dialect.delimiter === undefined;
+    const escape = this.#tries === 1 ? "backslash" : this.#escape ?? "quote";
+    return new CsvLines(this.#dialect, escape);
   }
 
   /** Skips blank lines, and the line in which Excel names the delimiter. */
@@ -100,7 +135,7 @@ export class CsvParser implements LineParser {
     if (!this.#lacksHeader) return trimmedStart(view, start, end) === end;
     const text = line.toString();
     const named = /^sep=(.)$/i.exec(text)?.[1];
-    this.#delimiter ??= named;
+    this.#dialect.delimiter ??= named;
     return named !== undefined || /^[\s,;]*$/.test(text);
   }
 
@@ -123,16 +158,24 @@ export class CsvParser implements LineParser {
     return line.byte <= this.#fromByte;
   }
 
-  /** True if a line of TSV has a field for each of several names, without regard to quotes. */
-  #isPlainRow(line: Line): boolean {
-    const count = this.#names?.length ?? 0;
-    return this.#isTsv && count > 1 &&
-      line.toString().split(this.#delimiter!).length === count;
+  /** True if a line has a field for each name, without regard to quotes. */
+  #isPlainRow(text: string): boolean {
+    if (this.#names === undefined) return false;
+    const { length } = text.split(this.#dialect.delimiter!);
+    return length >= this.#named.to && length <= this.#names.length;
+  }
+
+  #isUnquotedTsv({ first }: CsvLines): boolean {
+    return this.#isTsv && this.#named.to > 1 &&
+      this.#isPlainRow(first.toString());
   }
 
   /** Returns false if the line must be read as a text. */
   #addUsual(line: Line): boolean {
     if (this.#form === undefined || line.fault !== undefined) return false;
+    const hasEscapes = this.#tries > 0 ||
+      this.#escape === "backslash" && bytesIn(line.text).includes(0x5c);
+    if (hasEscapes) return false;
     const { payload } = this.#out;
     const before = payload.length;
     const cells = writeUsualRow(line.text, this.#form, payload);
@@ -141,96 +184,95 @@ export class CsvParser implements LineParser {
     return cells !== false;
   }
 
-  /** Adds the fields of a line to the row. Returns a fault. */
-  #split(line: Line): string | undefined {
-    const { ending, byte } = line;
-    const text = line.toString();
-    for (let at = 0; at <= text.length;) {
-      if (this.#quoted === undefined) {
-        let first = at;
-        while (text[first] === " " && this.#delimiter !== " ") first++;
-        if (text[first] !== '"') {
-          const end = this.#fieldEnd(text, at);
-          this.#fields.push(text.slice(this.#isSpaced ? first : at, end));
-          at = end + 1;
-          continue;
-        }
-        this.#quoted = "";
-        at = first + 1;
-      }
-      const close = text.indexOf('"', at);
-      if (close < 0) {
-        this.#quoted += text.slice(at) + ending;
-        const isLong = this.#lines.length >= csvRowLinesMax ||
-          byte - this.#lines[0]!.byte > lineBytesMax;
-        return isLong ? openQuote : undefined;
-      }
-      if (text[close + 1] === '"') {
-        this.#quoted += text.slice(at, close + 1);
-        at = close + 2;
-        continue;
-      }
-      const end = this.#fieldEnd(text, close + 1);
-      const rest = text.slice(close + 1, end);
-      if (rest.trim() !== "") {
-        return this.#lines.length > 1
-          ? openQuote
-          : `has ${quote(rest)} after a closing quote`;
-      }
-      const field = this.#quoted + text.slice(at, close);
-      if (field === "") this.#emptyTexts.add(this.#fields.length);
-      this.#fields.push(field);
-      this.#quoted = undefined;
-      at = end + 1;
+  #endRow(row: CsvLines, last: Line): Position | void {
+    const { junk } = row.fields;
+    if (junk !== undefined) {
+      return row.count > 1
+        ? this.#fail(row, openQuote)
+        : this.#fail(row, `has ${quote(junk)} after a closing quote`, last);
     }
-    return undefined;
+    const fault = row.fault ?? this.#take(row.fields, last);
+    if (fault !== undefined) return this.#fail(row, fault, last);
+    this.#row = undefined;
+    this.#tries = 0;
   }
 
-  #fieldEnd(text: string, from: number): number {
-    this.#isDelimiterGuessed ||= this.#delimiter === undefined;
-    this.#delimiter ??= delimiterOf(text.slice(from));
-    const end = text.indexOf(this.#delimiter, from);
-    return end < 0 ? text.length : end;
+  /** `last` is the line that ends the row. Without it, the quote is stray. */
+  #fail(row: CsvLines, fault: string, last?: Line): Position | void {
+    const { first, count } = row;
+    this.#row = undefined;
+    const mayRetry = this.#tries === 1 || this.#tries === 0 &&
+        this.#escape === undefined && row.fields.hasEscapedQuote;
+    // If the quotes are right and the bytes are not, another escape mends nothing.
+    const hasBadBytes = last && row.fields.junk === undefined && row.fault;
+    if (mayRetry && !hasBadBytes) {
+      this.#tries++;
+      return first === last && first.size <= lineBytesMax
+        ? this.add(first)
+        : { byte: first.start, line: first.line - 1 };
+    }
+    this.#tries = 0;
+    const isPlain = row.fault === undefined && this.#isUnquotedTsv(row);
+    if (last && count > 1 && !isPlain && !this.#lacksHeader) {
+      const ofRow = `ends a row from line ${first.line} that ${fault}`;
+      return this.#refuseLine(last, ofRow, row.raw);
+    }
+    const left = first.fault ??
+      (this.#isTsv ? this.#addWithoutQuoting(first) : fault);
+    if (left !== undefined) {
+      if (this.#lacksHeader) {
+        this.#headerFault = `follows a header that ${left}`;
+      }
+      this.#refuseLine(first, left);
+    }
+    return first === last ? undefined : { byte: first.byte, line: first.line };
+  }
+
+  /** Returns a fault. */
+  #addWithoutQuoting(line: Line): string | undefined {
+    const values = line.toString().split(this.#dialect.delimiter!);
+    return this.#take({ values, emptyTexts: new Set() }, line);
   }
 
   /** Takes the fields as the header or as a row. Returns a fault. */
-  #endRow(end: Line): string | undefined {
-    const fault = this.#lines.find(({ fault }) => fault)?.fault ??
-      (this.#names ? this.#addRow(this.#names, end) : this.#setHeader());
-    if (fault === undefined) this.#clear();
-    return fault;
+  #take(fields: Fields, end: Line): string | undefined {
+    return this.#names
+      ? this.#addRow(this.#names, fields, end)
+      : this.#setHeader(fields.values);
   }
 
-  #setHeader(): string | undefined {
-    const fields = this.#fields;
+  #setHeader(fields: readonly string[]): string | undefined {
     if (fields.some(({ length }) => length > csvNameCharsMax)) {
       return `has a name with more than ${csvNameCharsMax} characters`;
     }
     this.#mayHaveTitle = fields.length === 1 && this.#isDelimiterGuessed &&
       !/^[a-z]\w*$/.test(fields[0]!);
-    this.#isSpaced = fields.length > 1 &&
+    this.#dialect.isSpaced = fields.length > 1 &&
       fields.slice(1).every((name) => name.startsWith(" "));
     this.#setNames(fields.map((name) => name.trim()));
     return undefined;
   }
 
-  #addRow(names: readonly string[], end: Line): string | undefined {
-    const fields = this.#fields;
+  #addRow(
+    names: readonly string[],
+    { values: fields, emptyTexts }: Fields,
+    end: Line,
+  ): string | undefined {
     if (fields.length > 1 && fields.every((field) => field === "")) return;
-    if (fields.length < names.length) {
-      return `has only ${fields.length} of the ${names.length} fields ${
+    if (fields.length < this.#named.to) {
+      return `has only ${fields.length} of the ${this.#named.to} fields ${
         headerHint(names)
       }`;
     }
     let json = "";
     const empty: EmptyCell[] = [];
     for (let at = 0; at < fields.length; at++) {
-      // Data frames leave their first column without a name, and spreadsheets save empty columns.
-      if (names[at] || at === 0 && fields[at]) {
+      // Data frames leave their index without names, and spreadsheets save empty columns.
+      if (names[at] || at < this.#named.from && fields[at]) {
         json += (json && ",") + this.#members[at] + JSON.stringify(fields[at]);
         if (fields[at]) continue;
         const name = JSON.parse(this.#members[at]!.slice(0, -1));
-        empty.push([name, !this.#emptyTexts.has(at)]);
+        empty.push([name, !emptyTexts.has(at)]);
       } else if (fields[at]) {
         return `has a field ${at + 1} without a name ${headerHint(names)}`;
       }
@@ -245,52 +287,26 @@ export class CsvParser implements LineParser {
     this.#members = uniqueNames(names).map((name) =>
       `${JSON.stringify(name)}:`
     );
-    const delimiter = this.#delimiter!.charCodeAt(0);
-    if (delimiter > 127 || this.#delimiter === '"') return;
+    this.#named = {
+      from: Math.max(1, names.findIndex((name) => name !== "")),
+      to: names.findLastIndex((name) => name !== "") + 1,
+    };
+    const delimiter = this.#dialect.delimiter!.charCodeAt(0);
+    if (delimiter > 127 || delimiter === 0x22) return;
     const json = new ByteWriter();
     const columns = this.#members.map((member, at) => ({
       from: json.length,
       to: json.text(`${member}"`).length,
       isNamed: names[at] !== "",
+      isIndex: at < this.#named.from,
     }));
     this.#form = {
       delimiter,
-      isSpaced: this.#isSpaced,
+      isSpaced: this.#dialect.isSpaced,
+      required: this.#named.to,
       members: json.view,
       columns,
     };
-  }
-
-  #refuse(fault: string): void {
-    const [first, ...others] = this.#lines;
-    const left = this.#isTsv && this.#headerFault === undefined
-      ? this.#addWithoutQuoting(first!)
-      : fault;
-    if (left !== undefined) {
-      if (this.#lacksHeader) {
-        this.#headerFault = `follows a header that ${left}`;
-      }
-      this.#refuseLine(first!, left);
-    }
-    this.#clear();
-    for (const line of others) {
-      if (line.byte > this.#fromByte || this.needsHeader) this.add(line);
-    }
-  }
-
-  /** Returns a fault. */
-  #addWithoutQuoting(line: Line): string | undefined {
-    this.#lines = [line];
-    this.#fields = line.toString().split(this.#delimiter!);
-    this.#emptyTexts.clear();
-    return this.#endRow(line);
-  }
-
-  #clear(): void {
-    this.#lines = [];
-    this.#fields = [];
-    this.#emptyTexts.clear();
-    this.#quoted = undefined;
   }
 }
 

@@ -11,12 +11,16 @@ export interface RowForm {
   readonly delimiter: number;
   /** True if spaces before a field are no part of its value. */
   readonly isSpaced: boolean;
+  /** A row may end after this number of fields, because the later columns have no names. */
+  readonly required: number;
   readonly members: DataView;
   /** Each column has a range of `members` with the JSON before its value: `"name":"`. */
   readonly columns: readonly {
     readonly from: number;
     readonly to: number;
     readonly isNamed: boolean;
+    /** True for a column before the first name, such as the index of a data frame. */
+    readonly isIndex?: boolean;
   }[];
 }
 
@@ -27,16 +31,18 @@ const backslash = 0x5c;
 /** Returns the mark of the cells, or false for any other row. The caller must then take back what was written. */
 export function writeUsualRow(
   { view, start, end }: ByteRange,
-  { delimiter, isSpaced, members, columns }: RowForm,
+  { delimiter, isSpaced, required, members, columns }: RowForm,
   out: ByteWriter,
 ): string | false {
   let at = start;
   let hasValue = false, hasNull = false, hasEmptyText = false;
   out.byte(0x7b);
   for (let column = 0; column < columns.length; column++) {
-    if (column > 0 && (at === end || view.getUint8(at++) !== delimiter)) {
+    if (column > 0 && (at === end || view.getUint8(at) !== delimiter)) {
+      if (column >= required) break;
       return false;
     }
+    if (column > 0) at++;
     const { from, to, isNamed } = columns[column]!;
     const valueStart = out.range(members, from, to).length;
     let first = at;
@@ -48,7 +54,9 @@ export function writeUsualRow(
       ? writeQuoted(view, first + 1, end, out)
       : writeUntil(delimiter, view, isSpaced ? first : at, end, out);
     const isEmpty = out.length === valueStart;
-    if (at > end || !isNamed && !isEmpty && column > 0) return false;
+    if (at > end || !isNamed && !isEmpty && !columns[column]!.isIndex) {
+      return false;
+    }
     if (isEmpty && !isNamed) out.length -= to - from;
     else out.byte(quote).byte(0x2c);
     if (!isEmpty) hasValue = true;

@@ -10,6 +10,8 @@ export class FirstRows {
   readonly #rows = new RowList();
   readonly #reader: FormatReader;
   readonly #sample: (payload: Uint8Array) => void;
+  /** True after a stray quote in an earlier chunk. The sample does not go back so far. */
+  #isCut = false;
 
   constructor(
     readerFor: (out: RowOutput) => FormatReader,
@@ -22,19 +24,18 @@ export class FirstRows {
   /** The position of the next byte of the sample. Infinite if the sample is complete. */
   get nextByte(): number {
     const { nextByte } = this.#reader;
-    return nextByte < typeSampleBytes ? nextByte : Infinity;
+    return nextByte < typeSampleBytes && !this.#isCut ? nextByte : Infinity;
   }
 
   /** Takes all that the sample needs of a chunk whose first byte has the position `start`. */
   push(chunk: Uint8Array, start: number): void {
     const end = Math.min(chunk.length, typeSampleBytes - start);
+    // A short first chunk is the whole input, whose last row may have no line end.
+    const isWhole = start === 0 && end % readChunkBytes !== 0;
     while (this.nextByte < start + end) {
       this.#reader.push(chunk.subarray(this.nextByte - start, end));
-      this.#take();
-    }
-    // A short first chunk is the whole input, whose last row may have no line end.
-    if (start === 0 && end % readChunkBytes !== 0) {
-      this.#reader.finish();
+      if (isWhole && this.nextByte === end) this.#reader.finish();
+      this.#isCut = this.nextByte < start;
       this.#take();
     }
   }

@@ -1,5 +1,6 @@
 /** The formats of files, objects and requests, with their names and their options. */
 import type { BinaryName } from "./binary_format.ts";
+import type { QuoteEscape } from "./csv_fields.ts";
 import type { GivenTypes } from "./cells/given_types.ts";
 
 export const formats = ["jsonl", "csv", "tsv", "text"] as const;
@@ -15,6 +16,8 @@ export interface ReadOptions {
   readonly skip_lines: number;
   /** For CSV. @default by the header */
   readonly delimiter?: string | undefined;
+  /** For CSV. @default by the rows */
+  readonly quote_escape?: QuoteEscape | undefined;
   /** For CSV without a header. */
   readonly columns?: readonly string[] | undefined;
   /** For JSON: the names that lead to the array of records, with dots between them. */

@@ -1,6 +1,7 @@
 /** Tells from the first bytes of a file whether it has another format than its name says. */
 import { scanJson } from "../data/json_scan.ts";
 import type { ReadOptions } from "./format.ts";
+import { withQuotedNonFinite } from "./json_non_finite.ts";
 import { csvTitleLines } from "./limits.ts";
 import { LineSplitter } from "./line_splitter.ts";
 import { trimmedEnd, trimmedStart } from "./white_space.ts";
@@ -17,7 +18,8 @@ export function hasJsonLines(start: Uint8Array, options: ReadOptions): boolean {
     if (line.line <= options.skip_lines || from === end) return true;
     if (++lines === 1) isArray = view.getUint8(from) === 0x5b;
     isStream = scanJson(view, from, trimmedEnd(view, from, end)) === 0 &&
-      (lines === 1 || ofStream.test(line.toString()));
+      (lines === 1 || ofStream.test(line.toString())) &&
+      !withQuotedNonFinite(line.toString());
     return !isStream;
   });
   splitter.push(start, false);

@@ -8,6 +8,7 @@ import { syntaxFault } from "../data/json_reader.ts";
 import { JsonFlag, scanJson } from "../data/json_scan.ts";
 import { encodingOf } from "./encoding.ts";
 import type { ReadOptions } from "./format.ts";
+import { withQuotedNonFinite } from "./json_non_finite.ts";
 import { JsonSplitter, type Pieces } from "./json_splitter.ts";
 import { lineBytesMax } from "./limits.ts";
 import { bytesIn } from "./line.ts";
@@ -175,7 +176,12 @@ export class JsonRows implements FormatReader, Pieces {
       ({ view, length: end } = new ByteWriter().text(text));
       flags = scanJson(view, start = 0, end);
       if (flags === 0) {
-        return `is not JSON: ${syntaxFault(text.trim())}`.toWellFormed();
+        const mended = withQuotedNonFinite(text);
+        if (!mended) {
+          return `is not JSON: ${syntaxFault(text.trim())}`.toWellFormed();
+        }
+        ({ view, length: end } = mended);
+        flags = scanJson(view, 0, end);
       }
     }
     const { payload } = this.#out;

@@ -5,8 +5,10 @@
 
 /** Bytes of a line, a CSV row or a JSON record. A longer one is unreadable, and is cut. */
 export const lineBytesMax = 8 * 1024 * 1024;
-/** Lines of a CSV row. If a quote is still open then, the first line is unreadable. */
-export const csvRowLinesMax = 1_000;
+/** Fields beyond the header in a CSV row with an open quote. With more, that quote counts as stray. */
+export const csvSurplusFieldsMax = 100;
+/** Bytes after an open quote that stay in memory. If the quote is stray, earlier bytes are read again. */
+export const keptContentBytesMax = lineBytesMax;
 /** Lines at the start of a CSV file that tell a title from the name of one column. Later ones do not count. */
 export const csvTitleLines = 20;
 /** Characters of a name in a CSV header, which each record repeats. A longer one is unreadable. */

@@ -1,7 +1,7 @@
 /** A line of the input as ranges of bytes, and the contract of the formats that are made of lines. */
 import { decodeUtf8 } from "../../proto/utf8.ts";
 import { viewOf } from "../data/byte_writer.ts";
-import type { ByteRange, RowEnd } from "./row.ts";
+import type { ByteRange, OpenQuote, Position, RowEnd } from "./row.ts";
 
 const nothing = new DataView(new ArrayBuffer(0));
 
@@ -13,7 +13,10 @@ export class Line implements RowEnd {
   readonly raw: ByteRange = { view: nothing, start: 0, end: 0 };
   /** Valid UTF-8, without a byte order mark. */
   readonly text: ByteRange = { view: nothing, start: 0, end: 0 };
+  /** The bytes of the whole line without its end. */
+  size = 0;
   ending = "";
+  encoding = "utf-8";
   /** Why `text` is not exact. */
   fault: string | undefined;
 
@@ -41,13 +44,17 @@ export interface LineParser {
   readonly hasUnfinishedRow?: boolean;
   /** True if these first bytes of an input have the parser's form, even if they look binary. */
   knows?(start: Uint8Array): boolean;
-  add(line: Line): void;
-  /** Gives up waiting for the rest of an unfinished row. */
-  finish?(): void;
+  readonly openQuote?: OpenQuote | undefined;
+  /** Returns a position if the lines from there on must come again. */
+  add(line: Line): Position | void;
+  /** Gets the text of a line that is too long, in pieces. The line itself follows. */
+  addLong?(text: string): void;
+  /** Gives up waiting for the rest of an unfinished row. Returns a position as `add` does. */
+  finish?(): Position | void;
 }
 
-/** Passes a line on as a row with a fault. */
-export type Refuse = (line: Line, fault: string) => void;
+/** Passes a line on as a row with a fault. `raw` has the whole row, if it has several lines. */
+export type Refuse = (line: Line, fault: string, raw?: ByteRange) => void;
 
 export function bytesIn({ view, start, end }: ByteRange): Uint8Array {
   return new Uint8Array(view.buffer, view.byteOffset + start, end - start);

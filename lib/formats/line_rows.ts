@@ -6,9 +6,16 @@ import { syntaxFault } from "../data/json_reader.ts";
 import { scanJson } from "../data/json_scan.ts";
 import { CsvParser } from "./csv_parser.ts";
 import type { Format, ReadOptions } from "./format.ts";
+import { withQuotedNonFinite } from "./json_non_finite.ts";
 import type { Line, LineParser, Refuse } from "./line.ts";
 import { LineSplitter } from "./line_splitter.ts";
-import type { FormatReader, RowOutput, Start } from "./row.ts";
+import type {
+  FormatReader,
+  OpenQuote,
+  Position,
+  RowOutput,
+  Start,
+} from "./row.ts";
 import { trimmedEnd, trimmedStart } from "./white_space.ts";
 
 const lateRest =
@@ -20,6 +27,8 @@ export class LineRows implements FormatReader {
   readonly #from: Start;
   /** The position after a line that was taken without its line end, or -1. */
   #cutByte: number;
+  /** The position from which the parser wants the lines again. */
+  #back: Position | void = undefined;
 
   constructor(
     format: Format | LineParser,
@@ -27,22 +36,33 @@ export class LineRows implements FormatReader {
     out: RowOutput,
     from: Start,
   ) {
-    const refuse: Refuse = (line, fault) => {
+    const refuse: Refuse = (line, fault, raw = line.raw) => {
       // An unreadable header was passed on before.
       if (line.byte <= from.byte) return;
-      out.payload.range(line.raw.view, line.raw.start, line.raw.end);
+      out.payload.range(raw.view, raw.start, raw.end);
       out.endRow(line, `line ${line.line} ${fault}`);
     };
     const parser = this.#parser = typeof format === "string"
       ? parsers[format](out, refuse, options, from)
       : format;
-    this.#splitter = new LineSplitter(options.encoding, (line) => {
-      const isNeeded = line.byte > from.byte || parser.needsHeader;
+    const isNeeded = (start: number, line: number): boolean =>
+      (start >= from.byte || !!parser.needsHeader) && line > options.skip_lines;
+    const take = (line: Line): boolean => {
+      if (this.#back) return false;
       if (line.start <= this.#cutByte && line.byte > this.#cutByte) {
         this.#addRest(line, refuse);
-      } else if (isNeeded && line.line > options.skip_lines) parser.add(line);
-      return !out.isFull;
+      } else if (isNeeded(line.byte - 1, line.line)) {
+        this.#back = parser.add(line);
+      }
+      return !out.isFull && !this.#back;
+    };
+    const takeLong = parser.addLong && ((text: string): void => {
+      const { lineStart, lineCount } = this.#splitter;
+      if (lineStart > this.#cutByte && isNeeded(lineStart, lineCount + 1)) {
+        parser.addLong!(text);
+      }
     });
+    this.#splitter = new LineSplitter(options.encoding, take, takeLong);
     this.#from = from;
     this.#cutByte = from.isInLine ? from.byte : -1;
   }
@@ -55,20 +75,41 @@ export class LineRows implements FormatReader {
     return this.#splitter.hasUnfinishedLine || !!this.#parser.hasUnfinishedRow;
   }
 
+  get keptByte(): number {
+    return this.openQuote?.start ??
+      (this.#parser.addLong ? this.#splitter.lineStart : this.nextByte);
+  }
+
+  get openQuote(): OpenQuote | undefined {
+    return this.#parser.openQuote;
+  }
+
   push(bytes: Uint8Array): void {
     const splitter = this.#splitter;
     splitter.push(bytes, false);
+    this.#goBack();
     const knowsForm = splitter.lineCount > 0 && !this.#parser.needsHeader;
     if (knowsForm && this.nextByte < this.#from.byte) splitter.jump(this.#from);
   }
 
+  dropQuote(): void {
+    this.#back = this.#parser.finish?.();
+    this.#goBack();
+  }
+
   finish(): void {
-    const hadLine = this.#splitter.hasUnfinishedLine;
+    const hadLine = this.#splitter.hasUnfinishedLine, end = this.nextByte;
     this.#splitter.push(new Uint8Array(0), true);
-    this.#parser.finish?.();
-    if (hadLine && this.#splitter.lastEnding === "") {
-      this.#cutByte = this.nextByte;
+    if (this.#back) this.#goBack();
+    else this.dropQuote();
+    if (hadLine && this.#splitter.lastEnding === "" && this.nextByte === end) {
+      this.#cutByte = end;
     }
+  }
+
+  #goBack(): void {
+    if (this.#back) this.#splitter.jump(this.#back);
+    this.#back = undefined;
   }
 
   /** A line end that comes late is no row. More text means that half a row was passed on. */
@@ -107,6 +148,11 @@ function addJson(line: Line, out: RowOutput, refuse: Refuse): void {
   const end = trimmedEnd(text.view, start, text.end);
   if (start === end) return;
   if (scanJson(text.view, start, end) === 0) {
+    const mended = withQuotedNonFinite(line.toString().trim());
+    if (mended) {
+      out.payload.raw(mended.written);
+      return out.endRow(line);
+    }
     const reason = syntaxFault(line.toString().trim());
     return refuse(line, `is not JSON: ${reason}`.toWellFormed());
   }

@@ -25,9 +25,20 @@ export class LineSplitter {
   #undecided = none;
   /** The UTF-8 of a line that was decoded. */
   #decoded: ByteWriter | undefined;
+  readonly #takeLong: ((text: string) => void) | undefined;
+  /** Decodes the present line in pieces, if it is too long. */
+  #longDecoder: TextDecoder | undefined;
 
-  /** A byte order mark overrides `encoding`. `take` gets each line, and returns false for a pause. */
-  constructor(encoding: string | undefined, take: (line: Line) => boolean) {
+  /**
+   * A byte order mark overrides `encoding`. `take` gets each line, and returns false for a pause. A line that
+   * is too long has no text, but `takeLong` gets its text before, in pieces.
+   */
+  constructor(
+    encoding: string | undefined,
+    take: (line: Line) => boolean,
+    takeLong?: (text: string) => void,
+  ) {
+    this.#takeLong = takeLong;
     this.#label = encoding;
     this.#take = take;
   }
@@ -35,6 +46,11 @@ export class LineSplitter {
   /** The position of the byte that `push` expects next. */
   get nextByte(): number {
     return this.#line.byte + this.#partBytes + this.#undecided.length;
+  }
+
+  /** The position of the unfinished line. */
+  get lineStart(): number {
+    return this.#line.byte;
   }
 
   get lineCount(): number {
@@ -51,7 +67,7 @@ export class LineSplitter {
 
   /** Continues at another position, with the same encoding. */
   jump({ byte, line }: Position): void {
-    this.#part = undefined;
+    this.#part = this.#longDecoder = undefined;
     this.#partBytes = 0;
     this.#undecided = none;
     this.#line.byte = byte;
@@ -70,6 +86,7 @@ export class LineSplitter {
     this.#decoder ??= new TextDecoder(encodingOf(bytes, this.#label), {
       fatal: true,
     });
+    this.#line.encoding = this.#decoder.encoding;
     this.#undecided = this.#split(bytes, this.#decoder.encoding, isLast);
     this.#decoded = undefined;
     this.#line.clear();
@@ -123,6 +140,20 @@ export class LineSplitter {
   #keep(view: DataView, start: number, end: number): ByteWriter {
     const part = this.#part ??= new ByteWriter();
     this.#partBytes += end - start;
+    if (this.#partBytes > lineBytesMax && this.#takeLong) {
+      const isFirst = this.#longDecoder === undefined;
+      const decoder = this.#longDecoder ??= new TextDecoder(
+        this.#line.encoding,
+      );
+      for (
+        const bytes of [
+          ...isFirst ? [part.written] : [],
+          bytesIn({ view, start, end }),
+        ]
+      ) {
+        this.#takeLong(decoder.decode(bytes, { stream: true }));
+      }
+    }
     const room = lineBytesMax - part.length;
     return part.range(view, start, Math.min(end, start + room));
   }
@@ -141,11 +172,12 @@ export class LineSplitter {
     line.start = line.byte;
     line.byte += size + ending.length * width;
     line.line++;
+    line.size = size;
     line.ending = ending;
     line.fault = undefined;
     if (this.#partBytes > 0) {
       const part = this.#keep(view, start, end);
-      this.#part = undefined;
+      this.#part = this.#longDecoder = undefined;
       this.#partBytes = 0;
       point(line.raw, part.view, 0, part.length);
       isValid &&= size <= lineBytesMax && isUtf8(part.written);

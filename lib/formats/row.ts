@@ -63,11 +63,22 @@ export interface PartOutput extends RowOutput {
   warn(message: string, details: Record<string, string | number>): void;
 }
 
+/** A row of CSV whose quote is still open at the end of a line. */
+export interface OpenQuote {
+  /** The position of the row. */
+  readonly start: number;
+  /** True if most of the later lines have as many fields as a row. */
+  readonly looksStray: boolean;
+}
+
 /** The reader of one format. `RowReader` describes the members. */
 export interface FormatReader {
   readonly nextByte: number;
   readonly hasUnfinishedRow: boolean;
+  readonly keptByte?: number;
+  readonly openQuote?: OpenQuote | undefined;
   push(bytes: Uint8Array): void;
+  dropQuote?(): void;
   finish(): void;
 }
 

@@ -1,4 +1,5 @@
 /** Reads the rows of one file, object or request, from its start or from a position in it. */
+import { hasBackslashes } from "./csv_escape.ts";
 import { delimiterBelow } from "./csv_title.ts";
 import { binaryFault } from "./encoding.ts";
 import { FirstRows } from "./first_rows.ts";
@@ -16,6 +17,7 @@ import { LineRows } from "./line_rows.ts";
 import {
   beginning,
   type FormatReader,
+  type OpenQuote,
   type RowOutput,
   type Start,
 } from "./row.ts";
@@ -55,19 +57,25 @@ export class RowReader {
     } else if (format === "tsv or csv") {
       this.#rows = lines("tsv");
       this.#probe = (start) => hasCsv(start, options) && lines("csv");
-    } else if (format === "csv" && !options.delimiter && !options.columns) {
+    } else if (format === "csv") {
       this.#rows = lines("csv");
-      this.#probe = (start) => {
-        const delimiter = delimiterBelow(start, options);
-        return delimiter !== undefined &&
-          new LineRows("csv", { ...options, delimiter }, out, from);
-      };
+      this.#probe = (start) =>
+        new LineRows("csv", csvOptions(start, options), out, from);
     } else this.#rows = lines(format);
   }
 
-  /** The position of the byte that `push` expects next. It never goes back. */
+  /** The position of the byte that `push` expects next. After a stray quote in CSV, it goes back. */
   get nextByte(): number {
     return Math.min(this.#rows.nextByte, this.#first?.nextByte ?? Infinity);
+  }
+
+  /** The earliest position that `nextByte` can go back to. */
+  get keptByte(): number {
+    return Math.min(this.nextByte, this.#rows.keptByte ?? Infinity);
+  }
+
+  get openQuote(): OpenQuote | undefined {
+    return this.#rows.openQuote;
   }
 
   get hasUnfinishedRow(): boolean {
@@ -94,13 +102,31 @@ export class RowReader {
 
   /** Reads a chunk whose first byte has the position `start`. At each step, the output may be full. */
   *steps(chunk: Uint8Array, start: number): Generator<void> {
-    while (this.nextByte < start + chunk.length) {
+    while (this.nextByte >= start && this.nextByte < start + chunk.length) {
       yield this.push(chunk.subarray(this.nextByte - start));
     }
   }
 
-  /** Ends the rows that wait for a line end, a closing quote or a closing bracket. */
+  /** Takes the open quote for a stray one. The lines after it must come again. */
+  dropQuote(): void {
+    this.#rows.dropQuote?.();
+  }
+
+  /**
+   * Ends the rows that wait for a line end, a closing quote or a closing bracket. If `nextByte` goes back,
+   * the rest must come again, and then another `finish`.
+   */
   finish(): void {
     this.#rows.finish();
   }
+}
+
+/** Adds what the first bytes of a CSV file show. */
+function csvOptions(start: Uint8Array, given: ReadOptions): ReadOptions {
+  const delimiter = given.delimiter ??
+    (given.columns ? undefined : delimiterBelow(start, given));
+  const options = { ...given, delimiter };
+  return !given.quote_escape && hasBackslashes(start, options)
+    ? { ...options, quote_escape: "backslash" }
+    : options;
 }

@@ -1,10 +1,10 @@
 /** Reads the rows of a complete file or object, which may be compressed. */
 import { Buffer } from "node:buffer";
-import { compressionOf, decompressed, magicBytes } from "./compression.ts";
+import { compressionOf, magicBytes } from "./compression.ts";
+import { ContentChunks, type ReadAt } from "./content_chunks.ts";
 import type { RowReader } from "./row_reader.ts";
 
-/** Returns some bytes from this position on, and none at the end. */
-export type ReadAt = (byte: number) => Uint8Array | Promise<Uint8Array>;
+export type { ReadAt };
 
 const mayBeMagic = /^(..|28b5(2f)?|5.2a(4d)?)$/;
 
@@ -24,30 +24,19 @@ export async function* readWholeFile(
     if (more.length === 0) break;
     bytes = Buffer.concat([bytes, more]);
   }
-  const compression = compressionOf(bytes);
-  if (compression) {
-    const chunks = decompressed(chunksFrom(bytes, readAt), compression);
-    let start = 0;
-    for await (const chunk of chunks) {
-      if (start === 0) reader.requireText(chunk);
-      yield* reader.steps(chunk, start);
-      start += chunk.length;
+  await using content = new ContentChunks(
+    (byte) => byte === 0 ? bytes : readAt(byte),
+    compressionOf(bytes),
+  );
+  for (;;) {
+    const byte = reader.nextByte;
+    const chunk = await content.at(byte, reader.keptByte);
+    if (chunk === undefined) {
+      yield reader.finish();
+      if (reader.nextByte >= byte) return;
+    } else {
+      if (byte === 0) reader.requireText(chunk.bytes);
+      yield* reader.steps(chunk.bytes, chunk.start);
     }
-  } else {
-    reader.requireText(bytes);
-    for (; bytes.length > 0; bytes = await readAt(reader.nextByte)) {
-      yield* reader.steps(bytes, reader.nextByte);
-    }
-  }
-  yield reader.finish();
-}
-
-async function* chunksFrom(
-  first: Uint8Array,
-  readAt: ReadAt,
-): AsyncGenerator<Uint8Array> {
-  for (let at = 0, bytes = first; bytes.length > 0;) {
-    yield bytes;
-    bytes = await readAt(at += bytes.length);
   }
 }

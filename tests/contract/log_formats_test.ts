@@ -52,7 +52,7 @@ const samples: Record<string, [object, string[], (text: string) => string]> = {
   ],
 };
 
-const notes = { isOwed: true, modifiedMs: 0, summed: 0, sum: 0 };
+const notes = { isOwed: true, modifiedMs: 0, changedMs: 0, summed: 0, sum: 0 };
 
 interface Read {
   readonly text: string;
@@ -74,7 +74,9 @@ function readerOf(given: object) {
     const pass = new FilePass(from, {
       path: "a",
       format: "text",
-      settings: { ...options, beginsEvent },
+      options: { ...options, beginsEvent },
+      folders: undefined,
+      partition: 0,
       stage: stageOf(),
       plain: undefined,
       checksumOf: () => 0,

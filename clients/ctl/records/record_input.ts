@@ -34,6 +34,7 @@ import {
   readFormats,
   type ReadOptions,
 } from "../../../lib/formats/format.ts";
+import { keptContentBytesMax } from "../../../lib/formats/limits.ts";
 import { type Part, partWords } from "../../../lib/formats/row.ts";
 import { RowList } from "../../../lib/formats/row_list.ts";
 import { RowReader } from "../../../lib/formats/row_reader.ts";
@@ -240,7 +241,17 @@ async function* rowsOf(
   if (compressionOf(first) === "zstd") {
     requireDeno("read zstd from a pipe", "conveyor push --file");
   }
-  const readAt = () => unread.pop() ?? next();
+  let position = 0;
+  const readAt = async (byte: number) => {
+    if (byte < position) {
+      throw new Error(
+        `a quote is not closed within ${keptContentBytesMax} bytes; mend the line, or read the file with the connector "file"`,
+      );
+    }
+    const bytes = unread.pop() ?? await next();
+    position += bytes.length;
+    return bytes;
+  };
   if (loadRowReader) {
     return yield* (await loadRowReader())(path, options, readAt);
   }
@@ -311,6 +322,7 @@ function readOptions(flags: Flags, base: ReadOptions | undefined): ReadOptions {
   return {
     encoding: encoding ?? base?.encoding,
     delimiter: delimiter ?? base?.delimiter,
+    quote_escape: base?.quote_escape,
     skip_lines: integerFlag(flags, "skip-lines", 0) ?? base?.skip_lines ?? 0,
     columns: flags.text("columns")?.split(",") ?? base?.columns,
     records_at: path ?? base?.records_at,

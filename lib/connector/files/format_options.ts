@@ -1,5 +1,6 @@
 /** The options of connectors that read or write JSON, CSV, TSV and text. */
 import { binaryNames, isBinary } from "../../formats/binary_format.ts";
+import { quoteEscapes } from "../../formats/csv_fields.ts";
 import {
   type Compression,
   compressions,
@@ -66,6 +67,11 @@ export const readFields = {
     delimiter,
     "Comma, semicolon, tab, bar and Excel's `sep=` are detected. With `columns` the default is a comma. `tsv` has tabs.",
     { unset: "by the header" },
+  ),
+  quote_escape: optional(
+    choice(...quoteEscapes),
+    'How a quoted CSV field spells a quote: `""`, or also `\\"` as in Spark.',
+    { unset: "by the rows", since: 4 },
   ),
   columns: optional(
     list(text()),

@@ -108,9 +108,10 @@ async function* memberRows(
   reading: BinaryReading,
 ): AsyncGenerator<void> {
   const { archive, member, offset } = open, { line, options } = reading;
-  const chunks = archive.chunks(member);
+  const content = new MemberContent(() => archive.chunks(member));
   try {
-    const { first, readAt } = await inOrder(chunks);
+    const readAt = (byte: number) => content.readAt(byte);
+    const first = await readAt(0);
     if (first.length === 0) return;
     const name = binaryNameOf(first, member.name, options);
     if (name === undefined) {
@@ -140,7 +141,7 @@ async function* memberRows(
       part,
     );
   } finally {
-    await chunks.return(undefined);
+    await content.close();
   }
 }
 
@@ -164,26 +165,36 @@ function requireUsualPosition(byte: number, member: Member): void {
   );
 }
 
-/** Reads chunks at positions that never go back. The first chunk is long enough to show the format. */
-async function inOrder(chunks: AsyncIterator<Uint8Array>): Promise<{
-  first: Uint8Array;
-  readAt: (byte: number) => Promise<Uint8Array>;
-}> {
-  let chunk: Uint8Array = new Uint8Array(0), start = 0;
-  while (chunk.length < readChunkBytes) {
-    const { done, value } = await chunks.next();
-    if (done) break;
-    chunk = Buffer.concat([chunk, value]);
+/** Unpacks a member as far as it is read. An earlier position unpacks it again from its start. */
+class MemberContent {
+  readonly #open: () => AsyncGenerator<Uint8Array>;
+  #chunks: AsyncGenerator<Uint8Array> | undefined;
+  #chunk: Uint8Array = new Uint8Array(0);
+  #start = 0;
+
+  constructor(open: () => AsyncGenerator<Uint8Array>) {
+    this.#open = open;
   }
-  return {
-    first: chunk,
-    async readAt(byte) {
-      while (byte >= start + chunk.length) {
-        const { done, value } = await chunks.next();
-        if (done) break;
-        [start, chunk] = [start + chunk.length, value];
-      }
-      return chunk.subarray(byte - start, byte - start + readChunkBytes);
-    },
-  };
+
+  async readAt(byte: number): Promise<Uint8Array> {
+    if (byte < this.#start) await this.close();
+    this.#chunks ??= this.#open();
+    // The first chunk is long enough to show the format.
+    const wanted = byte === 0 ? readChunkBytes : byte + 1;
+    while (this.#start + this.#chunk.length < wanted) {
+      const { done, value } = await this.#chunks.next();
+      if (done) break;
+      if (byte > 0) this.#start += this.#chunk.length;
+      this.#chunk = byte > 0 ? value : Buffer.concat([this.#chunk, value]);
+    }
+    const from = byte - this.#start;
+    return this.#chunk.subarray(from, from + readChunkBytes);
+  }
+
+  async close(): Promise<void> {
+    await this.#chunks?.return(undefined);
+    this.#chunks = undefined;
+    this.#chunk = new Uint8Array(0);
+    this.#start = 0;
+  }
 }

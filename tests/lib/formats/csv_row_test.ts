@@ -10,6 +10,7 @@ function jsonOf(line: string): unknown {
   const form = {
     delimiter: 0x3b,
     isSpaced: false,
+    required: 2,
     members: names.view,
     columns: [0, 5].map((from) => ({ from, to: from + 5, isNamed: true })),
   };

@@ -81,7 +81,7 @@ Deno.test("JsonRows reads the array at records_at, and names a document without 
 });
 
 Deno.test("JsonRows goes on after a broken value, and passes on none of its parts", () => {
-  for (const bad of ['{"a":"x', '{"a":1,', "oops", '{"a":[1}', '{"a":NaN}']) {
+  for (const bad of ['{"a":"x', '{"a":1,', "oops", '{"a":[1}', '{"a":Nan}']) {
     assertEquals(read(`{}\n${bad}\n{"b":2}\n`), [
       "{}",
       "line 2 is not JSON",
@@ -113,4 +113,26 @@ Deno.test("JsonRows limits a record, but not an array", () => {
     lineBytesMax,
     '{"a":[]}',
   ]);
+});
+
+Deno.test("JSON has texts for Python's NaN and infinities", () => {
+  const line =
+    '{"a": NaN, "b": [Infinity, -Infinity], "c\\"": "NaN, x", "d": 1.10}';
+  const expected = line.replace(
+    / NaN|-?Infinity/g,
+    (word) => word.replace(/\S+/, '"$&"'),
+  );
+  for (const format of ["jsonl", "json", "json or jsonl"] as const) {
+    const rows = rowsOf(
+      format,
+      Buffer.from(`${line}\n{NaN: 1}\n{"a": NaNs}\n`),
+    );
+    assertEquals(rows.map(({ fault }) => fault !== undefined), [
+      false,
+      true,
+      true,
+    ]);
+    assertEquals(shown(rows[0]!), expected);
+  }
+  assertEquals(read("[\n 1,\n NaN\n]"), ["1", '"NaN"']);
 });

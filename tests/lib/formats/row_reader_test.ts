@@ -2,9 +2,7 @@ import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch } from "@std/assert";
 import { seededRandom } from "../../../lib/base/random.ts";
 import type { Format } from "../../../lib/formats/format.ts";
-import { csvRowLinesMax, lineBytesMax } from "../../../lib/formats/limits.ts";
-import { RowList } from "../../../lib/formats/row_list.ts";
-import { RowReader } from "../../../lib/formats/row_reader.ts";
+import { lineBytesMax } from "../../../lib/formats/limits.ts";
 import { rowsOf, shown } from "../../fixtures/formats/rows.ts";
 
 function read(
@@ -51,10 +49,6 @@ Deno.test("RowReader loses only the line with a stray quote", () => {
     "line 6 has a quote that is not closed",
     '{"a":"6"}',
   ]);
-  const endless = Buffer.from(`a\n"${"1\n".repeat(csvRowLinesMax)}`);
-  const rows = new RowList();
-  new RowReader("csv", { skip_lines: 0 }, rows).push(endless);
-  assertEquals(rows.take().length, csvRowLinesMax);
 });
 
 Deno.test("RowReader takes neither a title nor a row for the header", () => {

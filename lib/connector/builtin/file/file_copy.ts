@@ -109,3 +109,11 @@ async function* chunksOf(file: Deno.FsFile): AsyncGenerator<Uint8Array> {
     await nextTurn();
   }
 }
+
+/** A rotation compresses files that were read before. The finder marks those with unread lines. */
+export function skipsPacked(
+  { byte, isOwed, generation }: Bookmark,
+  { follow }: { readonly follow: boolean },
+): boolean {
+  return follow && byte === 0 && !(isOwed && generation === 0);
+}

@@ -15,6 +15,7 @@ import {
 import { startAt } from "./last_row.ts";
 import { fileCheckBytes } from "./limits.ts";
 import { LogEvents } from "./log_events.ts";
+import { QuoteWait } from "./quote_wait.ts";
 
 /** What a source gives to each file that it opens. */
 export interface FileContext {
@@ -39,6 +40,8 @@ export class FilePass {
   readonly records: FileRecords;
   readonly events: LogEvents | undefined;
   readonly #checkedMax: number;
+  /** Only a followed file has no end that decides about an open quote. */
+  readonly #quoteWait: QuoteWait | undefined;
 
   constructor(from: Bookmark, parts: PassParts) {
     const { path, format, options: settings, stage, plain, checksumOf } = parts;
@@ -53,6 +56,9 @@ export class FilePass {
       format === "text" ? undefined : parts.folders,
     );
     this.#checkedMax = plain ? fileCheckBytes : 0;
+    if (settings.follow) {
+      this.#quoteWait = new QuoteWait(settings.last_line_after);
+    }
     if (hasEvents(settings)) {
       this.events = new LogEvents(
         this.records,
@@ -72,6 +78,16 @@ export class FilePass {
       this.events ?? this.records,
       plain ? startAt(plain, first) : first,
     );
+  }
+
+  /** Returns true if an open quote now counts as stray. The lines after it must then be read again. */
+  dropsQuote(nowMs: number, quietMs: number): boolean {
+    const { reader } = this;
+    if (!this.#quoteWait?.isOver(reader.openQuote, nowMs, quietMs)) {
+      return false;
+    }
+    reader.dropQuote();
+    return true;
   }
 
   /** The bookmark after the last record. */

@@ -11,6 +11,7 @@ import {
   sourceFormat,
 } from "./definition.ts";
 import { readAt } from "./disk.ts";
+import { lastRowOnceQuietMs, lastRowQuietMs } from "./limits.ts";
 import type { FoundFile } from "./listing.ts";
 
 export function startAt(file: Deno.FsFile, { byte, line }: Position): Start {
@@ -19,6 +20,18 @@ export function startAt(file: Deno.FsFile, { byte, line }: Position): Start {
   const last = readAt(file, Math.max(0, byte - 2), Math.min(2, byte))
     .findLast((each) => each !== 0);
   return { byte, line, isInLine: last !== 10 && last !== 13 };
+}
+
+/** Without `follow`: true if the writer of a file seems to be done. `ageMs` is its age when it was found. */
+export function isQuietEnough(
+  { hasGrown }: { readonly hasGrown: boolean },
+  quietMs: number,
+  ageMs: number,
+  givenMs: number | undefined,
+): boolean {
+  return hasGrown
+    ? quietMs >= (givenMs ?? lastRowQuietMs)
+    : quietMs + ageMs >= (givenMs ?? lastRowOnceQuietMs);
 }
 
 interface ReadFile {

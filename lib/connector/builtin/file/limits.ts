@@ -40,6 +40,10 @@ export const fileQuietMs = 30_000;
 export const lastRowQuietMs = 60_000;
 /** The same without `follow`, for a file that the source has not seen grow. Later files wait. */
 export const lastRowOnceQuietMs = 5_000;
+/** Time after which an open quote in a followed file counts as stray, if the later lines look like rows. */
+export const openQuoteWaitMs = 60_000;
+/** The same for a file that has not changed, if the source goes by the file's own time. */
+export const openQuoteQuietMs = 600_000;
 /** Time after which a `file` source tries again if it could not delete or move a file. */
 export const fileRemovalRetryMs = 10_000;
 /** A removed file stays open for this time, in case its writer continues. A deleted file keeps its space so long. */

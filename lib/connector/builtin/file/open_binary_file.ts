@@ -27,12 +27,8 @@ import {
   versionOf,
 } from "./file_cursor.ts";
 import type { FileContext } from "./file_pass.ts";
-import {
-  fileQuietMs,
-  firstWriteMs,
-  lastRowOnceQuietMs,
-  lastRowQuietMs,
-} from "./limits.ts";
+import { isQuietEnough } from "./last_row.ts";
+import { fileQuietMs, firstWriteMs } from "./limits.ts";
 import type { FoundFile } from "./listing.ts";
 import { OpenFile } from "./open_file.ts";
 
@@ -171,28 +167,24 @@ class OpenBinaryFile implements SourceFile {
 
   looksFinished(nowMs: number): Promise<boolean> {
     const { follow, last_line_after: givenMs } = this.#settings.options;
-    const isStill = !follow && !this.hasGrown;
-    const usualMs = follow
-      ? fileQuietMs
-      : isStill
-      ? lastRowOnceQuietMs
-      : lastRowQuietMs;
+    const quietMs = this.quietMs(nowMs);
+    const isQuiet = follow
+      ? quietMs >= (givenMs ?? fileQuietMs)
+      : isQuietEnough(this, quietMs, this.#ageMs, givenMs);
     return Promise.resolve(
-      this.handle.statSync().size === this.size &&
-        this.quietMs(nowMs) + (isStill ? this.#ageMs : 0) >=
-          (givenMs ?? usualMs),
+      isQuiet && this.handle.statSync().size === this.size,
     );
   }
 
-  /** Returns one unreadable record that stands for the rest of the file. */
-  finish(others: string): readonly ReadRecords[] {
+  /** Yields one unreadable record that stands for the rest of the file. */
+  async *finish(others: string): AsyncGenerator<ReadRecords> {
     const fault = this.#cut!;
     this.#end();
     this.bookmark = { ...this.bookmark, checked: 1 };
     const { id, generation, byte } = this.bookmark;
     const key = `${id}:${generation}:${byte}:damaged`;
     const cursor = others + bookmarkText(this.bookmark);
-    return [this.#records().damaged(fault, key, cursor)];
+    yield this.#records().damaged(fault, key, cursor);
   }
 
   close(): void {

@@ -8,17 +8,17 @@ import { DamagedFile, type InputFormat } from "../../../formats/format.ts";
 import { binarySampleBytes, readChunkBytes } from "../../../formats/limits.ts";
 import { readWholeFile } from "../../../formats/whole_file.ts";
 import type { ReadRecords } from "../../contract.ts";
-import {
-  fileQuietMs,
-  fileReadBytes,
-  lastRowOnceQuietMs,
-  lastRowQuietMs,
-} from "./limits.ts";
+import { fileQuietMs, fileReadBytes, lastRowQuietMs } from "./limits.ts";
 import { streams } from "./container_line.ts";
 import { ContentCheck } from "./content_check.ts";
 import { type FileSettings, sourceFormat } from "./definition.ts";
 import { readAt } from "./disk.ts";
-import { compressionOfFile, isUnpacked, packedChecksum } from "./file_copy.ts";
+import {
+  compressionOfFile,
+  isUnpacked,
+  packedChecksum,
+  skipsPacked,
+} from "./file_copy.ts";
 import {
   type Bookmark,
   bookmarkText,
@@ -29,7 +29,7 @@ import {
   versionOf,
 } from "./file_cursor.ts";
 import { type FileContext, FilePass } from "./file_pass.ts";
-import { endsWithWholeRow, startAt } from "./last_row.ts";
+import { endsWithWholeRow, isQuietEnough, startAt } from "./last_row.ts";
 import type { FoundFile } from "./listing.ts";
 import { firstLines, skipping, withLastCursor } from "./rotated_events.ts";
 
@@ -79,7 +79,8 @@ export class OpenFile {
     this.#options = options;
     this.#format = sourceFormat(options, found.path);
     const bookmark = from ?? firstBookmark(found.id);
-    this.isSkipped = this.#skipsPacked(bookmark) && !!compressionOfFile(file);
+    this.isSkipped = skipsPacked(bookmark, options) &&
+      !!compressionOfFile(file);
     this.mayGrow = options.follow && bookmark.isOwed;
     this.#isBehind = from ? from.isOwed : found.size > 0;
     const modifiedMs = bookmark.modifiedMs || found.modifiedMs;
@@ -160,6 +161,11 @@ export class OpenFile {
     const info = this.handle.statSync();
     if (versionOf(info) === this.#version) this.#warnOfLastLine(nowMs);
     else yield* this.#readNew(info, nowMs, others);
+    while (
+      !this.isOverwritten && this.#pass.dropsQuote(nowMs, this.quietMs(nowMs))
+    ) {
+      yield* this.#readPlain(this.size, others);
+    }
     if (this.#pass.events && !this.isOverwritten) {
       this.#pass.events.flush(nowMs, this.countsAge ? this.#ageMs : 0);
       yield* this.#take(others);
@@ -242,10 +248,8 @@ export class OpenFile {
       return yield* this.#refuse(error.message, others);
     }
     // The first cursors had no sum.
-    const { follow, start } = this.#options;
-    if (!follow && start !== "end") {
-      await this.#check.extend(this.bookmark.byte);
-    }
+    const isWhole = !this.#options.follow && this.#options.start !== "end";
+    if (isWhole) await this.#check.extend(this.bookmark.byte);
     yield* this.#readPlain(size, others);
   }
 
@@ -255,12 +259,13 @@ export class OpenFile {
     const quietMs = this.quietMs(nowMs);
     if (!follow) {
       // A large file can have grown while it was read.
-      if (this.handle.statSync().size !== this.#size) return false;
-      return this.#hasGrown
-        ? quietMs >= (givenMs ?? lastRowQuietMs)
-        : quietMs + this.#ageMs >= (givenMs ?? lastRowOnceQuietMs);
+      return this.handle.statSync().size === this.#size &&
+        isQuietEnough(this, quietMs, this.#ageMs, givenMs);
     }
-    if (givenMs !== undefined) return quietMs >= givenMs && !this.hasOpenEvent;
+    if (givenMs !== undefined) {
+      return quietMs >= givenMs && !this.hasOpenEvent &&
+        !this.#pass.reader.openQuote;
+    }
     if (quietMs < lastRowQuietMs || this.#cutVersion === this.#version) {
       return false;
     }
@@ -283,10 +288,14 @@ export class OpenFile {
     yield this.#pass.records.damaged(fault, `${id}:${generation}`, cursor);
   }
 
-  /** Returns the records that wait for a line end or a closing quote. */
-  finish(others: OtherBookmarks): readonly ReadRecords[] {
-    this.#pass.reader.finish();
-    return this.#take(others);
+  /** Yields the records that wait for a line end or a closing quote. */
+  async *finish(others: OtherBookmarks): AsyncGenerator<ReadRecords> {
+    const { reader } = this.#pass, end = reader.nextByte;
+    for (reader.finish(); reader.nextByte < end; reader.finish()) {
+      yield* this.#readPlain(end, others);
+      if (this.isOverwritten || reader.nextByte > end) return;
+    }
+    yield* this.#take(others);
   }
 
   close(): void {
@@ -322,7 +331,7 @@ export class OpenFile {
   async *#readCompressed(
     others: OtherBookmarks,
   ): AsyncGenerator<ReadRecords> {
-    this.isSkipped ||= this.#skipsPacked(this.#pass.from);
+    this.isSkipped ||= skipsPacked(this.#pass.from, this.#options);
     if (this.isSkipped) {
       return this.#warn('Compressed file skipped: it needs "follow: false"');
     }
@@ -351,11 +360,6 @@ export class OpenFile {
     }
     // `finish` must not make a record of the half line before the damage.
     this.#pass = this.#newPass(this.bookmark);
-  }
-
-  /** A rotation compresses files that were read before. The finder marks those with unread lines. */
-  #skipsPacked({ byte, isOwed, generation }: Bookmark): boolean {
-    return this.#options.follow && byte === 0 && !(isOwed && generation === 0);
   }
 
   #hasSameContent(): boolean {

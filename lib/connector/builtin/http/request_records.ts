@@ -1,5 +1,5 @@
 /** Makes records of a request. If a line is unreadable, the whole request is refused. */
-import { Buffer } from "node:buffer";
+import { Buffer, isUtf8 } from "node:buffer";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
@@ -14,6 +14,7 @@ import {
   mediaTypes,
   type ReadFormat,
 } from "../../../formats/format.ts";
+import { withQuotedNonFinite } from "../../../formats/json_non_finite.ts";
 import { type Row, RowList } from "../../../formats/row_list.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
 import { digest } from "../../digest.ts";
@@ -45,8 +46,7 @@ export function recordsOfRequest(
   // A sender that reuses an id for another body must not lose that body.
   const key = id && digest([id, path, body]);
   const contentType = headers.get("content-type") ?? "";
-  const rows = rowsIn(body, contentType, options);
-  const error = jsonFault(rows[0]?.payload, contentType, options);
+  const { rows, error } = checkedRows(body, contentType, options);
   return rows.map(({ payload, cells }, at) => ({
     id: key ? { idempotencyKey: Buffer.from(`${key}:${at}`) } : undefined,
     recordType: error ? unreadableType : recordType,
@@ -57,25 +57,29 @@ export function recordsOfRequest(
 }
 
 /**
- * Says why a body that is passed on whole is not the JSON that its type announces. The answer is no
- * 400, because many senders of webhooks would drop the body.
+ * `error` says why a body that is passed on whole is not the JSON that its type announces. The answer is
+ * no 400, because many senders of webhooks would drop the body.
  */
-function jsonFault(
-  payload: Uint8Array | undefined,
+function checkedRows(
+  body: Uint8Array,
   contentType: string,
   options: HttpSourceOptions,
-): string | undefined {
+): { readonly rows: readonly CellRow[]; readonly error?: string } {
+  const rows = rowsIn(body, contentType, options), payload = rows[0]?.payload;
   if (
     options.format || options.records_at || !payload?.length ||
     !/^application\/json\b(?!-)/i.test(contentType) ||
     scanJson(viewOf(payload), 0, payload.length) !== 0
-  ) return undefined;
+  ) return { rows };
+  const mended = isUtf8(payload) &&
+    withQuotedNonFinite(Buffer.from(payload).toString());
+  if (mended) return { rows: [{ payload: mended.written }] };
   try {
     rowsOf(payload, "json", contentType, options);
-    return undefined;
+    return { rows };
   } catch (error) {
     if (!(error instanceof RefusedRequest)) throw error;
-    return error.status === 400 ? error.message : undefined;
+    return error.status === 400 ? { rows, error: error.message } : { rows };
   }
 }
 
