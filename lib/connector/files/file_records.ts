@@ -17,7 +17,8 @@ import {
   type Position,
   type RowEnd,
 } from "../../formats/row.ts";
-import type { DataType } from "../../table/data_type.ts";
+import { type DataType, unknownType } from "../../table/data_type.ts";
+import { joined } from "../../table/widening.ts";
 import type { ReadRecords, StageContext } from "../contract.ts";
 import { sourceKey } from "../source/source_key.ts";
 import type { FolderColumns } from "./folder_columns.ts";
@@ -62,6 +63,8 @@ export class FileRecords implements PartOutput {
   #lastTaken: RowMark | undefined;
   #faults = 0;
   #typing: RowTyping | undefined;
+  /** What `types` has made of the rows so far, in all parts of the file. */
+  #type: DataType | undefined;
   /** True after the first batch with a readable row. */
   #hasCheckedColumns = false;
 
@@ -152,7 +155,9 @@ export class FileRecords implements PartOutput {
   enter({ offset, ...part }: Part): void {
     this.#offset = offset;
     this.#part = part;
+    this.#noteTypes();
     this.#typing = this.#typing?.forNextInput();
+    this.#hasCheckedColumns = false;
     this.#fields = this.#newFields();
   }
 
@@ -197,15 +202,20 @@ export class FileRecords implements PartOutput {
     this.#batch = undefined;
     const cursorAfter = (i: number): string => cursorAt(markAt(marks, i), i);
     if (!batch?.count) return [];
-    const type = this.#typing?.typeOver();
-    this.#checkColumns();
+    this.#noteTypes();
+    const type = this.#type;
     return [{ kind: "records", batch, cursorAfter, ...type && { type } }];
   }
 
-  #checkColumns(): void {
-    if (!this.#typing?.hasRows || this.#hasCheckedColumns) return;
+  #noteTypes(): void {
+    if (!this.#typing?.hasRows) return;
+    this.#type = joined(this.#type ?? unknownType, this.#typing.typeOver());
+    if (this.#hasCheckedColumns) return;
     this.#hasCheckedColumns = true;
-    warnOfMissingColumns(this.#typing, this.#stage.log, { file: this.#file });
+    warnOfMissingColumns(this.#typing, this.#stage.log, {
+      file: this.#file,
+      ...this.#part,
+    });
   }
 
   /** One unreadable record that stands for the rest of the file. */

@@ -35,12 +35,13 @@ class EventList extends RowList implements EventOutput {
   /** One for each row. */
   readonly times: Time[] = [];
 
-  override endRow(end: RowEnd, fault?: string, time?: Time): void {
+  override endRow(end: RowEnd, fault?: string): void {
     super.endRow(end, fault);
-    this.times.push(time);
+    this.times.push(undefined);
   }
 
   endEvent(seen: RowEnd, _key: string, line: number, time: Time): void {
-    this.endRow({ ...seen, line }, undefined, time);
+    super.endRow({ ...seen, line });
+    this.times.push(time);
   }
 }
