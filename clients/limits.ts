@@ -67,6 +67,10 @@ export const letterReasonsShown = 5;
 /** The size of a write to a file of dead letters, and the lines that a replay stores together. */
 export const letterFileBytesAtOnce = 256 * 1024;
 export const letterFileLinesAtOnce = 100;
+/** The dead letters from which a replay infers the types of `types: infer`. */
+export const lettersSampled = 1_000;
+/** Different warnings in the JSON of `once`. Further ones go only to standard error. */
+export const runWarningsMax = 100;
 
 /** Equal lines around a change in `apply --diff`, and the length of a line. A longer one is cut. */
 export const diffContextLines = 3;

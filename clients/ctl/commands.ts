@@ -43,6 +43,15 @@ const partition: Flag = {
   help: "only this partition of the source",
 };
 const all: Flag = { name: "all", help: "select all dead letters" };
+const wait: Flag = {
+  name: "wait",
+  value: "TIME",
+  help: "how long a server may stay away (default: 1m)",
+};
+const fromSource: Flag = {
+  name: "from-source",
+  help: "send the source's record through all stages again",
+};
 
 export const commands: readonly Command[] = [
   applyCommand,
@@ -94,16 +103,13 @@ export const commands: readonly Command[] = [
     help: "run a pipeline to the end of its input; needs no router",
     flags: [
       pipelineFlag,
-      {
-        name: "wait",
-        value: "TIME",
-        help: "how long a server may stay away (default: 1m)",
-      },
+      wait,
       {
         name: "replay",
         value: "FILE",
         help: "send the refused records of an earlier run, and read no source",
       },
+      fromSource,
     ],
     needsDeno: true,
     run: async (call) => (await import("./once/once_job.ts")).runOnce(call),
@@ -158,11 +164,21 @@ export const commands: readonly Command[] = [
     name: "letters replay",
     words: ["[ID…]"],
     help: "send dead letters through their pipelines again",
-    flags: [...letterFlags, all, {
-      name: "from-source",
-      help: "send the source's record through all stages again",
-    }],
+    flags: [...letterFlags, all, fromSource, {
+      name: "file",
+      short: "f",
+      value: "FILE",
+      help: "with --data-dir: store the pipeline of this file first",
+    }, wait],
     run: letters.replay,
+  },
+  {
+    name: "letters export",
+    words: ["FILE"],
+    help: 'write the dead letters of --data-dir to a file for "once --replay"',
+    flags: [{ ...pipelineFlag, help: "the pipeline, if there are several" }],
+    run: async (call) =>
+      (await import("./letters/local_commands.ts")).exportLetters(call),
   },
   {
     name: "letters discard",

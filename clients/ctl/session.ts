@@ -144,14 +144,18 @@ export class Session implements AsyncDisposable {
     }
   }
 
+  /** Only with `--data-dir`. */
+  local(): Promise<LocalRouter> {
+    return this.#local ??= this.#startLocal(this.#flags.text("data-dir")!);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#local?.then((router) => router.close(), () => {});
   }
 
   async #transport(routers = this.routers): Promise<Transport> {
-    const dataDir = this.#flags.text("data-dir");
-    if (dataDir !== undefined) {
-      return (await (this.#local ??= this.#startLocal(dataDir))).transport;
+    if (this.#flags.text("data-dir") !== undefined) {
+      return (await this.local()).transport;
     }
     return await this.#connected(async (options) => {
       const { RouterChannel } = await import("../router_channel.ts");

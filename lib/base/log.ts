@@ -58,9 +58,26 @@ export function configureLog(options: LogOptions = {}): void {
 export const log: Log = {
   debug: (message, fields = {}) => void getLogger(name).debug(message, fields),
   info: (message, fields = {}) => void getLogger(name).info(message, fields),
-  warn: (message, fields = {}) => void getLogger(name).warn(message, fields),
-  error: (message, fields = {}) => void getLogger(name).error(message, fields),
+  warn: (message, fields = {}) => write("warn", message, fields),
+  error: (message, fields = {}) => write("error", message, fields),
 };
+
+const listeners = new Set<(text: string) => void>();
+
+/** Calls `listener` with the text of each later warning and error. Returns the function that stops that. */
+export function onWarning(listener: (text: string) => void): () => void {
+  listeners.add(listener);
+  return () => void listeners.delete(listener);
+}
+
+function write(
+  level: "warn" | "error",
+  message: string,
+  fields: LogFields,
+): void {
+  getLogger(name)[level](message, fields);
+  for (const listener of listeners) listener(message + fieldsText(fields));
+}
 
 export type Log = {
   readonly [level in "debug" | "info" | "warn" | "error"]: (
@@ -74,12 +91,16 @@ function fieldsOf(record: LogRecord): LogFields {
 }
 
 function textLine(record: LogRecord): string {
-  const fields = Object.entries(fieldsOf(record)).map(([key, value]) =>
-    ` ${key}=${typeof value === "string" ? inLine(value) : shown(value)}`
-  );
-  return `${record.datetime.toISOString()} ${record.levelName} ${record.msg}${
-    fields.join("")
+  const { datetime, levelName, msg } = record;
+  return `${datetime.toISOString()} ${levelName} ${msg}${
+    fieldsText(fieldsOf(record))
   }`;
+}
+
+function fieldsText(fields: LogFields): string {
+  return Object.entries(fields).map(([key, value]) =>
+    ` ${key}=${typeof value === "string" ? inLine(value) : shown(value)}`
+  ).join("");
 }
 
 function jsonLine(record: LogRecord): string {

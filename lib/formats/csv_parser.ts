@@ -238,10 +238,10 @@ export class CsvParser implements LineParser {
   #take(fields: Fields, end: Line): string | undefined {
     return this.#names
       ? this.#addRow(this.#names, fields, end)
-      : this.#setHeader(fields.values);
+      : this.#setHeader(fields.values, end);
   }
 
-  #setHeader(fields: readonly string[]): string | undefined {
+  #setHeader(fields: readonly string[], end: Line): string | undefined {
     if (fields.some(({ length }) => length > csvNameCharsMax)) {
       return `has a name with more than ${csvNameCharsMax} characters`;
     }
@@ -249,6 +249,11 @@ export class CsvParser implements LineParser {
       !/^[a-z]\w*$/.test(fields[0]!);
     this.#dialect.isSpaced = fields.length > 1 &&
       fields.slice(1).every((name) => name.startsWith(" "));
+    const isOneLine = !/[\r\n]/.test(fields.join());
+    const quoted = fields.map((name) => `"${name.replaceAll('"', '""')}"`);
+    this.#out.header?.(
+      isOneLine ? `${end}` : quoted.join(this.#dialect.delimiter),
+    );
     this.#setNames(fields.map((name) => name.trim()));
     return undefined;
   }

@@ -95,3 +95,6 @@ export const sheetRowsMax = 2 ** 24;
 export const sheetColumnsMax = 16_384;
 /** Ranges of merged cells that can be part of a header. Lower ones do not count. */
 export const sheetMergesMax = 2_000;
+
+/** Characters of a header that each unreadable row of its file carries. Without it, a correction must be JSON. */
+export const keptHeaderCharsMax = 16 * 1024;

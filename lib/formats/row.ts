@@ -42,6 +42,8 @@ export interface RowOutput {
   endRow(end: RowEnd, fault?: string, cells?: string): void;
   /** If set, it gets the payloads of the first rows of CSV or TSV before `endRow` does. */
   readonly sample?: ((payload: Uint8Array) => void) | undefined;
+  /** Gets the header of a table, so that an unreadable row can be read again after a correction. */
+  header?(text: string): void;
   /** Gets the type of the rows before the first row, if the file has a schema. */
   describe?(type: DataType): Promise<void> | undefined;
 }

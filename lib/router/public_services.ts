@@ -31,7 +31,10 @@ import {
   deadLetterService,
 } from "../records/dead_letters/dead_letter_handler.ts";
 import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
-import type { ReplayPort } from "../records/dead_letters/letter_replay.ts";
+import type {
+  LetterReplayParts,
+  ReplayPort,
+} from "../records/dead_letters/letter_replay.ts";
 import {
   PullHandler,
   pullService,
@@ -96,6 +99,7 @@ export interface PublicServicesParts {
   readonly letters: KvDeadLetters;
   readonly tails: TailHandler;
   readonly replays: ReplayPort;
+  readonly mend?: LetterReplayParts["mend"];
   readonly activity: FlowActivity;
   readonly lags: SourceLags;
   /** Counts records in flight in the whole cluster. */
@@ -139,6 +143,7 @@ export class PublicServices {
       audit,
       letters,
       flow: replays,
+      mend: parts.mend,
       scheduler: systemScheduler,
       boundsOf: (pipelineId: string) =>
         letterBoundsOf(replicated.state, pipelineId),

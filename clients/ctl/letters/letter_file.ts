@@ -1,61 +1,77 @@
 /**
- * The file with the dead letters of a run that has no data directory. Each line is a dead letter as
- * JSON. The field `payload_text` holds a text payload, so that people can read and correct it.
+ * A file with dead letters, which people can correct. Each line is a dead letter as JSON. The field
+ * `payload_text` holds a text payload. `made_by` shows a replay what has changed since.
  */
 import { Buffer } from "node:buffer";
 import { type FileHandle, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "../../../lib/base/clock.ts";
+import { crc32c } from "../../../lib/base/crc32c.ts";
 import { Code, ConveyorError, messageOf } from "../../../lib/base/errors.ts";
+import type { Makers } from "../../../lib/plan/replay_start.ts";
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
 import { schema } from "../../../proto/schema.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
-import type { DeadLetterClient } from "../../dead_letter_client.ts";
 import { writeForm } from "../../forms/write_form.ts";
-import { letterFileBytesAtOnce, letterFileLinesAtOnce } from "../../limits.ts";
+import { letterFileBytesAtOnce } from "../../limits.ts";
 import { readBytes } from "../files.ts";
 import { readForm } from "../pipeline_file/read_form.ts";
+import type { LetterPast } from "./letter_mender.ts";
 
 const letterType = schema.lookupType("conveyor.router.DeadLetter");
 
-/** Writes a new file in the current folder, or else in the temporary one. Returns its path. */
+export interface FiledLetter {
+  readonly letter: DeadLetter;
+  readonly makers: Makers | undefined;
+}
+
+/** A new name in the current folder. A shell and a flag take it as it is. */
+export function letterFileName(pipelineId: string): string {
+  const time = new Date(systemClock.nowMs()).toJSON().replace(/[-:.]/g, "");
+  const name = pipelineId.replace(/^[-.]|[^\w.-]/g, "_").slice(0, 200);
+  return `${name}-refused-${time}.jsonl`;
+}
+
+/** Writes a new file, and returns its path. Without `wanted`, it is in the current folder, or else in the temporary one. */
 export async function saveLetters(
   pipelineId: string,
-  letters: AsyncIterable<DeadLetter>,
-  each: (letter: DeadLetter) => void,
+  letters: AsyncIterable<FiledLetter>,
+  wanted?: string,
 ): Promise<string> {
-  const time = new Date(systemClock.nowMs()).toJSON().replace(/[-:.]/g, "");
-  let path = `${pipelineId}-refused-${time}.jsonl`;
+  let path = wanted ?? letterFileName(pipelineId);
   const create = (): Promise<FileHandle> => open(path, "wx", 0o600);
-  await using file = await create().catch(() => {
+  const failed = (cause: unknown, wayOut: string): ConveyorError =>
+    new ConveyorError(
+      Code.FailedPrecondition,
+      `Cannot keep the dead letters in "${path}": ${
+        messageOf(cause)
+      }. ${wayOut}, and run the command again`,
+      { cause },
+    );
+  await using file = await create().catch((error) => {
+    if (wanted !== undefined) throw failed(error, "Name a new file");
     path = join(tmpdir(), path);
-    return create();
+    return create().catch((cause) => {
+      throw failed(cause, "Add --data-dir FOLDER");
+    });
   });
   try {
-    await writeLetters(file, letters, each);
+    await writeLetters(file, letters);
     return path;
   } catch (cause) {
     // A replay of half a file would look like a success.
     await rm(path, { force: true });
-    throw new ConveyorError(
-      Code.Unavailable,
-      `Cannot keep the dead letters in "${path}": ${
-        messageOf(cause)
-      }. Make room, and run the pipeline again`,
-      { cause },
-    );
+    throw failed(cause, "Make room");
   }
 }
 
 async function writeLetters(
   file: FileHandle,
-  letters: AsyncIterable<DeadLetter>,
-  each: (letter: DeadLetter) => void,
+  letters: AsyncIterable<FiledLetter>,
 ): Promise<void> {
   let text = "";
   for await (const letter of letters) {
-    each(letter);
     text += lineOf(letter);
     if (text.length < letterFileBytesAtOnce) continue;
     await file.writeFile(text);
@@ -65,20 +81,17 @@ async function writeLetters(
   await file.sync();
 }
 
-/** Stores the dead letters of such a file, and returns their number. */
-export async function loadLetters(
+/** Throws InvalidArgument at a line that is no dead letter of the pipeline. */
+export async function* lettersIn(
   path: string,
   pipelineId: string,
-  letters: DeadLetterClient,
-): Promise<number> {
-  const some: DeadLetter[] = [];
-  let number = 0, count = 0;
+): AsyncGenerator<FiledLetter & LetterPast> {
+  let number = 0;
   for await (const line of linesOf(path)) {
     number++;
     if (line.trim() === "") continue;
     try {
-      count++;
-      some.push(letterIn(line, pipelineId));
+      yield letterIn(line, pipelineId);
     } catch (cause) {
       throw new ConveyorError(
         Code.InvalidArgument,
@@ -86,39 +99,34 @@ export async function loadLetters(
         { cause },
       );
     }
-    if (some.length >= letterFileLinesAtOnce) {
-      await letters.keep(some.splice(0));
-    }
   }
-  await letters.keep(some);
-  return count;
 }
 
-function lineOf(letter: DeadLetter): string {
+function lineOf({ letter, makers }: FiledLetter): string {
   const { payload = new Uint8Array(0) } = letter.record ?? {};
   const text = decodeUtf8(payload, 0, payload.length);
-  const form = writeForm(letterType, {
-    ...letter,
-    deadLetterId: "",
-    nodeId: 0n,
-  });
+  const form = writeForm(letterType, { ...letter, nodeId: 0n }) as object;
   const { record } = form as { record?: { [name: string]: unknown } };
   if (record && text) {
     delete record.payload;
     record.payload_text = text;
   }
+  const digests = [
+    crc32c(payload),
+    ...makers ? [makers.sources, makers.stages] : [],
+  ];
   return JSON.stringify(
-    form,
+    { ...form, made_by: digests.map((each) => each.toString(16)).join("-") },
     (_, value) => typeof value === "bigint" ? `${value}` : value,
   ) + "\n";
 }
 
-function letterIn(line: string, pipelineId: string): DeadLetter {
-  const form = JSON.parse(
+function letterIn(line: string, pipelineId: string): FiledLetter & LetterPast {
+  const { made_by: madeBy, ...form } = JSON.parse(
     line,
     (_, value) => Number.isInteger(value) ? BigInt(value) : value,
-  );
-  if (typeof form?.record?.payload_text === "string") {
+  ) ?? {};
+  if (typeof form.record?.payload_text === "string") {
     const { payload_text: text, ...record } = form.record;
     form.record = { ...record, payload: Buffer.from(text).toString("base64") };
   }
@@ -127,8 +135,19 @@ function letterIn(line: string, pipelineId: string): DeadLetter {
     const { field, description } = read.faults[0]!;
     throw new Error(`${field} ${description}`.trim());
   }
-  if (read.message.pipelineId === pipelineId) return read.message;
-  throw new Error(`it is no dead letter of pipeline "${pipelineId}"`);
+  const { record, pipelineId: found } = read.message;
+  if (found !== pipelineId || record === undefined) {
+    throw new Error(`it is no dead letter of pipeline "${pipelineId}"`);
+  }
+  const [crc, sources, stages] = `${madeBy}`.split("-")
+    .map((each) => parseInt(each, 16));
+  const isEdited = crc !== crc32c(record.payload);
+  return {
+    // The source's record would undo the correction.
+    letter: { ...read.message, ...isEdited && { sourceRecord: undefined } },
+    makers: stages === undefined ? undefined : { sources: sources!, stages },
+    isEdited,
+  };
 }
 
 async function* linesOf(path: string): AsyncGenerator<string> {

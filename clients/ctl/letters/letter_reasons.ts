@@ -24,7 +24,12 @@ export class LetterReasons {
     );
   }
 
-  add({ stageId: stage, errorMessage, record }: DeadLetter): void {
+  add(
+    { stageId: stage, errorMessage, record }: Pick<
+      DeadLetter,
+      "stageId" | "errorMessage" | "record"
+    >,
+  ): void {
     this.count++;
     const kind = `${stage} ${errorMessage.replace(/\d+|"[^"]*"/g, "")}`;
     const known = this.#reasons.get(kind);

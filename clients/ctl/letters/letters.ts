@@ -8,6 +8,7 @@ import {
   hasCode,
   invalidArgument,
   messageOf,
+  notAccepted,
 } from "../../../lib/base/errors.ts";
 import type { Flags } from "../../../lib/cli/flags.ts";
 import { Plan } from "../../../lib/plan/plan.ts";
@@ -26,6 +27,7 @@ import { letterForm } from "../../forms/letter_form.ts";
 import { type Form, writeForm } from "../../forms/write_form.ts";
 import type { Call } from "../command.ts";
 import { noteUnasked, onEachRouter } from "../each_router.ts";
+import { flagWords } from "../once/next_steps.ts";
 import { type Column, rowsOf } from "../output.ts";
 import { momentRule } from "../pipeline_file/read_form.ts";
 
@@ -117,6 +119,19 @@ export async function get(call: Call): Promise<void> {
 /** Prints the result of each dead letter. Fails unless all are settled. */
 export async function replay(call: Call): Promise<void> {
   const filter = selective("replay", call);
+  if (call.flags.text("data-dir") !== undefined) {
+    const { replayLocally } = await import("./local_commands.ts");
+    return await replayLocally(call, () => replayEach(call, filter));
+  }
+  const flag = ["file", "wait"].find((name) => call.flags.text(name));
+  if (flag) throw notAccepted(`--${flag}`, "it needs --data-dir");
+  await replayEach(call, filter);
+}
+
+async function replayEach(
+  call: Call,
+  filter: MessageInit<DeadLetterFilter>,
+): Promise<void> {
   const fromSource = call.flags.isSet("from-source");
   const missing = new Set(filter.deadLetterIds);
   let settled = 0;
@@ -150,10 +165,12 @@ export async function replay(call: Call): Promise<void> {
   call.say(`${settled} settled, ${others} kept`);
   await noteUnasked(call);
   if (others > 0) {
+    const place = flagWords("data-dir", call.flags.text("data-dir"));
+    const command = ["letters list", ...place].join(" ");
     call.fail(
       new ConveyorError(
         Code.Aborted,
-        `${others} dead letters are not settled; "letters list" shows why`,
+        `${others} dead letters are not settled; "${command}" shows why`,
       ),
     );
   }

@@ -1,57 +1,42 @@
 /** The steps of `once`. Only Deno can import this file. */
-import process from "node:process";
 import { systemClock } from "../../../lib/base/clock.ts";
-import {
-  asConveyorError,
-  Code,
-  invalidArgument,
-  notAccepted,
-} from "../../../lib/base/errors.ts";
-import { configureLog } from "../../../lib/base/log.ts";
-import { onEndSignal } from "../../../lib/base/platform.ts";
-import { msOf } from "../../../lib/base/wire_time.ts";
-import type { Flags } from "../../../lib/cli/flags.ts";
-import { endlessFaults, removalFaults } from "../../../lib/plan/once_checks.ts";
+import { notAccepted } from "../../../lib/base/errors.ts";
+import { timestampOf } from "../../../lib/base/wire_time.ts";
+import { removalFaults } from "../../../lib/plan/once_checks.ts";
 import { BorrowedPlaces } from "../../../lib/router/local/borrowed_places.ts";
 import { LocalRouter } from "../../../lib/router/local/local_router.ts";
 import {
   type OnceOptions,
   OnceRun,
 } from "../../../lib/router/local/once_run.ts";
-import { durationRule, readDuration } from "../../../proto/time_text.ts";
+import { ReplayStatus } from "../../../proto/messages/dead_letters.ts";
 import { AdminClient } from "../../admin_client.ts";
 import { DeadLetterClient } from "../../dead_letter_client.ts";
 import type { Call } from "../command.ts";
-import { loadLetters } from "../letters/letter_file.ts";
-import { chosenPipeline } from "../pipeline_file/chosen_pipeline.ts";
-import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
-import { applied } from "../pipelines/apply.ts";
-import { changeOptions } from "../pipelines/pipelines.ts";
+import { LocalLetters } from "../letters/local_letters.ts";
+import { endSignal, jobIn, store, waitOf } from "./local_job.ts";
 import { ProgressLine, reportRun } from "./once_report.ts";
+import { RunWarnings } from "./run_warnings.ts";
 
 export async function runOnce(call: Call): Promise<void> {
-  const { flags, note } = call;
+  const { flags, words: [path] } = call;
   const startMs = systemClock.monotonicMs();
   const dataDir = flags.text("data-dir"), replayed = flags.text("replay");
-  if (dataDir !== undefined && replayed !== undefined) {
-    throw notAccepted("--replay", 'with --data-dir, use "letters replay"');
+  if (flags.isSet("from-source") && replayed === undefined) {
+    throw notAccepted("--from-source", "it needs --replay");
   }
   const waitMs = waitOf(flags);
-  const { plan, refusal } = await chosenPipeline(call);
-  const endless = endlessFaults(plan);
-  if (endless.length > 0) throw refusal(endless);
+  const { plan: written, refusal } = await jobIn(call, path!);
   const isBorrowing = dataDir === undefined && replayed === undefined;
-  const removals = isBorrowing ? removalFaults(plan) : [];
+  const removals = isBorrowing ? removalFaults(written) : [];
   if (removals.length > 0) throw refusal(removals);
-  // The pipeline runs whatever its `enabled` says. Nothing would read a buffer during a replay.
-  const buffer = replayed ? undefined : plan.config.buffer;
-  const config = { ...plan.config, buffer, enabled: true };
-  const pipeline = (buffer ? plan.running : plan).pipeline!;
-  const { id: pipelineId } = pipeline;
+  // A replay reads no buffer, so only a data directory keeps it.
+  const buffer = isBorrowing || dataDir ? written.config.buffer : undefined;
+  const config = { ...written.config, buffer };
 
   await using stack = new AsyncDisposableStack();
   const line = stack.use(new ProgressLine());
-  /** What a second signal would leave behind. */
+  const warnings = stack.use(new RunWarnings(call.note));
   const borrowed: string[] = [];
   const options: OnceOptions = {
     waitMs,
@@ -62,90 +47,62 @@ export async function runOnce(call: Call): Promise<void> {
     await LocalRouter.start({
       dataDir: dataDir ?? await temporaryFolder(stack, borrowed),
       creates: true,
-      reads: replayed === undefined ? pipelineId : undefined,
+      reads: replayed === undefined ? config.id : undefined,
     }),
   );
   if (isBorrowing) {
-    const places = new BorrowedPlaces(plan, router.records.host);
+    const places = new BorrowedPlaces(written, router.records.host);
     await places.requireFree(options);
     borrowed.push(...places.names);
-    stack.defer(async () => {
-      for (const warning of await places.remove()) note(`Warning: ${warning}`);
-    });
+    stack.defer(async () => (await places.remove()).forEach(warnings.add));
   }
-  const admin = new AdminClient(router.transport);
-  const letters = new DeadLetterClient(router.transport);
-  await store(call, admin, { config, refusal });
-  await router.records.supervisor.caughtUp();
-
-  const run = new OnceRun(router, pipeline, options);
-  const loaded = replayed && await loadLetters(replayed, pipelineId, letters);
-  const working = replayed
-    ? run.watch(replay(letters, pipelineId))
+  const plan = await store(call, router, { config, refusal }, warnings.add);
+  const run = new OnceRun(router, plan.running.pipeline!, options);
+  const letters = new LocalLetters(router.records, plan);
+  const sinceMs = systemClock.nowMs();
+  const file = replayed === undefined
+    ? undefined
+    : await letters.load(replayed, dataDir !== undefined);
+  if (file?.skipped) {
+    warnings.add(
+      `Lines skipped, because their dead letters were replayed or discarded before: ${file.skipped}`,
+    );
+  }
+  const working = file
+    ? run.watch(replay(call, router, config.id, sinceMs, warnings))
     : run.read();
   const failure = await working
     .then(() => run.watch(router.records.finishSinks(waitMs)))
     .then(() => undefined, (error) => error);
   line.clear();
+  const admin = new AdminClient(router.transport);
   await reportRun(call, {
-    pipelineId,
-    counts: { ...run.counts, ...loaded && { read: loaded } },
+    plan,
+    counts: { ...run.counts, ...file && { read: file.loaded } },
+    stages: run.reports,
     elapsedMs: systemClock.monotonicMs() - startMs,
-    gaps: (await admin.getPipeline(pipelineId))!.status.gaps,
+    gaps: (await admin.getPipeline(config.id))!.status.gaps,
     letters,
+    warnings,
     failure,
   });
 }
 
-async function store(
-  call: Call,
-  admin: AdminClient,
-  file: Pick<FilePipeline, "config" | "refusal">,
-): Promise<void> {
-  // The user has only run a file, so the audit line of this change would be noise.
-  configureLog({ level: "WARN" });
-  try {
-    await applied(admin, file.config, changeOptions(call));
-  } catch (thrown) {
-    const { code, details } = asConveyorError(thrown);
-    const isTold = code === Code.InvalidArgument && details.length > 0;
-    throw isTold ? file.refusal(details) : thrown;
-  } finally {
-    configureLog();
-  }
-}
-
+/** Replays the dead letters that were loaded from `sinceMs` on. The report lists those that stay. */
 async function replay(
-  letters: DeadLetterClient,
+  { flags }: Call,
+  { transport }: LocalRouter,
   pipelineId: string,
+  sinceMs: number,
+  warnings: RunWarnings,
 ): Promise<void> {
-  // The report lists the dead letters that stay.
-  for await (const _ of letters.replay({ pipelineId })) continue;
-}
-
-function waitOf(flags: Flags): number {
-  const text = flags.text("wait") ?? "1m";
-  const waitMs = msOf(readDuration(text)) ?? -1;
-  if (waitMs >= 0) return waitMs;
-  throw invalidArgument("--wait", durationRule, text);
-}
-
-/** The second signal ends the process at once. */
-function endSignal(
-  { note }: Call,
-  stack: AsyncDisposableStack,
-  borrowed: readonly string[],
-): AbortSignal {
-  const ending = new AbortController();
-  stack.defer(onEndSignal(() => {
-    if (!ending.signal.aborted) {
-      note("Stopping. A second signal stops at once, without cleaning up");
-      return ending.abort();
-    }
-    for (const name of borrowed) note(`Warning: ${name} may be left behind`);
-    process.exit(130);
-  }));
-  return ending.signal;
+  const results = new DeadLetterClient(transport).replay(
+    { pipelineId, failedFrom: timestampOf(sinceMs) },
+    { fromSource: flags.isSet("from-source") },
+  );
+  for await (const { status, errorMessage } of results) {
+    if (status === ReplayStatus.Refused) warnings.add(errorMessage);
+  }
 }
 
 async function temporaryFolder(

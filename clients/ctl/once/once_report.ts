@@ -1,21 +1,32 @@
-/** What `once` prints: its progress, its counts, and what to do about dead letters and gaps. */
+/** What `once` prints: its progress, its counts, its warnings, and what to do about dead letters and gaps. */
+import process from "node:process";
 import { Code, ConveyorError, messageOf } from "../../../lib/base/errors.ts";
 import { print } from "../../../lib/base/platform.ts";
+import type { Plan } from "../../../lib/plan/plan.ts";
+import { hasArrivedNowhere } from "../../../lib/plan/replay_start.ts";
+import type { StageReport } from "../../../lib/records/flow/flow_report.ts";
 import type { OnceCounts } from "../../../lib/router/local/once_run.ts";
 import type { Trouble } from "../../../lib/router/local/stall.ts";
 import type { StageGaps } from "../../../proto/messages/router.ts";
-import type { DeadLetterClient } from "../../dead_letter_client.ts";
+import { recordCodec } from "../../../proto/shared_codecs.ts";
 import type { Call } from "../command.ts";
-import { saveLetters } from "../letters/letter_file.ts";
+import { letterFileName } from "../letters/letter_file.ts";
 import { LetterReasons, lettersText } from "../letters/letter_reasons.ts";
+import type { LocalLetters } from "../letters/local_letters.ts";
+import { gapSteps, letterSteps, surroundings } from "./next_steps.ts";
+import { findingsOf } from "./run_findings.ts";
+import type { RunWarnings } from "./run_warnings.ts";
 
 export interface RunResult {
-  readonly pipelineId: string;
+  readonly plan: Plan;
   readonly counts: OnceCounts;
+  /** By stage id. */
+  readonly stages: ReadonlyMap<string, StageReport>;
   readonly elapsedMs: number;
   /** By stage id. */
   readonly gaps: Readonly<Record<string, StageGaps>>;
-  readonly letters: DeadLetterClient;
+  readonly letters: LocalLetters;
+  readonly warnings: RunWarnings;
   /** Why the run stopped before the end. */
   readonly failure: unknown;
 }
@@ -25,10 +36,16 @@ export interface RunResult {
  * nobody would learn of them.
  */
 export async function reportRun(call: Call, result: RunResult): Promise<void> {
-  const { flags, note, show, fail } = call;
-  const { pipelineId, counts, elapsedMs, failure } = result;
-  const reasons = new LetterReasons();
-  const file = await collectLetters(call, result, reasons);
+  const { flags, words: [path], note, show, fail } = call;
+  const { plan, counts, elapsedMs, letters, warnings, failure } = result;
+  const hasDirectory = flags.text("data-dir") !== undefined;
+  const isFirst = !hasDirectory && !flags.text("replay") && !failure;
+  const found = findingsOf(plan, result.stages, counts, isFirst);
+  found.warnings.forEach(warnings.add);
+  const { reasons, mayStartLate } = await surveyOf(result);
+  const file = reasons.count > 0 && !hasDirectory
+    ? await letters.save()
+    : undefined;
   const gaps = Object.entries(result.gaps).flatMap(([stage, { latest }]) =>
     latest.map(({ what, wayOut }) => ({ stage, what, way_out: wayOut }))
   );
@@ -37,87 +54,54 @@ export async function reportRun(call: Call, result: RunResult): Promise<void> {
     note(`${countsText(counts)} in ${(elapsedMs / 1000).toFixed(1)} s`);
   } else {
     const forms = {
-      pipeline_id: pipelineId,
+      pipeline_id: plan.config.id,
       finished: failure === undefined,
       ...counts,
       seconds: Math.round(elapsedMs) / 1000,
       dead_letters: reasons.count,
       reasons: reasons.first.map((each) => ({ ...each })),
+      filters: found.filters,
+      condition_failures: found.conditions,
+      warnings: warnings.list,
       gaps,
       ...file !== undefined && { refused_file: file },
       ...failure !== undefined && { error: messageOf(failure) },
     };
     show({ forms, table: () => [] });
   }
-  const dataDir = flags.text("data-dir");
-  const onDir = dataDir && `--data-dir ${shellWord(dataDir)}`;
-  const lines = [
-    ...reasons.count > 0 ? letterLines(call, result, reasons, file) : [],
-    ...gaps.map(({ stage, what, way_out }) =>
-      [`Gap at "${stage}": ${what}`, way_out].filter(Boolean).join(". ")
-    ),
-    ...gaps.length > 0 && onDir
-      ? [`To accept the loss: conveyor gaps accept ${pipelineId} ${onDir}`]
-      : [],
+  const run = { plan, path: path!, flags };
+  const earlier = hasDirectory ? reasons.count - counts.refused : 0;
+  const lines = reasons.count === 0 ? [] : [
+    lettersText(reasons.count) + (file ? `, kept in ${file}` : "") +
+    (earlier > 0 ? `, ${earlier} of earlier runs:` : ":"),
+    ...reasons.lines,
+    ...letterSteps(run, file ?? letterFileName(plan.config.id), mayStartLate),
   ];
+  for (const { stage, what, way_out } of gaps) {
+    lines.push(
+      [`Gap at "${stage}": ${what}`, way_out].filter(Boolean).join(". "),
+    );
+  }
+  if (gaps.length > 0) lines.push(...gapSteps(run));
+  if (reasons.count > 0 || gaps.length > 0 && hasDirectory) {
+    lines.push(surroundings(plan, process.cwd()));
+  }
   if (lines.length > 0) fail(new ConveyorError(Code.Aborted, lines.join("\n")));
   if (failure !== undefined) fail(failure);
 }
 
-/** Without a data directory, the dead letters go into a file. Returns its path. */
-async function collectLetters(
-  { flags }: Call,
-  { pipelineId, letters }: RunResult,
-  reasons: LetterReasons,
-): Promise<string | undefined> {
-  const filter = { pipelineId };
-  if ((await letters.stats(filter)).count === 0n) return undefined;
-  if (flags.text("data-dir") === undefined) {
-    const all = letters.list(filter);
-    return await saveLetters(pipelineId, all, (each) => reasons.add(each));
+async function surveyOf({ plan, letters }: RunResult) {
+  const reasons = new LetterReasons();
+  let mayStartLate = false;
+  for await (const letter of letters.list()) {
+    reasons.add({ ...letter, record: recordCodec.decode(letter.record) });
+    mayStartLate ||= !!letter.sourceRecord && !hasArrivedNowhere(plan, letter);
   }
-  for await (const letter of letters.list(filter)) reasons.add(letter);
-}
-
-function letterLines(
-  { words, flags }: Call,
-  { pipelineId, counts }: RunResult,
-  { count, lines }: LetterReasons,
-  file: string | undefined,
-): readonly string[] {
-  if (file !== undefined) {
-    const chosen = flags.text("pipeline") ? ` --pipeline ${pipelineId}` : "";
-    return [
-      `${lettersText(count)}, kept in ${file}:`,
-      ...lines,
-      `To replay them: conveyor once ${
-        shellWord(words[0]!)
-      }${chosen} --replay ${shellWord(file)}`,
-    ];
-  }
-  const earlier = count - counts.refused;
-  const place = `--pipeline ${pipelineId} --data-dir ${
-    shellWord(flags.text("data-dir")!)
-  }`;
-  return [
-    `${lettersText(count)}${
-      earlier > 0 ? `, ${earlier} of earlier runs` : ""
-    }:`,
-    ...lines,
-    ...["list", "replay", "discard"].map((verb) =>
-      `To ${verb} them: conveyor letters ${verb} ${place}`
-    ),
-  ];
+  return { reasons, mayStartLate };
 }
 
 function countsText({ read, written, filtered, refused }: OnceCounts): string {
   return `${read} read, ${written} written, ${filtered} filtered, ${refused} refused`;
-}
-
-function shellWord(text: string): string {
-  return /^[\w./:=@+-]+$/.test(text)
-    ? text
-    : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
 /** One line on a terminal. The cursor stays at its start, so that a line of the log replaces it. */

@@ -9,7 +9,11 @@ import { ByteWriter } from "../../data/byte_writer.ts";
 import type { GivenTypes } from "../../formats/cells/given_types.ts";
 import { RowTyping } from "../../formats/cells/row_typing.ts";
 import type { InputFormat } from "../../formats/format.ts";
-import { outputBytes, outputRows } from "../../formats/limits.ts";
+import {
+  keptHeaderCharsMax,
+  outputBytes,
+  outputRows,
+} from "../../formats/limits.ts";
 import {
   type Part,
   type PartOutput,
@@ -67,6 +71,7 @@ export class FileRecords implements PartOutput {
   #type: DataType | undefined;
   /** True after the first batch with a readable row. */
   #hasCheckedColumns = false;
+  #header: { readonly header: string } | undefined;
 
   constructor(
     file: string,
@@ -156,6 +161,7 @@ export class FileRecords implements PartOutput {
     this.#offset = offset;
     this.#part = part;
     this.#noteTypes();
+    this.#header = undefined;
     this.#typing = this.#typing?.forNextInput();
     this.#hasCheckedColumns = false;
     this.#fields = this.#newFields();
@@ -179,6 +185,10 @@ export class FileRecords implements PartOutput {
       ...this.#part,
       ...details,
     });
+  }
+
+  header(header: string): void {
+    if (header.length <= keptHeaderCharsMax) this.#header = { header };
   }
 
   describe(type: DataType): Promise<void> | undefined {
@@ -246,6 +256,8 @@ export class FileRecords implements PartOutput {
         file,
         ...this.#part,
         ...!!line && { line: `${line}` },
+        ...!!line && this.#header,
+        ...!!line && this.#folders && { folders: this.#folders.text },
         error,
       },
     });

@@ -114,6 +114,11 @@ export class FolderColumns {
     this.#isOptional = isOptional;
   }
 
+  /** The columns as text, for `withFolders`. */
+  get text(): string {
+    return JSON.stringify(this.#columns.map(({ name, json }) => [name, json]));
+  }
+
   /** The type of the records whose rows have this type. */
   typeWith(row: DataType): DataType {
     if (row.kind !== "object") return row;
@@ -158,4 +163,16 @@ export class FolderColumns {
     const own = new Set(names.map((name) => name.toLowerCase()));
     return this.#columns.filter(({ name }) => !own.has(name.toLowerCase()));
   }
+}
+
+/** Adds the columns to a corrected row. `columns` is the `text` of the columns of its file. */
+export function withFolders(row: Uint8Array, columns: string): Uint8Array {
+  const pairs: [string, string][] = JSON.parse(columns);
+  const payload = new ByteWriter().raw(row);
+  new FolderColumns(
+    pairs.map(([name, json]) => ({ name, json, type: text })),
+    false,
+  )
+    .addTo(payload, 0, new ByteWriter());
+  return payload.written;
 }

@@ -30,6 +30,15 @@ export function encodeLetter(
   });
 }
 
+/** The DeadLetter with the source's record, for a file. */
+export function wholeLetter(letter: KeptLetter): DeadLetter {
+  const { sourceRecord } = letter;
+  return {
+    ...message.decode(encodeLetter(letter, Infinity)),
+    ...sourceRecord && { sourceRecord: recordCodec.decode(sourceRecord) },
+  };
+}
+
 function messageOf(
   letter: KeptLetter,
   record: MessageInit<Record>,

@@ -39,6 +39,8 @@ export interface LetterReplayParts {
   readonly letters: ReplayedLetters;
   readonly flow: ReplayPort;
   readonly scheduler: Scheduler;
+  /** Changes a dead letter for its replay. The stored one changes only if it fails again. */
+  readonly mend?: ((letter: KeptLetter) => KeptLetter) | undefined;
 }
 
 type Result = MessageInit<ReplayResult>;
@@ -113,7 +115,7 @@ export class LetterReplay {
   }
 
   async #send(id: string): Promise<Result> {
-    const { letters } = this.#parts;
+    const { letters, mend } = this.#parts;
     if (!letters.hold(id)) return refused(id, "it is in use by another call");
     let settled = false;
     try {
@@ -122,7 +124,7 @@ export class LetterReplay {
         return { deadLetterId: id, status: ReplayStatus.NotFound };
       }
       const { sending, isShared } = this.#start(
-        replayOf(letter, this.#fromSource),
+        replayOf(mend?.(letter) ?? letter, this.#fromSource),
       );
       const outcome = await sending;
       // If a shared replay failed, it has stored a dead letter for each part that failed.

@@ -22,6 +22,7 @@ export interface StageReport {
   readonly filtered: number;
   readonly unrouted: number;
   readonly dropped: number;
+  readonly missed: number;
   readonly conditionFailures: number;
   /** Why the first condition failed. Undefined if none failed. */
   readonly conditionFailure: string | undefined;
@@ -65,6 +66,7 @@ function sum(before: StageReport | undefined, stage: StageRun): StageReport {
     filtered,
     unrouted: counters.unrouted,
     dropped,
+    missed: counters.missed,
     conditionFailures: (before?.conditionFailures ?? 0) +
       stage.conditionFailures,
     conditionFailure: before?.conditionFailure ?? stage.conditionFailure,

@@ -246,6 +246,11 @@ export class HostedLifecycle {
       if (!refusals.has(code)) {
         return { faults: [], warnings: [about(`not checked. ${message}`)] };
       }
+      // A run tells a wrong file from a server that needs a repair, as it does once it has started.
+      if (this.#host.local && code !== Code.InvalidArgument) {
+        const text = `Stage ${quote(stage.stageId)} cannot work: ${message}`;
+        throw new ConveyorError(Code.FailedPrecondition, text);
+      }
       const at = plan.config.stages.findIndex(({ id }) => id === stage.stageId);
       const kind = plan.config.stages[at]?.function ? "function" : stage.kind;
       // Only the buffer adds stages.

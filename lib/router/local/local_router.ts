@@ -8,6 +8,7 @@ import { LockedError } from "../../metadata/store/file_lock.ts";
 import { storeFile } from "../../metadata/store/store_file.ts";
 import { Loopback } from "../../net/rpc/loopback.ts";
 import type { Transport } from "../../net/transport.ts";
+import type { KeptLetter } from "../../records/dead_letters/letter.ts";
 import { resolveRouterOptions } from "../router_options.ts";
 import { RunningRouter } from "../running_router.ts";
 import type { StartedRecords } from "../start_records.ts";
@@ -16,6 +17,8 @@ import type { StartedRecords } from "../start_records.ts";
 const settings = {
   flow: { offsetCommitMs: 60_000, offsetCommitRecords: 2 ** 30 },
 };
+
+type Mend = (letter: KeptLetter) => KeptLetter;
 
 export interface LocalRouterOptions {
   readonly dataDir: string;
@@ -30,13 +33,17 @@ export class LocalRouter implements AsyncDisposable {
   readonly transport: Transport;
   /** Aborts if the router stops by itself, as after a failed write to its disk. */
   readonly failed: AbortSignal;
+  /** By pipeline id: changes each dead letter for its replay. */
+  readonly menders: Map<string, Mend>;
   readonly #running: RunningRouter;
 
   private constructor(
     running: RunningRouter,
     server: Loopback,
     failed: AbortSignal,
+    menders: Map<string, Mend>,
   ) {
+    this.menders = menders;
     this.#running = running;
     this.failed = failed;
     this.transport = {
@@ -55,18 +62,20 @@ export class LocalRouter implements AsyncDisposable {
       throw invalidArgument("--data-dir", rule, dataDir);
     }
     const server = new Loopback(), failed = new AbortController();
+    const menders = new Map<string, Mend>();
+    const mend: Mend = (each) => menders.get(each.pipelineId)?.(each) ?? each;
     // With this address, connectors may use all that the user may. Nothing listens on it.
     const addresses = { grpcAddr: "127.0.0.1:0", httpAddr: "" };
     try {
       const running = await RunningRouter.start(
         {
           ...resolveRouterOptions({ ...addresses, dataDir, settings }),
-          local: { server, reads },
+          local: { server, reads, mend },
         },
         (reason) => failed.abort(reason),
         failed.signal,
       );
-      return new LocalRouter(running, server, failed.signal);
+      return new LocalRouter(running, server, failed.signal, menders);
     } catch (error) {
       throw failed.signal.reason ?? asTemporary(error);
     }

@@ -53,9 +53,15 @@ export class OnceRun {
     this.#options = options;
   }
 
+  /** By stage id. */
+  get reports(): ReadonlyMap<string, StageReport> {
+    const { flow } = this.#router.records;
+    return flow.report(this.#pipeline.id)?.stages ?? new Map();
+  }
+
   get counts(): OnceCounts {
     const counts = { read: 0, written: 0, filtered: 0, refused: 0 };
-    const reports = this.#reports();
+    const { reports } = this;
     for (const { id, kind } of this.#pipeline.stages) {
       const report = reports.get(id);
       if (!report) continue;
@@ -135,7 +141,7 @@ export class OnceRun {
     const others = stages.filter(({ batch }) => batch.lingerMs === 0);
     if (others.length === stages.length) return;
     const isIdle = (): boolean => {
-      const reports = this.#reports();
+      const { reports } = this;
       return others.every(({ id }) => !reports.get(id)?.buffered);
     };
     const isRead = () => this.#sources.values().every(({ isRead }) => isRead);
@@ -145,13 +151,8 @@ export class OnceRun {
     this.#router.records.flow.endLingering();
   }
 
-  #reports(): ReadonlyMap<string, StageReport> {
-    const { flow } = this.#router.records;
-    return flow.report(this.#pipeline.id)?.stages ?? new Map();
-  }
-
   #progress(): number {
-    return this.#reports().values()
+    return this.reports.values()
       .reduce((sum, { processed }) => sum + processed, 0);
   }
 
@@ -161,7 +162,7 @@ export class OnceRun {
     for (const { stageId, gaps } of openGaps(state, id)) {
       if (gaps.waits) troubles.push({ ...atGap, stageId });
     }
-    for (const [stageId, { trouble, buffered }] of this.#reports()) {
+    for (const [stageId, { trouble, buffered }] of this.reports) {
       if (trouble && buffered > 0) troubles.push({ ...trouble, stageId });
     }
     for (const [stageId, { trouble }] of this.#sources) {

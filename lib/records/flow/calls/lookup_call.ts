@@ -47,7 +47,9 @@ export class LookupCall implements StageCall {
   /** Answers from the cache or the service, by position. */
   readonly #answers: Map<number, LookupAnswer> = new Map();
 
-  /** `stageHash` identifies the stage in lineages. `cache` is shared by the lanes of the stage. */
+  /** `stageHash` identifies the stage in lineages. `cache` is shared by the lanes of the stage. */ #missed =
+    0;
+
   constructor(
     settings: LookupStage,
     stageHash: number,
@@ -99,6 +101,7 @@ export class LookupCall implements StageCall {
       split: [],
       filtered: none,
       dropped: Uint32Array.from(dropped),
+      missed: this.#missed,
       ...answer && { spent: answer },
     };
   }
@@ -186,6 +189,7 @@ export class LookupCall implements StageCall {
         batch.setOutputs(position, 0, 0);
         dropped.push(position);
       } else {
+        if (answer === "miss") this.#missed++;
         const more = answer === "miss" ? noFields : answer;
         const { view } = batch.buffer(position);
         rewriter.add(view, batch.indexes[position]!, more);

@@ -49,6 +49,8 @@ export interface MadeRecords {
   /** Positions of records that end here. The service filtered them, or the stage drops them. */
   readonly filtered: Uint32Array;
   readonly dropped: Uint32Array;
+  /** Number of records that a lookup passes on without an answer. */
+  readonly missed?: number;
   /** The answer, if its bytes can be freed. */
   readonly spent?: Uint8Array;
 }

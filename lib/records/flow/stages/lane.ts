@@ -277,11 +277,10 @@ export class Lane<Kind extends ServedKind> {
   }
 
   /** Keeps the records that a service made until they are forwarded. Settles records that end here. */
-  #keep({ outputs, split, filtered, dropped }: MadeRecords): void {
+  #keep({ outputs, split, filtered, dropped, missed = 0 }: MadeRecords): void {
     const { run, run: { context: { budget, ports } } } = this.#stage;
     if (outputs) {
-      const { view, slots, lineage, recycle } = outputs;
-      const { bytes } = view;
+      const { view, slots, lineage, recycle } = outputs, { bytes } = view;
       budget.addDerived(bytes.length);
       const bufferReleased = (): void => {
         budget.removeDerived(bytes.length);
@@ -292,6 +291,7 @@ export class Lane<Kind extends ServedKind> {
       this.batch.addOutputs(buffer);
     }
     for (const { slot, more } of split) run.addBranches(slot, more);
+    this.#stage.counters.missed += missed;
     this.#end(filtered, "filtered");
     this.#end(dropped, "dropped");
   }

@@ -9,7 +9,7 @@ Deno.test("saveLetters leaves no partial file if it fails", async () => {
     }),
   };
   const { message } = await assertRejects(
-    () => saveLetters("p", failing, () => {}),
+    () => saveLetters("p", failing),
     ConveyorError,
     "No space left on device",
   );

@@ -22,6 +22,8 @@ Deno.test("TroubleLog logs once that a stage waits, and once that it has resumed
     deadLettered: 0,
     dropped: 0,
     filtered: 0,
+    unrouted: 0,
+    missed: 0,
     conditionFailures: 0,
     conditionFailure: undefined,
     avgLatencyMs: 0,

@@ -1,0 +1,47 @@
+/** The commands for dead letters that need a data directory. Only Deno can import this file. */
+import { invalidArgument } from "../../../lib/base/errors.ts";
+import { hostedPlans } from "../../../lib/plan/stored_plan.ts";
+import { OnceRun } from "../../../lib/router/local/once_run.ts";
+import type { Call } from "../command.ts";
+import { endSignal, jobIn, store, waitOf } from "../once/local_job.ts";
+import { chosen } from "../pipeline_file/chosen_pipeline.ts";
+import { LocalLetters } from "./local_letters.ts";
+
+/** Runs `replay` as `once` runs a pipeline: it ends if a server stays away, and the sinks finish their work. */
+export async function replayLocally(
+  call: Call,
+  replay: () => Promise<void>,
+): Promise<void> {
+  const { flags, session, note } = call;
+  const waitMs = waitOf(flags), path = flags.text("file");
+  const file = path === undefined ? undefined : await jobIn(call, path);
+  await using stack = new AsyncDisposableStack();
+  const signal = endSignal(call, stack);
+  const router = await session.local(), { records } = router;
+  if (file) await store(call, router, file, (text) => note(`Warning: ${text}`));
+  const plans = hostedPlans(records.state.pipelines.list());
+  for (const plan of plans) {
+    const mend = await new LocalLetters(records, plan).mending();
+    router.menders.set(plan.config.id, mend);
+  }
+  const work = replay().then(() => records.finishSinks(waitMs));
+  const runs = plans.flatMap(({ running }) => running.pipeline ?? []).map((
+    pipeline,
+  ) => new OnceRun(router, pipeline, { waitMs, signal, progress: () => {} }));
+  await Promise.all([work, ...runs.map((run) => run.watch(work))]);
+}
+
+export async function exportLetters(call: Call): Promise<void> {
+  const { flags, session, say, words: [path] } = call;
+  const dataDir = flags.text("data-dir");
+  if (dataDir === undefined) {
+    throw invalidArgument("--data-dir", "must be set", dataDir);
+  }
+  const { records } = await session.local();
+  const plans = hostedPlans(records.state.pipelines.list())
+    .map((plan) => ({ plan, id: plan.config.id }));
+  const { plan, id: pipelineId } = chosen(flags, "pipeline", plans);
+  await new LocalLetters(records, plan).save(path);
+  const { count } = await records.letters.stats({ pipelineId });
+  say(`${count} dead letters written to ${path}`);
+}

@@ -1,0 +1,114 @@
+/** The dead letters of one pipeline in a router without ports: to a file, from a file, and into a replay. */
+import { systemClock } from "../../../lib/base/clock.ts";
+import { Plan } from "../../../lib/plan/plan.ts";
+import { type Makers, makersOf } from "../../../lib/plan/replay_start.ts";
+import { letterOf } from "../../../lib/records/dead_letters/dead_letter_handler.ts";
+import type { KeptLetter } from "../../../lib/records/dead_letters/letter.ts";
+import { wholeLetter } from "../../../lib/records/dead_letters/letter_message.ts";
+import type { FailedRecord } from "../../../lib/records/flow/ports.ts";
+import { letterBoundsOf } from "../../../lib/router/letter_bounds.ts";
+import type { StartedRecords } from "../../../lib/router/start_records.ts";
+import { configCodec } from "../../../proto/shared_codecs.ts";
+import { letterFileLinesAtOnce, lettersSampled } from "../../limits.ts";
+import { type FiledLetter, lettersIn, saveLetters } from "./letter_file.ts";
+import { type Letter, LetterMender } from "./letter_mender.ts";
+
+export class LocalLetters {
+  readonly #records: StartedRecords;
+  readonly #plan: Plan;
+  readonly #id: string;
+  readonly #mender: LetterMender;
+  /** The earlier versions of the pipeline. */
+  readonly #plans = new Map<Uint8Array, Plan>();
+
+  /** `plan` is the stored pipeline. */
+  constructor(records: StartedRecords, plan: Plan) {
+    this.#records = records;
+    this.#plan = plan;
+    this.#id = plan.config.id;
+    this.#mender = new LetterMender(plan);
+  }
+
+  list(): AsyncIterable<KeptLetter> {
+    return this.#records.letters.list({ pipelineId: this.#id });
+  }
+
+  /** Writes all into a new file, and returns its path. With `path` they stay, and the lines have their ids. */
+  save(path?: string): Promise<string> {
+    return saveLetters(this.#id, this.#filed(path !== undefined), path);
+  }
+
+  /**
+   * Stores the mended dead letters of a file, with the present time as their last failure. With `byId`, a
+   * line with an id replaces that dead letter, and is skipped if that is gone.
+   */
+  async load(
+    path: string,
+    byId: boolean,
+  ): Promise<{ readonly loaded: number; readonly skipped: number }> {
+    const { letters, state } = this.#records,
+      counts = { loaded: 0, skipped: 0 };
+    const bounds = letterBoundsOf(state, this.#id), some: FailedRecord[] = [];
+    const store = async (): Promise<void> => {
+      while (some.length > 0) some.splice(0, await letters.put(some, bounds));
+    };
+    // A wrong line refuses the file before anything is stored.
+    let sampled = 0;
+    for await (const { letter } of lettersIn(path, this.#id)) {
+      const failed = letterOf({ ...letter, deadLetterId: "" });
+      if (sampled++ < lettersSampled) this.#mender.sample(failed);
+    }
+    for await (const { letter, ...past } of lettersIn(path, this.#id)) {
+      const replayOf = byId && letter.deadLetterId || undefined;
+      if (replayOf && !await letters.get(replayOf)) {
+        counts.skipped++;
+        continue;
+      }
+      const failed = letterOf({ ...letter, deadLetterId: "" });
+      const lastFailureMs = systemClock.nowMs();
+      some.push({
+        ...this.#mender.mend(failed, past),
+        replayOf,
+        lastFailureMs,
+      });
+      counts.loaded++;
+      if (some.length >= letterFileLinesAtOnce) await store();
+    }
+    await store();
+    return counts;
+  }
+
+  /** Returns the function that mends a stored dead letter for its replay. */
+  async mending(): Promise<(letter: KeptLetter) => KeptLetter> {
+    let sampled = 0;
+    for await (const letter of this.list()) {
+      if (sampled++ === lettersSampled) break;
+      this.#mender.sample(letter);
+    }
+    return (letter) =>
+      this.#mender.mend(letter, {
+        makers: this.#makersOf(letter),
+        isEdited: false,
+      });
+  }
+
+  async *#filed(hasIds: boolean): AsyncGenerator<FiledLetter> {
+    for await (const kept of this.list()) {
+      const letter = wholeLetter(hasIds ? kept : { ...kept, id: "" });
+      yield { letter, makers: this.#makersOf(kept) };
+    }
+  }
+
+  /** By the version of the pipeline in which the record failed. Undefined if the history has lost it. */
+  #makersOf(letter: Letter): Makers | undefined {
+    let plan = this.#plan;
+    for (const { atMs, replaced } of this.#records.state.history.of(this.#id)) {
+      if (atMs <= letter.lastFailureMs) return makersOf(plan, letter);
+      if (replaced.length === 0) continue;
+      plan = this.#plans.get(replaced) ??
+        new Plan(configCodec.decode(replaced));
+      this.#plans.set(replaced, plan);
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,124 @@
+/** Reads a record of a dead letter with the present options of its source. */
+import { Buffer, isUtf8 } from "node:buffer";
+import { unreadableType } from "../../../lib/base/unreadable_type.ts";
+import { withFolders } from "../../../lib/connector/files/folder_columns.ts";
+import { cellMark } from "../../../lib/data/cell_marks.ts";
+import { RowTyping } from "../../../lib/formats/cells/row_typing.ts";
+import {
+  formatOfName,
+  type InputFormat,
+  isTable,
+  type ReadOptions,
+} from "../../../lib/formats/format.ts";
+import { lineBytesMax } from "../../../lib/formats/limits.ts";
+import { Misfit } from "../../../lib/formats/misfit.ts";
+import { type Row, RowList } from "../../../lib/formats/row_list.ts";
+import { RowReader } from "../../../lib/formats/row_reader.ts";
+import type { PlannedStage } from "../../../lib/plan/reading.ts";
+import type { Record } from "../../../proto/messages/common.ts";
+import {
+  type SourceReading,
+  sourceReading,
+} from "../records/source_reading.ts";
+
+export class Rereader {
+  readonly #reading: SourceReading | undefined;
+  readonly #typing: RowTyping | undefined;
+
+  constructor({ config: { connector }, options }: PlannedStage) {
+    this.#reading = connector && sourceReading(connector);
+    const { types } = options as Pick<ReadOptions, "types"> ?? {};
+    this.#typing = types && new RowTyping(types);
+  }
+
+  sample(record: Record): void {
+    if (!this.#typing?.sample) return;
+    const { recordType, payload, cells } = this.#parsed(record);
+    if (cells && recordType !== unreadableType) this.#typing.sample(payload);
+  }
+
+  /** The result is an unreadable record if the line or one of its cells is still wrong. */
+  read(given: Record): Record {
+    const record = this.#parsed(given);
+    if (!this.#typing || record.recordType === unreadableType) return record;
+    try {
+      return { ...record, cells: undefined, ...this.#typing.typed(record) };
+    } catch (error) {
+      if (!(error instanceof Misfit)) throw error;
+      return unreadable(record, error.message);
+    }
+  }
+
+  #parsed(record: Record): Record {
+    const reading = this.#reading, { payload, recordType } = record;
+    const { error = "", header, folders, ...metadata } = record.metadata;
+    // A longer line was cut.
+    const isLine = /\bline \d/.test(error) && payload.length < lineBytesMax;
+    if (!reading || recordType !== unreadableType || !isLine) return record;
+    const row = rowOf(
+      payload,
+      header,
+      metadata.member ?? metadata.file ?? "",
+      reading,
+    );
+    if (typeof row === "string") return unreadable(record, row);
+    return {
+      ...record,
+      payload: folders ? withFolders(row.payload, folders) : row.payload,
+      cells: row.cells ?? record.cells ?? (header && cellMark([])),
+      metadata,
+      recordType: reading.recordType,
+    };
+  }
+}
+
+function unreadable(record: Record, fault: string): Record {
+  const { file, line = "1" } = record.metadata;
+  const input = file === undefined ? "the input" : JSON.stringify(file);
+  const error = `Cannot read ${input}: line ${line} ${fault}`;
+  const metadata = { ...record.metadata, error };
+  return { ...record, recordType: unreadableType, metadata };
+}
+
+/** Returns the row or a fault. A JSON object can take the place of a row of any table. */
+function rowOf(
+  bytes: Uint8Array,
+  header: string | undefined,
+  file: string,
+  { format: set, options }: SourceReading,
+): Row | string {
+  // A person has seen and corrected a line as UTF-8.
+  const line = isUtf8(bytes) || options.encoding === undefined
+    ? Buffer.from(bytes)
+    : Buffer.from(new TextDecoder(options.encoding).decode(bytes));
+  const named = set ?? formatOfName(file);
+  const format = set ??
+    (header?.includes("\t") && named !== "csv"
+      ? "tsv"
+      : header
+      ? "csv"
+      : named);
+  if (!isTable(format)) return onlyRow(line, format, options);
+  if (/^\s*\{\s*"/.test(line.toString())) return onlyRow(line, "json", options);
+  if (options.columns) return onlyRow(line, format, options);
+  if (header === undefined) {
+    return 'lacks its header: write the row as a JSON object, such as {"id":"7"}';
+  }
+  const table = Buffer.concat([Buffer.from(`${header}\n`), line]);
+  return onlyRow(table, format, options);
+}
+
+function onlyRow(
+  bytes: Uint8Array,
+  format: InputFormat,
+  ofFile: ReadOptions,
+): Row | string {
+  const rows = new RowList();
+  const ofLine = { encoding: undefined, records_at: undefined, skip_lines: 0 };
+  const reader = new RowReader(format, { ...ofFile, ...ofLine }, rows);
+  for (const _ of reader.steps(bytes, 0)) if (rows.isFull) break;
+  if (!rows.isFull) reader.finish();
+  const [first, ...others] = rows.take();
+  if (first?.fault) return first.fault.replace(/^.*?line \d+ /, "");
+  return first && others.length === 0 ? first : "must be one whole row";
+}

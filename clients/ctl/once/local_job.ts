@@ -1,0 +1,87 @@
+/** What `once` and a replay on a data directory share: their flags, their signals, and the stored pipeline. */
+import process from "node:process";
+import {
+  asConveyorError,
+  Code,
+  invalidArgument,
+} from "../../../lib/base/errors.ts";
+import { configureLog } from "../../../lib/base/log.ts";
+import { onEndSignal } from "../../../lib/base/platform.ts";
+import { msOf } from "../../../lib/base/wire_time.ts";
+import type { Flags } from "../../../lib/cli/flags.ts";
+import { endlessFaults } from "../../../lib/plan/once_checks.ts";
+import type { Plan } from "../../../lib/plan/plan.ts";
+import { storedPlan } from "../../../lib/plan/stored_plan.ts";
+import type { LocalRouter } from "../../../lib/router/local/local_router.ts";
+import { durationRule, readDuration } from "../../../proto/time_text.ts";
+import { AdminClient } from "../../admin_client.ts";
+import type { Call } from "../command.ts";
+import { chosenPipeline } from "../pipeline_file/chosen_pipeline.ts";
+import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
+import { applied } from "../pipelines/apply.ts";
+
+/** The pipeline of a file. Throws InvalidArgument if it cannot run once. */
+export async function jobIn(call: Call, path: string): Promise<FilePipeline> {
+  const file = await chosenPipeline({ ...call, words: [path] });
+  const endless = endlessFaults(file.plan);
+  if (endless.length > 0) throw file.refusal(endless);
+  return file;
+}
+
+/** Stores the pipeline, whatever its `enabled` says. Each run gets the warnings of `apply`, not only the first. */
+export async function store(
+  { session }: Call,
+  { transport, records }: LocalRouter,
+  { config, refusal }: Pick<FilePipeline, "config" | "refusal">,
+  onWarning: (warning: string) => void,
+): Promise<Plan> {
+  const warnings = new Set<string>();
+  // The user has only run a file, so the audit line of this change would be noise.
+  configureLog({ level: "WARN" });
+  try {
+    const outcome = await applied(
+      new AdminClient(transport),
+      { ...config, enabled: true },
+      { ...session.patient, onWarning: (warning) => warnings.add(warning) },
+    );
+    const plan = storedPlan(records.state.pipelines.get(config.id)!);
+    // The run itself reports a stage that cannot work.
+    const found = outcome === "unchanged" &&
+      await records.hosted.check(plan, plan).catch(() => undefined);
+    for (const warning of found ? found.warnings : []) warnings.add(warning);
+    await records.supervisor.caughtUp();
+    return plan;
+  } catch (thrown) {
+    const { code, details } = asConveyorError(thrown);
+    const isTold = code === Code.InvalidArgument && details.length > 0;
+    throw isTold ? refusal(details) : thrown;
+  } finally {
+    configureLog();
+    for (const warning of warnings) onWarning(warning);
+  }
+}
+
+export function waitOf(flags: Flags): number {
+  const text = flags.text("wait") ?? "1m";
+  const waitMs = msOf(readDuration(text)) ?? -1;
+  if (waitMs >= 0) return waitMs;
+  throw invalidArgument("--wait", durationRule, text);
+}
+
+/** The second signal ends the process at once. `borrowed` names what that would leave behind. */
+export function endSignal(
+  { note }: Call,
+  stack: AsyncDisposableStack,
+  borrowed: readonly string[] = [],
+): AbortSignal {
+  const ending = new AbortController();
+  stack.defer(onEndSignal(() => {
+    if (!ending.signal.aborted) {
+      note("Stopping. A second signal stops at once, without cleaning up");
+      return ending.abort();
+    }
+    for (const name of borrowed) note(`Warning: ${name} may be left behind`);
+    process.exit(130);
+  }));
+  return ending.signal;
+}

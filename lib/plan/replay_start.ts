@@ -1,0 +1,93 @@
+/**
+ * Decides where a dead letter starts again after its pipeline was corrected. Its record is what the old
+ * stages made, so it starts at the source if one of these has changed, and if nothing arrives twice then.
+ */
+import { StageType } from "../../proto/messages/router.ts";
+import { hostedName } from "../metadata/state/pipeline_outline.ts";
+import { isUnrouted } from "../records/flow/failure.ts";
+import { hashOfNames, sharesKey } from "../records/flow/lineage.ts";
+import { readerSuffix } from "../records/pipeline/buffer_stages.ts";
+import type { Plan } from "./plan.ts";
+import type { PlannedStage } from "./reading.ts";
+
+export interface LetterPlace {
+  readonly stageId: string;
+  readonly errorMessage: string;
+  readonly lineage: number;
+}
+
+/** Digests of the settings that have made the record of a dead letter. */
+export interface Makers {
+  readonly sources: number;
+  /** The other stages that the record has passed. */
+  readonly stages: number;
+}
+
+export function makersOf(plan: Plan, letter: LetterPlace): Makers {
+  const stageId = writtenId(letter.stageId);
+  const before = idsBefore(plan, stageId);
+  if (isUnrouted(letter.errorMessage)) before.add(stageId);
+  return {
+    sources: digestOf(plan.stages.filter(isSource)),
+    stages: digestOf(
+      plan.stages.filter((stage) => before.has(stage.id) && !isSource(stage)),
+    ),
+  };
+}
+
+/** True if no sink can have the source's record, or a part of it. */
+export function hasArrivedNowhere(plan: Plan, letter: LetterPlace): boolean {
+  const stageId = writtenId(letter.stageId);
+  const isKnown = plan.stages.some(({ id }) => id === stageId);
+  const before = idsBefore(plan, stageId);
+  const starts = plan.config.edges.map(({ fromStage }) => fromStage)
+    .filter((id) => !isKnown || before.has(id));
+  return new Set(starts).size === starts.length && !sharesKey(letter.lineage);
+}
+
+/** The source stage of a record with this source id. */
+export function sourceOf(
+  { config, stages }: Plan,
+  sourceId: string,
+): PlannedStage | undefined {
+  const sources = stages.filter(isSource);
+  if (sources.length === 1) return sources[0];
+  return sources.find(({ id }) =>
+    hostedName(config.id, id) === writtenId(sourceId)
+  );
+}
+
+/** The stage of the running plan that has the edges of a stage. A buffer would drop a replayed record as a repeat. */
+export function runningId({ running }: Plan, stageId: string): string {
+  const id = writtenId(stageId), reader = id + readerSuffix;
+  return running.stages.some((stage) => stage.id === reader) ? reader : id;
+}
+
+/** The reader of a buffer stands for its source. */
+export function writtenId(id: string): string {
+  return id.endsWith(readerSuffix) ? id.slice(0, -readerSuffix.length) : id;
+}
+
+function isSource({ config }: PlannedStage): boolean {
+  return config.stageType === StageType.Source;
+}
+
+function idsBefore({ config }: Plan, stageId: string): Set<string> {
+  const reached = new Set([stageId]);
+  for (const id of reached) {
+    for (const { fromStage, toStage } of config.edges) {
+      if (toStage === id) reached.add(fromStage);
+    }
+  }
+  reached.delete(stageId);
+  return reached;
+}
+
+function digestOf(stages: readonly PlannedStage[]): number {
+  return hashOfNames(...stages.flatMap(({ config: stage }) => [
+    stage.connector?.options ?? "",
+    stage.function?.code ?? "",
+    JSON.stringify(Object.entries(stage.config).sort()),
+    `${stage.lookup?.keyFields} ${stage.lookup?.outputPrefix}`,
+  ])) >>> 0;
+}
