@@ -8,7 +8,7 @@ import { isTombstone } from "../../data/tombstone.ts";
 import { unknownType } from "../../table/data_type.ts";
 import type { SessionCall } from "../connection/session_writer.ts";
 import type { StageContext } from "../contract.ts";
-import { hasRouterBelow } from "../host/router_level.ts";
+import { hasRouterBelow } from "../sink/router_level.ts";
 import { BinaryValues } from "./binary_values.ts";
 import { aliasesOf, canName, newColumnName } from "./column_names.ts";
 import { ColumnValues } from "./column_types.ts";

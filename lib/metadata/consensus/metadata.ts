@@ -94,15 +94,9 @@ export class Metadata<Event> {
     return this.#parts.driver.applied;
   }
 
-  /** The highest level of commands that all members are known to support. */
-  get levelOpen(): number {
-    return this.#parts.driver.requests.levelOpen;
-  }
-
-  /** The lowest level that a member has sent. A member that has been silent since this node started does not count. */
-  get lowestKnownLevel(): number {
-    const { levels } = this.#parts.driver.requests;
-    return Math.min(...this.members.map(({ id }) => levels.of(id) ?? Infinity));
+  /** The levels of commands that the members support. */
+  get levels(): Pick<Driver<Event>["requests"], "levelOpen" | "levelLowest"> {
+    return this.#parts.driver.requests;
   }
 
   status(): Status {

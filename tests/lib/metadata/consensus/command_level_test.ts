@@ -39,7 +39,7 @@ async function clusterOf(
 }
 
 function isOpenAt(cluster: Cluster, id: number): boolean {
-  return cluster.metadata(id).levelOpen === 1;
+  return cluster.metadata(id).levels.levelOpen === 1;
 }
 
 /** Stops a node and restarts it with another version. */

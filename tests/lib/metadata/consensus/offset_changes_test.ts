@@ -46,7 +46,7 @@ Deno.test("commitOffsets() commits offsets without holds until every member know
   await commitOffsets(replicated, [
     { ...place, offset: 100n, hold, epoch: 0 },
   ]);
-  assertEquals(replicated.metadata.levelOpen, 0);
+  assertEquals(replicated.metadata.levels.levelOpen, 0);
   const position = { offset: 100n, hold: undefined, epoch: 0 };
   await until(() => cluster.node(2).replicated.state.position("a", 0));
   for (const id of cluster.ids) {

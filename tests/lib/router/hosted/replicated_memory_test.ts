@@ -1,7 +1,10 @@
 import { assertEquals } from "@std/assert";
+import { hasRouterBelow } from "../../../../lib/connector/sink/router_level.ts";
 import { gapKey } from "../../../../lib/router/hosted/gap_checkpoints.ts";
 import { ReplicatedMemory } from "../../../../lib/router/hosted/replicated_memory.ts";
 import { adminService } from "../../../../proto/services.ts";
+import { steadyLead } from "../../../fixtures/consensus/metadata_cluster.ts";
+import { stageOf } from "../../../fixtures/drivers/direct_stage.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
@@ -77,4 +80,13 @@ Deno.test("ReplicatedMemory stores notes, types and histories as earlier routers
   );
   assertEquals(await memoryOf(cluster, 3, "out").load("types"), `[${types}]`);
   assertEquals(await memoryOf(cluster, 3).load("history"), "written");
+});
+
+Deno.test("ReplicatedMemory tells a driver of a router of an earlier version", async () => {
+  for (const level of [3, 4]) {
+    await using cluster = await StateCluster.start(2, steadyLead, [4, level]);
+    await create(cluster);
+    const stage = { ...stageOf(), memory: memoryOf(cluster, 1) };
+    assertEquals(await hasRouterBelow(4, stage), level === 3);
+  }
 });
