@@ -10,6 +10,7 @@ import { systemClock } from "../../../lib/base/clock.ts";
 import { crc32c } from "../../../lib/base/crc32c.ts";
 import { Code, ConveyorError, messageOf } from "../../../lib/base/errors.ts";
 import type { Makers } from "../../../lib/plan/replay_start.ts";
+import type { DataType } from "../../../lib/table/data_type.ts";
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
 import { schema } from "../../../proto/schema.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
@@ -18,12 +19,15 @@ import { letterFileBytesAtOnce } from "../../limits.ts";
 import { readBytes } from "../files.ts";
 import { readForm } from "../pipeline_file/read_form.ts";
 import type { LetterPast } from "./letter_mender.ts";
+import { typeIn, typeText } from "./source_types.ts";
 
 const letterType = schema.lookupType("conveyor.router.DeadLetter");
 
 export interface FiledLetter {
   readonly letter: DeadLetter;
   readonly makers: Makers | undefined;
+  /** What the sources have announced. */
+  readonly type?: DataType | undefined;
 }
 
 /** A new name in the current folder. A shell and a flag take it as it is. */
@@ -102,7 +106,7 @@ export async function* lettersIn(
   }
 }
 
-function lineOf({ letter, makers }: FiledLetter): string {
+function lineOf({ letter, makers, type }: FiledLetter): string {
   const { payload = new Uint8Array(0) } = letter.record ?? {};
   const text = decodeUtf8(payload, 0, payload.length);
   const form = writeForm(letterType, { ...letter, nodeId: 0n }) as object;
@@ -116,13 +120,17 @@ function lineOf({ letter, makers }: FiledLetter): string {
     ...makers ? [makers.sources, makers.stages] : [],
   ];
   return JSON.stringify(
-    { ...form, made_by: digests.map((each) => each.toString(16)).join("-") },
+    {
+      ...form,
+      made_by: digests.map((each) => each.toString(16)).join("-"),
+      source_types: type && typeText(type),
+    },
     (_, value) => typeof value === "bigint" ? `${value}` : value,
   ) + "\n";
 }
 
 function letterIn(line: string, pipelineId: string): FiledLetter & LetterPast {
-  const { made_by: madeBy, ...form } = JSON.parse(
+  const { made_by: madeBy, source_types: types, ...form } = JSON.parse(
     line,
     (_, value) => Number.isInteger(value) ? BigInt(value) : value,
   ) ?? {};
@@ -147,6 +155,7 @@ function letterIn(line: string, pipelineId: string): FiledLetter & LetterPast {
     letter: { ...read.message, ...isEdited && { sourceRecord: undefined } },
     makers: stages === undefined ? undefined : { sources: sources!, stages },
     isEdited,
+    type: types === undefined ? undefined : typeIn(types),
   };
 }
 

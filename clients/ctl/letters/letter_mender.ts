@@ -12,6 +12,8 @@ import {
 } from "../../../lib/plan/replay_start.ts";
 import { sourceLineage } from "../../../lib/records/flow/lineage.ts";
 import type { FailedRecord } from "../../../lib/records/flow/ports.ts";
+import { type DataType, unknownType } from "../../../lib/table/data_type.ts";
+import { joined } from "../../../lib/table/widening.ts";
 import { recordCodec } from "../../../proto/shared_codecs.ts";
 import { Rereader } from "./rereader.ts";
 
@@ -32,7 +34,13 @@ export class LetterMender {
     this.#plan = plan;
   }
 
-  /** Shows a dead letter to `types: infer`, before the first is mended. */
+  /** What the option `types` of the sources says about the sampled dead letters. */
+  get type(): DataType {
+    return this.#readers.values()
+      .reduce((all, { type }) => joined(all, type), unknownType);
+  }
+
+  /** Shows a dead letter to `types`, before the first is mended. */
   sample(letter: Letter): void {
     const origin = this.#originOf(letter);
     origin?.reader.sample(origin.record);

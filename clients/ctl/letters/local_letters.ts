@@ -8,10 +8,13 @@ import { wholeLetter } from "../../../lib/records/dead_letters/letter_message.ts
 import type { FailedRecord } from "../../../lib/records/flow/ports.ts";
 import { letterBoundsOf } from "../../../lib/router/letter_bounds.ts";
 import type { StartedRecords } from "../../../lib/router/start_records.ts";
+import { type DataType, unknownType } from "../../../lib/table/data_type.ts";
+import { joined } from "../../../lib/table/widening.ts";
 import { configCodec } from "../../../proto/shared_codecs.ts";
 import { letterFileLinesAtOnce, lettersSampled } from "../../limits.ts";
 import { type FiledLetter, lettersIn, saveLetters } from "./letter_file.ts";
 import { type Letter, LetterMender } from "./letter_mender.ts";
+import { typesOf } from "./source_types.ts";
 
 export class LocalLetters {
   readonly #records: StartedRecords;
@@ -53,11 +56,13 @@ export class LocalLetters {
       while (some.length > 0) some.splice(0, await letters.put(some, bounds));
     };
     // A wrong line refuses the file before anything is stored.
-    let sampled = 0;
-    for await (const { letter } of lettersIn(path, this.#id)) {
+    let sampled = 0, filed = unknownType;
+    for await (const { letter, type } of lettersIn(path, this.#id)) {
+      if (type) filed = joined(filed, type);
       const failed = letterOf({ ...letter, deadLetterId: "" });
       if (sampled++ < lettersSampled) this.#mender.sample(failed);
     }
+    await this.#announce(filed);
     for await (const { letter, ...past } of lettersIn(path, this.#id)) {
       const replayOf = byId && letter.deadLetterId || undefined;
       if (replayOf && !await letters.get(replayOf)) {
@@ -85,6 +90,7 @@ export class LocalLetters {
       if (sampled++ === lettersSampled) break;
       this.#mender.sample(letter);
     }
+    await this.#announce(unknownType);
     return (letter) =>
       this.#mender.mend(letter, {
         makers: this.#makersOf(letter),
@@ -92,10 +98,19 @@ export class LocalLetters {
       });
   }
 
+  /** The present `types` of a source win over the types of the earlier run. */
+  #announce(earlier: DataType): Promise<void> {
+    const type = joined(this.#mender.type, earlier, (present) => present);
+    return typesOf(this.#records, this.#plan).announce(type);
+  }
+
   async *#filed(hasIds: boolean): AsyncGenerator<FiledLetter> {
+    const { atSource } = await typesOf(this.#records, this.#plan).load();
+    let type = atSource.kind === "null" ? undefined : atSource;
     for await (const kept of this.list()) {
       const letter = wholeLetter(hasIds ? kept : { ...kept, id: "" });
-      yield { letter, makers: this.#makersOf(kept) };
+      yield { letter, makers: this.#makersOf(kept), type };
+      type = undefined;
     }
   }
 

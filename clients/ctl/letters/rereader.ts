@@ -15,6 +15,7 @@ import { Misfit } from "../../../lib/formats/misfit.ts";
 import { type Row, RowList } from "../../../lib/formats/row_list.ts";
 import { RowReader } from "../../../lib/formats/row_reader.ts";
 import type { PlannedStage } from "../../../lib/plan/reading.ts";
+import { type DataType, unknownType } from "../../../lib/table/data_type.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import {
   type SourceReading,
@@ -31,10 +32,14 @@ export class Rereader {
     this.#typing = types && new RowTyping(types);
   }
 
+  get type(): DataType {
+    return this.#typing?.typeOver() ?? unknownType;
+  }
+
   sample(record: Record): void {
-    if (!this.#typing?.sample) return;
-    const { recordType, payload, cells } = this.#parsed(record);
-    if (cells && recordType !== unreadableType) this.#typing.sample(payload);
+    if (!this.#typing) return;
+    const row = this.#parsed(record);
+    if (row.recordType !== unreadableType) this.#typing.look(row);
   }
 
   /** The result is an unreadable record if the line or one of its cells is still wrong. */

@@ -2,7 +2,7 @@
 import { quote } from "../../base/errors.ts";
 import { nearest } from "../../base/nearest.ts";
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
-import { isNullIn, onlyNulls } from "../../data/cell_marks.ts";
+import { isNullIn, noNulls, onlyNulls } from "../../data/cell_marks.ts";
 import {
   JsonFlag,
   type JsonLayout,
@@ -31,7 +31,7 @@ interface Member {
 }
 
 export class RowTyping {
-  /** Adds a row of cells to the sample. Undefined if no column is inferred. */
+  /** `look` for the output of a reader. Undefined if no column is inferred. */
   readonly sample: ((payload: Uint8Array) => void) | undefined;
   /** True if the cells of some columns stay text, so that rows keep their mark. */
   readonly leavesCells: boolean;
@@ -50,7 +50,9 @@ export class RowTyping {
     this.#types = types;
     this.#further = others && new TypedColumn(others);
     const infers = types.values().some(({ type }) => !type);
-    this.sample = infers ? (payload) => this.#sample(payload) : undefined;
+    this.sample = infers
+      ? (payload) => this.look({ payload, cells: noNulls })
+      : undefined;
     this.leavesCells = !others;
   }
 
@@ -93,8 +95,10 @@ export class RowTyping {
     return { payload: out.written, ...this.leavesCells && cells && { cells } };
   }
 
-  #sample(payload: Uint8Array): void {
-    if (!this.#scan(payload, viewOf(payload), 0, payload.length)) return;
+  /** Notes the names of a row, and adds its cells to the sample. */
+  look({ payload, cells }: CellRow): void {
+    const isRow = this.#scan(payload, viewOf(payload), 0, payload.length);
+    if (!isRow || !cells) return;
     const { count, valueStarts, valueEnds } = this.#parts;
     for (let k = 0; k < count; k++) {
       this.#row[k]!.column?.sample(payload, valueStarts[k]!, valueEnds[k]!);

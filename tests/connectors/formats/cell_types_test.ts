@@ -2,6 +2,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertMatch } from "@std/assert";
 import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";
+import { zipOf } from "../../fixtures/formats/zips.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
@@ -76,6 +77,29 @@ Deno.test("types give a function real values, and a new table the given types", 
   assertEquals(rowsIn(folder, "zip, amount, booked, n"), [
     "'10115',2000.5,'2026-02-01',5",
   ]);
+});
+
+Deno.test("a replay from a file keeps the types of the source, and those of a zip's members", async () => {
+  const stages = (fails: boolean) => ({
+    read: file({ path: "in.zip", types: { a: "text", b: "text" } }),
+    check: {
+      function: `export default (row) => ${fails} ? row.no.such : row;`,
+    },
+    store: table,
+  });
+  using folder = new OnceFolder().pipeline(stages(true));
+  const zip = zipOf({ "a.csv": "a,n\n1,2\n", "b.csv": "b\n3\n" });
+  Deno.writeFileSync(`${folder.path}/in.zip`, zip);
+  await folder.run("once p.yaml");
+  const letters = folder.names().find((name) => name.includes("refused"))!;
+  const text = folder.lines(letters).join("\n");
+  // Only the file can know the types now.
+  folder.pipeline({ ...stages(false), read: file({ path: "in.zip" }) });
+  folder.write("edited.jsonl", text.replace("string", "long"));
+  const { stderr } = await folder.run("once p.yaml --replay edited.jsonl");
+  assertMatch(stderr, /line 1 .* "source_types" was changed/);
+  await folder.once(`--replay ${letters}`);
+  assertEquals(rowsIn(folder, "a, b, n"), ["'1',NULL,2", "NULL,'3',NULL"]);
 });
 
 Deno.test("a given schema reads cells, in files and in messages", async () => {
