@@ -54,13 +54,18 @@ const column = group({
     "The comma, point, space or apostrophe between groups of three digits.",
   ),
   nulls: optional(list(nullText), "The texts that mean NULL, such as `[NA]`."),
+  keep_empty: optional(
+    flag,
+    "In a column of text, an empty cell without quotes is the empty text.",
+    { unset: "`false`" },
+  ),
 });
 
 export const columnFields = column.type.fields;
 
 const columns = mapping(withShorthand(column, (type) => ({ type })));
 
-/** A named column has the spelling of numbers and the `nulls` of `"*"`, unless it has its own. */
+/** A named column has the spelling of numbers and of NULL that `"*"` has, unless it has its own. */
 const rules: Option<GivenTypes> = {
   type: columns.type,
   read(value, path, faults) {
@@ -72,6 +77,7 @@ const rules: Option<GivenTypes> = {
       decimal_comma: own?.decimal_comma ?? others?.decimal_comma,
       thousands: own?.thousands ?? others?.thousands,
       nulls: own?.nulls ?? others?.nulls,
+      keep_empty: own?.keep_empty ?? others?.keep_empty,
     }]));
   },
 };

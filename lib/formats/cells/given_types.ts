@@ -6,6 +6,7 @@ export interface ColumnRule extends Spelling {
   /** Undefined for `infer`. */
   readonly type: DataType | undefined;
   readonly nulls?: readonly string[] | undefined;
+  readonly keep_empty?: boolean | undefined;
 }
 
 export interface Spelling {

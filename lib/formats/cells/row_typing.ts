@@ -122,6 +122,7 @@ export class RowTyping {
       out.range(view, copied, from);
       copied = to;
       const isNull = to - from === 2 && bytes[from] === 0x22 && cells &&
+        !column.keepsEmpty &&
         (cells === onlyNulls ||
           isNullIn(cells, bytes.subarray(start, length), name));
       try {

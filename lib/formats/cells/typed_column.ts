@@ -13,6 +13,8 @@ const quote = 0x22;
 
 /** A value is a range of JSON, as in `lib/table/fitting.ts`. */
 export class TypedColumn {
+  /** True if an empty cell without quotes counts as one with quotes. */
+  readonly keepsEmpty: boolean;
   readonly #given: DataType | undefined;
   readonly #reader: CellReader | undefined;
   readonly #nulls: readonly Uint8Array[];
@@ -24,6 +26,7 @@ export class TypedColumn {
   readonly #respelled = new ByteWriter();
 
   constructor(rule: ColumnRule) {
+    this.keepsEmpty = rule.keep_empty ?? false;
     this.#given = rule.type;
     this.#reader = rule.type && new CellReader(rule.type, rule);
     this.#plainNumber = numberSpelling(rule);

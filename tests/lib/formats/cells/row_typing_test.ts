@@ -30,6 +30,8 @@ Deno.test("a given type takes the usual spellings of its values, and no others",
   const german = { type: "decimal", decimal_comma: true, thousands: "." };
   const samples: [unknown, string, string][] = [
     ["text", '007||""', '"007"|null|""'],
+    [{ type: "text", keep_empty: true }, '|""', '""|""'],
+    [{ type: "date", keep_empty: true }, '|""', "null|null"],
     ["integer", ' 007|+5|-3.0|""| |1.5|1,000|x', "7|5|-3|null|null|!|!|!"],
     [
       "integer",
