@@ -199,7 +199,25 @@ export interface Writer {
    * that work. Rejects with Unavailable if a server stays away for `waitMs`.
    */
   finish?(waitMs: number): void | Promise<void>;
+  /** For a sink whose table `isReplaced`. `once` calls it after the last write, with the number of written records. */
+  draft?(written: number): Promise<Draft>;
+  /**
+   * Gives each table the rows of its draft, in one transaction. The drafts are of all sinks with this
+   * database. False if a table stays locked. Rejects with Unknown if it cannot say whether it has committed.
+   */
+  swap?(drafts: readonly Draft[]): Promise<boolean>;
   close?(): void | Promise<void>;
+}
+
+/** The new rows of a table, in a table of their own. */
+export interface Draft {
+  /** Both names are as the option `table` has them. */
+  readonly table: string;
+  readonly name: string;
+  readonly rows: number;
+  /** True with `create: true`, and with `on_conflict: nothing`. */
+  readonly create: boolean;
+  readonly skipsConflicts: boolean;
 }
 
 export interface WriteCall {

@@ -41,6 +41,8 @@ interface SourceFacts {
   readonly cannotGoBack?: string | undefined;
   /** Why it cannot read `until` now. `conveyor once` is then refused. */
   readonly endless?: string | undefined;
+  /** How a run without state reads only a part of its data: `has "start: end"`. `replace` is then refused. */
+  readonly readsPart?: string | undefined;
   /** True if each record has the metadata `file` and `line`. */
   readonly readsFiles?: boolean;
   /** The option that makes the source remove the files that it has read. */
@@ -63,6 +65,12 @@ export type OwnRowReader = (
 
 interface SinkFacts {
   readonly writes?: Place | undefined;
+  /** The SQL table that it writes. If that `isReplaced`, only `once` may run the stage. */
+  readonly table?: {
+    readonly database: string;
+    readonly name: string;
+    readonly isReplaced: boolean;
+  };
   readonly needsJson?: boolean;
   /** True if it writes all metadata, though no option names it. */
   readonly writesMetadata?: boolean;

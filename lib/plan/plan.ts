@@ -15,6 +15,7 @@ import { lookupWarnings } from "./lookup_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
 import { pipelineLevel } from "./pipeline_level.ts";
 import { type PlannedStage, type Reading, readingOf } from "./reading.ts";
+import { replaceFaults } from "./replace_checks.ts";
 import { withoutRoleFaults } from "./role_checks.ts";
 import { secretFaults, secretWarnings } from "./secret_checks.ts";
 
@@ -90,6 +91,7 @@ export class Plan {
       ...this.#written?.faults ?? [],
       ...withoutRoleFaults(this, [...distinct.values()]),
       ...edgeFaults(this),
+      ...replaceFaults(this),
       ...secretFaults(this),
     ];
   }

@@ -58,6 +58,7 @@ export interface StartedRecords {
   /** For a router without ports, whose caller reads the sources. */
   readonly sources: () => Iterable<LocalSource>;
   readonly finishSinks: (waitMs: number) => Promise<void>;
+  readonly sink: HostedStages["sink"];
   readonly host: ConnectorHost;
   readonly state: State;
 }
@@ -133,6 +134,7 @@ export async function startRecords(
     hosted: targets.lifecycle,
     sources: () => targets.hosted.sources(),
     finishSinks: (waitMs) => targets.hosted.finish(waitMs),
+    sink: (stageId) => targets.hosted.sink(stageId),
     host: targets.host,
     state,
     activity: new FlowActivity(flow, directory.calls, pulls, {

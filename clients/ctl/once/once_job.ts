@@ -3,12 +3,17 @@ import { systemClock } from "../../../lib/base/clock.ts";
 import { notAccepted } from "../../../lib/base/errors.ts";
 import { timestampOf } from "../../../lib/base/wire_time.ts";
 import { removalFaults } from "../../../lib/plan/once_checks.ts";
+import {
+  cursorFaults,
+  replayFaults,
+} from "../../../lib/plan/replace_checks.ts";
 import { BorrowedPlaces } from "../../../lib/router/local/borrowed_places.ts";
 import { LocalRouter } from "../../../lib/router/local/local_router.ts";
 import {
   type OnceOptions,
   OnceRun,
 } from "../../../lib/router/local/once_run.ts";
+import { ReplacedTables } from "../../../lib/router/local/replaced_tables.ts";
 import { ReplayStatus } from "../../../proto/messages/dead_letters.ts";
 import { AdminClient } from "../../admin_client.ts";
 import { DeadLetterClient } from "../../dead_letter_client.ts";
@@ -21,12 +26,21 @@ import { RunWarnings } from "./run_warnings.ts";
 export async function runOnce(call: Call): Promise<void> {
   const { flags, words: [path] } = call;
   const startMs = systemClock.monotonicMs();
-  const dataDir = flags.text("data-dir"), replayed = flags.text("replay");
+  const replayed = flags.text("replay");
   if (flags.isSet("from-source") && replayed === undefined) {
     throw notAccepted("--from-source", "it needs --replay");
   }
   const waitMs = waitOf(flags);
   const { plan: written, refusal } = await jobIn(call, path!);
+  const tables = new ReplacedTables(written), givenDir = flags.text("data-dir");
+  const partial = replayed !== undefined
+    ? replayFaults(written)
+    : givenDir !== undefined
+    ? cursorFaults(written)
+    : [];
+  if (partial.length > 0) throw refusal(partial);
+  // With stored cursors, a run would replace a table by a part of its input.
+  const dataDir = tables.results.length > 0 ? undefined : givenDir;
   const isBorrowing = dataDir === undefined && replayed === undefined;
   const removals = isBorrowing ? removalFaults(written) : [];
   if (removals.length > 0) throw refusal(removals);
@@ -37,6 +51,11 @@ export async function runOnce(call: Call): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const line = stack.use(new ProgressLine());
   const warnings = stack.use(new RunWarnings(call.note));
+  if (dataDir !== givenDir) {
+    warnings.add(
+      'Ignoring --data-dir: a run with "replace" reads all its input, and keeps no state',
+    );
+  }
   const borrowed: string[] = [];
   const options: OnceOptions = {
     waitMs,
@@ -71,17 +90,25 @@ export async function runOnce(call: Call): Promise<void> {
   const working = file
     ? run.watch(replay(call, router, config.id, sinceMs, warnings))
     : run.read();
+  const admin = new AdminClient(router.transport);
+  const gaps = async () => (await admin.getPipeline(config.id))!.status.gaps;
   const failure = await working
     .then(() => run.watch(router.records.finishSinks(waitMs)))
+    .then(async () => {
+      if (tables.results.length === 0 || run.counts.refused > 0) return;
+      for await (const _ of letters.list()) return;
+      if (Object.keys(await gaps()).length > 0) return;
+      await tables.replace(router.records, options);
+    })
     .then(() => undefined, (error) => error);
   line.clear();
-  const admin = new AdminClient(router.transport);
   await reportRun(call, {
     plan,
     counts: { ...run.counts, ...file && { read: file.loaded } },
     stages: run.reports,
     elapsedMs: systemClock.monotonicMs() - startMs,
-    gaps: (await admin.getPipeline(config.id))!.status.gaps,
+    gaps: await gaps(),
+    tables: tables.results,
     letters,
     warnings,
     failure,

@@ -1,11 +1,17 @@
 /** What `once` prints: its progress, its counts, its warnings, and what to do about dead letters and gaps. */
 import process from "node:process";
-import { Code, ConveyorError, messageOf } from "../../../lib/base/errors.ts";
+import {
+  Code,
+  ConveyorError,
+  messageOf,
+  quote,
+} from "../../../lib/base/errors.ts";
 import { print } from "../../../lib/base/platform.ts";
 import type { Plan } from "../../../lib/plan/plan.ts";
 import { hasArrivedNowhere } from "../../../lib/plan/replay_start.ts";
 import type { StageReport } from "../../../lib/records/flow/flow_report.ts";
 import type { OnceCounts } from "../../../lib/router/local/once_run.ts";
+import type { ReplacedTable } from "../../../lib/router/local/replaced_tables.ts";
 import type { Trouble } from "../../../lib/router/local/stall.ts";
 import type { StageGaps } from "../../../proto/messages/router.ts";
 import { recordCodec } from "../../../proto/shared_codecs.ts";
@@ -25,6 +31,7 @@ export interface RunResult {
   readonly elapsedMs: number;
   /** By stage id. */
   readonly gaps: Readonly<Record<string, StageGaps>>;
+  readonly tables: readonly ReplacedTable[];
   readonly letters: LocalLetters;
   readonly warnings: RunWarnings;
   /** Why the run stopped before the end. */
@@ -38,10 +45,14 @@ export interface RunResult {
 export async function reportRun(call: Call, result: RunResult): Promise<void> {
   const { flags, words: [path], note, show, fail } = call;
   const { plan, counts, elapsedMs, letters, warnings, failure } = result;
-  const hasDirectory = flags.text("data-dir") !== undefined;
+  const { tables } = result, replaces = tables.length > 0;
+  const hasDirectory = flags.text("data-dir") !== undefined && !replaces;
   const isFirst = !hasDirectory && !flags.text("replay") && !failure;
   const found = findingsOf(plan, result.stages, counts, isFirst);
   found.warnings.forEach(warnings.add);
+  for (const each of tables) {
+    (each.outcome === "replaced" ? note : warnings.add)(tableText(each));
+  }
   const { reasons, mayStartLate } = await surveyOf(result);
   const file = reasons.count > 0 && !hasDirectory
     ? await letters.save()
@@ -64,6 +75,7 @@ export async function reportRun(call: Call, result: RunResult): Promise<void> {
       condition_failures: found.conditions,
       warnings: warnings.list,
       gaps,
+      ...replaces && { replace: tables.map((each) => ({ ...each })) },
       ...file !== undefined && { refused_file: file },
       ...failure !== undefined && { error: messageOf(failure) },
     };
@@ -75,15 +87,17 @@ export async function reportRun(call: Call, result: RunResult): Promise<void> {
     lettersText(reasons.count) + (file ? `, kept in ${file}` : "") +
     (earlier > 0 ? `, ${earlier} of earlier runs:` : ":"),
     ...reasons.lines,
-    ...letterSteps(run, file ?? letterFileName(plan.config.id), mayStartLate),
+    ...replaces
+      ? ["Correct the input or the pipeline, and run it again"]
+      : letterSteps(run, file ?? letterFileName(plan.config.id), mayStartLate),
   ];
   for (const { stage, what, way_out } of gaps) {
     lines.push(
       [`Gap at "${stage}": ${what}`, way_out].filter(Boolean).join(". "),
     );
   }
-  if (gaps.length > 0) lines.push(...gapSteps(run));
-  if (reasons.count > 0 || gaps.length > 0 && hasDirectory) {
+  if (gaps.length > 0 && hasDirectory) lines.push(...gapSteps(run));
+  if (reasons.count > 0 && !replaces || gaps.length > 0 && hasDirectory) {
     lines.push(surroundings(plan, process.cwd()));
   }
   if (lines.length > 0) fail(new ConveyorError(Code.Aborted, lines.join("\n")));
@@ -98,6 +112,17 @@ async function surveyOf({ plan, letters }: RunResult) {
     mayStartLate ||= !!letter.sourceRecord && !hasArrivedNowhere(plan, letter);
   }
   return { reasons, mayStartLate };
+}
+
+function tableText({ stage, table, outcome, rows }: ReplacedTable): string {
+  return `Stage ${quote(stage)}: table ${quote(table)} ${
+    {
+      "replaced": `was replaced. Rows: ${rows}`,
+      "no input": "keeps its old rows, because no record has reached it",
+      "failed": "keeps its old rows, because the run has failed",
+      "unknown": "has either all old or all new rows. Run the pipeline again",
+    }[outcome]
+  }`;
 }
 
 function countsText({ read, written, filtered, refused }: OnceCounts): string {

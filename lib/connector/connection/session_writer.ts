@@ -33,35 +33,44 @@ export interface SessionCall {
 export function sessionWriter(
   server: string,
   open: () => Session,
-  lateCode: Code = Code.Unavailable,
+  lateCode?: Code,
 ): Writer {
   const sessions = new Sessions(open);
   return {
-    write: async (batch, { timeoutMs, signal }) => {
-      const settled: (readonly number[])[] = [];
-      const refusals: Failure[] = [];
-      const call: SessionCall = {
-        timeoutMs,
-        written: (indexes) => void settled.push(indexes),
-        refuse: (i, refusal) => {
-          settled.push([i]);
-          refusals.push(failureAt(i, refusal));
-        },
-      };
-      try {
-        await sessions.use((session) => {
-          const writing = abortable(session.write(batch, call), signal);
-          return answerOf(server, timeoutMs, writing, lateCode);
-        });
-        return refusals;
-      } catch (error) {
-        const done = new Set(settled.flat());
-        if (done.size === 0) throw error;
-        const rest = [...Array(batch.count).keys()].filter((i) => !done.has(i));
-        return refusals.concat(rest.map((i) => failureAt(i)));
-      }
-    },
+    write: sessionWrite(server, sessions, lateCode),
     close: () => sessions.close(),
+  };
+}
+
+/** The `write` of such a writer, for sessions that it does not own. */
+export function sessionWrite(
+  server: string,
+  sessions: Pick<Sessions<Session>, "use">,
+  lateCode: Code = Code.Unavailable,
+): Writer["write"] {
+  return async (batch, { timeoutMs, signal }) => {
+    const settled: (readonly number[])[] = [];
+    const refusals: Failure[] = [];
+    const call: SessionCall = {
+      timeoutMs,
+      written: (indexes) => void settled.push(indexes),
+      refuse: (i, refusal) => {
+        settled.push([i]);
+        refusals.push(failureAt(i, refusal));
+      },
+    };
+    try {
+      await sessions.use((session) => {
+        const writing = abortable(session.write(batch, call), signal);
+        return answerOf(server, timeoutMs, writing, lateCode);
+      });
+      return refusals;
+    } catch (error) {
+      const done = new Set(settled.flat());
+      if (done.size === 0) throw error;
+      const rest = [...Array(batch.count).keys()].filter((i) => !done.has(i));
+      return refusals.concat(rest.map((i) => failureAt(i)));
+    }
   };
 }
 

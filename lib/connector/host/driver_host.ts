@@ -17,6 +17,7 @@ import type {
 import { specOf } from "../builtin/connectors.ts";
 import { resolvedOptions } from "../connector_options.ts";
 import type {
+  Draft,
   Driver,
   Finder,
   Listener,
@@ -218,6 +219,14 @@ export class DriverHost implements DriverCalls {
 
   async finish(waitMs: number): Promise<void> {
     await (await this.#opened() as Writer).finish?.(waitMs);
+  }
+
+  async draft(written: number): Promise<Draft> {
+    return await (await this.#opened() as Writer).draft!(written);
+  }
+
+  async swap(drafts: readonly Draft[]): Promise<boolean> {
+    return await (await this.#opened() as Writer).swap!(drafts);
   }
 
   async lookUp(

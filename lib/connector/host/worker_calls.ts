@@ -11,6 +11,7 @@ import type {
   SettledRanges,
 } from "../../records/pull/local_source.ts";
 import type {
+  Draft,
   ReadGap,
   Recopy,
   Role,
@@ -117,6 +118,9 @@ export interface DriverCalls {
   /** For a sink that works between its writes. `finish` resolves when that work is done. */
   open(): Promise<void>;
   finish(waitMs: number): Promise<void>;
+  /** For a sink that replaces its table. */
+  draft(written: number): Promise<Draft>;
+  swap(drafts: readonly Draft[]): Promise<boolean>;
   /** Resolves with a serialized BatchLookupResponse. */
   lookUp(request: WriteRequest, signal: AbortSignal): Promise<Uint8Array>;
   skipped(): string | undefined;

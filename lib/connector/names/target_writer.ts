@@ -38,6 +38,13 @@ export interface Targets<Options> {
   optionsFor(options: Options, name: string): Options;
   /** Throws if no target could be written. It is all that `apply` can check. */
   checkServer(options: Options, stage: StageContext): Promise<unknown>;
+  /** For targets that share something. @default each target has a writer of the sink's own driver */
+  share?(options: Options, stage: StageContext): TargetDriver<Options>;
+}
+
+export interface TargetDriver<Options>
+  extends Pick<SinkDriver<Options>, "check" | "open"> {
+  close?(): Promise<void>;
 }
 
 export function withTargets<Options>(
@@ -68,15 +75,17 @@ export function withTargets<Options>(
     async open(options, stage) {
       if (isPlain(options)) return await driver.open(options, stage);
       await targets.checkServer(options, stage);
+      const shared: TargetDriver<Options> = targets.share?.(options, stage) ??
+        driver;
       let hasWarned = false;
       const open = async (name: string): Promise<Writer> => {
         const own = targets.optionsFor(options, name);
         try {
-          const warnings = await driver.check!(own, stage);
+          const warnings = await shared.check!(own, stage);
           // The targets of a stage are alike, so their warnings are too.
           if (!hasWarned) warnings.forEach((text) => stage.log.warn(text));
           hasWarned ||= warnings.length > 0;
-          return await driver.open(own, stage);
+          return await shared.open(own, stage);
         } catch (error) {
           if (!hasCode(error, Code.FailedPrecondition)) throw error;
           await targets.checkServer(options, stage);
@@ -84,7 +93,13 @@ export function withTargets<Options>(
         }
       };
       const nameOf = namesFor(targets.template(options), targets.naming);
-      return targetWriter(nameOf, new OpenTargets(open));
+      const writers = new OpenTargets(open);
+      return {
+        write: targetWrite(nameOf, writers),
+        finish: (waitMs) => writers.finish(waitMs),
+        close: async () =>
+          void await Promise.all([writers.close(), shared.close?.()]),
+      };
     },
   };
 }
@@ -92,47 +107,43 @@ export function withTargets<Options>(
 /** The server works, but one target does not. Its records become dead letters, so that the others need not wait. */
 class TargetRefusal extends ConveyorError {}
 
-function targetWriter(nameOf: NameOf, writers: OpenTargets): Writer {
-  return {
-    async write(batch, call) {
-      const failures: Failure[] = [];
-      const groups = new Map<string, number[]>();
-      for (let i = 0; i < batch.count; i++) {
-        try {
-          const name = nameOf(batch, i);
-          if (!groups.get(name)?.push(i)) groups.set(name, [i]);
-        } catch (error) {
-          failures.push(failureAt(i, encodingFault(error)));
+function targetWrite(nameOf: NameOf, writers: OpenTargets): Writer["write"] {
+  return async (batch, call) => {
+    const failures: Failure[] = [];
+    const groups = new Map<string, number[]>();
+    for (let i = 0; i < batch.count; i++) {
+      try {
+        const name = nameOf(batch, i);
+        if (!groups.get(name)?.push(i)) groups.set(name, [i]);
+      } catch (error) {
+        failures.push(failureAt(i, encodingFault(error)));
+      }
+    }
+    let hasWritten = false, hasStopped = false;
+    for (const name of writers.openFirst(groups.keys())) {
+      const indexes = groups.get(name)!;
+      const whole = (error?: Error): readonly Failure[] => [
+        { from: 0, to: indexes.length, ...error && { error } },
+      ];
+      hasStopped ||= hasWritten &&
+        timeLeftMs(call) < call.timeoutMs * targetsTimeShare;
+      const own: readonly Failure[] = hasStopped ? whole() : await writers
+        .use(name, (writer) => writeSome(writer, batch, indexes, call))
+        .catch((error) => {
+          if (error instanceof TargetRefusal) return whole(error);
+          // The stage gets the error when the target is the first of a write.
+          if (!hasWritten) throw error;
+          hasStopped = true;
+          return whole();
+        });
+      hasWritten = true;
+      for (const { from, to, error } of own) {
+        for (let n = from; n < to; n++) {
+          failures.push(failureAt(indexes[n]!, error));
         }
       }
-      let hasWritten = false, hasStopped = false;
-      for (const name of writers.openFirst(groups.keys())) {
-        const indexes = groups.get(name)!;
-        const whole = (error?: Error): readonly Failure[] => [
-          { from: 0, to: indexes.length, ...error && { error } },
-        ];
-        hasStopped ||= hasWritten &&
-          timeLeftMs(call) < call.timeoutMs * targetsTimeShare;
-        const own: readonly Failure[] = hasStopped ? whole() : await writers
-          .use(name, (writer) => writeSome(writer, batch, indexes, call))
-          .catch((error) => {
-            if (error instanceof TargetRefusal) return whole(error);
-            // The stage gets the error when the target is the first of a write.
-            if (!hasWritten) throw error;
-            hasStopped = true;
-            return whole();
-          });
-        hasWritten = true;
-        for (const { from, to, error } of own) {
-          for (let n = from; n < to; n++) {
-            failures.push(failureAt(indexes[n]!, error));
-          }
-        }
-      }
-      return failures;
-    },
-    finish: (waitMs) => writers.finish(waitMs),
-    close: () => writers.close(),
+    }
+    return failures;
   };
 }
 

@@ -7,6 +7,7 @@ import {
   ConveyorError,
   UnansweredError,
 } from "../../base/errors.ts";
+import type { Draft } from "../../connector/contract.ts";
 import type { CallLimits } from "../../records/flow/ports.ts";
 import { attemptTimeoutMs } from "../../records/limits.ts";
 import { HostedConnector } from "./hosted_connector.ts";
@@ -67,6 +68,14 @@ export class HostedSink {
 
   finish(waitMs: number): Promise<void> {
     return this.#connector.call("finish", waitMs, unlimited);
+  }
+
+  draft(written: number): Promise<Draft> {
+    return this.#connector.call("draft", written, unlimited);
+  }
+
+  swap(drafts: readonly Draft[]): Promise<boolean> {
+    return this.#connector.call("swap", drafts, unlimited);
   }
 
   close(): Promise<void> {

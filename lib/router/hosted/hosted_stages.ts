@@ -27,6 +27,7 @@ import { usefulBytes, usefulRecords } from "./useful_bytes.ts";
 interface Called {
   readonly work: HostedSink | HostedFunction;
   readonly pipelineId: string;
+  readonly stageId: string;
   worksBetweenWrites?: boolean;
   openCalls: number;
   cancelStop?: () => void;
@@ -84,6 +85,13 @@ export class HostedStages {
     for (const { work, worksBetweenWrites } of this.#called.values()) {
       if (worksBetweenWrites) await (work as HostedSink).finish(waitMs);
     }
+  }
+
+  /** For a router with one pipeline. Undefined until the sink has got a record. */
+  sink(stageId: string): HostedSink | undefined {
+    const { work } =
+      this.#called.values().find((each) => each.stageId === stageId) ?? {};
+    return work instanceof HostedSink ? work : undefined;
   }
 
   remove(pipelineId: string): void {
@@ -158,7 +166,7 @@ export class HostedStages {
     const work = hosted.kind === "function"
       ? new HostedFunction(selector.serviceName, hosted, this.#host)
       : new HostedSink({ ...hosted, pipelineId, stageId }, this.#host);
-    const called = { work, pipelineId, openCalls: 0 };
+    const called = { work, pipelineId, stageId, openCalls: 0 };
     this.#called.set(key, called);
     return called;
   }

@@ -77,17 +77,18 @@ export class RemoteDriver implements Tenant {
   constructor(
     stage: ConnectorStage,
     secrets: Secrets,
-    { nodeId, grants, cursors, gaps, memoryOf, workers, values }: ConnectorHost,
+    host: ConnectorHost,
     group: string,
     onCrash: (error: ConveyorError, crash: Crash) => void,
   ) {
+    const { nodeId, grants, cursors, gaps, memoryOf, workers, values } = host;
     const name = hostedName(stage.pipelineId, stage.stageId);
     const hide = secretHider(secrets);
     const { explanations } = connectorNamed(stage.name) ?? {};
     this.#explain = (message) => explained(hide(message), explanations);
     this.secrets = secrets;
     try {
-      requireGrants(stage, secrets, grants);
+      requireAllowed(stage, secrets, host);
     } catch (error) {
       throw this.#hidden(error);
     }
@@ -236,14 +237,20 @@ function hiddenReport(text: string, hide: (text: string) => string): string {
   );
 }
 
-function requireGrants(
+function requireAllowed(
   stage: ConnectorStage,
   secrets: Secrets,
-  grants: Grants,
+  { grants, local }: ConnectorHost,
 ): void {
   const options = resolvedOptions(stage, secrets);
-  const { hosts = [], paths = [] } =
-    specOf(stage)!.facts(options, stage).uses ?? {};
+  const { uses, table } = specOf(stage)!.facts(options, stage);
+  if (table?.isReplaced && local?.reads !== stage.pipelineId) {
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      '"replace" needs the end of the input, which only "conveyor once" has. Run the pipeline with that command, or use on_conflict: update',
+    );
+  }
+  const { hosts = [], paths = [] } = uses ?? {};
   for (const host of hosts) grants.requireHost(host);
   for (const path of paths) grants.requirePath(path);
 }

@@ -269,6 +269,9 @@ function sourceFacts(options: FileSourceOptions): Facts {
         { wayOut, isCertain: follow },
     },
     gives: format === "text" ? "text" : "data",
+    readsPart: options.start === "end"
+      ? 'skips the lines that exist. Remove "start"'
+      : when_done && 'removes the files that it has read. Remove "when_done"',
     readsFiles: true,
     removesFilesBy: when_done && "when_done",
     loadRowReader: hasEvents(options)

@@ -278,6 +278,8 @@ export const kafkaSource: Spec<SourceOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options) => ({
     uses: uses(options),
+    readsPart: options.group &&
+      'goes on at the offsets of its consumer group. Remove "group"',
     reads: {
       servers: options.brokers.map(serverAt),
       loopWith: ({ name }) => loopWith(options, name),

@@ -21,6 +21,11 @@ import {
 import { loopBy, serverOf } from "../../place.ts";
 import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
+import {
+  replaceConflict,
+  replaceFacts,
+  replaceField,
+} from "../../sql/replace/options.ts";
 import { postgresBatchBytes, postgresBatchRecords } from "./limits.ts";
 import { hasParts, hasWildcard, matcherOf } from "./table_patterns.ts";
 
@@ -61,9 +66,10 @@ const sinkOptions = group(
     ),
     ...mirrorFields,
     ...rowFields,
+    replace: replaceField,
   },
   (options) =>
-    tableConflict(options) ??
+    tableConflict(options) ?? replaceConflict(options) ??
       (options.mirror && !/^$|^[^.]+\..|\$\{/s.test(options.table)
         ? 'has a "table" without a schema: a mirror needs a template such as "copy.{{table}}"'
         : undefined),
@@ -149,6 +155,7 @@ export const postgresSink: Spec<SinkOptions> = {
     const { url, table, mirror } = options;
     return {
       ...tableFacts(options, `the table "${table.replace(/^public\./, "")}"`),
+      ...replaceFacts(options, url),
       uses: uses(options),
       ...!mirror && {
         batch: {
@@ -177,6 +184,7 @@ export const postgresSource: Spec<SourceOptions> = {
         readsTable(options, name) && loopBy("table", name, false),
     },
     gives: "data",
+    readsPart: 'reads changes, and not all rows. Give it a "query"',
     feedsMirror: options.existing_rows,
     cannotGoBack: options.existing_rows
       ? undefined

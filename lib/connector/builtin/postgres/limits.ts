@@ -89,3 +89,6 @@ export const postgresThreadSleepMs = 2;
 export const inspectionPageRows = 5_000;
 /** Time that `verify` waits for the lock of a table. Then it fails. */
 export const inspectionLockMs = 60_000;
+/** Time for which a run with `replace` may be silent, and the pause between its signs of life. Then the server frees its lock, and the run fails. */
+export const draftLockIdleMs = 60_000;
+export const draftLockBeatMs = 2_000;

@@ -46,30 +46,30 @@ import { rightsWarnings } from "./rights.ts";
 import { type PostgresColumn, type Rows, versionSql } from "./table.ts";
 
 export const driver: SinkDriver<SinkOptions> = {
-  check,
+  check: (options, stage) =>
+    withDatabase(options, (sql) => checkTable(sql, options, stage)),
   open: async (options, stage) => {
     await withDatabase(options, (sql) => keeperOf(sql, options, stage).check());
     const warnings = new FieldWarnings(stage);
     return sessionWriter(
       serverOf(options),
-      () => new TableSession(options, stage, warnings),
+      () => new TableSession(connect(options), options, stage, warnings),
       Code.DeadlineExceeded,
     );
   },
 };
 
-async function check(
+export async function checkTable(
+  sql: Sql,
   options: SinkOptions,
   stage: StageContext,
 ): Promise<readonly string[]> {
-  return await withDatabase(options, async (sql) => {
-    const table = await keeperOf(sql, options, stage).check();
-    if (!table) return await requireCreate(sql, options).then(() => []);
-    return [
-      ...await rightsWarnings(sql, table),
-      ...keyWarnings(options, table),
-    ];
-  });
+  const table = await keeperOf(sql, options, stage).check();
+  if (!table) return await requireCreate(sql, options).then(() => []);
+  return [
+    ...await rightsWarnings(sql, table),
+    ...keyWarnings(options, table),
+  ];
 }
 
 function keeperOf(
@@ -93,7 +93,7 @@ interface Shortcuts {
   readonly copies?: boolean;
 }
 
-class TableSession implements Session {
+export class TableSession implements Session {
   readonly #options: SinkOptions;
   readonly #warnings: FieldWarnings;
   readonly #sql: Sql;
@@ -108,13 +108,14 @@ class TableSession implements Session {
   #oneRowEach = false;
 
   constructor(
+    sql: Sql,
     options: SinkOptions,
     stage: StageContext,
     warnings: FieldWarnings,
   ) {
     this.#warnings = warnings;
     this.#options = options;
-    this.#sql = connect(options);
+    this.#sql = sql;
     this.#keeper = keeperOf(this.#sql, options, stage);
   }
 

@@ -1,5 +1,5 @@
 /** Defines `sqlite`. */
-import { dirname, normalize } from "node:path";
+import { dirname, normalize, resolve } from "node:path";
 import { mirrorFields } from "../../../mirror/options.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import type { Uses } from "../../facts.ts";
@@ -14,6 +14,11 @@ import {
 } from "../../option.ts";
 import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
+import {
+  replaceConflict,
+  replaceFacts,
+  replaceField,
+} from "../../sql/replace/options.ts";
 import { sqliteBatchBytes, sqliteBatchRecords } from "./limits.ts";
 
 const path = required(
@@ -33,7 +38,8 @@ const sinkOptions = group({
   ),
   ...mirrorFields,
   ...rowFields,
-}, tableConflict);
+  replace: replaceField,
+}, (options) => tableConflict(options) ?? replaceConflict(options));
 
 const lookupOptions = group({ path, query: queryField });
 
@@ -49,6 +55,7 @@ export const sqliteSink: Spec<SinkOptions> = {
       options,
       `the table "${options.table}" of "${normalize(options.path)}"`,
     ),
+    ...replaceFacts(options, resolve(options.path)),
     uses: uses(options),
     batch: { maxRecords: sqliteBatchRecords, maxBytes: sqliteBatchBytes },
   }),

@@ -29,7 +29,7 @@ export const driver: SinkDriver<SinkOptions> = {
     const warnings = new FieldWarnings(stage);
     return sessionWriter(
       labelOf(options.path),
-      () => new TableSession(options, stage, warnings),
+      () => new TableSession(connect(options, stage), options, stage, warnings),
     );
   },
 };
@@ -39,6 +39,19 @@ async function check(
   stage: StageContext,
 ): Promise<readonly string[]> {
   using database = new Database(options.path, stage, "write");
+  return await checkTable(database, options, stage);
+}
+
+/** A connection for a `TableSession`. */
+export function connect(options: SinkOptions, stage: StageContext): Database {
+  return new Database(options.path, stage, options.create ? "create" : "write");
+}
+
+export async function checkTable(
+  database: Database,
+  options: SinkOptions,
+  stage: StageContext,
+): Promise<readonly string[]> {
   const table = await keeperOf(database, options, stage).check()
     .catch((error) => Promise.reject(database.fault(error)));
   return table ? keyWarnings(options, table) : [];
@@ -52,18 +65,18 @@ function keeperOf(
   return new TableKeeper(options, tableStore(database, options), stage);
 }
 
-class TableSession implements Session {
+export class TableSession implements Session {
   readonly #database: Database;
   readonly #keeper: TableKeeper<SqliteColumn>;
   readonly #warnings: FieldWarnings;
 
   constructor(
+    database: Database,
     options: SinkOptions,
     stage: StageContext,
     warnings: FieldWarnings,
   ) {
-    const access = options.create ? "create" : "write";
-    this.#database = new Database(options.path, stage, access);
+    this.#database = database;
     this.#keeper = keeperOf(this.#database, options, stage);
     this.#warnings = warnings;
   }

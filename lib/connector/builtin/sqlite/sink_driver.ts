@@ -1,17 +1,29 @@
-/** The driver of the sink: the writer of one table, for each table that the records name. */
+/** The driver of the sink: the writer of one table, for a draft or for each table that the records name. */
 import type { SinkDriver, StageContext } from "../../contract.ts";
-import { withTargets } from "../../names/target_writer.ts";
-import { Database } from "./database.ts";
+import { type TargetDriver, withTargets } from "../../names/target_writer.ts";
+import { withReplace } from "../../sql/replace/draft_writer.ts";
+import { sharedConnections } from "../../sql/shared_connections.ts";
+import { Database, labelOf } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
-import { driver as oneTable } from "./sink.ts";
+import { drafts } from "./replace/drafts.ts";
+import {
+  checkTable,
+  connect,
+  driver as oneTable,
+  TableSession,
+} from "./sink.ts";
 import { tableNaming } from "./table_names.ts";
 
-export const driver: SinkDriver<SinkOptions> = withTargets(oneTable, {
-  naming: tableNaming,
-  template: ({ table }) => table,
-  optionsFor: (options, table) => ({ ...options, table }),
-  checkServer,
-});
+export const driver: SinkDriver<SinkOptions> = withTargets(
+  withReplace(oneTable, drafts),
+  {
+    naming: tableNaming,
+    template: ({ table }) => table,
+    optionsFor: (options, table) => ({ ...options, table }),
+    checkServer,
+    share,
+  },
+);
 
 async function checkServer(
   options: SinkOptions,
@@ -22,4 +34,22 @@ async function checkServer(
   using database = new Database(options.path, stage, "write");
   return await database.read(() => database.version())
     .catch((error) => Promise.reject(database.fault(error)));
+}
+
+function share(
+  options: SinkOptions,
+  stage: StageContext,
+): TargetDriver<SinkOptions> {
+  return sharedConnections({
+    server: labelOf(options.path),
+    connect() {
+      const database = connect(options, stage);
+      return {
+        check: (own) => checkTable(database, own, stage),
+        session: (own, warnings) =>
+          new TableSession(database, own, stage, warnings),
+        close: () => database.close(),
+      };
+    },
+  });
 }

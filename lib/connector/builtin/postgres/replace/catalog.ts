@@ -1,0 +1,119 @@
+/** Reads what `replace` must know of a table, or of its draft. */
+import type { Reference } from "../../../sql/replace/swap_steps.ts";
+import { type Sql, textParameter } from "../database.ts";
+
+export interface Relation {
+  /** Quoted for SQL. */
+  readonly name: string;
+  /** True for a plain or a partitioned table. */
+  readonly isTable: boolean;
+  readonly mayDelete: boolean;
+  readonly hasRowSecurity: boolean;
+  /** True if a BEFORE INSERT trigger can change a row. */
+  readonly hasTrigger: boolean;
+  /** True if rows can conflict in a way that the unique indexes of the table do not show. */
+  readonly hidesConflicts: boolean;
+  readonly columns: readonly RelationColumn[];
+  /** The unique indexes that are not deferrable. The primary key is first. */
+  readonly indexes: readonly UniqueIndex[];
+  readonly checks: readonly string[];
+  readonly references: readonly Reference[];
+}
+
+export interface RelationColumn {
+  readonly name: string;
+  readonly type: string;
+  /** Quoted for SQL, or `NULL`. */
+  readonly comment: string;
+  readonly isComputed: boolean;
+  /** True if each new row gets another value by default, as from a sequence, and NULL is no value. */
+  readonly isAutomatic: boolean;
+  readonly isAlwaysIdentity: boolean;
+  readonly isInView: boolean;
+}
+
+export interface UniqueIndex {
+  /** The CREATE statement. */
+  readonly sql: string;
+  readonly columns: readonly string[];
+  readonly isPlain: boolean;
+}
+
+/** The names of columns, in the order of an array of their numbers. */
+const namesSql = (table: string, numbers: string): string => `
+  array(select attname from unnest(${numbers}) with ordinality as key (number, place)
+    join pg_attribute on attrelid = ${table} and attnum = number order by place)`;
+
+const relationSql = `
+  with tree as (
+    select to_regclass($1) as oid union select relid from pg_partition_tree(to_regclass($1))),
+  before_insert as (
+    select from pg_trigger where tgrelid in (table tree) and tgtype & 7 = 7)
+  select c.oid::regclass::text as name, relkind in ('r', 'p') as "isTable",
+    has_table_privilege(c.oid, 'delete') as "mayDelete",
+    row_security_active(c.oid) as "hasRowSecurity",
+    exists(table before_insert) as "hasTrigger",
+    exists(table before_insert) or relkind = 'p' or exists(
+      select from pg_index where indrelid = c.oid and indisexclusion) as "hidesConflicts",
+    to_json(array(
+      select json_build_object(
+        'name', attname,
+        'type', format_type(atttypid, atttypmod),
+        'comment', quote_nullable(col_description(c.oid, attnum)),
+        'isComputed', attgenerated <> '',
+        'isAutomatic', attidentity <> '' or attnotnull and exists(
+          select from pg_attrdef, regexp_matches(adbin::text, ':funcid ([0-9]+)', 'g') called, pg_proc p
+          where adrelid = c.oid and adnum = attnum and p.oid = called[1]::oid and provolatile = 'v'),
+        'isAlwaysIdentity', attidentity = 'a',
+        'isInView', exists(
+          select from pg_depend
+          where classid = 'pg_rewrite'::regclass and refobjid = c.oid and refobjsubid = attnum))
+      from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped order by attnum
+    )) as columns,
+    to_json(array(
+      select json_build_object(
+        'sql', pg_get_indexdef(indexrelid),
+        'columns', ${namesSql("c.oid", "indkey[0:indnkeyatts - 1]")},
+        'isPlain', indpred is null and indexprs is null)
+      from pg_index
+      where indrelid = c.oid and indisunique and indisvalid and indimmediate and not indisexclusion
+      order by indisprimary desc, indexrelid
+    )) as indexes,
+    to_json(array(select conname from pg_constraint where conrelid = c.oid and contype = 'c')) as checks,
+    to_json(array(
+      select json_build_object(
+        'table', conrelid::regclass::text,
+        'columns', ${namesSql("conrelid", "conkey")},
+        'targets', ${namesSql("confrelid", "confkey")})
+      from pg_constraint
+      where contype = 'f' and conparentid = 0
+        and confrelid in (table tree union select relid from pg_partition_ancestors(c.oid))
+    )) as references
+  from pg_class c where c.oid = to_regclass($1)`;
+
+/** Undefined if nothing has this name. */
+export async function readRelation(
+  sql: Pick<Sql, "unsafe" | "typed">,
+  name: string,
+): Promise<Relation | undefined> {
+  const parameters = [textParameter(sql, name)];
+  return (await sql.unsafe<Relation[]>(relationSql, parameters))[0];
+}
+
+export interface Location {
+  /** Null if the table is missing, and the search path has no schema. */
+  readonly schema: string | null;
+  readonly name: string;
+  readonly mayCreate: boolean;
+}
+
+/** Where the table is, or will be. All ways to write its name give the same. */
+export async function locate(sql: Sql, table: string): Promise<Location> {
+  const query = `
+    select schema, parts[cardinality(parts)]::name as name,
+      coalesce(has_schema_privilege(schema, 'create'), false) as "mayCreate"
+    from parse_ident($1) as parts, coalesce(
+      (select nspname from pg_class c join pg_namespace n on n.oid = relnamespace where c.oid = to_regclass($1)),
+      parts[cardinality(parts) - 1], current_schema()) as schema`;
+  return (await sql.unsafe<Location[]>(query, [textParameter(sql, table)]))[0]!;
+}

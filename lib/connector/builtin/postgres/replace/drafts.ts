@@ -1,0 +1,272 @@
+/**
+ * The drafts of `replace`. A run keeps one transaction open, which holds an advisory lock and no snapshot,
+ * and makes the swap in it. That keeps other runs out, also behind a pooler. It also proves that the server
+ * has not restarted, which would empty an unlogged draft.
+ */
+import postgres from "postgres";
+import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
+import { pause } from "../../../../base/pause.ts";
+import { answerOf } from "../../../connection/session_writer.ts";
+import type { Draft } from "../../../contract.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import {
+  draftPrefix,
+  type Drafts,
+  lostDraft,
+  newDraftName,
+  type OpenDraft,
+  otherRun,
+} from "../../../sql/replace/draft_writer.ts";
+import { swapRows } from "../../../sql/replace/swap.ts";
+import type { DraftedTable } from "../../../sql/replace/swap_steps.ts";
+import { tableMisfit } from "../../../sql/table.ts";
+import {
+  connect,
+  disconnect,
+  serverFault,
+  serverOf,
+  type Sql,
+  textParameter,
+  withDatabase,
+  wordsOf,
+} from "../database.ts";
+import type { SinkOptions } from "../definition.ts";
+import {
+  draftLockBeatMs,
+  draftLockIdleMs,
+  postgresLockTimeoutMs,
+  postgresSetupTimeoutMs,
+} from "../limits.ts";
+import { locate, readRelation } from "./catalog.ts";
+import { draftedTable, draftStatements } from "./statements.ts";
+
+export const drafts: Drafts<SinkOptions> = {
+  check: (options) => withDatabase(options, (sql) => check(sql, options)),
+  async open(options) {
+    const { schema, name } = await withDatabase(
+      options,
+      (sql) => locate(sql, options.table),
+    );
+    const draft = new PostgresDraft(options, schema!, name);
+    await draft.open().catch(async (error) => {
+      await draft.close();
+      throw serverFault(options, error);
+    });
+    return draft;
+  },
+};
+
+async function check(sql: Sql, options: SinkOptions): Promise<void> {
+  const table = await readRelation(sql, options.table);
+  const { schema, mayCreate } = await locate(sql, options.table);
+  const need = table && !table.isTable
+    ? "a table, and this is a view or a foreign table"
+    : table && !table.mayDelete
+    ? "the DELETE privilege"
+    : table?.hasRowSecurity
+    ? "all rows, and row security hides some from the user"
+    : !mayCreate &&
+      `the CREATE privilege on the schema ${quote(schema)}, for the draft`;
+  if (need) throw tableMisfit(options, `"replace" needs ${need}`);
+}
+
+/** The server's own timeouts would end a long load. `transaction_timeout` is new in version 17. */
+const lockSql = `begin isolation level read committed;
+  set local idle_in_transaction_session_timeout = ${draftLockIdleMs};
+  set local lock_timeout = ${postgresLockTimeoutMs};
+  select set_config(name, '0', true) from pg_settings
+  where name in ('statement_timeout', 'transaction_timeout')`;
+
+/** A scan that joins another one would copy the rows in another order. */
+const swapSql = `savepoint swap;
+  set local row_security = off;
+  set local synchronize_seqscans = off;
+  select set_config('synchronous_commit', 'on', true) where current_setting('synchronous_commit') = 'off'`;
+
+class PostgresDraft implements OpenDraft {
+  readonly name: string;
+  readonly keepsEachRow = true;
+  readonly #options: SinkOptions;
+  readonly #schema: string;
+  readonly #table: string;
+  readonly #bareName: string;
+  readonly #client: Sql;
+  readonly #closing = new AbortController();
+  /** A client that is not reserved could reconnect, and then go on without the lock. */
+  #held!: postgres.ReservedSql;
+  #lost: ConveyorError | undefined;
+  #isSwapping = false;
+  #mayExist = false;
+
+  constructor(options: SinkOptions, schema: string, table: string) {
+    this.#options = options;
+    this.#schema = schema;
+    this.#table = table;
+    this.#bareName = newDraftName(table);
+    this.name = `${identifier(schema)}.${this.#bareName}`;
+    this.#client = connect(options);
+  }
+
+  async open(): Promise<void> {
+    const options = this.#options, schema = identifier(this.#schema);
+    const prefix = draftPrefix(this.#table);
+    await this.#inTime(this.#lock(`${schema}.${prefix}`));
+    void this.#beat();
+    await withDatabase(options, async (sql) => {
+      const left = await sql`
+        select oid::regclass::text as name from pg_class
+        where relnamespace = ${textParameter(sql, schema)}::regnamespace
+          and starts_with(relname, ${textParameter(sql, prefix)})
+          and relkind = 'r' and pg_has_role(relowner, 'usage')`;
+      const table = await readRelation(sql, options.table);
+      this.#mayExist = true;
+      await sql.unsafe([
+        `set local lock_timeout = ${postgresLockTimeoutMs}`,
+        ...left.map(({ name }) => `drop table if exists ${name} cascade`),
+        ...table ? draftStatements(table, schema, this.#bareName) : [],
+      ].join(";")).simple();
+    });
+  }
+
+  requireHeld(): void {
+    if (this.#lost) throw this.#lost;
+  }
+
+  async count(): Promise<number> {
+    this.requireHeld();
+    // The lock of the draft must end, because the swap may run in the transaction of another sink.
+    const [, [found]] = await this.#held.unsafe(
+      `savepoint count; select count(*) from ${this.name}; rollback to count`,
+    ).simple().catch((error) =>
+      Promise.reject(this.#fault(error))
+    ) as never as [unknown, [{ count: string }]];
+    return Number(found.count);
+  }
+
+  readonly swap = async (all: readonly Draft[]): Promise<boolean> => {
+    this.requireHeld();
+    this.#isSwapping = true;
+    const sql = this.#held;
+    try {
+      await sql.unsafe(swapSql).simple();
+      const tables: DraftedTable[] = [];
+      for (const draft of all) tables.push(await this.#lockedTable(draft));
+      await swapRows(
+        tables,
+        (text) => sql.unsafe(text),
+        "overriding system value",
+      );
+      await sql.unsafe(
+        `set constraints all immediate; drop table ${
+          all.map(({ name }) => name)
+        } cascade`,
+      ).simple();
+    } catch (error) {
+      if (!/^(55P03|40P01)$/.test(Object(error).code)) throw this.#fault(error);
+      await sql.unsafe("rollback to swap").simple();
+      return this.#isSwapping = false;
+    }
+    await sql`commit`.catch((error) => {
+      throw error instanceof postgres.PostgresError &&
+          error.severity === "ERROR"
+        ? this.#fault(error)
+        : new ConveyorError(
+          Code.Unknown,
+          `${serverOf(this.#options)} did not confirm the commit: ${
+            wordsOf(error)
+          }`,
+        );
+    });
+    this.#mayExist = false;
+    return true;
+  };
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await disconnect(this.#client);
+    if (!this.#mayExist) return;
+    // If this fails, the next run drops the draft.
+    await withDatabase(
+      this.#options,
+      (sql) => sql.unsafe(`drop table if exists ${this.name} cascade`),
+    ).catch(() => {});
+  }
+
+  async #lock(key: string): Promise<void> {
+    const sql = this.#held = await this.#client.reserve();
+    await sql.unsafe(lockSql).simple();
+    const [found] = await sql`
+      select pg_try_advisory_xact_lock(hashtextextended(${
+      textParameter(sql, key)
+    }, 0)) as held`;
+    if (!found!.held) throw otherRun(this.#options.table);
+  }
+
+  /** The server frees the lock of a machine that has gone silent. A simple query also ends the last snapshot. */
+  async #beat(): Promise<void> {
+    const { signal } = this.#closing;
+    try {
+      while (!signal.aborted) {
+        if (!this.#isSwapping) await this.#held.unsafe("select").simple();
+        await pause(draftLockBeatMs, signal);
+      }
+    } catch (error) {
+      this.#lost = this.#broken(error);
+    }
+  }
+
+  /** Other writers wait from here on, and readers do not. */
+  async #lockedTable(draft: Draft): Promise<DraftedTable> {
+    const sql = this.#held;
+    if (draft.create && !await readRelation(sql, draft.table)) {
+      const [found] = await sql`
+        select to_json(parse_ident(${
+        textParameter(sql, draft.table)
+      })) as parts`;
+      await sql.unsafe(
+        `create table ${
+          found!.parts.map(identifier).join(".")
+        } (like ${draft.name} including all)`,
+      );
+    }
+    const { name } = await this.#relation(draft.table);
+    await sql.unsafe(`lock table ${name} in share row exclusive mode`);
+    return draftedTable(
+      await this.#relation(draft.table),
+      await this.#relation(draft.name),
+      draft,
+    );
+  }
+
+  async #relation(name: string) {
+    const found = await readRelation(this.#held, name);
+    if (found) return found;
+    throw lostDraft(`the table ${quote(name)} is gone`);
+  }
+
+  #fault(error: unknown): ConveyorError {
+    if (error instanceof ConveyorError) return error;
+    if (
+      !(error instanceof postgres.PostgresError) || error.severity !== "ERROR"
+    ) {
+      return this.#broken(error);
+    }
+    // Values, constraints and triggers: the rows are at fault, as with dead letters.
+    return /^(21|22|23|44|P0)/.test(error.code)
+      ? new ConveyorError(
+        Code.Aborted,
+        `PostgreSQL refused the new rows: ${wordsOf(error)}`,
+      )
+      : serverFault(this.#options, error);
+  }
+
+  #broken(error: unknown): ConveyorError {
+    return lostDraft(
+      `the connection to ${serverOf(this.#options)} broke (${wordsOf(error)})`,
+    );
+  }
+
+  #inTime<T>(work: Promise<T>): Promise<T> {
+    return answerOf(serverOf(this.#options), postgresSetupTimeoutMs, work);
+  }
+}

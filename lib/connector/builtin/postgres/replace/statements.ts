@@ -1,0 +1,98 @@
+/** The statements that make a draft of a table, and that give the table the columns of its draft. */
+import type { Draft } from "../../../contract.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import type { DraftedTable } from "../../../sql/replace/swap_steps.ts";
+import type { Relation, RelationColumn, UniqueIndex } from "./catalog.ts";
+
+const indexHead =
+  /^CREATE UNIQUE INDEX (?:"[^"]*"|[^ "])+ ON (?:ONLY )?(?:"[^"]*"|[^ "])+/;
+
+/**
+ * The draft refuses the rows that the table would refuse, so these become dead letters. It has no
+ * triggers and no foreign keys, and takes no number from a sequence. `schema` is quoted for SQL.
+ */
+export function draftStatements(
+  { name, columns, indexes, checks, hasTrigger }: Relation,
+  schema: string,
+  bareName: string,
+): readonly string[] {
+  const draft = `${schema}.${bareName}`;
+  const automatic = columns.filter(({ isAutomatic }) => isAutomatic);
+  // A trigger can still mend a row, so only the table can judge it.
+  const changes = [
+    ...columns.filter((it) => hasTrigger || it.isAutomatic || it.isComputed)
+      .map(({ name }) => `alter ${identifier(name)} drop not null`),
+    ...automatic.map(({ name }) => `alter ${identifier(name)} drop default`),
+    ...(hasTrigger ? checks : [])
+      .map((name) => `drop constraint ${identifier(name)}`),
+  ];
+  // `on_conflict` uses the first key. Records may have no ids.
+  const rank = ({ columns }: UniqueIndex): number =>
+    automatic.some(({ name }) => columns.includes(name)) ? 1 : 0;
+  const inViews = columns.filter(({ isInView }) => isInView)
+    .map(({ name }) => identifier(name));
+  return [
+    `create unlogged table ${draft} (like ${name}
+      including defaults including generated including constraints including comments)`,
+    ...changes.length > 0 ? [`alter table ${draft} ${changes}`] : [],
+    ...indexes.toSorted((a, b) => rank(a) - rank(b)).map(({ sql }, n) =>
+      sql.replace(
+        indexHead,
+        () => `create unique index ${bareName}_key${n || ""} on ${draft}`,
+      )
+    ),
+    // A view fixes the types of its columns. The sink then treats them as it would in the table.
+    ...inViews.length > 0
+      ? [`create view ${draft}_views as select ${inViews} from ${draft}`]
+      : [],
+  ];
+}
+
+export function draftedTable(
+  table: Relation,
+  draft: Relation,
+  { create, skipsConflicts }: Draft,
+): DraftedTable {
+  const namesOf = (
+    { columns }: Relation,
+    test: (column: RelationColumn) => boolean,
+  ) => columns.filter(test).map(({ name }) => name);
+  const columns = namesOf(draft, ({ isComputed }) => !isComputed);
+  return {
+    name: table.name,
+    draft: draft.name,
+    columns,
+    automatic: namesOf(table, ({ isAutomatic }) => isAutomatic)
+      .filter((name) => columns.includes(name)),
+    fixed: namesOf(table, ({ isAlwaysIdentity }) => isAlwaysIdentity),
+    keys: table.indexes.filter(({ isPlain }) => isPlain)
+      .map(({ columns }) => columns),
+    references: table.references,
+    changes: draft.columns.flatMap((column) =>
+      changesOf(table, column, create)
+    ),
+    skipsConflicts: skipsConflicts && table.hidesConflicts,
+  };
+}
+
+/** The sink changes only a column that it has marked with a comment. */
+function changesOf(
+  { name: table, columns }: Relation,
+  { name, type, comment }: RelationColumn,
+  create: boolean,
+): readonly string[] {
+  const before = columns.find((each) => each.name === name);
+  const isOwn = before ? before.comment.startsWith("'Conveyor ") : create;
+  if (!isOwn) return [];
+  const column = identifier(name);
+  const change = !before ? `add ${column} ${type}` : before.type !== type &&
+    `alter ${column} type ${type} using ${
+      type === "jsonb" ? `to_jsonb(${column})` : `${column}::text::${type}`
+    }`;
+  return [
+    ...change ? [`alter table ${table} ${change}`] : [],
+    ...comment !== before?.comment
+      ? [`comment on column ${table}.${column} is ${comment}`]
+      : [],
+  ];
+}

@@ -1,0 +1,70 @@
+/** Finds the tables that a run of `once` replaces, and the reasons why it could replace one by a part. */
+import { StageType, UnavailablePolicy } from "../../proto/messages/router.ts";
+import { type FieldViolation, quote } from "../base/errors.ts";
+import { stagesBehind } from "./edge_checks.ts";
+import type { Plan } from "./plan.ts";
+import type { PlannedStage } from "./reading.ts";
+
+/** The sinks with `replace`. */
+export function replacingSinks({ stages }: Plan): readonly PlannedStage[] {
+  return stages.filter(({ facts }) => facts.table?.isReplaced);
+}
+
+export function replaceFaults(plan: Plan): readonly FieldViolation[] {
+  return replacingSinks(plan).flatMap((sink) => {
+    const reason = twinReason(plan, sink) ?? partReason(plan, sink);
+    return reason ? [faultAt(sink, `but ${reason}`)] : [];
+  });
+}
+
+function twinReason({ stages }: Plan, sink: PlannedStage): string | undefined {
+  const { database, name } = sink.facts.table!;
+  const twin = stages.find(({ id, facts: { table } }) =>
+    id !== sink.id && table?.database === database && table.name === name
+  );
+  return twin &&
+    `stage ${
+      quote(twin.id)
+    } writes the same table. Lead the edges of both to one sink`;
+}
+
+function partReason(plan: Plan, sink: PlannedStage): string | undefined {
+  for (const { id, config, facts } of plan.stages) {
+    const words = config.onUnavailable === UnavailablePolicy.Drop
+      ? "can lose records. Remove on_unavailable: drop"
+      : facts.readsPart;
+    if (words && stagesBehind(plan, [id]).includes(sink)) {
+      return `stage ${quote(id)} ${words}`;
+    }
+  }
+}
+
+/** For a run with `--replay`. */
+export function replayFaults(plan: Plan): readonly FieldViolation[] {
+  return replacingSinks(plan).map((sink) =>
+    faultAt(
+      sink,
+      "so a replay would leave only the replayed rows. Correct the input or the pipeline, and run it without --replay",
+    )
+  );
+}
+
+/** For a run with `--data-dir`. A pipeline that only replaces tables needs no state, and ignores the flag. */
+export function cursorFaults(plan: Plan): readonly FieldViolation[] {
+  const other = plan.stages.find(({ config, facts }) =>
+    config.stageType === StageType.Sink && !facts.table?.isReplaced
+  );
+  return other === undefined ? [] : replacingSinks(plan).map((sink) =>
+    faultAt(
+      sink,
+      `so it needs all input, but with --data-dir stage ${
+        quote(other.id)
+      } must get only new records. Give each a pipeline of its own`,
+    )
+  );
+}
+
+function faultAt({ id, index }: PlannedStage, words: string): FieldViolation {
+  const description = `(${quote(id)}) has "replace", ${words}`;
+  return { field: `stages[${index}]`, description };
+}

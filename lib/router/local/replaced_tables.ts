@@ -1,0 +1,96 @@
+/** Ends a run of `once` whose sinks have `replace`: their tables get the rows of their drafts. */
+import { systemClock } from "../../base/clock.ts";
+import { Code, ConveyorError, hasCode, quote } from "../../base/errors.ts";
+import { pause } from "../../base/pause.ts";
+import type { Draft } from "../../connector/contract.ts";
+import type { Plan } from "../../plan/plan.ts";
+import { replacingSinks } from "../../plan/replace_checks.ts";
+import type { HostedSink } from "../hosted/hosted_sink.ts";
+import { lastingTroubleMs } from "../limits.ts";
+import type { StartedRecords } from "../start_records.ts";
+import { interrupted, type OnceOptions } from "./once_run.ts";
+
+export interface ReplacedTable {
+  readonly stage: string;
+  readonly table: string;
+  /** With `unknown`, the server did not confirm the commit. The table has all old or all new rows. */
+  outcome: "failed" | "no input" | "replaced" | "unknown";
+  /** The new rows. */
+  rows: number;
+}
+
+interface Swap {
+  readonly result: ReplacedTable;
+  readonly database: string;
+  readonly sink: HostedSink;
+  readonly draft: Draft;
+}
+
+export class ReplacedTables {
+  /** One for each sink with `replace`. */
+  readonly results: readonly ReplacedTable[];
+  readonly #plan: Plan;
+
+  constructor(plan: Plan) {
+    this.#plan = plan;
+    this.results = replacingSinks(plan).map(({ id, facts }) => ({
+      stage: id,
+      table: facts.table!.name,
+      outcome: "failed",
+      rows: 0,
+    }));
+  }
+
+  /** For a run that has read all its input, and has lost nothing. The tables of one database change together. */
+  async replace(records: StartedRecords, options: OnceOptions): Promise<void> {
+    const reports = records.flow.report(this.#plan.config.id)?.stages;
+    const swaps: Swap[] = [];
+    for (const [n, { id, facts }] of replacingSinks(this.#plan).entries()) {
+      const written = reports?.get(id)?.processed ?? 0;
+      const result = this.results[n]!, sink = records.sink(id);
+      const draft = written > 0 && await sink!.draft(written);
+      if (!draft || draft.rows === 0) result.outcome = "no input";
+      else {swaps.push({
+          result,
+          database: facts.table!.database,
+          sink: sink!,
+          draft,
+        });}
+    }
+    for (const own of Map.groupBy(swaps, (each) => each.database).values()) {
+      try {
+        await swapWhenFree(own, options);
+      } catch (error) {
+        if (!hasCode(error, Code.Unknown)) throw error;
+        for (const { result } of own) result.outcome = "unknown";
+        throw new ConveyorError(Code.Unavailable, error.message);
+      }
+      for (const { result, draft } of own) {
+        result.outcome = "replaced";
+        result.rows = draft.rows;
+      }
+    }
+  }
+}
+
+/** A signal does not end a swap that has begun, so the report says what the tables have. */
+async function swapWhenFree(
+  swaps: readonly Swap[],
+  { waitMs, signal }: OnceOptions,
+): Promise<void> {
+  const drafts = swaps.map(({ draft }) => draft);
+  const endMs = systemClock.monotonicMs() + waitMs;
+  while (!signal.aborted) {
+    if (await swaps[0]!.sink.swap(drafts)) return;
+    if (systemClock.monotonicMs() >= endMs) {
+      throw new ConveyorError(
+        Code.Unavailable,
+        `Stopped after waiting ${waitMs / 1000} s (--wait) for the lock of ${
+          drafts.map(({ table }) => quote(table)).join(", ")
+        }`,
+      );
+    }
+    await pause(lastingTroubleMs, signal);
+  }
+  throw interrupted();
+}

@@ -1,0 +1,118 @@
+/** Goal: each record reaches the table or the file that it names, and no other. Method: the drivers, with odd values. */
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
+import { driver as fileDriver } from "../../../lib/connector/builtin/file/sink_driver.ts";
+import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
+import { driver as postgresDriver } from "../../../lib/connector/builtin/postgres/sink_driver.ts";
+import { sqliteSink } from "../../../lib/connector/builtin/sqlite/definition.ts";
+import { driver as sqliteDriver } from "../../../lib/connector/builtin/sqlite/sink_driver.ts";
+import { openTargetsMax } from "../../../lib/connector/names/limits.ts";
+import {
+  openSink,
+  optionsOf,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import { inFolder } from "../../fixtures/process/in_folder.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { SqliteFile } from "../sqlite/file.ts";
+
+const recordsTo = (...values: readonly string[]): string[] =>
+  values.map((to, n) => JSON.stringify({ to, n }));
+const odd = ['a"; drop table t_de; --', "other.t", "$1 {{key}}"];
+
+testOrSkip(
+  postgresMissing,
+  "postgres writes each record to its table, over one connection",
+  async () => {
+    await using server = await PostgresServer.start();
+    const { sql, url } = server;
+    const open = (more: object) =>
+      openSink(
+        postgresDriver,
+        optionsOf(postgresSink, { url, table: "t_{{json.to}}", ...more }),
+      );
+    await sql`create table t_DE (n int, "to" text)`;
+    {
+      await using sink = await open({});
+      const [first, missing, second] = await sink.write(
+        recordsTo("DE", "FR", "DE"),
+      );
+      assertEquals([first, second], ["ok", "ok"]);
+      assertMatch(missing!, /"t_fr": it does not exist/);
+    }
+    await assertRejects(
+      () => open({ create: true, on_conflict: "update" }),
+      Error,
+      '"key"',
+    );
+
+    await using sink = await open({ create: true });
+    const values = [
+      ...odd,
+      ...Array.from({ length: openTargetsMax + 5 }, (_, n) => `${n}`),
+    ];
+    for (const _ of [1, 2]) {
+      assertEquals(
+        new Set(await sink.write(recordsTo(...values))),
+        new Set(["ok"]),
+      );
+    }
+    for (const [n, value] of values.entries()) {
+      const rows = await sql.unsafe(
+        `select n::int from public."t_${value.replaceAll('"', '""')}"`,
+      );
+      assertEquals([...rows], [{ n }, { n }]);
+    }
+    assertEquals(await server.count("t_de"), 2);
+    await until(async () =>
+      (await sql`select from pg_stat_activity where application_name = 'conveyor'`)
+        .length === 1
+    );
+  },
+);
+
+Deno.test("sqlite writes each record to its table", async () => {
+  using file = new SqliteFile();
+  const options = { path: file.path, table: "t_{{json.to}}", create: true };
+  await using sink = await openSink(
+    sqliteDriver,
+    optionsOf(sqliteSink, options),
+  );
+  const results = await sink.write(recordsTo("DE", ...odd, "DE", "de"));
+  assertMatch(results.pop()!, /is "DE", found "de"/);
+  assertEquals(new Set(results), new Set(["ok"]));
+  assertEquals(
+    file.values("select name from sqlite_schema").flat(),
+    ["DE", ...odd].map((value) => `t_${value}`),
+  );
+  assertEquals(file.values("select n from t_de"), [[0n], [4n]]);
+});
+
+Deno.test("file writes each record to its file, and never leaves the granted folder", () =>
+  inFolder(async (folder) => {
+    const out = `${folder}/out`;
+    Deno.mkdirSync(out);
+    Deno.symlinkSync(folder, `${out}/link`);
+    await using sink = await openSink(
+      fileDriver,
+      optionsOf(fileSink, {
+        path: `${out}/{{json.to}}/all.csv`,
+        columns: ["n"],
+      }),
+      { ...stageOf(), dirs: [out] },
+    );
+    const results = await sink.write(recordsTo("a", "..", "a", "link"));
+    assertMatch(results.pop()!, /connectors may not use/);
+    assertEquals(results, ["ok", "ok", "ok"]);
+    assertEquals(Array.from(Deno.readDirSync(folder), ({ name }) => name), [
+      "out",
+    ]);
+    assertEquals(
+      ["a", "%2E."].map((name) =>
+        Deno.readTextFileSync(`${out}/${name}/all.csv`)
+      ),
+      ["n\n0\n2\n", "n\n1\n"],
+    );
+  }));

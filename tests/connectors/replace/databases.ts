@@ -1,0 +1,130 @@
+/** The two databases whose tables `replace` can replace, behind one interface. */
+import { driver as postgresDriver } from "../../../lib/connector/builtin/postgres/sink_driver.ts";
+import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
+import { sqliteSink } from "../../../lib/connector/builtin/sqlite/definition.ts";
+import { driver as sqliteDriver } from "../../../lib/connector/builtin/sqlite/sink_driver.ts";
+import type { SinkDriver, Writer } from "../../../lib/connector/contract.ts";
+import type { Spec } from "../../../lib/connector/definition.ts";
+import { batchOf } from "../../fixtures/drivers/batches.ts";
+import {
+  bytesOf,
+  optionsOf,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { SqliteFile } from "../sqlite/file.ts";
+
+export interface Database extends AsyncDisposable {
+  readonly connector: "postgres" | "sqlite";
+  /** The options that name the database. */
+  readonly options: object;
+  /** The definition of a column that numbers its rows. */
+  readonly idColumn: string;
+  run(statements: string): Promise<unknown>;
+  /** Each row as its values with spaces between them. */
+  rows(query: string): Promise<string[]>;
+  drafts(): Promise<string[]>;
+  /** Checks the options as `once` does, and opens a sink with `replace`. */
+  open(options: object): Promise<Writer>;
+}
+
+export const databases = [
+  { name: "PostgreSQL", missing: postgresMissing, start: startPostgres },
+  { name: "SQLite", missing: undefined, start: startSqlite },
+] as const;
+
+export async function startPostgres(): Promise<
+  Database & { server: PostgresServer }
+> {
+  const server = await PostgresServer.start(), options = { url: server.url };
+  const rows = async (query: string) =>
+    (await server.sql.unsafe(query).values()).map(rowText);
+  return {
+    server,
+    connector: "postgres",
+    options,
+    idColumn: "id int generated always as identity primary key",
+    run: (statements) => server.sql.unsafe(statements),
+    rows,
+    drafts: () =>
+      rows(
+        "select relname from pg_class where relname ~ '^_conv' and relkind in ('r', 'v')",
+      ),
+    open: (own) => open(postgresSink, postgresDriver, { ...options, ...own }),
+    [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
+  };
+}
+
+export function startSqlite(): Promise<Database> {
+  const file = new SqliteFile(), options = { path: file.path };
+  file.exec("pragma journal_mode = wal");
+  const rows = (query: string) =>
+    Promise.resolve(file.values(query).map(rowText));
+  return Promise.resolve({
+    connector: "sqlite",
+    options,
+    idColumn: "id integer not null primary key autoincrement",
+    run: (statements) => Promise.resolve(file.exec(statements)),
+    rows,
+    drafts: async () => [
+      ...await rows(
+        "select name from sqlite_schema where name glob '_conv*' and type = 'table'",
+      ),
+      ...Array.from(Deno.readDirSync(file.folder), ({ name }) => name)
+        .filter((name) => name.includes("_conv")),
+    ],
+    open: (own) => open(sqliteSink, sqliteDriver, { ...options, ...own }),
+    [Symbol.asyncDispose]: () => Promise.resolve(file[Symbol.dispose]()),
+  });
+}
+
+function rowText(values: readonly unknown[]): string {
+  return values.map(String).join(" ");
+}
+
+async function open<T>(
+  spec: Spec<T>,
+  driver: SinkDriver<T>,
+  given: object,
+): Promise<Writer> {
+  const options = optionsOf(spec, { replace: true, ...given });
+  await driver.check!(options, stageOf());
+  return await driver.open(options, stageOf());
+}
+
+/** Returns the errors of the records that the sink refuses. */
+export async function write(
+  writer: Writer,
+  records: readonly object[],
+): Promise<string[]> {
+  const failures = await writer.write(
+    batchOf(
+      records.map((each) => ({ payload: bytesOf(JSON.stringify(each)) })),
+    ),
+    {
+      timeoutMs: 60_000,
+      deadlineMs: performance.now() + 60_000,
+      signal: new AbortController().signal,
+    },
+  );
+  return failures.map(({ error }) => `${error?.message}`);
+}
+
+/** One run: fills the draft of each table, and swaps all. */
+export async function replace(
+  database: Database,
+  tables: Readonly<Record<string, readonly object[]>>,
+  options: object = {},
+): Promise<void> {
+  await using stack = new AsyncDisposableStack();
+  const writers = [], drafts = [];
+  for (const [table, records] of Object.entries(tables)) {
+    const writer = await database.open({ table, ...options });
+    stack.defer(async () => await writer.close!());
+    const [refusal] = await write(writer, records);
+    if (refusal) throw new Error(`A dead letter: ${refusal}`);
+    writers.push(writer);
+    drafts.push(await writer.draft!(records.length));
+  }
+  if (!await writers[0]!.swap!(drafts)) throw new Error("A table is locked");
+}
