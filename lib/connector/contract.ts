@@ -50,10 +50,8 @@ export interface StageContext extends StageName {
 export interface PipelineTypes {
   /** A source with a schema awaits this before it sends the first record of this type. */
   announce(type: DataType): Promise<void>;
-  /** `atSource` joins what all sources have announced. `earlier` joins what this sink has kept for `target`. */
+  /** `atSource` joins what all sources have announced. `earlier` joins what this sink, on routers of d4ace07, has kept for `target`. */
   load(target?: string): Promise<{ atSource: DataType; earlier: DataType }>;
-  /** Adds to `earlier`. Returns false if another router has just given one of the fields another type. */
-  keep(target: string, type: DataType): Promise<boolean>;
 }
 
 /**

@@ -4,13 +4,11 @@
  */
 import type { BatchView } from "../data/batch_view.ts";
 import type { ByteWriter } from "../data/byte_writer.ts";
-import type { DataType } from "../table/data_type.ts";
 import {
   DamagedFile,
   formatOfName,
   type InputFormat,
   inputFormat,
-  type PageCompression,
   readFormats,
   type ReadOptions,
 } from "./format.ts";
@@ -46,28 +44,22 @@ export interface BinaryReader {
 }
 
 export interface BinaryFormat extends BinaryReader {
-  /** Throws InvalidSchema. Only Parquet can infer its schema, and has a choice of the compression. */
-  writer(
-    schema: Schema | undefined,
-    compression?: PageCompression,
-    known?: KnownTypes,
-  ): FileWriter;
-}
-
-/** The start of an inferred schema: the type of the earlier files, and of the records at their source. */
-export interface KnownTypes {
-  readonly earlier?: DataType;
-  readonly atSource?: DataType;
+  /** Throws InvalidSchema. */
+  writer(schema: Schema): FileWriter;
 }
 
 export interface FileWriter {
-  /** Appends record `i` in a form that only `file` reads. Throws InvalidArgument if it does not fit. */
+  /**
+   * Appends record `i` in a form that only `file` reads. Throws InvalidArgument if it does not fit, and
+   * EncodeAgain if the schema has grown for it.
+   */
   readonly row: (batch: BatchView, i: number, out: ByteWriter) => void;
   /** The whole file with these rows. */
   file(rows: readonly Uint8Array[]): Promise<Uint8Array>;
-  /** For an inferred schema: fixes the types of all rows so far, and returns them. Call it before `file`. */
-  inferredType?(): DataType;
 }
+
+/** The rows so far are no longer valid, so the caller must begin the batch again. */
+export class EncodeAgain extends Error {}
 
 /** The file ends too early. If its writer is still at work, a later read finds the rest. */
 export class CutFile extends DamagedFile {}

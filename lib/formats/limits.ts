@@ -71,8 +71,15 @@ export const parquetPagesBytes = 4 * 1024 * 1024;
 /** Bytes of small files, as stored and unpacked, after which a joined file begins the next row group. */
 export const parquetGroupBytes = 16 * 1024 * 1024;
 export const parquetGroupUnpackedBytes = 128 * 1024 * 1024;
-/** Fields of an inferred schema, at all levels. A record with a further field is refused. */
+/** Fields of an inferred schema, at all levels. A further one makes its object a map, and is refused at the top. */
 export const inferredColumnsMax = 2_000;
+/** Levels of an inferred schema. A deeper value is JSON. */
+export const inferredDepthMax = 32;
+/** Names from which objects become a map if they lack most of them: names with digits, and any names. */
+export const mapIdNames = 10;
+export const mapRareNames = 100;
+/** Bytes of the rows of a Parquet file that get a wider schema at a time. */
+export const widenedRowsBytes = 4 * 1024 * 1024;
 /** Parts of a schema that a source describes to the sinks. Further parts are JSON. */
 export const describedPartsMax = 4_000;
 

@@ -120,7 +120,11 @@ export function timeOf(text: unknown, { form, digits }: TimeType): bigint {
 }
 
 /** Undefined for a day that the month does not have. */
-function dayOf(year: number, month: number, day: number): number | undefined {
+export function dayOf(
+  year: number,
+  month: number,
+  day: number,
+): number | undefined {
   const firstOf = (month: number): number =>
     firstOfMarch(month < 3 ? year - 1 : year) + daysBefore((month + 9) % 12);
   const found = firstOf(month) + day - 1;

@@ -147,35 +147,6 @@ export function typeAt(type: DataType, path: readonly string[]): DataType {
   }, type);
 }
 
-/** The paths of the values for which `later` needs another kind of column than `earlier`. */
-export function changedPaths(
-  earlier: DataType,
-  later: DataType,
-  path = "",
-): string[] {
-  if (earlier.kind === "object" && later.kind === "object") {
-    const fields = new Map(later.fields);
-    return earlier.fields.flatMap(([name, type]) =>
-      changedPaths(
-        type,
-        fields.get(name) ?? type,
-        `${path}${path && "."}${name}`,
-      )
-    );
-  }
-  if ("item" in earlier && "item" in later) {
-    return changedPaths(earlier.item, later.item, path);
-  }
-  const isSame = earlier.kind === "number" && later.kind === "number"
-    ? columnOf(earlier) === columnOf(later)
-    : earlier.kind === "null" || isSameType(earlier, later);
-  return isSame ? [] : [path];
-}
-
-function columnOf({ isInteger, isDouble, scale }: Numbers): string {
-  return isInteger ? "long" : isDouble ? "double" : `decimal ${scale}`;
-}
-
 export function isSameType(a: DataType, b: DataType): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }

@@ -32,7 +32,7 @@ import {
   mergeRetryMsMax,
   mergeWaitingFilesMax,
 } from "./limits.ts";
-import type { MergeOptions } from "./merge_option.ts";
+import type { MergeOptions } from "./parquet_options.ts";
 
 /** The folder or the prefix of a sink. A path that a sink has added must never get other records. */
 export interface MergeStore {
@@ -68,6 +68,8 @@ type Plan = readonly [string, ...string[]];
 const extension = ".parquet";
 
 export class FileMerger {
+  /** Is called after each merge. */
+  onMerged: (() => void) | undefined;
   readonly #store: MergeStore;
   readonly #options: MergeOptions;
   readonly #stage: StageContext;
@@ -128,9 +130,15 @@ export class FileMerger {
     if (isFull) this.#end(prefix);
   }
 
+  /** Merges the files that have collected, so that they can be rewritten afterwards. */
+  flush(): Promise<void> {
+    for (const prefix of this.#open.keys()) this.#end(prefix);
+    return this.#work;
+  }
+
   /** Merges the rest, however long that takes. Rejects if the store is away for `waitMs`, or refuses again and again. */
   finish(waitMs: number): Promise<void> {
-    for (const prefix of this.#open.keys()) this.#end(prefix);
+    void this.flush();
     return new Promise((resolve, reject) => {
       const giveUp = (cause: unknown) => reject(unfinished(this.#stage, cause));
       this.#finishing = { waitMs: Math.min(waitMs, timeoutMsMax), giveUp };
@@ -140,7 +148,7 @@ export class FileMerger {
 
   /** Merges the rest, as far as the time allows. */
   async close(): Promise<void> {
-    for (const prefix of this.#open.keys()) this.#end(prefix);
+    void this.flush();
     this.#closing.abort();
     const cancel = this.#scheduler.after(
       mergeCloseMs,
@@ -192,6 +200,7 @@ export class FileMerger {
         return;
       } catch (error) {
         if (error === this.#timeUp.signal.reason) return;
+        if (error instanceof Rewritten) return;
         this.#stage.log.warn("Merge of files failed", {
           error: messageOf(error),
         });
@@ -240,12 +249,13 @@ export class FileMerger {
       }
       throw error;
     }
+    this.onMerged?.();
     await store.remove(paths);
     await store.remove([this.#planPath]);
   }
 
   async *#files(
-    { checksums, largestBytes }: Group,
+    { checksums, largestBytes, schema }: Group,
   ): AsyncGenerator<Uint8Array> {
     const paths = [...checksums.keys()];
     const fitting = Math.floor(mergeReadBytesMax / largestBytes) || 1;
@@ -255,6 +265,7 @@ export class FileMerger {
       yield* await Promise.all(next.map(async (path) => {
         const file = await this.#store.read(path);
         if (file && crc32(file) === checksums.get(path)) return file;
+        if (file && hasOtherSchema(file, schema)) throw new Rewritten();
         throw new Error(`another program has changed or deleted "${path}"`);
       }));
     }
@@ -271,6 +282,17 @@ export class FileMerger {
       if (await store.has(large)) await store.remove(small);
     }
     await store.remove([this.#planPath]);
+  }
+}
+
+/** Another router has given a small file a wider schema. The files of its group stay small. */
+class Rewritten extends Error {}
+
+function hasOtherSchema(file: Uint8Array, schema: string): boolean {
+  try {
+    return digest([schemaBytes(file)]) !== schema;
+  } catch {
+    return false;
   }
 }
 

@@ -22,6 +22,19 @@ export const mergeRetryMsMax = 30_000;
 export const mergeLastRetryMsMax = 4_000;
 /** Time for the last merges of a sink that closes. It leaves time to delete before the router stops waiting. */
 export const mergeCloseMs = 1_200;
+/** Parquet files of a folder that a sink lists. With more, it rewrites none of them, and warns. */
+export const listedFilesMax = 10_000;
+/** The same with `rewrite: true`. */
+export const rewrittenFilesMax = 500_000;
+/** Bytes of the files that need a wider schema. With more, only `rewrite: true` rewrites them. */
+export const rewrittenBytesMax = 1024 * 1024 * 1024;
+/** Files whose footers a sink reads at its start. It reads the others only if these differ. */
+export const sampledFilesMax = 32;
+/** Footers that are read at the same time. */
+export const footersAtOnce = 8;
+/** The pause before a sink rewrites or joins files. It is also this many times as long as that work last took. */
+export const upkeepPauseMs = 1_000;
+export const upkeepPauseFactor = 9;
 /** Bytes of the name of a partition's folder, as disks allow it. A record with a longer one is refused. */
 export const partitionNameBytesMax = 255;
 /** Links that are followed in one path. With more, the system refuses the path too. */

@@ -1,13 +1,27 @@
 /** Folders as Hive names them, such as `country=DE/date=2026-01-31/`, from the parts of a record. */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
+import { isNullCell } from "../../data/cell_marks.ts";
 import { fieldNamed } from "../../data/field.ts";
-import { recordValue } from "../names/record_values.ts";
+import { type DataType, typeAt } from "../../table/data_type.ts";
+import { type RecordValue, recordValue } from "../names/record_values.ts";
 import { list, optional, parsed } from "../option.ts";
 import { partitionNameBytesMax } from "./limits.ts";
 
-/** The name of one folder for record `i`. Throws InvalidArgument. */
-type Partition = (batch: BatchView, i: number) => string;
+export interface Partition {
+  /** Its entry in `partition_by`. */
+  readonly text: string;
+  /** The text before the `=` of its folders. */
+  readonly name: string;
+  /** True if the folders have the name and the values of a field at the top of the payload. */
+  readonly isField: boolean;
+  /** True if a record can lack its value. */
+  readonly canLack: boolean;
+  /** Throws InvalidArgument. */
+  readonly read: RecordValue;
+  /** The type of its values, for rows of this type. */
+  typeIn(row: DataType): DataType;
+}
 
 export const partitionField = optional(
   list(parsed(
@@ -19,15 +33,42 @@ export const partitionField = optional(
   { since: 3 },
 );
 
-/** The folders of a record, with a slash after each. */
+/** The folders of a record, with a slash after each. With `hasNulls`, an empty cell can be a missing value. */
 export function foldersOf(
   partitions: readonly Partition[],
   batch: BatchView,
   i: number,
+  hasNulls = false,
 ): string {
   let path = "";
-  for (const partition of partitions) path += `${partition(batch, i)}/`;
+  for (const { text, name, read } of partitions) {
+    const value = read(batch, i);
+    const isMissing = value === undefined || value === "" && hasNulls &&
+        isNullCell(batch, i, /json\.([^)]*)/.exec(text)?.[1] ?? "");
+    const folder = `${name}=${isMissing ? missing : escaped(value)}`;
+    if (folder.length > partitionNameBytesMax) {
+      throw new ConveyorError(
+        Code.InvalidArgument,
+        `The folder for "${text}" must have at most ${partitionNameBytesMax} bytes, found ${
+          quote(folder)
+        }`,
+      );
+    }
+    path += `${folder}/`;
+  }
   return path;
+}
+
+const missing = "__HIVE_DEFAULT_PARTITION__";
+
+/** The partition with a name that leaves room for a column of its usual name. */
+export function renamed(partition: Partition): Partition {
+  return { ...partition, name: `by_${partition.name}`, isField: false };
+}
+
+export function isFolderOf(partition: Partition, folder: string): boolean {
+  return [partition, renamed(partition)]
+    .some(({ name }) => folder.startsWith(`${name}=`));
 }
 
 function partitionOf(text: string): Partition | undefined {
@@ -35,22 +76,24 @@ function partitionOf(text: string): Partition | undefined {
     /^(?:(\w+)=)?(?:(date|hour)(?:\((.+)\))?|(.+))$/.exec(text) ?? [];
   const part = plain ?? inner;
   const name = given ?? unit ?? escaped(part?.split(".").at(-1) ?? "");
-  if (plain !== undefined && !fieldNamed(plain)) return undefined;
+  const field = plain === undefined ? undefined : fieldNamed(plain);
+  if (plain !== undefined && !field) return undefined;
   const read = recordValue(
     plain ?? (inner === undefined ? `${unit}` : `${unit}(${inner})`),
   );
-  return read && ((batch, i) => {
-    const value = read(batch, i);
-    if (value === undefined) return `${name}=__HIVE_DEFAULT_PARTITION__`;
-    const folder = `${name}=${escaped(value)}`;
-    if (folder.length <= partitionNameBytesMax) return folder;
-    throw new ConveyorError(
-      Code.InvalidArgument,
-      `The folder for "${part}" must have at most ${partitionNameBytesMax} bytes, found ${
-        quote(folder)
-      }`,
-    );
-  });
+  const path = field?.jsonPath;
+  return read && {
+    text,
+    name,
+    isField: path?.length === 1 && path[0] === name,
+    canLack: part !== undefined,
+    read,
+    typeIn(row) {
+      if (unit === "date") return { kind: "time", form: "date", digits: 0 };
+      if (unit === "hour") return { kind: "int" };
+      return path ? typeAt(row, path) : { kind: "string" };
+    },
+  };
 }
 
 function escaped(text: string): string {

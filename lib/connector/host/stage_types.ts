@@ -15,7 +15,7 @@ import { sourceTypeBytesMax } from "./limits.ts";
 
 export interface StoredType {
   readonly stageId: string;
-  /** The place that a sink writes to. A source has none. */
+  /** The place that a Parquet sink of d4ace07 writes to. A source has none. */
   readonly target?: string | undefined;
   /** Has only basic types, because routers of all versions read it. */
   readonly type: DataType;
@@ -36,7 +36,7 @@ export class StageTypes implements PipelineTypes {
   /** What the cluster certainly has of this source. */
   #announced = unknownType;
   #hasWarned = false;
-  /** The partitions of a source, and the lanes of a sink, share one entry. So their changes take turns. */
+  /** The partitions of a source share one entry. So their changes take turns. */
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(stageId: string, log: Log, memory: StageMemory) {
@@ -77,17 +77,6 @@ export class StageTypes implements PipelineTypes {
           unknownType,
         ),
     };
-  }
-
-  keep(target: string, type: DataType): Promise<boolean> {
-    return this.#inTurn(async () => {
-      const { earlier } = await this.load(target);
-      const grown = joinedOrNone(earlier, type);
-      if (!grown || isSameType(grown, earlier)) return grown !== undefined;
-      await this.#save({ target, type: grown });
-      const after = await this.load(target);
-      return joinedOrNone(after.earlier, type) !== undefined;
-    });
   }
 
   async #entries(): Promise<readonly StoredType[]> {
@@ -137,13 +126,4 @@ function joinedEntries(
       unknownType,
     );
   return { type: all("type"), exact: all("exact") };
-}
-
-function joinedOrNone(a: DataType, b: DataType): DataType | undefined {
-  let agree = true;
-  const both = joined(a, b, (first) => {
-    agree = false;
-    return first;
-  });
-  return agree ? both : undefined;
 }

@@ -64,14 +64,20 @@ export class OpenTargets {
   #added(name: string): Target {
     for (const [other, { calls }] of this.#targets) {
       if (this.#targets.size < openTargetsMax) break;
-      if (calls === 0) this.#letGo(other);
+      if (calls === 0) this.#letGo(other, true);
     }
     return { writer: this.#closing.then(() => this.#open(name)), calls: 0 };
   }
 
-  #letGo(name: string): void {
-    const closed = this.#targets.get(name)?.writer
-      .then((writer) => writer.close?.()).catch(() => {});
+  /** A writer has little time to close, so an idle writer first finishes its work. */
+  #letGo(name: string, isIdle = false): void {
+    const closed = this.#targets.get(name)?.writer.then(async (writer) => {
+      try {
+        if (isIdle) await writer.finish?.(0);
+      } finally {
+        await writer.close?.();
+      }
+    }).catch(() => {});
     this.#targets.delete(name);
     this.#closing = this.#closing.then(() => closed);
   }

@@ -3,6 +3,7 @@ import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import { spareBatchBytesMax } from "../../data/limits.ts";
+import { EncodeAgain } from "../../formats/binary_format.ts";
 import type { Failure } from "../contract.ts";
 
 /** Appends record `i` to `out`. Throws if the record does not fit the format. */
@@ -41,6 +42,15 @@ export async function writeEncoded(
       indexes.push(i);
       ends.push(out.length);
     } catch (error) {
+      if (error instanceof EncodeAgain) {
+        out.length =
+          indexes.length =
+          ends.length =
+          refusals.length =
+            0;
+        i = -1;
+        continue;
+      }
       out.length = ends.at(-1) ?? 0;
       refusals.push(failureAt(i, encodingFault(error)));
     }

@@ -238,8 +238,7 @@ function reasonOf(error: unknown): string {
     : messageOf(error);
 }
 
-function writer(schema: Schema | undefined): FileWriter {
-  if (!schema) throw new InvalidSchema("Avro needs a schema");
+function writer(schema: Schema): FileWriter {
   const type = avroType(schema), head = new ByteWriter().raw(magic).byte(4);
   for (const text of ["avro.schema", schema.text, "avro.codec", "deflate"]) {
     head.varint(2 * Buffer.byteLength(text)).text(text);

@@ -44,6 +44,7 @@ export const Converted = {
   TimestampMicros: 10,
   Uint8: 11,
   Uint64: 14,
+  Int8: 15,
   Json: 19,
 } as const;
 
@@ -72,3 +73,6 @@ export const codecNames: readonly string[] = [
 ];
 
 export const magic: Uint8Array = new TextEncoder().encode("PAR1");
+
+/** A file that this writer has made says so in its footer. */
+export const writerName = "conveyor version 1 (build 0)";

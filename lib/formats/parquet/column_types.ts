@@ -1,10 +1,6 @@
 /** The schema of the rows that are written to Parquet, and how an Avro schema maps to it. */
 import { basicType } from "../../table/basic_type.ts";
-import {
-  type DataType,
-  type Numbers,
-  unknownType,
-} from "../../table/data_type.ts";
+import type { DataType } from "../../table/data_type.ts";
 import { columnDigitsMax } from "../../table/limits.ts";
 import { avroLeafType } from "../avro/data_type.ts";
 import type { AvroType } from "../avro/schema.ts";
@@ -12,27 +8,19 @@ import { parquetColumnsMax, valueDepthMax } from "../limits.ts";
 import { InvalidSchema } from "../misfit.ts";
 import { jsonType, leafOf, type LeafType, nullType } from "./leaf_types.ts";
 
-/** The type of a value. In an inferred schema, "null" can become any kind, and an object gets more fields. */
+/** The type of a value. */
 export class ValueType {
-  kind: "null" | "leaf" | "number" | "object" | "list" | "map" = "null";
+  kind: "leaf" | "object" | "list" | "map" = "leaf";
   isNullable = true;
   leaf: LeafType = nullType;
   item: ValueType | undefined;
   readonly fields: Field[] = [];
   readonly indexes = new Map<string, number>();
-  /** For "number": what all values so far have in common. */
-  numbers: Numbers = { digits: 0, scale: 0, isInteger: true, isDouble: true };
-  /** For an inferred schema: the type of this value at the source. */
-  readonly atSource: DataType;
 
-  constructor(atSource = unknownType) {
-    this.atSource = atSource;
-  }
-
-  add(name: string, type: ValueType, unset?: unknown): number {
+  add(name: string, type: ValueType, unset?: unknown): void {
     const json = new TextEncoder().encode(JSON.stringify(name).slice(1, -1));
     this.indexes.set(name, this.fields.length);
-    return this.fields.push({ name, json, type, unset, seenIn: 0 }) - 1;
+    this.fields.push({ name, json, type, unset, seenIn: 0 });
   }
 }
 
@@ -45,6 +33,26 @@ export interface Field {
   readonly unset: unknown;
   /** The number of the last object that had this field. */
   seenIn: number;
+}
+
+/** `column` must be a result of `columnFor`. */
+export function valueTypeOf(column: DataType): ValueType {
+  const type = new ValueType();
+  if (column.kind === "object") {
+    type.kind = "object";
+    for (const [name, each] of column.fields) type.add(name, valueTypeOf(each));
+  } else if ("item" in column) {
+    type.kind = column.kind;
+    type.item = valueTypeOf(column.item);
+  } else type.leaf = leafOf(column)!;
+  return type;
+}
+
+export function dataTypeOf({ kind, leaf, item, fields }: ValueType): DataType {
+  if (kind === "leaf") return leaf.type;
+  return kind === "object"
+    ? { kind, fields: fields.map(({ name, type }) => [name, dataTypeOf(type)]) }
+    : { kind, item: dataTypeOf(item!) };
 }
 
 /** A union of several types, and a record inside itself, become columns of JSON. Throws InvalidSchema. */
@@ -83,7 +91,6 @@ export function rowType(row: AvroType): ValueType {
           `it has more than ${parquetColumnsMax} columns`,
         );
       }
-      type.kind = "leaf";
       type.leaf = other ? jsonType : own ? leafType(own) : nullType;
     }
     return type;

@@ -78,12 +78,13 @@ export class ColumnWriter {
 
   /** `page` is a buffer for the work. */
   endPage(page: ByteWriter): void {
-    const { physical } = this.#plan.type, { written } = this.values;
+    const { physical, type } = this.#plan.type, { written } = this.values;
     page.length = 0;
     this.#repetitions?.moveTo(page);
     this.#definitions.moveTo(page);
     page.raw(physical === Physical.Boolean ? packedBits(written) : written);
-    if (physical === Physical.Int32 || physical === Physical.Int64) {
+    const isCount = physical === Physical.Int32 || physical === Physical.Int64;
+    if (isCount && type.kind !== "uint" && type.kind !== "ulong") {
       this.#widenRange(4 * physical);
     }
     const packed = packers[this.#compression](page.written);

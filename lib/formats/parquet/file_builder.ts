@@ -1,30 +1,37 @@
 /** Makes a Parquet file of one row group from the rows of a RowEncoder. All its columns can have nulls. */
-import { textIn } from "../../../proto/text_cache.ts";
 import { nextTurn } from "../../base/pause.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import type { PageCompression } from "../format.ts";
 import { parquetPageRows, parquetPagesBytes } from "../limits.ts";
-import { Converted, Logical, magic, Physical, Repetition } from "./codes.ts";
+import {
+  Converted,
+  Logical,
+  magic,
+  Physical,
+  Repetition,
+  writerName,
+} from "./codes.ts";
 import { ValueType } from "./column_types.ts";
 import { ColumnWriter } from "./column_writer.ts";
-import {
-  doubleType,
-  jsonType,
-  type LeafType,
-  longType,
-  numberType,
-  stringType,
-} from "./leaf_types.ts";
+import { jsonType, type LeafType, stringType } from "./leaf_types.ts";
 import { Tag } from "./row_encoder.ts";
 import { type Fields, writeStruct } from "./thrift.ts";
 
-/** Takes the schema as it is at the call. */
+/** What all files of a folder have in common, besides their columns. */
+export interface FileStyle {
+  readonly compression: PageCompression;
+  /** The fields that are no columns, because the names of folders have their values. */
+  readonly omitted?: readonly string[];
+  /** The keys and values of the footer. */
+  readonly notes?: Readonly<Record<string, string>> | undefined;
+}
+
 export async function parquetFile(
   type: ValueType,
   rows: readonly Uint8Array[],
-  compression: PageCompression,
+  { compression, omitted = [], notes }: FileStyle,
 ): Promise<Uint8Array> {
-  const splitter = new Splitter(type, compression),
+  const splitter = new Splitter(type, compression, omitted),
     { columns, elements } = splitter;
   const page = new ByteWriter(), file = new ByteWriter().raw(magic);
   for (let n = 0; n < rows.length; await nextTurn()) {
@@ -44,9 +51,14 @@ export async function parquetFile(
     2: elements,
     3: count,
     4: count > 0n ? [group] : [],
-    6: "conveyor version 1 (build 0)",
+    5: notes && noteFields(notes),
+    6: writerName,
     7: columns.map(() => ({ 1: {} })),
   });
+}
+
+export function noteFields(notes: NonNullable<FileStyle["notes"]>): Fields[] {
+  return Object.entries(notes).map(([key, text]) => ({ 1: key, 2: text }));
 }
 
 /** Ends a file, and returns all written bytes. */
@@ -72,10 +84,7 @@ interface Slot {
   seenIn: number;
 }
 
-const keyType = Object.assign(new ValueType(), {
-  kind: "leaf",
-  leaf: stringType,
-});
+const keyType = Object.assign(new ValueType(), { leaf: stringType });
 
 /** Splits rows into columns, as Dremel does it. */
 class Splitter {
@@ -86,12 +95,22 @@ class Splitter {
   #view: DataView = new DataView(new ArrayBuffer(0));
   #objects = 0;
 
-  constructor({ fields }: ValueType, compression: PageCompression) {
+  constructor(
+    { fields }: ValueType,
+    compression: PageCompression,
+    omitted: readonly string[],
+  ) {
     this.#compression = compression;
-    this.elements = [{ 4: "schema", 5: fields.length }];
-    const parts = fields.map(({ name, type }) =>
-      this.#slot(type, [name], 1, 0)
-    );
+    const { length } = fields.filter(({ name }) => !omitted.includes(name));
+    this.elements = [{ 4: "schema", 5: length }];
+    const parts = fields.map(({ name, type }) => {
+      const { columns, elements } = this;
+      const before = [columns.length, elements.length] as const;
+      const slot = this.#slot(type, [name], 1, 0);
+      // The values of an omitted field go to columns that are never written.
+      if (omitted.includes(name)) [columns.length, elements.length] = before;
+      return slot;
+    });
     this.#root = {
       kind: "object",
       defined: 0,
@@ -128,11 +147,7 @@ class Splitter {
       4: path.at(-1),
     };
     // Parquet has no group without fields.
-    const leaf = kind === "number"
-      ? numberType(type.numbers)
-      : kind === "object"
-      ? jsonType
-      : type.leaf;
+    const leaf = kind === "object" ? jsonType : type.leaf;
     const slot = (kind: Slot["kind"], parts: readonly Slot[]): Slot => (
       {
         kind,
@@ -242,24 +257,11 @@ function addValue(
   at: number,
   out: ByteWriter,
 ): number {
-  if (tag === Tag.Double) {
-    const value = view.getFloat64(at, true);
-    out.reserve(8);
-    if (leaf === longType) {
-      out.view.setInt32(out.length, value | 0, true);
-      out.view.setInt32(out.length + 4, Math.floor(value / 2 ** 32), true);
-      out.length += 8;
-    } else if (leaf === doubleType) out.range(view, at, at + 8);
-    else leaf.encode(value, out);
-    return at + 8;
-  }
   if (tag === Tag.Object) {
     out.text("\x02\0\0\0{}");
     return at + 2;
   }
   const end = at + 4 + view.getInt32(at, true);
-  if (tag === Tag.Digits) {
-    leaf.encode(textIn(new Uint8Array(view.buffer), at + 4, end), out);
-  } else out.range(view, leaf.physical === Physical.Bytes ? at : at + 4, end);
+  out.range(view, leaf.physical === Physical.Bytes ? at : at + 4, end);
   return end;
 }

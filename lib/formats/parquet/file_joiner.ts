@@ -3,10 +3,13 @@
  * of several files are copied as they are into one row group. Queries are slow with small row groups.
  */
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
+import type { BinaryInput } from "../binary_format.ts";
 import { ByteReader } from "../byte_reader.ts";
 import { parquetGroupBytes, parquetGroupUnpackedBytes } from "../limits.ts";
 import { magic } from "./codes.ts";
-import { appendFooter } from "./file_builder.ts";
+import { bytesAt } from "./column_reader.ts";
+import { appendFooter, type FileStyle, noteFields } from "./file_builder.ts";
+import { footerOf as footerBytesOf } from "./file_reader.ts";
 import { type Fields, readStruct, writeStruct } from "./thrift.ts";
 
 /** The parts of a footer that depend on the rows. */
@@ -32,9 +35,13 @@ type Column = Fields & {
   };
 };
 
-/** Yields the joined file piece by piece, and holds one row group at a time. Each piece is valid until the next one. */
+/**
+ * Yields the joined file piece by piece, and holds one row group at a time. Each piece is valid until the
+ * next one. `notes` replace the notes of the files.
+ */
 export async function* joinedFile(
   files: AsyncIterable<Uint8Array>,
+  notes?: FileStyle["notes"],
 ): AsyncGenerator<Uint8Array> {
   const groups: Fields[] = [];
   let last: Footer | undefined, count = 0n, position = magic.length;
@@ -57,7 +64,36 @@ export async function* joinedFile(
     if (group.isFull) yield* endGroup();
   }
   if (group.rows > 0n) yield* endGroup();
-  yield appendFooter(new ByteWriter(), { ...last, 3: count, 4: groups });
+  yield appendFooter(new ByteWriter(), {
+    ...last,
+    3: count,
+    4: groups,
+    ...notes && { 5: noteFields(notes) },
+  });
+}
+
+/** Yields each row group of a file of this writer as a file, so that a file of any size can be joined. */
+export async function* groupFiles(
+  input: BinaryInput,
+): AsyncGenerator<Uint8Array> {
+  const footer = readStruct(
+    new ByteReader(await footerBytesOf(input)),
+  ) as Footer;
+  const file = new ByteWriter();
+  for (const group of footer[4]) {
+    const columns = group[1].map(({ 3: column }) => column);
+    const start = columns[0]![9], end = columns.at(-1)![9] + columns.at(-1)![7];
+    const shift = BigInt(magic.length) - start;
+    const chunks = columns.map((each) => ({
+      3: { ...each, 9: each[9] + shift },
+    }));
+    file.length = 0;
+    file.raw(magic).raw(
+      await bytesAt(input, Number(start), Number(end - start)),
+    );
+    yield appendFooter(file, { ...footer, 4: [{ ...group, 1: chunks }] });
+  }
+  file.free();
 }
 
 class RowGroup {

@@ -39,6 +39,7 @@ export async function* read(
   input: BinaryInput,
   out: RowOutput,
   skipped: number,
+  omitsNulls = false,
 ): AsyncGenerator<void> {
   const { schema, groups, groupAt } = await footerOf(input).then(parsed).catch(
     damagedFooter,
@@ -49,6 +50,7 @@ export async function* read(
     if (count > 0 && before + count > skipped) {
       const group = {
         schema,
+        omitsNulls,
         before,
         count,
         done: Math.max(0, skipped - before),
@@ -71,7 +73,7 @@ export async function* read(
   }
 }
 
-async function footerOf(input: BinaryInput): Promise<Uint8Array> {
+export async function footerOf(input: BinaryInput): Promise<Uint8Array> {
   const { size } = input;
   const end = size < 12 ? undefined : await bytesAt(input, size - 8, 8);
   if (!end || !sameBytes(end.subarray(4), magic)) {
@@ -84,7 +86,7 @@ async function footerOf(input: BinaryInput): Promise<Uint8Array> {
   return await bytesAt(input, size - 8 - length, length);
 }
 
-function damagedFooter(error: unknown): never {
+export function damagedFooter(error: unknown): never {
   throw error instanceof Misfit
     ? new DamagedFile(`the Parquet footer ${error.message}`)
     : error;
@@ -149,6 +151,7 @@ async function columnsOf(
 
 interface Group {
   readonly schema: FileSchema;
+  readonly omitsNulls: boolean;
   /** The rows of the earlier groups. */
   readonly before: number;
   readonly count: number;
@@ -161,7 +164,7 @@ async function* rowsOf(
   columns: readonly ColumnReader[],
   out: RowOutput,
 ): AsyncGenerator<void> {
-  const assemble = assembler(group.schema.row, columns);
+  const assemble = assembler(group.schema.row, columns, group.omitsNulls);
   const lists = columns.filter(({ leaf }) => leaf.repeated > 0);
   const readRow = (row: number): void => {
     const { payload } = out, start = payload.length;

@@ -1,15 +1,18 @@
 /** The types of the single values that are written to Parquet. */
 import type { ByteWriter } from "../../data/byte_writer.ts";
-import type { DataType, Numbers, TimeType } from "../../table/data_type.ts";
-import { inferredDigitsMax } from "../../table/limits.ts";
+import {
+  type DataType,
+  type IntegerKind,
+  integers,
+  type TimeType,
+} from "../../table/data_type.ts";
 import { Misfit } from "../misfit.ts";
-import { hasText, timeOf } from "../times.ts";
+import { timeOf } from "../times.ts";
 import {
   booleanOf,
   bytesOf,
   decimalOf,
   floatOf,
-  hexBytes,
   integerOf,
   signedBytes,
   stringOf,
@@ -62,80 +65,29 @@ const bytesType: LeafType = {
   encode: (value, out) => out.raw(bytesOf(value)),
 };
 
-const hexType: LeafType = {
-  type: { kind: "bytes", isHex: true },
-  physical: Physical.Bytes,
-  encode(value, out) {
-    const bytes = typeof value === "string" && hexBytes(value);
-    if (!bytes) throw Misfit.of("must be hex text with \\x", value);
-    out.raw(bytes);
-  },
+const uuidType: LeafType = {
+  type: { kind: "uuid" },
+  physical: Physical.Fixed,
+  element: { 2: 16, 10: { [Logical.Uuid]: {} } },
+  encode: (value, out) =>
+    out.raw(Uint8Array.fromHex(stringOf(value).replaceAll("-", ""))),
 };
-
-export const longType: LeafType = integerType(64);
-export const doubleType: LeafType = floatType(64);
 
 const plainTypes = new Map(
   [
-    ...[booleanType, stringType, jsonType, bytesType],
-    ...[integerType(32), longType, floatType(32), doubleType],
+    ...[nullType, booleanType, stringType, jsonType, bytesType, uuidType],
+    ...(Object.keys(integers) as IntegerKind[]).map(integerType),
+    ...[floatType(32), floatType(64)],
   ].map((leaf) => [leaf.type.kind, leaf]),
 );
 
-/** `type` must be a result of `basicType`. Undefined unless it is the type of a single value. */
+/** `type` must be a result of `columnFor`. Undefined unless it is the type of a single value. */
 export function leafOf(type: DataType): LeafType | undefined {
   if (type.kind === "time") return timeType(type);
+  if (type.kind === "bytes") return { ...bytesType, type };
   return type.kind === "decimal"
     ? decimalLeaf(type.digits + type.scale, type.scale)
     : plainTypes.get(type.kind);
-}
-
-/**
- * As `leafOf`, for a type that the user has not chosen. A function may have changed the field since the
- * source, so the result refuses a value that it would round or read as another kind.
- */
-export function exactLeafOf(type: DataType): LeafType | undefined {
-  if (type.kind === "bytes" && type.isHex) return hexType;
-  const leaf = leafOf(type);
-  const isNumeric = /^(int|long|decimal|float|double)$/.test(type.kind);
-  if (!leaf || !isNumeric && type.kind !== "time") return leaf;
-  return {
-    ...leaf,
-    encode(value, out) {
-      const rule = type.kind === "time"
-        ? timeRule(value, type)
-        : numberRule(value, type);
-      if (rule) throw Misfit.of(rule, value);
-      leaf.encode(value, out);
-    },
-  };
-}
-
-/** The first type that changes no value. */
-export function numberType({ scale, isInteger, isDouble }: Numbers): LeafType {
-  if (isInteger) return longType;
-  return isDouble ? doubleType : decimalLeaf(inferredDigitsMax, scale);
-}
-
-/** A source gives a number only for a time that has no text. */
-function timeRule(value: unknown, time: TimeType): string | undefined {
-  return typeof value === "number" && hasText(value, time)
-    ? "must be a time as a text"
-    : undefined;
-}
-
-function numberRule(value: unknown, { kind }: DataType): string | undefined {
-  if (typeof value === "string") {
-    return /^(NaN|-?Infinity)$/.test(value) ? undefined : "must be a number";
-  }
-  if (kind !== "float" || typeof value !== "number") return undefined;
-  // The text of a float differs from it by less than its last digit.
-  const float = Math.fround(value);
-  const [digits, exponent] = Math.abs(value).toExponential().split("e");
-  const unit = 10 ** (Number(exponent) - Math.max(0, digits!.length - 2));
-  return float === value || Math.abs(value - float) < unit
-    ? undefined
-    : "must have no more digits than a float of 32 bits";
 }
 
 function floatType(bits: 32 | 64): LeafType {
@@ -146,11 +98,20 @@ function floatType(bits: 32 | 64): LeafType {
   };
 }
 
-function integerType(bits: 32 | 64): LeafType {
+function integerType(kind: IntegerKind): LeafType {
+  const { bits, isSigned } = integers[kind]!, stored = bits === 64 ? 64 : 32;
+  const first = isSigned ? Converted.Int8 : Converted.Uint8;
   return {
-    type: { kind: bits === 32 ? "int" : "long" },
-    physical: bits === 32 ? Physical.Int32 : Physical.Int64,
-    encode: (value, out) => writeCount(out, integerOf(value, bits), bits),
+    type: { kind },
+    physical: stored === 32 ? Physical.Int32 : Physical.Int64,
+    ...(!isSigned || bits < 32) && {
+      element: {
+        6: first + Math.log2(bits / 8),
+        10: { [Logical.Integer]: { 1: { byte: bits }, 2: isSigned } },
+      },
+    },
+    encode: (value, out) =>
+      writeCount(out, integerOf(value, stored, !isSigned), stored),
   };
 }
 

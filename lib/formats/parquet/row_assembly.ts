@@ -8,9 +8,11 @@ import type { Shape } from "./file_schema.ts";
 /** Appends the next value. Throws a Misfit, also if `out` grows beyond `outMax`. */
 export type Assemble = (out: ByteWriter, outMax: number) => void;
 
+/** With `omitsNulls`, an object has no members that are null. */
 export function assembler(
   shape: Shape,
   columns: readonly ColumnReader[],
+  omitsNulls = false,
 ): Assemble {
   const own = columns.slice(shape.from, shape.to), first = own[0]!;
   const { defined } = shape;
@@ -40,20 +42,29 @@ export function assembler(
     };
   }
   if (shape.kind === "object") {
-    const members = shape.members.map((each) => assembler(each, columns));
-    const names = shape.names.map((name, n) =>
-      new ByteWriter().text(`${n ? "," : "{"}${JSON.stringify(name)}:`)
+    const members = shape.members.map((each) =>
+      assembler(each, columns, omitsNulls)
+    );
+    const names = shape.names.map((name) =>
+      new ByteWriter().text(`,${JSON.stringify(name)}:`)
     );
     return (out, outMax) => {
       if (first.definition < defined) return pass(out, "null");
+      const start = out.length;
       for (let n = 0; n < members.length; n++) {
-        out.range(names[n]!.view, 0, names[n]!.length);
+        const before = out.length, name = names[n]!;
+        out.range(name.view, 0, name.length);
         members[n]!(out, outMax);
+        if (omitsNulls && out.bytes[before + name.length] === 0x6e) {
+          out.length = before;
+        }
       }
+      if (out.length === start) out.byte(0x7b);
+      else out.bytes[start] = 0x7b;
       out.byte(0x7d);
     };
   }
-  const item = assembler(shape.item, columns), { repeated } = shape;
+  const item = assembler(shape.item, columns, omitsNulls), { repeated } = shape;
   const key = shape.key && assembler(shape.key, columns);
   return (out, outMax) => {
     if (first.definition < defined) return pass(out, "null");

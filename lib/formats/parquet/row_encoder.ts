@@ -1,10 +1,7 @@
-/**
- * Checks a record against the schema of a Parquet file, and writes it as a tree of tagged values. An
- * inferred schema only grows, so a row stays valid until its file is made. A refused record changes nothing.
- */
-import { textIn } from "../../../proto/text_cache.ts";
+/** Checks a record against the schema of a Parquet file, and writes it as a tree of tagged values. */
 import type { BatchView } from "../../data/batch_view.ts";
 import { type ByteWriter, viewOf } from "../../data/byte_writer.ts";
+import { isNullCell } from "../../data/cell_marks.ts";
 import { fieldJson } from "../../data/field.ts";
 import {
   JsonFlag,
@@ -12,60 +9,41 @@ import {
   type JsonSource,
   scanJson,
 } from "../../data/json_scan.ts";
-import { type Numbers, typeAt } from "../../table/data_type.ts";
-import { inferredDigitsMax } from "../../table/limits.ts";
-import { joinedNumbers } from "../../table/widening.ts";
 import { tooDeep } from "../byte_reader.ts";
 import { inferredColumnsMax, valueDepthMax } from "../limits.ts";
 import { Misfit } from "../misfit.ts";
 import { scanObject } from "../row_writer.ts";
-import { stringOf, unscaledOf } from "../typed_values.ts";
-import { ValueType } from "./column_types.ts";
-import { inferFrom, sizeOf, weightOf } from "./inferred_type.ts";
-import { booleanType, jsonType, stringType } from "./leaf_types.ts";
+import type { Field, ValueType } from "./column_types.ts";
+import { jsonType, stringType } from "./leaf_types.ts";
+import { type Reading, writePlain } from "./plain_values.ts";
 
 /**
- * `Plain` and `Digits` have a length of 4 bytes before their bytes, and `Double` has 8 bytes. `List` has a
- * count of 4 bytes. Each member of an `Object` has 2 bytes with its index plus one, and zero ends them.
+ * `Plain` has a length of 4 bytes before its bytes, and `List` has a count of 4 bytes. Each member of an
+ * `Object` has 2 bytes with its index plus one, and zero ends them.
  */
-export const Tag = {
-  Null: 0,
-  Plain: 1,
-  Double: 2,
-  Digits: 3,
-  Object: 4,
-  List: 5,
-} as const;
+export const Tag = { Null: 0, Plain: 1, Object: 4, List: 5 } as const;
 
 export class RowEncoder {
   readonly type: ValueType;
-  readonly #isInferred: boolean;
+  readonly #reading: Reading;
   readonly #parts: JsonParts[] = [new JsonParts()];
-  /** Takes back what the present record has added to the schema. */
-  readonly #undo: (() => void)[] = [];
-  /** The size of an inferred schema, in fields. */
-  #size: number;
   #objects = 0;
   #hasEscapes = false;
+  /** The index of the present record if its texts are cells, or -1. */
+  #cellsOf = -1;
 
-  constructor(type: ValueType, isInferred: boolean) {
+  constructor(type: ValueType, reading: Reading) {
     this.type = type;
-    this.#isInferred = isInferred;
-    this.#size = sizeOf(type);
+    this.#reading = reading;
   }
 
   /** Throws a Misfit, or InvalidArgument if the payload is no JSON object. */
   encode(batch: BatchView, i: number, out: ByteWriter): void {
     const flags = scanObject(batch, i, this.#parts[0]);
     this.#hasEscapes = (flags & JsonFlag.Escapes) !== 0;
-    try {
-      this.#object(this.type, batch, 0, out);
-      if (this.type.fields.length === 0) throw new Misfit("must have a field");
-      if (this.#undo.length > 0) this.#undo.length = 0;
-    } catch (error) {
-      while (this.#undo.length > 0) this.#undo.pop()!();
-      throw error;
-    }
+    this.#cellsOf = batch.hasCells(i) ? i : -1;
+    this.#object(this.type, batch, 0, out);
+    if (this.type.fields.length === 0) throw new Misfit("must have a field");
   }
 
   #value(
@@ -75,24 +53,16 @@ export class RowEncoder {
     end: number,
     depth: number,
     out: ByteWriter,
+    isCell = false,
   ): void {
-    const first = json.bytes[start]!;
+    const first = json.bytes[start]!, { kind } = type;
     if (first === 0x6e) {
       if (!type.isNullable) throw new Misfit("must not be null");
       return void out.byte(Tag.Null);
     }
-    if (type.kind === "null") this.#infer(type, json, start, end);
-    const { kind } = type;
-    if (kind === "leaf") return this.#leaf(type, json, start, end, out);
-    if (kind === "number" && first !== 0x22 && first <= 0x39) {
-      return this.#number(type, json, start, end, out);
-    }
-    if (kind === "number" || first !== (kind === "list" ? 0x5b : 0x7b)) {
-      const wanted = kind === "number"
-        ? "a number"
-        : kind === "list"
-        ? "an array"
-        : "an object";
+    if (kind === "leaf") return this.#leaf(type, json, start, end, isCell, out);
+    if (first !== (kind === "list" ? 0x5b : 0x7b)) {
+      const wanted = kind === "list" ? "an array" : "an object";
       throw Misfit.of(`must be ${wanted}`, fieldJson(json, start, end));
     }
     if (++depth >= valueDepthMax) throw tooDeep();
@@ -129,6 +99,7 @@ export class RowEncoder {
     const parts = this.#parts[depth]!,
       { fields } = type,
       number = ++this.#objects;
+    const hasCells = depth === 0 && this.#cellsOf >= 0;
     out.byte(Tag.Object);
     for (let n = 0, index = 0; n < parts.count; n++, index++) {
       try {
@@ -143,19 +114,16 @@ export class RowEncoder {
         if (field.seenIn === number) throw new Misfit("must not occur twice");
         field.seenIn = number;
         writeIndex(out, index);
-        this.#value(
-          field.type,
-          json,
-          parts.valueStarts[n]!,
-          parts.valueEnds[n]!,
-          depth,
-          out,
-        );
+        const start = parts.valueStarts[n]!, end = parts.valueEnds[n]!;
+        const isCell = hasCells && json.bytes[start] === 0x22;
+        if (isCell && end - start === 2 && this.#isNull(field, json)) {
+          out.byte(Tag.Null);
+        } else this.#value(field.type, json, start, end, depth, out, isCell);
       } catch (error) {
         throw Misfit.at(nameOf(json, parts, n), error);
       }
     }
-    if (!this.#isInferred && parts.count < fields.length) {
+    if (this.#reading.isGiven && parts.count < fields.length) {
       this.#defaults(type, number, depth, out);
     }
     writeIndex(out, -1);
@@ -190,36 +158,24 @@ export class RowEncoder {
     }
   }
 
+  /** Decides on an empty cell. */
+  #isNull({ name, type }: Field, batch: JsonSource): boolean {
+    if (!type.isNullable) return false;
+    const { infers } = this.#reading, { kind } = type.leaf.type;
+    const takesText = type.kind === "leaf" &&
+      /^(string|json|bytes|null)$/.test(kind);
+    return !takesText ||
+      infers && isNullCell(batch as BatchView, this.#cellsOf, name);
+  }
+
   #indexOf(type: ValueType, name: string): number {
     const index = type.indexes.get(name);
     if (index !== undefined) return index;
-    if (!this.#isInferred) {
-      throw new Misfit(
-        "is not in the schema: add it there, or remove it in a function",
-      );
-    }
-    this.#grow(weightOf(name));
-    const field = new ValueType(typeAt(type.atSource, [name]));
-    const added = type.add(stringOf(name), field);
-    this.#undo.push(() => {
-      type.fields.pop();
-      type.indexes.delete(name);
-    });
-    return added;
-  }
-
-  #infer(type: ValueType, json: JsonSource, start: number, end: number): void {
-    const { kind, leaf, item } = type;
-    this.#undo.push(() => Object.assign(type, { kind, leaf, item }));
-    inferFrom(type, json, start, end);
-    if (type.item) this.#grow(1);
-  }
-
-  #grow(fields: number): void {
-    this.#undo.push(() => this.#size -= fields);
-    if ((this.#size += fields) <= inferredColumnsMax) return;
+    if (!name.isWellFormed()) throw new Misfit("must have a name in Unicode");
     throw new Misfit(
-      `is one more than the ${inferredColumnsMax} fields that can be inferred`,
+      this.#reading.isGiven
+        ? "is not in the schema: add it there, or remove it in a function"
+        : `is one more than the ${inferredColumnsMax} fields that can be inferred`,
     );
   }
 
@@ -228,17 +184,16 @@ export class RowEncoder {
     json: JsonSource,
     start: number,
     end: number,
+    isCell: boolean,
     out: ByteWriter,
   ): void {
-    const first = json.bytes[start];
-    if (leaf === stringType && first === 0x22) {
+    if (leaf === stringType && json.bytes[start] === 0x22) {
       return this.#text(json, start + 1, end - 1, out);
     }
-    const at = beginPart(out, Tag.Plain);
-    if (leaf === jsonType) out.range(json.view, start, end);
-    else if (leaf === booleanType && (first === 0x74 || first === 0x66)) {
-      out.byte(first === 0x74 ? 1 : 0);
-    } else leaf.encode(fieldJson(json, start, end), out);
+    const at = beginPart(out, Tag.Plain), reading = this.#reading;
+    if (leaf === jsonType || leaf === stringType && reading.textTakesAll) {
+      out.range(json.view, start, end);
+    } else writePlain(leaf, json, start, end, isCell, reading, out);
     endPart(out, at, out.length - at);
   }
 
@@ -251,77 +206,9 @@ export class RowEncoder {
     else stringType.encode(fieldJson(json, start - 1, end + 1), out);
     endPart(out, at, out.length - at);
   }
-
-  /** Up to 15 digits without an exponent, a double holds a number, and no text is needed. */
-  #number(
-    type: ValueType,
-    { bytes }: JsonSource,
-    start: number,
-    end: number,
-    out: ByteWriter,
-  ): void {
-    const first = bytes[start] === 0x2d ? start + 1 : start;
-    let value = 0, point = end, at = first;
-    for (; at < end && bytes[at]! <= 0x39; at++) {
-      if (bytes[at] === 0x2e) point = at;
-      else value = 10 * value + bytes[at]! - 0x30;
-    }
-    if (at < end || end - first > 15) {
-      return this.#longNumber(type, textIn(bytes, start, end), out);
-    }
-    const digits = point - first, scale = point === end ? 0 : end - point - 1;
-    if (digits > type.numbers.digits || scale > type.numbers.scale) {
-      const found = { digits, scale, isInteger: scale === 0, isDouble: true };
-      this.#widen(type, found, textIn(bytes, start, end));
-    }
-    writeDouble(out, (first > start ? -value : value) / powers[scale]!);
-  }
-
-  #longNumber(type: ValueType, text: string, out: ByteWriter): void {
-    const [, whole, fraction = "", exponent] = /(\d+)(?:\.(\d+))?(?:e(.*))?/i
-      .exec(text)!;
-    const shift = Number(exponent ?? 0), value = Number(text);
-    const scale = Math.max(0, fraction.length - shift),
-      isWhole = fraction === "" && exponent === undefined;
-    const isDouble = isWhole
-      ? Number.isSafeInteger(value)
-      : `${value}` === text || isSame(text, value, scale);
-    const isInteger = isWhole && whole!.length < 20 &&
-      BigInt.asIntN(64, BigInt(text)) === BigInt(text);
-    this.#widen(type, {
-      digits: Math.max(0, whole!.length + shift),
-      scale,
-      isInteger,
-      isDouble,
-    }, text);
-    if (isDouble) return writeDouble(out, value);
-    endPart(out, beginPart(out, Tag.Digits), text.length);
-    out.text(text);
-  }
-
-  #widen(type: ValueType, found: Numbers, text: string): void {
-    const before = type.numbers, numbers = joinedNumbers(before, found);
-    if (!numbers) {
-      throw new Misfit(
-        `must fit a double or a decimal of ${inferredDigitsMax} digits together with its earlier values, found ${
-          text.slice(0, 80)
-        }`,
-      );
-    }
-    type.numbers = numbers;
-    this.#undo.push(() => type.numbers = before);
-  }
 }
 
-const powers = Array.from({ length: 16 }, (_, n) => Number(`1e${n}`));
-
-/** True if the shortest text of the double is the same number. */
-function isSame(text: string, value: number, scale: number): boolean {
-  const exact = unscaledOf(text, scale);
-  return exact !== undefined && exact === unscaledOf(value, scale);
-}
-
-function nameOf(json: JsonSource, parts: JsonParts, n: number): string {
+export function nameOf(json: JsonSource, parts: JsonParts, n: number): string {
   return fieldJson(
     json,
     parts.nameStarts[n]! - 1,
@@ -367,10 +254,4 @@ function writeIndex(out: ByteWriter, index: number): void {
   out.reserve(2);
   out.view.setUint16(out.length, index + 1, true);
   out.length += 2;
-}
-
-function writeDouble(out: ByteWriter, value: number): void {
-  out.reserve(9)[out.length] = Tag.Double;
-  out.view.setFloat64(out.length + 1, value, true);
-  out.length += 9;
 }

@@ -32,7 +32,9 @@ Deno.test("once merges the files of all partitions before it ends", async () => 
     const [name, other] = folder.names(`out/${below}`);
     assertEquals(other, undefined);
     const bytes = Deno.readFileSync(`${folder.path}/out/${below}/${name}`);
-    found.push(...(await binaryRowsOf("parquet", bytes)).flat());
+    for (const row of (await binaryRowsOf("parquet", bytes)).flat()) {
+      found.push(`${row}`.replace("}", `,"c":${below.slice("c=".length)}}`));
+    }
   }
   assertEquals(found.sort(), lines.sort());
 });

@@ -5,15 +5,12 @@ import { driver } from "../../../lib/connector/builtin/file/sink.ts";
 import { Bucket } from "../../../lib/connector/builtin/s3/bucket.ts";
 import { s3Sink } from "../../../lib/connector/builtin/s3/definition.ts";
 import { uploadPartBytesMin } from "../../../lib/connector/builtin/s3/limits.ts";
-import { objectStore } from "../../../lib/connector/builtin/s3/merge_store.ts";
+import { objectStore } from "../../../lib/connector/builtin/s3/object_store.ts";
 import { driver as s3Driver } from "../../../lib/connector/builtin/s3/sink.ts";
 import { digest } from "../../../lib/connector/digest.ts";
 import { FileMerger } from "../../../lib/connector/files/file_merger.ts";
 import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
-import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { parquetGroupBytes } from "../../../lib/formats/limits.ts";
-import { format } from "../../../lib/formats/parquet/format.ts";
-import { batchOf } from "../../fixtures/drivers/batches.ts";
 import {
   bytesOf,
   openSink,
@@ -21,6 +18,7 @@ import {
   stageOf,
   textOf,
 } from "../../fixtures/drivers/direct_stage.ts";
+import { parquetOf } from "../../fixtures/formats/parquet_of.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { ManualTime } from "../../fixtures/time/manual_time.ts";
@@ -32,12 +30,6 @@ import { namesIn } from "./parquet_files.ts";
 function noise(bytes: number): string {
   const part = () => crypto.getRandomValues(new Uint8Array(1 << 16)).toBase64();
   return Array.from({ length: bytes >> 16 }, part).join("");
-}
-
-async function fileOf(json: string): Promise<Uint8Array> {
-  const writer = format.writer(undefined), row = new ByteWriter();
-  writer.row(batchOf([{ payload: bytesOf(json) }]), 0, row);
-  return await writer.file([row.written]);
 }
 
 testOrSkip(
@@ -120,7 +112,7 @@ testOrSkip(minioMissing, "merge with MinIO", async ({ step }) => {
       faulty(request.method, `?${Object.keys(query)}`) || ask(query, request);
     const store = objectStore(bucket, options), files = [];
     for (const [n, row] of rows.entries()) {
-      files.push(await fileOf(row));
+      files.push(await parquetOf(row));
       await store.write(
         `${n}.parquet`,
         [files[n]!],

@@ -223,7 +223,7 @@ testOrSkip(
     const bucket = { endpoint: minio.url, bucket: "lake", ...minio.keys };
     const lines = Array.from({ length: 200 }, (_, n) => {
       const text = crypto.getRandomValues(new Uint8Array(50_000)).toBase64();
-      return `{"n":${n},"c":"a b","text":"${text}${"ab".repeat(n)}"}`;
+      return `{"n":${n},"text":"${text}${"ab".repeat(n)}","c":"a b"}`;
     });
     const given = {
       ...bucket,

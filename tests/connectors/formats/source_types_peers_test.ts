@@ -36,10 +36,10 @@ testOrSkip(
 
     folder.write("in.jsonl", '{"ok":"yes"}\n{"price":1,"more":true}\n');
     const { stderr } = await folder.run("once p.yaml --data-dir state");
-    assertMatch(stderr, /"ok.*must be true or false/);
+    assertMatch(stderr, /column widened.*ok/);
     assertMatch(
       `${await takeRows(`${path}/out`)}`,
-      /^{"id":null,"money":null,"price":1\.00,.*"items":null,"more":true}$/,
+      /"ok":"yes".*{"id":null,"money":null,"price":1\.00,.*"items":null,"more":true}$/,
     );
   },
 );
@@ -91,7 +91,9 @@ testOrSkip(
           assertEquals(row!.encode, "redacted");
 
           assertEquals(await write({ folder }, stage, [hex]), "ok");
-          assertMatch(await write({ folder }, stage, [word]), /must be hex/);
+          await takeRows(folder);
+          await write({ folder }, stage, [word]);
+          assertEquals(await takeRows(folder), [word]);
         }),
     );
 

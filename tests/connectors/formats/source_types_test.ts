@@ -18,12 +18,13 @@ Deno.test("parquet sinks of two routers share an inferred schema, until the fold
   inFolder(async (folder) => {
     const cluster = new ClusterTypes();
     await write({ folder }, cluster.stage("out", 2), ['{"a":0.5,"b":["x"]}']);
-    assertMatch(
-      await write({ folder }, cluster.stage("out"), ['{"a":"1"}', '{"a":1}']),
-      /"a" must be a number.*set "value_schema",ok$/,
-    );
+    // The files are gone, so only the cluster knows the schema.
+    await takeRows(folder);
+    await write({ folder }, cluster.stage("out"), ['{"c":1}']);
+    assertEquals(await takeRows(folder), ['{"a":null,"b":null,"c":1}']);
     const other = { folder: `${folder}/other` };
-    assertEquals(await write(other, cluster.stage("out"), ['{"a":"1"}']), "ok");
+    await write(other, cluster.stage("out"), ['{"a":"1"}']);
+    assertEquals(await takeRows(other.folder), ['{"a":"1"}']);
   }));
 
 Deno.test("parquet sink takes the type of the source only for a value that keeps its meaning", () =>
@@ -38,27 +39,14 @@ Deno.test("parquet sink takes the type of the source only for a value that keeps
       dropped: "int",
     });
     const row = '"id":"007","at":1769846400,"ratio":0.123456789,"raw":"a word"';
-    assertMatch(
-      await write({ folder }, stage, [
-        `{${row},"price":1.5,"seen":null}`,
-        '{"price":0.001}',
-      ]),
-      /^ok,.*"price" .*2 after it/,
-    );
-    assertEquals(
-      (await takeRows(folder))[0],
-      `{${row},"price":1.50,"seen":null}`,
-    );
-    await announce(cluster, { price: decimal(9, 3), seen: micros });
+    await write({ folder }, stage, [`{${row},"price":1.5,"seen":null}`]);
+    assertEquals(await takeRows(folder), [`{${row},"price":1.50,"seen":null}`]);
     const wider = '"price":123456.001,"seen":"2026-01-31T08:00:00.123456Z"';
-    assertMatch(
-      await write({ folder }, stage, [`{${row},${wider}}`, '{"seen":1}']),
-      /^ok,.*"seen" must be a time as a text/,
-    );
+    await write({ folder }, stage, [`{${row},${wider}}`]);
     assertEquals(await takeRows(folder), [`{${row},${wider}}`]);
     await write({ folder }, stage, ['{"at":0.5,"ratio":1234.5}']);
     assertEquals(
-      stage.logged.map((line) => /wider.*column: "(.*)"/s.exec(line)?.[1]),
+      stage.logged.map((line) => /widened.*column: "(.*?)"/s.exec(line)?.[1]),
       ["price", "seen", "at"],
     );
   }));

@@ -71,6 +71,38 @@ def arrow(folder):
     print(json.dumps(pq.read_table(folder).to_pylist(), default=str, separators=(",", ":")))
 
 
+def readers(*paths):
+    """Prints what each reader finds at its defaults: the types of DuckDB, and the rows of all three."""
+    import os, pandas
+
+    def plain(value):
+        if hasattr(value, "tolist") and not isinstance(value, str):
+            value = value.tolist()
+        if isinstance(value, dict):
+            return {name: plain(each) for name, each in value.items()}
+        if isinstance(value, list):
+            is_map = value and isinstance(value[0], tuple)
+            return plain(dict(value)) if is_map else [plain(each) for each in value]
+        if pandas.isna(value):
+            return None
+        return str(value) if isinstance(value, int) and abs(value) > 2**53 else value
+
+    def read(path):
+        duck = db.sql(f"from '{path}/**/*.parquet'" if os.path.isdir(path) else f"from '{path}'")
+        return {
+            "types": dict(zip(duck.columns, map(str, duck.types))),
+            "duckdb": plain(duck.to_arrow_table().to_pylist()),
+            "pyarrow": plain(pq.read_table(path).to_pylist()),
+            "pandas": plain(pandas.read_parquet(path).to_dict("records")),
+        }
+
+    print(json.dumps({path: read(path) for path in paths}, default=str))
+
+
+def foreign(path):
+    pq.write_table(pa.table({"id": pa.array([0], pa.int32()), "n": [0.5]}), path)
+
+
 def query(sql):
     print(json.dumps(db.sql(sql).fetchall(), default=str, separators=(",", ":")))
 

@@ -63,6 +63,11 @@ Deno.test("pipelineLevel() is 3 for values that the second release accepts and m
   assertEquals(source("file", { path: "in/*.jsonl.gz" }), 2);
 });
 
+Deno.test("pipelineLevel() is 4 for a Parquet file, to which the third release would append text", () => {
+  assertEquals(sink("file", { path: "out.parquet" }), 4);
+  assertEquals(sink("file", { folder: "out.parquet", format: "parquet" }), 3);
+});
+
 Deno.test("pipelineLevel() accepts the options of a backup that are no JSON", () => {
   const connector = { name: "file", options: "{" };
   assertEquals(levelOf({ stages: [{ connector }] }), 2);

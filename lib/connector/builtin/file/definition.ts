@@ -14,6 +14,7 @@ import {
   type InputFormat,
   readFormats,
 } from "../../../formats/format.ts";
+import type { Breach } from "../../../records/pipeline/faults.ts";
 import { textPattern } from "../../../records/pipeline/text_pattern.ts";
 import { countIn, plural, wordsBy } from "../../cursor/words.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
@@ -29,7 +30,7 @@ import {
   readFields,
   writeFields,
 } from "../../files/format_options.ts";
-import { mergeConflict, mergeField } from "../../files/merge_option.ts";
+import { parquetConflict, parquetFields } from "../../files/parquet_options.ts";
 import { partitionField } from "../../files/partitions.ts";
 import { nameOption } from "../../names/name_option.ts";
 import { filledIn, hasPlaceholder } from "../../names/template.ts";
@@ -44,6 +45,7 @@ import {
   since,
   text,
   type ValueOf,
+  type ValuesOf,
 } from "../../option.ts";
 import { fileSchemaField, withSchemaUses } from "../../schemas/options.ts";
 import { bulkBatch } from "../../sink/bulk_batch.ts";
@@ -186,15 +188,17 @@ const sinkPath = nameOption(text(
     path !== "" && !/\0.*\/\.\.(\/|$)/s.test(filledIn(path, () => "\0")),
 ));
 
-const sinkOptions = group({
+const parquetName = /\.parquet$/i;
+
+const sinkFields = {
   folder: optional(
     sinkPath,
     "Each batch becomes a new file in this folder. Set either `folder` or `path`. Both can have [placeholders](../connectors.md#placeholders).",
   ),
   path: optional(
-    // Earlier routers would append plain text to a compressed file.
-    since(3, sinkPath, /\.(gz|zstd?)$/i),
-    "Each batch is appended to this file, which may be rotated.",
+    // Earlier routers would append plain text to a compressed file, and to a Parquet file.
+    since(4, since(3, sinkPath, /\.(gz|zstd?)$/i), parquetName),
+    "Each batch is appended to this file, which may be rotated. It can be [one Parquet file](parquet.md#one-file).",
   ),
   format: optional(
     formatChoice(...formats, ...binaryNames),
@@ -207,11 +211,15 @@ const sinkOptions = group({
   ...writeFields,
   value_schema: fileSchemaField,
   partition_by: partitionField,
-  merge: mergeField,
-}, (options) => {
+  ...parquetFields,
+};
+
+const sinkOptions = group(sinkFields, (options) => {
   if ((options.folder === undefined) === (options.path === undefined)) {
     return 'needs either "folder" or "path"';
   }
+  const format = sinkFormat(options);
+  if (format === "parquet" && options.path) return oneFileConflict(options);
   if ((options.gzip || options.compression) && options.path) {
     const name = options.gzip ? "gzip" : "compression";
     return `has "${name}", which needs "folder"; a "path" is compressed if it ends with ".gz" or ".zst"`;
@@ -226,9 +234,22 @@ const sinkOptions = group({
   if (isBinary(options.format) && options.path) {
     return `has the format ${options.format}, which needs "folder"`;
   }
-  return binaryConflict(options) ?? mergeConflict(options) ??
-    columnsConflict({ ...options, format: sinkFormat(options) });
+  return binaryConflict(options) ?? parquetConflict(options, format) ??
+    columnsConflict({ ...options, format });
 });
+
+function oneFileConflict(
+  options: ValuesOf<typeof sinkFields>,
+): Breach | undefined {
+  if (!parquetName.test(options.path!)) {
+    return 'has the format parquet, which needs "folder", or a "path" that ends with ".parquet"';
+  }
+  const name = (["partition_by", "merge", "rewrite"] as const)
+    .find((name) => options[name] !== undefined);
+  if (name) return `has "${name}", which needs "folder"`;
+  const parquet = { ...options, format: "parquet" };
+  return binaryConflict(parquet) ?? columnsConflict(parquet);
+}
 
 export type FileSinkOptions = ValueOf<typeof sinkOptions>;
 
@@ -281,7 +302,8 @@ function sourceFacts(options: FileSourceOptions): Facts {
 }
 
 function sinkFacts(options: FileSinkOptions): Facts {
-  const { folder, path, merge } = options, format = sinkFormat(options);
+  const { folder, path } = options, format = sinkFormat(options);
+  const isParquet = format === "parquet";
   const name = path ??
     `${folder}/0${extensionOf(format, fileCompression(options))}`;
   return {
@@ -289,9 +311,12 @@ function sinkFacts(options: FileSinkOptions): Facts {
       paths: [sinkFolder(options), path ?? []].flat(),
     }),
     writes: { servers, name },
-    needsJson: needsJson(format),
-    batch: folder === undefined ? {} : bulkBatch(1_000, options),
-    worksBetweenWrites: merge !== undefined,
+    // A file named `.parquet` can have the text of an earlier version, and then gets more.
+    needsJson: needsJson(format) && (!isParquet || options.format === format),
+    batch: folder === undefined && !isParquet
+      ? {}
+      : bulkBatch(1_000, { ...options, format }),
+    worksBetweenWrites: isParquet,
   };
 }
 
@@ -328,12 +353,13 @@ export function sinkFolder({ folder, path }: FileSinkOptions): string {
   return folder ?? dirname(path!);
 }
 
-export function sinkFormat<Binary extends BinaryName = never>(
+export function sinkFormat(
   { format, path }: {
-    readonly format: Format | Binary | undefined;
+    readonly format: Format | BinaryName | undefined;
     readonly path: string | undefined;
   },
-): Format | Binary {
+): Format | BinaryName {
+  if (format === undefined && parquetName.test(path ?? "")) return "parquet";
   const found = format ?? (path === undefined ? "jsonl" : formatOfName(path));
   return found === "json" ? "jsonl" : found;
 }

@@ -72,3 +72,7 @@ export const directWriteBytesMax = 64 * 1024;
 export const fileLockPollMsMax = 8;
 /** A sink looks this far back for the last member of a gzip file. */
 export const gzipMemberBytesMax: number = 64 * 1024 * 1024;
+/** Parts that are added to a Parquet file at a time. Its footer names them. More take a further copy of the file. */
+export const joinedPartsMax = 10_000;
+/** Files of a sink's folder that are listed at a time. Other work of the thread runs in between. */
+export const listedFilesAtOnce = 1_000;

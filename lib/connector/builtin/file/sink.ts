@@ -1,13 +1,18 @@
 /** Writes each batch as a new file of a folder, or appends it to one file. Both flush the disk. */
 import { Buffer } from "node:buffer";
 import { systemClock } from "../../../base/clock.ts";
-import { type FileWriter, isBinary } from "../../../formats/binary_format.ts";
-import { compressed } from "../../../formats/compression.ts";
+import {
+  type BinaryName,
+  type FileWriter,
+  isBinary,
+} from "../../../formats/binary_format.ts";
+import { compressed, compressionOf } from "../../../formats/compression.ts";
 import {
   compressionOfName,
   extensionOf,
   type Format,
 } from "../../../formats/format.ts";
+import { binarySampleBytes } from "../../../formats/limits.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
 import type {
   SinkDriver,
@@ -17,9 +22,14 @@ import type {
 } from "../../contract.ts";
 import { fileCompression } from "../../files/format_options.ts";
 import { grantedPath } from "../../files/granted_path.ts";
-import { foldersOf } from "../../files/partitions.ts";
+import {
+  binaryFiles,
+  plainFiles,
+  type SinkFiles,
+} from "../../files/sink_files.ts";
 import { WriteQueue } from "../../files/write_queue.ts";
-import { fileWriters } from "../../schemas/file_writer.ts";
+import { fileSchemas } from "../../schemas/file_schemas.ts";
+import { isOutage } from "../../sink/unknown_fault.ts";
 import {
   type Encode,
   failureAt,
@@ -27,8 +37,9 @@ import {
 } from "../../sink/write_encoded.ts";
 import { append, faultOfHeader, isPlain, membersFor } from "./append.ts";
 import { type FileSinkOptions, sinkFormat } from "./definition.ts";
-import { diskError, ifFound } from "./disk.ts";
+import { diskError, ifFound, readAt } from "./disk.ts";
 import type { Header } from "./file_header.ts";
+import type { ParquetFile } from "./parquet_file.ts";
 import { SinkFolder } from "./sink_folder.ts";
 
 type WriteRows = (rows: Uint8Array, call: WriteCall) => Promise<unknown>;
@@ -37,37 +48,37 @@ export const driver: SinkDriver<FileSinkOptions> = {
   check: (options, stage) =>
     writing(options, async () => {
       const { folder, path } = options;
-      if (isBinary(options.format)) {
-        await fileWriters(options.format, options, stage);
-      }
       const found = ifFound(() => Deno.statSync(folder ?? path!));
       if (found && !(folder ? found.isDirectory : found.isFile)) {
         throw new Error(`it is not a ${folder ? "folder" : "file"}`);
       }
+      const format = await writtenFormat(options);
+      if (isBinary(format)) {
+        await fileSchemas(format, options.value_schema, stage);
+        if (path) await parquetFile(options, stage);
+        return [];
+      }
       if (path === undefined) return [];
-      const format = await appendedFormat(options);
       const fault = await faultOfFile(options, format);
       if (fault) throw new Error(fault);
       return nameWarnings(path, format, options);
     }),
   async open(options, stage) {
     const { path } = options;
-    if (isBinary(options.format)) {
-      return wholeFiles(
-        await fileWriters(options.format, options, stage),
-        options,
-        stage,
-      );
-    }
     const format = await writing(options, () => {
       if (path !== undefined) grantedPath(path, stage);
-      return appendedFormat(options);
+      return writtenFormat(options);
     });
+    if (isBinary(format)) return await binaryWriter(format, options, stage);
     const { head, row } = rowWriter(format, options, stage.log);
     if (options.partition_by) {
       const file: FileWriter["file"] = (rows) =>
         Promise.resolve(Buffer.concat([head, ...rows]));
-      return wholeFiles(() => ({ row, file }), options, stage);
+      return wholeFiles(
+        plainFiles({ row, file }, options.partition_by),
+        await writing(options, () => cleanFolder(options, stage)),
+        options,
+      );
     }
     const header = headerOf(options, format);
     const write: WriteRows = path === undefined
@@ -89,32 +100,71 @@ export const driver: SinkDriver<FileSinkOptions> = {
   },
 };
 
-/** Makes one file of each batch for each of its partitions. */
-async function wholeFiles(
-  nextWriter: () => FileWriter | Promise<FileWriter>,
+async function binaryWriter(
+  format: BinaryName,
   options: FileSinkOptions,
   stage: StageContext,
 ): Promise<Writer> {
+  const { folder, path } = options, place = folder ?? path!;
+  const file = path === undefined
+    ? undefined
+    : await writing(options, () => parquetFile(options, stage));
+  const store = await writing(options, () => cleanFolder(options, stage, file));
+  const upkeep = file &&
+    { purpose: `add them to "${path}"`, work: file.join.bind(file) };
+  const files = await binaryFiles(format, options, stage, {
+    store,
+    place,
+    ...upkeep && { upkeep },
+  });
+  return wholeFiles(files, store, { ...options, format });
+}
+
+async function parquetFile(
+  options: FileSinkOptions,
+  stage: StageContext,
+): Promise<ParquetFile> {
+  const { ParquetFile } = await import("./parquet_file.ts");
+  const file = new ParquetFile(options, stage);
+  await file.requireOwn(new AbortController().signal);
+  return file;
+}
+
+function cleanFolder(
+  options: FileSinkOptions,
+  stage: StageContext,
+  folder = new SinkFolder(options, stage),
+): SinkFolder {
+  folder.removeDrafts();
+  return folder;
+}
+
+/** Makes one file of each batch for each of its partitions. */
+function wholeFiles(
+  files: SinkFiles,
+  folder: SinkFolder,
+  options: FileSinkOptions,
+): Writer {
   const queue = new WriteQueue(), compression = fileCompression(options);
-  const folder = await writing(options, () => new SinkFolder(options, stage));
-  const { partition_by: partitions = [], merge } = options;
-  const merging = merge && await import("../../files/file_merger.ts");
-  const merger = merging && new merging.FileMerger(folder, merge, stage);
-  const write = async (bytes: Uint8Array, below: string): Promise<void> => {
-    const path = await folder.add(
-      compression ? await compressed(bytes, compression) : bytes,
-      below,
-    );
-    merger?.add(path, bytes, below);
-  };
   return {
-    finish: (waitMs) => merger?.finish(waitMs),
-    close: () => merger?.close(),
+    finish: (waitMs) => files.finish?.(waitMs),
+    close: () => files.close?.(),
     async write(batch, call) {
-      const { row, file } = await nextWriter(), folders: string[] = [];
+      const { row, file, foldersOf, stored: note } = await writing(
+        options,
+        () => files.forBatch(batch),
+      );
+      const folders: string[] = [];
       const encode: Encode = (batch, i, out) => {
-        folders[i] = foldersOf(partitions, batch, i);
+        folders[i] = foldersOf(batch, i);
         row(batch, i, out);
+      };
+      const write = async (bytes: Uint8Array, below: string): Promise<void> => {
+        const path = await folder.add(
+          compression ? await compressed(bytes, compression) : bytes,
+          below,
+        );
+        note?.(path, bytes, below);
       };
       return await writeEncoded(
         batch,
@@ -123,7 +173,7 @@ async function wholeFiles(
           const rows = ends.map((end, n) =>
             bytes.subarray(n && ends[n - 1], end)
           );
-          const groups = partitions.length === 0
+          const groups = !options.partition_by?.length
             ? new Map([["", rows]])
             : Map.groupBy(rows, (_, n) => folders[indexes[n]!]!);
           const stored = new Set<string>();
@@ -174,12 +224,38 @@ async function faultOfFile(
   return faultOfHeader(file, header, await membersFor(path));
 }
 
-/** Earlier versions wrote commas into a file named `.tsv`. Such a file goes on with commas. */
-async function appendedFormat(options: FileSinkOptions): Promise<Format> {
-  const format = sinkFormat(options) as Format;
+/** Names that promise a format in which the sink cannot append to a file. */
+const binaryName =
+  /\.(7z|arrow|avro|bz2|duckdb|feather|lz4|ods|orc|parquet|pq|sqlite3?|tar|xls[bmx]?|xz|zip)(\.gz|\.zstd?)?$/i;
+
+/**
+ * Earlier versions wrote text under any name, and commas into a file named `.tsv`. Such a file goes on as
+ * it is. Throws if a new file would not be what its name says.
+ */
+async function writtenFormat(
+  options: FileSinkOptions,
+): Promise<Format | BinaryName> {
+  const format = sinkFormat(options), { path } = options;
+  if (
+    path && (format === "parquet" || !options.format) && binaryName.test(path)
+  ) {
+    if (!options.format && hasText(path)) return "text";
+    if (format === "parquet") return format;
+    throw new Error(
+      `the sink cannot write the format of this name. Name the file ".csv", ".jsonl" or ".parquet", or use "folder" with a "format"`,
+    );
+  }
   const hasCommas = format === "tsv" && options.format === undefined &&
     await faultOfFile(options, "tsv") && !await faultOfFile(options, "csv");
   return hasCommas ? "csv" : format;
+}
+
+function hasText(path: string): boolean {
+  using file = ifFound(() => Deno.openSync(path));
+  const start = file ? readAt(file, 0, binarySampleBytes) : new Uint8Array(0);
+  if (compressionOf(start)) return true;
+  const text = String.fromCharCode(...start);
+  return text !== "" && !text.startsWith("PAR1") && !text.includes("\0");
 }
 
 /** Warns if the content of the file will not be what its name says. */
@@ -197,7 +273,7 @@ function nameWarnings(
     return [`"${path}" gets JSON lines, not one document; name it ".jsonl"`];
   }
   const named = sinkFormat({ format: undefined, path });
-  const isMisnamed = /\.(avro|bz2|lz4|orc|parquet|xlsx?|xz|zip)$/i.test(path) ||
+  const isMisnamed = binaryName.test(path) ||
     options.format !== undefined && named !== format && named !== "text" &&
       format !== "text";
   if (isMisnamed) {
@@ -217,6 +293,7 @@ async function writing<T>(
   try {
     return await work();
   } catch (error) {
+    if (isOutage(error)) throw error;
     throw diskError(`write to "${folder ?? path}"`, error);
   }
 }
@@ -226,7 +303,7 @@ function newFiles(
   head: Uint8Array,
   stage: StageContext,
 ): WriteRows {
-  const folder = new SinkFolder(options, stage);
+  const folder = cleanFolder(options, stage);
   const compression = fileCompression(options);
   return async (rows) => {
     const bytes = withHead(head, rows);

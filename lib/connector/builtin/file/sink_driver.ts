@@ -28,7 +28,7 @@ function template({ folder, path }: FileSinkOptions): string {
 
 /** A value at the end of a path does not choose the format. */
 function optionsFor(options: FileSinkOptions, name: string): FileSinkOptions {
-  return options.folder === undefined
-    ? { ...options, path: name, format: sinkFormat(options) }
-    : { ...options, folder: name };
+  if (options.folder !== undefined) return { ...options, folder: name };
+  const own = { ...options, path: name }, format = sinkFormat(options);
+  return sinkFormat(own) === format ? own : { ...own, format };
 }

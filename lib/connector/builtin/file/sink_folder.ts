@@ -1,19 +1,30 @@
 /** The folder of a sink. A file is hidden until it is complete and on the disk. */
 import { basename, dirname, join } from "node:path";
 import { systemClock } from "../../../base/clock.ts";
+import { nextTurn } from "../../../base/pause.ts";
+import type { BinaryInput } from "../../../formats/binary_format.ts";
 import { extensionOf } from "../../../formats/format.ts";
 import type { StageContext } from "../../contract.ts";
 import { digest } from "../../digest.ts";
-import type { MergeStore } from "../../files/file_merger.ts";
+import {
+  type Chunks,
+  FileChanged,
+  type FolderStore,
+  isParquetName,
+  type StoredFile,
+} from "../../files/folder_store.ts";
 import { fileCompression } from "../../files/format_options.ts";
 import { grantedPath } from "../../files/granted_path.ts";
 import { type FileSinkOptions, sinkFolder, sinkFormat } from "./definition.ts";
-import { ifFound, openToWrite, syncFolder, writeAll } from "./disk.ts";
+import { ifFound, openToWrite, readAt, syncFolder, writeAll } from "./disk.ts";
+import { withLock } from "./file_lock.ts";
+import { listedFilesAtOnce } from "./limits.ts";
 
-type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+/** A rewrite must not bring back a file that a merge has just deleted. */
+const lockName = ".lock";
 
-/** One `add` and one `write` can run at a time. Paths are relative to the folder. */
-export class SinkFolder implements MergeStore {
+/** One `add`, one `write` and one `replace` can run at a time. Paths are relative to the folder. */
+export class SinkFolder implements FolderStore {
   readonly #folder: string;
   readonly #stage: StageContext;
   readonly #extension: string;
@@ -21,19 +32,28 @@ export class SinkFolder implements MergeStore {
   readonly #writer = crypto.randomUUID().slice(-12);
   #lastMs = 0;
 
-  /** Deletes the drafts of an earlier run. */
-  constructor(options: FileSinkOptions, stage: StageContext) {
+  constructor(
+    options: FileSinkOptions,
+    stage: StageContext,
+    extension?: string,
+  ) {
     const { pipelineId, stageId, nodeId } = stage;
     this.#folder = sinkFolder(options);
     this.#stage = stage;
-    this.#extension = extensionOf(
+    this.#extension = extension ?? extensionOf(
       sinkFormat(options),
       fileCompression(options),
     );
-    this.#hidden = `.${digest([pipelineId, stageId, `${nodeId}`])}-`;
-    const folder = this.#granted();
-    for (const { name } of ifFound(() => [...Deno.readDirSync(folder)]) ?? []) {
-      if (name.startsWith(this.#hidden)) Deno.removeSync(join(folder, name));
+    const owner = [pipelineId, stageId, `${nodeId}`, options.path ?? []].flat();
+    this.#hidden = `.${digest(owner)}-`;
+  }
+
+  /** Deletes the drafts of an earlier run. */
+  removeDrafts(): void {
+    for (const name of this.namesIn("")) {
+      if (name.startsWith(this.#hidden)) {
+        Deno.removeSync(join(this.granted(), name));
+      }
     }
   }
 
@@ -52,51 +72,136 @@ export class SinkFolder implements MergeStore {
     chunks: Chunks,
     signal: AbortSignal,
   ): Promise<void> {
-    const draft = await this.#draft("merge", chunks);
-    if (signal.aborted) Deno.removeSync(draft);
-    signal.throwIfAborted();
+    const draft = await this.#draft("merge", chunks, signal);
+    keepMode(this.granted(path), draft);
     await this.#publish(draft, path);
   }
 
   async read(path: string): Promise<Uint8Array | undefined> {
     return await this.has(path)
-      ? await Deno.readFile(this.#granted(path))
+      ? await Deno.readFile(this.granted(path))
       : undefined;
   }
 
   has(path: string): Promise<boolean> {
-    const found = ifFound(() => Deno.statSync(this.#granted(path)));
+    const found = ifFound(() => Deno.statSync(this.granted(path)));
     return Promise.resolve(found?.isFile ?? false);
   }
 
   /** The files must be in one folder. */
   async remove(paths: readonly string[]): Promise<void> {
-    const folder = this.#granted(dirname(paths[0]!));
+    const folder = this.granted(dirname(paths[0]!));
     if (!ifFound(() => Deno.statSync(folder))) return;
     // The name of the file that replaces them must reach the disk first.
     await syncFolder(folder);
-    for (const path of paths) {
-      ifFound(() => Deno.removeSync(join(folder, basename(path))));
+    await withLock(join(folder, lockName), undefined, () => {
+      for (const path of paths) {
+        ifFound(() => Deno.removeSync(join(folder, basename(path))));
+      }
+    });
+    await syncFolder(folder);
+  }
+
+  async *list(
+    levels: number,
+    signal: AbortSignal,
+    below = "",
+  ): AsyncGenerator<readonly StoredFile[]> {
+    const names = this.namesIn(below);
+    if (levels > 0) {
+      for (const name of names.filter((name) => name.includes("="))) {
+        yield* this.list(levels - 1, signal, `${below}${name}/`);
+      }
+      return;
+    }
+    // The newest files have the last names.
+    names.sort().reverse();
+    for (; names.length > 0; await nextTurn()) {
+      signal.throwIfAborted();
+      yield names.splice(0, listedFilesAtOnce).filter(isParquetName)
+        .flatMap((name) => this.stored(below + name) ?? []);
+    }
+  }
+
+  open({ path, size, version }: StoredFile): BinaryInput & Disposable {
+    const file = ifFound(() => Deno.openSync(this.granted(path)));
+    if (!file || versionOf(file.statSync()) !== version) {
+      file?.close();
+      throw new FileChanged(`"${path}" has changed`);
+    }
+    return {
+      size,
+      readAt: (byte, length) => readAt(file, byte, length),
+      [Symbol.dispose]: () => file.close(),
+    };
+  }
+
+  async replace(
+    { path, version }: StoredFile,
+    chunks: Chunks,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const draft = await this.#draft("rewrite", chunks, signal);
+    const folder = this.granted(dirname(path));
+    try {
+      if (!this.stored(path)) throw new FileChanged();
+      await withLock(join(folder, lockName), signal, () => {
+        if (this.stored(path)?.version !== version) throw new FileChanged();
+        keepMode(join(folder, basename(path)), draft);
+        Deno.renameSync(draft, join(folder, basename(path)));
+      });
+    } finally {
+      ifFound(() => Deno.removeSync(draft));
     }
     await syncFolder(folder);
   }
 
-  #granted(path = ""): string {
+  /** Undefined unless the path is a plain file. */
+  protected stored(path: string): StoredFile | undefined {
+    const folder = this.granted(dirname(path));
+    const info = ifFound(() => Deno.lstatSync(join(folder, basename(path))));
+    return info?.isFile
+      ? {
+        path,
+        folders: path.split("/").slice(0, -1),
+        size: info.size,
+        modifiedMs: info.mtime?.getTime() ?? 0,
+        version: versionOf(info),
+      }
+      : undefined;
+  }
+
+  protected namesIn(below: string): string[] {
+    const folder = this.granted(below);
+    return ifFound(() => Deno.statSync(folder))?.isDirectory
+      ? Array.from(Deno.readDirSync(folder), ({ name }) => name)
+      : [];
+  }
+
+  protected granted(path = ""): string {
     const folder = grantedPath(this.#folder, this.#stage);
     return path === "" || path === "."
       ? folder
       : grantedPath(join(folder, path), this.#stage);
   }
 
-  async #draft(kind: "tmp" | "merge", chunks: Chunks): Promise<string> {
+  async #draft(
+    kind: string,
+    chunks: Chunks,
+    signal?: AbortSignal,
+  ): Promise<string> {
     const name = `${this.#hidden}${this.#writer}.${kind}`;
-    const draft = join(this.#granted(), name);
+    const draft = join(this.granted(), name);
     try {
       // A new file cannot be a link. A draft can be left from a rename that failed.
       ifFound(() => Deno.removeSync(draft));
       using file = openToWrite(draft, { write: true, createNew: true });
-      for await (const chunk of chunks) await writeAll(file, chunk);
+      for await (const chunk of chunks) {
+        signal?.throwIfAborted();
+        await writeAll(file, chunk);
+      }
       await file.sync();
+      signal?.throwIfAborted();
       return draft;
     } catch (error) {
       // The draft would keep the last free bytes of a full disk.
@@ -107,7 +212,7 @@ export class SinkFolder implements MergeStore {
 
   async #publish(draft: string, path: string): Promise<void> {
     const { length } = path.split("/");
-    let folder = this.#granted(dirname(path));
+    let folder = this.granted(dirname(path));
     if (length > 1) await Deno.mkdir(folder, { recursive: true });
     await Deno.rename(draft, join(folder, basename(path)));
     // The folders of a partition can be new.
@@ -115,4 +220,14 @@ export class SinkFolder implements MergeStore {
       await syncFolder(folder);
     }
   }
+}
+
+function versionOf({ ino, size, mtime }: Deno.FileInfo): string {
+  return `${ino} ${size} ${mtime?.getTime()}`;
+}
+
+/** A file that replaces another must not be open to more users. */
+function keepMode(path: string, draft: string): void {
+  const mode = ifFound(() => Deno.statSync(path))?.mode;
+  if (mode && Deno.build.os !== "windows") Deno.chmodSync(draft, mode & 0o777);
 }

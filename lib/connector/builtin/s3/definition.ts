@@ -16,7 +16,7 @@ import {
   readFields,
   writeFields,
 } from "../../files/format_options.ts";
-import { mergeConflict, mergeField } from "../../files/merge_option.ts";
+import { parquetConflict, parquetFields } from "../../files/parquet_options.ts";
 import { partitionField } from "../../files/partitions.ts";
 import {
   headerValue,
@@ -137,7 +137,7 @@ const sinkOptions = group(
     ...writeFields,
     value_schema: fileSchemaField,
     partition_by: partitionField,
-    merge: mergeField,
+    ...parquetFields,
     part_bytes: optional(
       integer(uploadPartBytesMin, uploadPartBytesMax),
       "A larger object is a multipart upload, with parts of this size.",
@@ -161,7 +161,7 @@ const sinkOptions = group(
       return 'has "kms_key_id", which needs "encryption: kms"';
     }
     return bucketConflict(options) ?? binaryConflict(options) ??
-      mergeConflict(options) ??
+      parquetConflict(options, options.format) ??
       columnsConflict(options);
   },
 );
@@ -180,7 +180,7 @@ export const s3Sink: Spec<S3SinkOptions> = {
     },
     needsJson: needsJson(options.format),
     batch: bulkBatch(5_000, options),
-    worksBetweenWrites: options.merge !== undefined,
+    worksBetweenWrites: options.format === "parquet",
     keyScope: `the objects of "${pipelineId}/${stageId}"`,
   }),
 };

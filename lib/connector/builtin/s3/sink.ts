@@ -5,6 +5,7 @@
  * proves that the object has them.
  */
 import { Buffer } from "node:buffer";
+import { abortable } from "../../../base/abortable.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { isBinary } from "../../../formats/binary_format.ts";
@@ -19,15 +20,19 @@ import type {
   WriteCall,
 } from "../../contract.ts";
 import { digest } from "../../digest.ts";
-import type { FileMerger } from "../../files/file_merger.ts";
 import { fileCompression } from "../../files/format_options.ts";
-import { foldersOf } from "../../files/partitions.ts";
 import { pathNaming } from "../../files/path_names.ts";
+import {
+  type BatchFiles,
+  binaryFiles,
+  plainFiles,
+  type SinkFiles,
+} from "../../files/sink_files.ts";
 import { isTemporary } from "../../http/http_answer.ts";
 import { AwsCredentials } from "../../login/aws_credentials.ts";
 import { namesFor, type Naming } from "../../names/record_names.ts";
 import { fixedStart } from "../../names/template.ts";
-import { fileWriters } from "../../schemas/file_writer.ts";
+import { fileSchemas } from "../../schemas/file_schemas.ts";
 import { repeatingBeforeHalving } from "../../sink/unknown_fault.ts";
 import {
   type Encode,
@@ -39,34 +44,31 @@ import { Bucket, errorName, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
 import { prefixBytesMax, uploadsAtOnce } from "./limits.ts";
-import { objectStore, rootOf } from "./merge_store.ts";
+import {
+  countHeader,
+  digestHeader,
+  objectStore,
+  rootOf,
+} from "./object_store.ts";
 import { upload } from "./upload.ts";
 
 interface Entry {
   readonly i: number;
   readonly prefix: string;
   readonly id: Uint8Array;
-  /** Without its line end, which is no part of the digests. */
+  /** Without its line end. */
   readonly row: Uint8Array;
-}
-
-interface ObjectFormat {
-  /** Appends a row, and one more byte. */
-  readonly row: Encode;
-  body(rows: readonly Uint8Array[]): Uint8Array | Promise<Uint8Array>;
+  /** What the digests have of the record, besides its id. */
+  readonly content: Uint8Array;
 }
 
 interface Target {
   readonly bucket: Bucket;
   readonly options: S3SinkOptions;
   readonly stage: StageName;
-  readonly body: ObjectFormat["body"];
-  readonly merger: FileMerger | undefined;
+  readonly files: BatchFiles;
   readonly call: WriteCall;
 }
-
-const countHeader = "x-amz-meta-conveyor-records";
-const digestHeader = "x-amz-meta-conveyor-digest";
 
 const prefixNaming: Naming = {
   ...pathNaming,
@@ -79,7 +81,9 @@ const prefixNaming: Naming = {
 
 export const driver: SinkDriver<S3SinkOptions> = {
   async check(options, stage) {
-    await objectFormats(options, stage);
+    if (isBinary(options.format)) {
+      await fileSchemas(options.format, options.value_schema, stage);
+    }
     using bucket = new Bucket(options, new AwsCredentials(options, stage));
     const answer = await bucket.probe(fixedStart(options.prefix));
     if (answer.ok) return [];
@@ -92,83 +96,83 @@ export const driver: SinkDriver<S3SinkOptions> = {
     ];
   },
   async open(options, stage) {
-    const nextFormat = await objectFormats(options, stage);
     const bucket = new Bucket(options, new AwsCredentials(options, stage));
-    const { merge } = options;
-    const merging = merge && await import("../../files/file_merger.ts");
-    const merger = merging &&
-      new merging.FileMerger(objectStore(bucket, options), merge, stage);
-    const { partition_by: partitions } = options,
-      named = namesFor(options.prefix, prefixNaming);
-    const prefixOf: typeof named = partitions
-      ? (batch, i) => named(batch, i) + foldersOf(partitions, batch, i)
-      : named;
+    const files = await objectFiles(bucket, options, stage).catch((error) => {
+      bucket.close();
+      throw error;
+    });
+    const named = namesFor(options.prefix, prefixNaming);
     return {
       write: repeatingBeforeHalving(async (batch, call) => {
-        const { row, body } = await nextFormat();
-        const target = { bucket, options, stage, body, merger, call };
+        const made = await abortable(
+          Promise.resolve(files.forBatch(batch)),
+          call.signal,
+        );
+        const target = { bucket, options, stage, files: made, call };
         const prefixes: string[] = [];
         const encode: Encode = (batch, i, out) => {
-          prefixes[i] = prefixOf(batch, i);
-          row(batch, i, out);
+          prefixes[i] = named(batch, i) + made.foldersOf(batch, i);
+          made.row(batch, i, out);
         };
         return writeEncoded(
           batch,
           encode,
-          (rows) => storeByPrefix(target, entriesOf(batch, rows, prefixes)),
+          (rows) =>
+            storeByPrefix(target, entriesOf(batch, rows, prefixes, options)),
         );
       }),
-      finish: (waitMs) => merger?.finish(waitMs),
+      finish: (waitMs) => files.finish?.(waitMs),
       async close() {
-        await merger?.close();
+        await files.close?.();
         bucket.close();
       },
     };
   },
 };
 
-/** Returns a function that gives the format for the next batch. */
-async function objectFormats(
+async function objectFiles(
+  bucket: Bucket,
   options: S3SinkOptions,
   stage: StageContext,
-): Promise<() => ObjectFormat | Promise<ObjectFormat>> {
+): Promise<SinkFiles> {
   if (isBinary(options.format)) {
-    const nextWriter = await fileWriters(options.format, options, stage);
-    return async () => {
-      const { row, file } = await nextWriter();
-      return {
-        row(batch, i, out) {
-          row(batch, i, out);
-          out.byte(0);
-        },
-        body: file,
-      };
-    };
+    return await binaryFiles(options.format, options, stage, {
+      store: objectStore(bucket, options),
+      place: `${options.bucket}/${options.prefix}`,
+    });
   }
   const compression = fileCompression(options);
   const { head, row } = rowWriter(options.format, options, stage.log);
-  return () => ({
-    row,
-    body(rows) {
-      const size = rows.reduce((sum, { length }) => sum + length + 1, 0);
-      const out = new ByteWriter(new Uint8Array(head.length + size)).raw(head);
-      for (const row of rows) out.raw(row).byte(10);
-      return compression ? compressed(out.written, compression) : out.written;
-    },
-  });
+  const file = async (rows: readonly Uint8Array[]): Promise<Uint8Array> => {
+    const size = rows.reduce((sum, { length }) => sum + length + 1, 0);
+    const out = new ByteWriter(new Uint8Array(head.length + size)).raw(head);
+    for (const row of rows) out.raw(row).byte(10);
+    return compression
+      ? await compressed(out.written, compression)
+      : out.written;
+  };
+  return plainFiles({ row, file }, options.partition_by);
 }
 
 function entriesOf(
   batch: BatchView,
   { bytes, indexes, ends }: Encoded,
   prefixes: readonly string[],
+  { format }: S3SinkOptions,
 ): readonly Entry[] {
-  return indexes.map((i, at) => ({
-    i,
-    prefix: prefixes[i]!,
-    id: batch.idempotencyKey(i),
-    row: bytes.subarray(at && ends[at - 1], ends[at]! - 1),
-  }));
+  const lineEnd = isBinary(format) ? 0 : 1;
+  return indexes.map((i, at) => {
+    const row = bytes.subarray(at && ends[at - 1], ends[at]! - lineEnd);
+    // A row of Parquet depends on the schema, which can grow before the batch comes again.
+    const content = format === "parquet" ? batch.payload(i) : row;
+    return {
+      i,
+      prefix: prefixes[i]!,
+      id: batch.idempotencyKey(i),
+      row,
+      content,
+    };
+  });
 }
 
 /** Old events can need more objects than one call has time for. The next call stores the rest. */
@@ -195,15 +199,15 @@ async function storeByPrefix(
 async function store(target: Target, entries: readonly Entry[]): Promise<void> {
   const { bucket, options, stage: { pipelineId, stageId }, call } = target;
   const extension = extensionOf(options.format, fileCompression(options));
-  if (target.merger) {
+  if (options.merge) {
     // A merge deletes by name, so a name must never get other records.
     const name = digest([pipelineId, stageId, digestOf(entries)]);
     await create(target, entries[0]!.prefix + name + extension, entries);
     return;
   }
   for (let rest = entries; rest.length > 0;) {
-    const { prefix, id, row } = rest[0]!;
-    const name = prefix + digest([pipelineId, stageId, id, row]);
+    const { prefix, id, content } = rest[0]!;
+    const name = prefix + digest([pipelineId, stageId, id, content]);
     const look = () =>
       bucket.send(name + extension, { method: "HEAD", ...call });
     // Some servers ignore "If-None-Match", and would overwrite an object that has more records.
@@ -229,12 +233,12 @@ async function store(target: Target, entries: readonly Entry[]): Promise<void> {
 
 /** Returns false if the object exists. */
 async function create(
-  { bucket, options, body, merger, call }: Target,
+  { bucket, options, files, call }: Target,
   key: string,
   entries: readonly Entry[],
 ): Promise<boolean> {
   const compression = fileCompression(options);
-  const bytes = await body(entries.map(({ row }) => row));
+  const bytes = await files.file(entries.map(({ row }) => row));
   const isCreated = await upload(bucket, {
     key,
     headers: {
@@ -249,12 +253,12 @@ async function create(
     partBytes: options.part_bytes ?? Infinity,
   }, call);
   const path = key.slice(rootOf(options).length);
-  if (isCreated) merger?.add(path, bytes, entries[0]!.prefix);
+  if (isCreated) files.stored?.(path, bytes, entries[0]!.prefix);
   return isCreated;
 }
 
 function digestOf(entries: readonly Entry[]): string {
   const parts: Uint8Array[] = [];
-  for (const { id, row } of entries) parts.push(id, row);
+  for (const { id, content } of entries) parts.push(id, content);
   return digest(parts);
 }

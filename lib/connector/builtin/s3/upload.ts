@@ -1,6 +1,6 @@
 /**
- * Creates an object with one request, or in parts. An object appears whole or not at all, and never
- * replaces another.
+ * Creates an object with one request, or in parts. An object appears whole or not at all, and replaces
+ * another only if the caller names its version.
  *
  * S3 keeps the parts of an unfinished upload, and charges for them. So a failed upload is aborted. If
  * that fails too, or the router dies, the next upload of the key aborts it first.
@@ -8,6 +8,7 @@
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
+import type { Chunks } from "../../files/folder_store.ts";
 import {
   type Answer,
   answerError,
@@ -20,7 +21,6 @@ import { type Bucket, errorName, s3Error } from "./bucket.ts";
 import { uploadAbortMs } from "./limits.ts";
 
 type Call = Pick<HttpRequest, "signal" | "deadlineMs">;
-type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
 export interface NewObject {
   readonly key: string;
@@ -29,16 +29,19 @@ export interface NewObject {
   readonly chunks: Chunks;
   /** A larger object is uploaded in parts of this size. */
   readonly partBytes: number;
+  /** The ETag of the object that it replaces. */
+  readonly replaces?: string;
 }
 
-const ifNew = { "if-none-match": "*" };
-
-/** Returns false if the key exists. */
+/** Returns false if the key exists, or with `replaces`, if that version is gone. */
 export async function upload(
   bucket: Bucket,
-  { key, headers, chunks, partBytes }: NewObject,
+  { key, headers, chunks, partBytes, replaces }: NewObject,
   call: Call,
 ): Promise<boolean> {
+  const condition: NewObject["headers"] = replaces === undefined
+    ? { "if-none-match": "*" }
+    : { "if-match": replaces };
   let uploadId: string | undefined;
   let isCreated = false;
   try {
@@ -46,8 +49,8 @@ export async function upload(
     for await (const { body, isLast } of partsOf(chunks, partBytes)) {
       const put = { method: "PUT", body, ...call };
       if (isLast && uploadId === undefined) {
-        const whole = { ...put, headers: { ...headers, ...ifNew } };
-        return wasCreated(await bucket.send(key, whole));
+        const whole = { ...put, headers: { ...headers, ...condition } };
+        return wasCreated(await bucket.send(key, whole), condition);
       }
       uploadId ??= await begin(bucket, key, headers, call);
       const partNumber = `${etags.length + 1}`;
@@ -55,7 +58,14 @@ export async function upload(
       if (!answer.ok) throw s3Error(answer);
       etags.push(answer.headers.get("etag") ?? "");
     }
-    return isCreated = await complete(bucket, key, uploadId!, etags, call);
+    return isCreated = await complete(
+      bucket,
+      key,
+      uploadId!,
+      etags,
+      condition,
+      call,
+    );
   } finally {
     if (uploadId !== undefined && !isCreated) {
       const deadlineMs = systemClock.monotonicMs() + uploadAbortMs;
@@ -120,6 +130,7 @@ async function complete(
   key: string,
   uploadId: string,
   etags: readonly string[],
+  condition: NewObject["headers"],
   call: Call,
 ): Promise<boolean> {
   const parts = etags.map((etag, n) =>
@@ -129,9 +140,9 @@ async function complete(
   const body = new TextEncoder().encode(
     `<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`,
   );
-  const request = { method: "POST", headers: ifNew, body, ...call };
+  const request = { method: "POST", headers: condition, body, ...call };
   const answer = await bucket.send(key, request, { uploadId });
-  if (!wasCreated(answer)) return false;
+  if (!wasCreated(answer, condition)) return false;
   // S3 sends status 200 before it joins the parts, and reports a failure in the body.
   const xml = textOf(answer);
   if (xml.includes("<CompleteMultipartUploadResult")) return true;
@@ -143,7 +154,10 @@ async function complete(
   );
 }
 
-function wasCreated(answer: Answer): boolean {
+function wasCreated(answer: Answer, condition: NewObject["headers"]): boolean {
+  if ("if-match" in condition && errorName(answer) === "NoSuchKey") {
+    return false;
+  }
   // MinIO has no status 412 for an object with a customer key, if the request has no key.
   const exists = answer.status === 412 || answer.status === 400 &&
       textOf(answer).includes("The object was stored using");

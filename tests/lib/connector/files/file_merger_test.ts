@@ -14,12 +14,10 @@ import {
   mergeRetryMs,
   mergeRetryMsMax,
 } from "../../../../lib/connector/files/limits.ts";
-import { ByteWriter } from "../../../../lib/data/byte_writer.ts";
-import { format } from "../../../../lib/formats/parquet/format.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
-import { batchOf } from "../../../fixtures/drivers/batches.ts";
 import { bytesOf, stageOf } from "../../../fixtures/drivers/direct_stage.ts";
 import { binaryRowsOf } from "../../../fixtures/formats/binary_rows.ts";
+import { parquetOf } from "../../../fixtures/formats/parquet_of.ts";
 import { ManualTime } from "../../../fixtures/time/manual_time.ts";
 
 class Lake implements MergeStore {
@@ -39,9 +37,7 @@ class Lake implements MergeStore {
   }
 
   async add(merger: FileMerger, path: string, json: string): Promise<void> {
-    const writer = await format.writer(undefined), row = new ByteWriter();
-    writer.row(batchOf([{ payload: bytesOf(json) }]), 0, row);
-    this.files.set(path, await writer.file([row.written]));
+    this.files.set(path, await parquetOf(json));
     merger.add(path, this.files.get(path)!, dirname(path));
   }
 

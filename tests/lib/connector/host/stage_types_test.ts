@@ -30,16 +30,18 @@ Deno.test("a sink sees what partitions and routers have announced at the same ti
   assertEquals(cluster.saves, saves);
 });
 
-Deno.test("only one of two routers can give a new field its type", async () => {
+Deno.test("of the types that earlier sinks have kept for a target, the first entry counts", async () => {
   const cluster = new ClusterTypes();
-  const [one, two] = [1, 2].map((id) => cluster.stage("out", id).types);
-  const results = await Promise.all([
-    one!.keep("here", object({ a: "string" })),
-    two!.keep("here", object({ a: "boolean" })),
-  ]);
-  assertEquals(results, [true, false]);
-  assertType((await two!.load("here")).earlier, object({ a: "string" }));
-  assertEquals((await two!.load("there")).earlier.kind, "null");
+  for (const [key, a] of [["out 1", "string"], ["out 2", "boolean"]] as const) {
+    cluster.entries.set(key, {
+      stageId: "out",
+      target: "here",
+      type: object({ a }),
+    });
+  }
+  const { types } = cluster.stage("out");
+  assertType((await types.load("here")).earlier, object({ a: "string" }));
+  assertEquals((await types.load("there")).earlier.kind, "null");
 });
 
 Deno.test("a source warns of a type that is too large, and goes on", async () => {

@@ -251,7 +251,7 @@ Deno.test("file sink warns if a file will not be what its name says", () =>
         .join();
     };
     assertMatch(
-      await warnings("a.parquet"),
+      await warnings("a.parquet", "text"),
       /gets the format text; name it ".txt"/,
     );
     assertMatch(await warnings("a.csv", "jsonl"), /name it ".jsonl"/);

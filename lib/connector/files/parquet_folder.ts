@@ -1,0 +1,128 @@
+/** The Parquet files of one sink: their schema, their partitions, and the work on them between writes. */
+import type { BatchView } from "../../data/batch_view.ts";
+import type { Schema } from "../../formats/message_codec.ts";
+import { givenEncoder } from "../../formats/parquet/file_encoder.ts";
+import type { DataType } from "../../table/data_type.ts";
+import type { StageContext } from "../contract.ts";
+import { withCellsRead } from "../schemas/cell_rows.ts";
+import { FileMerger } from "./file_merger.ts";
+import { partitionFault, partitionsIn } from "./folder_form.ts";
+import { FolderRewrite } from "./folder_rewrite.ts";
+import { FolderSchema, type FolderSettings } from "./folder_schema.ts";
+import type { FolderStore } from "./folder_store.ts";
+import type { MergeOptions } from "./parquet_options.ts";
+import { foldersOf } from "./partitions.ts";
+import type { BatchFiles, SinkFiles } from "./sink_files.ts";
+import { Upkeep } from "./upkeep.ts";
+
+export interface ParquetSettings extends FolderSettings {
+  readonly merge: MergeOptions | undefined;
+  /** Gives the schema for the next batch, if the user has chosen one. */
+  readonly nextSchema: (() => Promise<Schema>) | undefined;
+  /** Replaces the rewrite of earlier files, and runs after each write. */
+  readonly upkeep?: {
+    readonly purpose: string;
+    work(schema: FolderSchema, signal: AbortSignal): Promise<void>;
+  };
+}
+
+export class ParquetFolder implements SinkFiles {
+  readonly #settings: ParquetSettings;
+  readonly #stage: StageContext;
+  readonly #schema: FolderSchema;
+  readonly #rewrite: FolderRewrite;
+  readonly #merger: FileMerger | undefined;
+  readonly #upkeep: Upkeep;
+  readonly #warned = new Set<string>();
+
+  /** Soon finishes the work that a crash has left. */
+  constructor(
+    store: FolderStore,
+    settings: ParquetSettings,
+    stage: StageContext,
+  ) {
+    this.#settings = settings;
+    this.#stage = stage;
+    const { merge, upkeep } = settings;
+    this.#upkeep = new Upkeep(
+      upkeep?.purpose ?? "give its earlier files the new columns",
+      (signal) => this.#keepUp(signal),
+      stage,
+    );
+    this.#schema = new FolderSchema(
+      store,
+      settings,
+      stage,
+      this.#upkeep.signal,
+    );
+    this.#rewrite = new FolderRewrite(store, this.#schema, settings, stage);
+    this.#merger = merge && new FileMerger(store, merge, stage);
+    if (this.#merger) this.#merger.onMerged = () => this.#upkeep.request();
+    this.#upkeep.request();
+  }
+
+  async forBatch(batch: BatchView): Promise<BatchFiles> {
+    const schema = this.#schema, settings = this.#settings;
+    const [atSource, given] = await Promise.all([
+      schema.refresh(),
+      settings.nextSchema?.(),
+    ]);
+    schema.begin(batch);
+    const { form, infers } = schema;
+    const encoder = given ? givenEncoder(given) : schema.encoder(atSource);
+    const partitions = partitionsIn(form, settings.partitions);
+    let accepted: Promise<void> | undefined;
+    const files: BatchFiles = {
+      row: (batch, i, out) => encoder.row(batch, i, out),
+      foldersOf: (batch, i) => foldersOf(partitions, batch, i, infers),
+      async file(rows) {
+        await (accepted ??= schema.accept(encoder.type, given !== undefined));
+        return await encoder.file(rows, schema.styleOf(encoder.type));
+      },
+      stored: (path, bytes, prefix) => {
+        this.#merger?.add(path, bytes, prefix);
+        schema.noteFile(encoder.type);
+        this.#upkeep.request();
+        this.#checkPartitions(encoder.type, prefix);
+      },
+    };
+    return given && infers
+      ? { ...files, ...await withCellsRead(files, given) }
+      : files;
+  }
+
+  async finish(waitMs: number): Promise<void> {
+    await this.#merger?.finish(waitMs);
+    // Another run can have written to the folder meanwhile.
+    this.#schema.forgetFiles();
+    await this.#upkeep.finish(waitMs);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#merger?.close(), this.#upkeep.close()]);
+  }
+
+  /** Another router can have widened the schema after this router's last batch began. */
+  async #keepUp(signal: AbortSignal): Promise<void> {
+    const schema = this.#schema, { upkeep } = this.#settings;
+    await schema.refresh();
+    if (upkeep) return await upkeep.work(schema, signal);
+    if (!schema.isUneven) return;
+    schema.isUneven = false;
+    try {
+      while (await this.#rewrite.pass(signal, this.#merger));
+    } catch (error) {
+      schema.isUneven = true;
+      throw error;
+    }
+  }
+
+  #checkPartitions(type: DataType, prefix: string): void {
+    const { partitions, keep_partition_fields } = this.#settings;
+    if (keep_partition_fields) return;
+    const fault = partitionFault(this.#schema.form, partitions, type, prefix);
+    if (!fault || this.#warned.has(fault.column)) return;
+    this.#warned.add(fault.column);
+    this.#stage.log.warn(fault.warning, { column: fault.column });
+  }
+}

@@ -1,0 +1,57 @@
+/** The options of the sinks that write Parquet. */
+import { inferenceFields } from "../inference_option.ts";
+import {
+  duration,
+  flag,
+  group,
+  integer,
+  optional,
+  type ValueOf,
+  type ValuesOf,
+} from "../option.ts";
+import { mergedBytes, mergedBytesMax } from "./limits.ts";
+
+const merge = group({
+  bytes: optional(
+    integer(1, mergedBytesMax),
+    "Files are merged when they have this size together.",
+    { default: mergedBytes },
+  ),
+  after: optional(
+    duration(1, 86_400_000),
+    "They are also merged when the first has this age.",
+    { default: "15m" },
+  ),
+});
+
+export type MergeOptions = ValueOf<typeof merge>;
+
+export const parquetFields = {
+  merge: optional(
+    merge,
+    "For `parquet`: [replaces small files by large ones](parquet.md#large-files).",
+    { since: 3 },
+  ),
+  ...inferenceFields,
+  rewrite: optional(
+    flag,
+    "For `parquet`: gives the sink's earlier files [the new columns](parquet.md#one-schema-for-a-folder).",
+    { unset: "in a new folder, up to 1 GiB", since: 4 },
+  ),
+  keep_partition_fields: optional(
+    flag,
+    "For `parquet`: the files of a new folder also have the fields of [`partition_by`](parquet.md#partitions). pyarrow refuses that.",
+    { default: false, since: 4 },
+  ),
+};
+
+export function parquetConflict(
+  options: ValuesOf<typeof parquetFields>,
+  format: string,
+): string | undefined {
+  const name = (["merge", "rewrite", "keep_partition_fields"] as const)
+    .find((name) => options[name]);
+  return name && format !== "parquet"
+    ? `has "${name}", which needs the format parquet`
+    : undefined;
+}

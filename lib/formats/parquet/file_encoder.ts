@@ -1,0 +1,102 @@
+/** Encodes records for Parquet files, with a schema that is given or that grows with the records. */
+import { Code, ConveyorError } from "../../base/errors.ts";
+import type { BatchView } from "../../data/batch_view.ts";
+import type { ByteWriter } from "../../data/byte_writer.ts";
+import { type DataType, isSameType } from "../../table/data_type.ts";
+import { avroType } from "../avro/schema.ts";
+import { EncodeAgain } from "../binary_format.ts";
+import type { Schema } from "../message_codec.ts";
+import { Misfit } from "../misfit.ts";
+import { withTextAt } from "./column_choice.ts";
+import { dataTypeOf, rowType, valueTypeOf } from "./column_types.ts";
+import { type FileStyle, parquetFile } from "./file_builder.ts";
+import { type Reading, Unstorable } from "./plain_values.ts";
+import { RowEncoder } from "./row_encoder.ts";
+import { shownColumns } from "./row_sample.ts";
+
+export interface FileEncoder {
+  /** The type of the rows so far. */
+  readonly type: DataType;
+  /** As in `FileWriter`. */
+  row(batch: BatchView, i: number, out: ByteWriter): void;
+  file(rows: readonly Uint8Array[], style: FileStyle): Promise<Uint8Array>;
+}
+
+/** Throws InvalidSchema. */
+export function givenEncoder(schema: Schema): FileEncoder {
+  const type = rowType(avroType(schema));
+  const encoder = new RowEncoder(type, { infers: false, isGiven: true });
+  return {
+    type: dataTypeOf(type),
+    row(batch, i, out) {
+      try {
+        encoder.encode(batch, i, out);
+      } catch (error) {
+        if (!(error instanceof Misfit)) throw error;
+        throw new ConveyorError(
+          Code.InvalidArgument,
+          `The payload does not fit the Parquet schema: ${error.sentence}`,
+        );
+      }
+    },
+    file: (rows, style) => parquetFile(type, rows, style),
+  };
+}
+
+export interface Growth {
+  readonly atSource: DataType;
+  readonly reading: Reading;
+  /** Joins the present columns with the columns that records need. */
+  join(present: DataType, needed: DataType): DataType;
+}
+
+/**
+ * Most batches fit the schema, and take one pass. At the first record that does not fit, the whole batch
+ * is sampled, and `row` throws EncodeAgain if the schema has grown.
+ */
+export class GrowingEncoder implements FileEncoder {
+  type: DataType;
+  readonly #growth: Growth;
+  #encoder: RowEncoder;
+  /** The batch whose sample changes nothing more. */
+  #sampled: BatchView | undefined;
+
+  constructor(type: DataType, growth: Growth) {
+    this.type = type;
+    this.#growth = growth;
+    this.#encoder = new RowEncoder(valueTypeOf(type), growth.reading);
+  }
+
+  row(batch: BatchView, i: number, out: ByteWriter): void {
+    try {
+      this.#encoder.encode(batch, i, out);
+    } catch (error) {
+      if (!(error instanceof Misfit)) throw error;
+      const { atSource, reading } = this.#growth;
+      if (this.#sampled !== batch) {
+        this.#grow(shownColumns(batch, this.type, atSource, reading));
+        this.#sampled = batch;
+      }
+      if (error instanceof Unstorable) {
+        this.#grow(withTextAt(this.type, error.path));
+      }
+      throw new ConveyorError(
+        Code.InvalidArgument,
+        `The payload does not fit the Parquet schema of the earlier records: ${error.sentence}. Convert it in a function, or set "value_schema"`,
+      );
+    }
+  }
+
+  file(rows: readonly Uint8Array[], style: FileStyle): Promise<Uint8Array> {
+    return parquetFile(this.#encoder.type, rows, style);
+  }
+
+  #grow(needed: DataType): void {
+    const type = this.#growth.join(this.type, needed);
+    if (isSameType(type, this.type)) return;
+    this.type = type;
+    this.#encoder = new RowEncoder(valueTypeOf(type), this.#growth.reading);
+    this.#sampled = undefined;
+    throw new EncodeAgain();
+  }
+}

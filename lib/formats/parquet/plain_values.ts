@@ -1,0 +1,194 @@
+/** Writes single values of JSON as the plain bytes of a Parquet column. Short numbers and times need no object. */
+import { ByteWriter } from "../../data/byte_writer.ts";
+import { fieldJson } from "../../data/field.ts";
+import type { JsonSource } from "../../data/json_scan.ts";
+import {
+  type DataType,
+  entryFor,
+  integers,
+  type TimeType,
+} from "../../table/data_type.ts";
+import { fits } from "../../table/fitting.ts";
+import { digitsEnd, textIn } from "../../table/number_text.ts";
+import { writeTyped } from "../../table/typed_json.ts";
+import { Misfit } from "../misfit.ts";
+import { dayOf, hasText } from "../times.ts";
+import { Physical } from "./codes.ts";
+import { wordsFor } from "./column_choice.ts";
+import type { LeafType } from "./leaf_types.ts";
+
+/** How the values of records are read. */
+export interface Reading {
+  /** True if texts can become numbers, times and nulls of new columns. */
+  readonly infers: boolean;
+  /** True if the user has chosen the schema. It then rounds floats, and reads numbers from texts. */
+  readonly isGiven?: boolean;
+  /** True if a column of text takes any other value as its JSON. */
+  readonly textTakesAll?: boolean;
+  /** True for the rows of a Parquet file, whose bytes are always Base64. */
+  readonly isStored?: boolean;
+}
+
+/** True if the column holds the value without a change. */
+export function fitsColumn(
+  type: DataType,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  isCell: boolean,
+  { isStored, textTakesAll }: Reading,
+): boolean {
+  return isStored && type.kind === "bytes" ||
+    textTakesAll && type.kind === "string" ||
+    fits(type, bytes, start, end, isCell) ||
+    isCountedTime(type, bytes, start, end);
+}
+
+/** True for the times that sources give and ISO 8601 lacks: `infinity`, the year 0, and counts beyond 9999. */
+export function isCountedTime(
+  type: DataType,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): boolean {
+  if (type.kind !== "time") return false;
+  const text = textIn(bytes, start, end);
+  return /^-?\d{1,19}$/.test(text)
+    ? !hasText(Number(text), type)
+    : type.form !== "clock" && /^"(-?infinity"|0000-\d\d-\d\d)/.test(text);
+}
+
+/** The value has the form of its type, but lies outside of Parquet's range for that type. */
+export class Unstorable extends Misfit {}
+
+const typed = new ByteWriter();
+
+/** Appends the bytes without their length. Throws a Misfit. */
+export function writePlain(
+  leaf: LeafType,
+  json: JsonSource,
+  start: number,
+  end: number,
+  isCell: boolean,
+  reading: Reading,
+  out: ByteWriter,
+): void {
+  const { type } = leaf, { bytes } = json, first = bytes[start];
+  const inset = isCell ? 1 : 0;
+  if (writeShortNumber(leaf, bytes, start + inset, end - inset, out)) return;
+  if (type.kind === "boolean" && (first === 0x74 || first === 0x66)) {
+    return void out.byte(first === 0x74 ? 1 : 0);
+  }
+  if (type.kind === "null" || !fits(type, bytes, start, end, isCell)) {
+    const value = fieldJson(json, start, end);
+    const isTaken = reading.isGiven || type.kind !== "null" &&
+        fitsColumn(type, bytes, start, end, isCell, reading);
+    if (isTaken) return encode(leaf, value, out);
+    throw Misfit.of(`must fit the type ${wordsFor(type)}`, value);
+  }
+  const count = type.kind === "time" && end - start > 2
+    ? countIn(bytes, start + 1, end - 1, type)
+    : NaN;
+  if (Number.isSafeInteger(count)) return writeInteger(leaf, count, out);
+  if (first !== 0x22 || end - start === 2) {
+    return encode(leaf, fieldJson(json, start, end), out);
+  }
+  typed.length = 0;
+  writeTyped(typed, type, bytes, start, end);
+  encode(leaf, fieldJson(typed, 0, typed.length), out);
+}
+
+function encode(leaf: LeafType, value: unknown, out: ByteWriter): void {
+  try {
+    leaf.encode(value, out);
+  } catch (error) {
+    throw error instanceof Misfit ? new Unstorable(error.message) : error;
+  }
+}
+
+const powers = Array.from({ length: 16 }, (_, n) => Number(`1e${n}`));
+
+/** Up to 15 digits without an exponent, a double holds a number. False if the value or the column is of another kind. */
+function writeShortNumber(
+  leaf: LeafType,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  out: ByteWriter,
+): boolean {
+  const first = bytes[start] === 0x2d ? start + 1 : start;
+  if (end - first > 15) return false;
+  let value = 0, point = end;
+  for (let at = first; at < end; at++) {
+    const digit = bytes[at]! - 0x30;
+    if (digit >>> 0 <= 9) value = 10 * value + digit;
+    else if (digit === -2 && point === end && at + 1 < end) point = at;
+    else return false;
+  }
+  if (point === first || point - first > 1 && bytes[first] === 0x30) {
+    return false;
+  }
+  if (first > start) value = -value;
+  if (leaf.physical === Physical.Double) {
+    out.reserve(8);
+    const power = point === end ? 1 : powers[end - point - 1]!;
+    out.view.setFloat64(out.length, value / power, true);
+    out.length += 8;
+    return true;
+  }
+  if (point < end || first > start && value === 0) return false;
+  if (leaf.type.kind !== "long" && !isInRange(value, leaf.type)) return false;
+  writeInteger(leaf, value, out);
+  return true;
+}
+
+function isInRange(value: number, type: DataType): boolean {
+  const range = entryFor(integers, type);
+  if (!range) return false;
+  const end = 2 ** (range.isSigned ? range.bits - 1 : range.bits);
+  return value < end && value >= (range.isSigned ? -end : 0);
+}
+
+function writeInteger(leaf: LeafType, value: number, out: ByteWriter): void {
+  out.reserve(8);
+  out.view.setInt32(out.length, value | 0, true);
+  out.view.setInt32(out.length + 4, Math.floor(value / 2 ** 32), true);
+  out.length += leaf.physical === Physical.Int32 ? 4 : 8;
+}
+
+/** The count of a text that fits the type. The result is exact only if it is a safe integer. */
+function countIn(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  { form, digits }: TimeType,
+): number {
+  const pair = (at: number): number =>
+    10 * bytes[at]! + bytes[at + 1]! - 11 * 0x30;
+  let at = start, seconds = 0, fraction = 0;
+  if (form !== "clock") {
+    const year = 100 * pair(at) + pair(at + 2);
+    const day = dayOf(year, pair(at + 5), pair(at + 8))!;
+    if (form === "date") return day;
+    seconds = 86_400 * day;
+    at += "2026-01-31T".length;
+  }
+  if (at < end) seconds += 3_600 * pair(at) + 60 * pair(at + 3);
+  if ((at += 5) < end && bytes[at] === 0x3a) {
+    seconds += pair(at + 1);
+    at += 3;
+  }
+  if (at < end && bytes[at] === 0x2e) {
+    const first = at + 1;
+    at = digitsEnd(bytes, first, end);
+    for (let n = first; n < first + digits; n++) {
+      fraction = 10 * fraction + (n < at ? bytes[n]! - 0x30 : 0);
+    }
+  }
+  if (end - at > 1) {
+    const minutes = 60 * pair(at + 1) + (end - at > 3 ? pair(end - 2) : 0);
+    seconds += 60 * (bytes[at] === 0x2d ? minutes : -minutes);
+  }
+  const whole = seconds * powers[digits]!;
+  return Number.isSafeInteger(whole) ? whole + fraction : NaN;
+}
