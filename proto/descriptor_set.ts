@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "72f5e3a0abcfce07ea813cbf7147665b6a74a919b79b38aecdbd80740cbd8c5f";
+  "3c27d2c8e06a6586acf2a562c3ecde2c69bf9bdbfd9c0aef7027cb6b12088858";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

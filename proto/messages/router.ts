@@ -650,8 +650,8 @@ export interface SourceLag {
   /** How much it has, in the unit of the source. */
   amount: bigint;
   /**
-   * "messages", "entries", "batches" or "bytes". Empty if nothing could be
-   * measured.
+   * "messages", "entries", "batches", "rows" or "bytes". Empty if nothing could
+   * be measured.
    */
   unit: string;
   /** Time since a measurement first saw the oldest part of the amount. */

@@ -18,7 +18,10 @@ export function isInside(folder: string, path: string): boolean {
 }
 
 /** Returns the path to open. Links can appear at any time, so a driver asks before each use. */
-export function grantedPath(path: string, { dirs }: StageContext): string {
+export function grantedPath(
+  path: string,
+  { dirs }: Pick<StageContext, "dirs">,
+): string {
   if (dirs === undefined) return path;
   const real = realPath(path);
   if (dirs.some((folder) => isInside(folder, real))) return real;

@@ -6,8 +6,13 @@ import {
 import { postgres18Missing } from "../../connectors/servers/postgres18.ts";
 import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
+import {
+  queryExemptions,
+  queryLag,
+  queryOptions,
+} from "../acceptance/query_subject.ts";
 import { rowOf } from "../acceptance/rows.ts";
-import type { Place, Subject } from "../acceptance/subject.ts";
+import type { Origin, Place, Subject } from "../acceptance/subject.ts";
 import { postgresCopies } from "../mirrors/postgres.ts";
 import { mirrorSources } from "../mirrors/sources.ts";
 
@@ -28,6 +33,14 @@ function placeOf(server: PostgresServer, options: object): Place {
   };
 }
 
+function inserter({ sql }: PostgresServer, table: string): Origin["put"] {
+  return (rows) =>
+    sql.unsafe(
+      `insert into ${table} select * from json_populate_recordset(null::${table}, $1::text::json)`,
+      [`[${rows}]`],
+    );
+}
+
 const subject: Subject<PostgresServer> = {
   connector: "postgres",
   source: {
@@ -42,11 +55,7 @@ const subject: Subject<PostgresServer> = {
       for (const table of tables) {
         await sql.unsafe(`create table ${table} (${columns}, primary key (n))`);
       }
-      const insert = (rows: readonly string[]) =>
-        sql.unsafe(
-          `insert into ${name} select * from json_populate_recordset(null::${name}, $1::text::json)`,
-          [`[${rows}]`],
-        );
+      const insert = inserter(server, name);
       return {
         ...placeOf(server, { tables, slot }),
         keepsAfterRead: true,
@@ -194,4 +203,23 @@ accept({
   variant: "18",
   missing: postgres18Missing,
   start: () => start(18),
+});
+accept({
+  connector: "postgres",
+  variant: "query",
+  missing: postgresMissing,
+  start,
+  source: {
+    exempt: queryExemptions,
+    async open({ name }, server) {
+      await server.sql.unsafe(
+        `create table ${name} (${columns}, primary key (n))`,
+      );
+      return {
+        ...placeOf(server, queryOptions(name)),
+        put: inserter(server, name),
+        lag: queryLag(() => server.count(name)),
+      };
+    },
+  },
 });

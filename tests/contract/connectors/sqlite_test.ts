@@ -2,12 +2,43 @@
 import { SqliteFile } from "../../connectors/sqlite/file.ts";
 import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { accept } from "../acceptance/accept.ts";
+import {
+  queryExemptions,
+  queryLag,
+  queryOptions,
+} from "../acceptance/query_subject.ts";
 import { rowOf } from "../acceptance/rows.ts";
 import { lockOf, sqliteCopies } from "../mirrors/sqlite.ts";
 import { mirrorSources } from "../mirrors/sources.ts";
 
 accept({
   connector: "sqlite",
+  source: {
+    exempt: { ...queryExemptions, "hidden secrets": "a file has no login" },
+    open({ stack }) {
+      const file = stack.use(new SqliteFile()), { path } = file;
+      file.exec(
+        "pragma journal_mode = wal; create table rows (n integer primary key, amount real, text text)",
+      );
+      return {
+        options: { path, ...queryOptions("rows") },
+        outage: {
+          kill: () => Deno.rename(path, `${path}.away`),
+          restart: () => Deno.rename(`${path}.away`, path),
+        },
+        put(rows) {
+          using database = file.open();
+          database.prepare(
+            "insert into rows select value ->> 'n', value ->> 'amount', value ->> 'text' from json_each(?)",
+          ).run(`[${rows}]`);
+          return Promise.resolve();
+        },
+        lag: queryLag(() =>
+          Number(file.values("select count(*) from rows")[0]![0])
+        ),
+      };
+    },
+  },
   sink: {
     open({ stack, name }) {
       const file = stack.use(new SqliteFile());

@@ -22,6 +22,12 @@ import { loopBy, serverOf } from "../../place.ts";
 import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
 import {
+  queryConflict,
+  queryFields,
+  type QueryOptions,
+  queryWords,
+} from "../../sql/query/options.ts";
+import {
   replaceConflict,
   replaceFacts,
   replaceField,
@@ -129,15 +135,39 @@ const sourceOptions = group(
       "The name of the replication slot. Set it if two clusters run the same pipeline on one server.",
       { unset: "`conveyor_PIPELINE_STAGE_…`" },
     ),
+    ...queryFields,
   },
-  ({ tables, publication, exclude, exclude_columns, existing_rows }) =>
-    (tables === undefined) === (publication === undefined)
-      ? 'must have either "tables" or "publication"'
-      : exclude && !tables?.some(hasWildcard)
-      ? 'has "exclude", which needs a pattern with * in "tables"'
-      : exclude_columns && !existing_rows
-      ? 'has "exclude_columns", which needs existing_rows: true'
-      : undefined,
+  (options) => {
+    const {
+      tables,
+      publication,
+      exclude,
+      exclude_columns,
+      existing_rows,
+      slot,
+    } = options;
+    const ofChanges = Object.entries({
+      tables,
+      publication,
+      exclude,
+      exclude_columns,
+      existing_rows,
+      slot,
+    }).find(([, value]) => value)?.[0];
+    return queryConflict(options) ??
+      (hasQuery(options)
+        ? ofChanges &&
+          `has "query" and "${ofChanges}", but a source reads either a query or changes`
+        : (tables === undefined) === (publication === undefined)
+        ? `must have either "tables" or "publication"${
+          tables ? "" : ', or a "query"'
+        }`
+        : exclude && !tables?.some(hasWildcard)
+        ? 'has "exclude", which needs a pattern with * in "tables"'
+        : exclude_columns && !existing_rows
+        ? 'has "exclude_columns", which needs existing_rows: true'
+        : undefined);
+  },
 );
 
 const lookupOptions = group({ ...server, query: queryField });
@@ -175,29 +205,32 @@ export const postgresSource: Spec<SourceOptions> = {
   options: sourceOptions,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  facts: (options, stage) => ({
-    uses: uses(options),
-    creates: `replication slot "${slotOf(options, stage)}"`,
-    reads: {
-      servers: [serverOf(options.url, port)],
-      loopWith: ({ name }) =>
-        readsTable(options, name) && loopBy("table", name, false),
-    },
-    gives: "data",
-    readsPart: 'reads changes, and not all rows. Give it a "query"',
-    feedsMirror: options.existing_rows,
-    cannotGoBack: options.existing_rows
-      ? undefined
-      : "a replication slot forgets the changes that were delivered. To copy the rows of the tables, set existing_rows: true",
-  }),
-  words: wordsBy([
-    /(?:^|\n)postgres:\d+:\d+:.*:(\w+)@(\d+):(\d+):\d+$/,
-    (slot, commit, change) =>
-      `${change === "0" ? "at" : "in the transaction that commits at"} LSN ${
-        lsnText(BigInt(commit))
-      } of slot ${slot}`,
-  ]),
+  facts: (options, stage) =>
+    hasQuery(options) ? { uses: uses(options), gives: "data" } : ({
+      uses: uses(options),
+      creates: `replication slot "${slotOf(options, stage)}"`,
+      reads: {
+        servers: [serverOf(options.url, port)],
+        loopWith: ({ name }) =>
+          readsTable(options, name) && loopBy("table", name, false),
+      },
+      gives: "data",
+      readsPart: 'reads changes, and not all rows. Give it a "query"',
+      feedsMirror: options.existing_rows,
+      cannotGoBack: options.existing_rows
+        ? undefined
+        : "a replication slot forgets the changes that were delivered. To copy the rows of the tables, set existing_rows: true",
+    }),
+  words: (cursor) => queryWords(cursor) ?? slotWords(cursor),
 };
+
+const slotWords = wordsBy([
+  /(?:^|\n)postgres:\d+:\d+:.*:(\w+)@(\d+):(\d+):\d+$/,
+  (slot, commit, change) =>
+    `${change === "0" ? "at" : "in the transaction that commits at"} LSN ${
+      lsnText(BigInt(commit))
+    } of slot ${slot}`,
+]);
 
 export const postgresLookup: Spec<LookupOptions> = {
   options: since(3, lookupOptions),
@@ -208,7 +241,7 @@ export const postgresLookup: Spec<LookupOptions> = {
 export const postgres: Connector = {
   name: "postgres",
   summary:
-    "Reads the changes of PostgreSQL tables, writes rows, and looks them up.",
+    "Reads the changes of PostgreSQL tables or the result of a query, writes rows, and looks them up.",
   libraries: ["postgres"],
   explanations: [[
     /write CONNECTION_CLOSED/,
@@ -218,6 +251,14 @@ export const postgres: Connector = {
   sink: postgresSink,
   lookup: postgresLookup,
 };
+
+export function hasQuery<
+  Options extends { readonly query: string | undefined },
+>(
+  options: Options,
+): options is Options & Pick<QueryOptions, "query"> {
+  return options.query !== undefined;
+}
 
 /** The name of the slot. The checksum separates ids that differ only in case or punctuation. */
 export function slotOf(

@@ -47,7 +47,7 @@ export const postgresNoteCharsMax = 300_000;
 export const postgresKeptLookMs = 50;
 /** Warnings about the tables of a source. More are only counted. */
 export const postgresWarningsMax = 20;
-/** Changes that are received and not yet read. With more, the source stops reading its socket. */
+/** Changes or rows that are received and not yet read. With more, the source stops reading its socket. */
 export const postgresReadAheadBytes = 384 * 1024;
 /** Bytes of one read from a replication connection. More come with the next read. */
 export const postgresReadBytes = 128 * 1024;
@@ -85,6 +85,10 @@ export const postgresReadPauseMs = 10;
 /** With this many changes in `postgresBusyWindowMs`, the pause is a short sleep of the whole thread. */
 export const postgresFloodChanges = 800;
 export const postgresThreadSleepMs = 2;
+/** Silence of a query source's connection after which the source asks the server whether the query runs. */
+export const postgresQuerySilenceMs = 10_000;
+/** Answers in a row that do not confirm it. Then the source reconnects. */
+export const postgresQueryMissesMax = 3;
 /** Rows of a source that `verify` compares at once. A page also has the size of a chunk at most. */
 export const inspectionPageRows = 5_000;
 /** Time that `verify` waits for the lock of a table. Then it fails. */

@@ -1,5 +1,5 @@
 /**
- * Writes the rows of changes as JSON. Values go from the server's text straight to JSON text, so
+ * Writes the rows of changes and queries as JSON. Values go from the server's text straight to JSON text, so
  * numbers keep their digits and times keep their microseconds.
  */
 import type { ByteWriter } from "../../../data/byte_writer.ts";
@@ -9,12 +9,17 @@ const char = {
   space: 32,
   quote: 34,
   plus: 43,
+  C: 67,
   T: 84,
   Z: 90,
   t: 116,
+  y: 121,
   open: 123,
   close: 125,
 };
+
+/** Stands for the type of a timestamp that is in UTC, and has no zone in its text. */
+export const utcTimestamp = -1;
 
 /** Writes the columns that have a value, as an object. Returns their number. */
 export function writeRow(
@@ -30,11 +35,21 @@ export function writeRow(
     const at = tuple[index]!;
     if (at === notSent) continue;
     out.range(label, count++ === 0 ? 1 : 0, label.byteLength);
-    if (at === sqlNull) out.text("null");
-    else writeValue(out, type, view, at + 4, at + 4 + view.getInt32(at));
+    writeCell(out, type, view, at);
   }
   out.byte(char.close);
   return count;
+}
+
+/** `at` is an entry of a tuple. */
+export function writeCell(
+  out: ByteWriter,
+  type: number,
+  view: DataView,
+  at: number,
+): void {
+  if (at === sqlNull) out.text("null");
+  else writeValue(out, type, view, at + 4, at + 4 + view.getInt32(at));
 }
 
 function writeValue(
@@ -63,6 +78,8 @@ function writeValue(
     case 1114: // timestamp
     case 1184: // timestamp with time zone
       return writeTimestamp(out, view, start, end);
+    case utcTimestamp:
+      return writeUtcTimestamp(out, view, start, end);
   }
   writeJsonString(out, view, start, end);
 }
@@ -96,6 +113,23 @@ function writeTimestamp(
     } else out.byte(byte === char.space && spaces++ === 0 ? char.T : byte);
   }
   out.byte(char.quote);
+}
+
+function writeUtcTimestamp(
+  out: ByteWriter,
+  view: DataView,
+  start: number,
+  end: number,
+): void {
+  const last = view.getUint8(end - 1);
+  // "infinity" has no zone, and " BC" follows the zone.
+  if (last === char.y) return writeJsonString(out, view, start, end);
+  const zoneAt = last === char.C ? end - 3 : end;
+  let at = out.byte(char.quote).length + 10;
+  const { bytes } = out.range(view, start, zoneAt);
+  while (bytes[at] !== char.space) at++;
+  bytes[at] = char.T;
+  out.byte(char.Z).range(view, zoneAt, end).byte(char.quote);
 }
 
 /** The escape of `JSON.stringify` for each byte that has one. */

@@ -18,6 +18,8 @@ import type {
 } from "../../contract.ts";
 import type { LagMeter } from "../../lag.ts";
 import { identifier } from "../../sql/clauses.ts";
+import { checkQuery } from "../../sql/query/check.ts";
+import { QueryReader } from "../../sql/query/reader.ts";
 import { ChangeRecords } from "./change_records.ts";
 import { changeType } from "./change_type.ts";
 import { forkGap, mirrorGap, stateAtStart } from "./copy/copy_start.ts";
@@ -38,7 +40,7 @@ import {
   type Sql,
   withDatabase,
 } from "./database.ts";
-import { slotOf, type SourceOptions } from "./definition.ts";
+import { hasQuery, slotOf, type SourceOptions } from "./definition.ts";
 import { awaitKept, publishNewTables } from "./kept_changes.ts";
 import { slotLag } from "./lag.ts";
 import {
@@ -56,6 +58,7 @@ import {
   positionOf,
 } from "./position.ts";
 import { PublicationKeeper } from "./publication_keeper.ts";
+import { postgresDialect } from "./query/session.ts";
 import { ReplicationSocket } from "./replication_socket.ts";
 import { dropLostSlot, hasSlot, prepareSlot, removeSlot } from "./slot.ts";
 import { checkSource, mirroredTables } from "./source_check.ts";
@@ -83,6 +86,7 @@ const replication = {
 
 export const driver: SourceDriver<SourceOptions> = {
   check: async (options, stage) => {
+    if (hasQuery(options)) return checkQuery(postgresDialect(options), options);
     const warnings = await withDatabase(
       options,
       (sql) => checkSource(sql, options, stage),
@@ -90,7 +94,10 @@ export const driver: SourceDriver<SourceOptions> = {
     await withDatabase(options, identify, replication);
     return warnings;
   },
-  open: (options, stage) => new SlotReader(options, stage),
+  open: (options, stage) =>
+    hasQuery(options)
+      ? new QueryReader(postgresDialect(options), options, stage)
+      : new SlotReader(options, stage),
   update: publishNewTables,
   kept: awaitKept,
   recopy: requestCopy,

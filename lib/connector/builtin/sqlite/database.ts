@@ -13,6 +13,7 @@ import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import type { StageContext } from "../../contract.ts";
 import { grantedPath } from "../../files/granted_path.ts";
+import { requireDistinct } from "../../sql/lookup_options.ts";
 import {
   sqliteLockPollMs,
   sqliteLockWaitMs,
@@ -35,7 +36,7 @@ export class Database {
   /** Names the file in errors. */
   readonly label: string;
   readonly #path: string;
-  readonly #stage: StageContext;
+  readonly #stage: Pick<StageContext, "dirs">;
   readonly #access: Access;
   readonly #pragma: string;
   readonly #closing = new AbortController();
@@ -46,7 +47,7 @@ export class Database {
 
   constructor(
     path: string,
-    stage: StageContext,
+    stage: Pick<StageContext, "dirs">,
     access: Access,
     pragma = "foreign_keys = on",
   ) {
@@ -126,6 +127,11 @@ export class Database {
   /** As `exec` for one statement, but its error has SQLite's code. */
   run(sql: string): void {
     this.#connection!.prepare(sql).run();
+  }
+
+  /** Gives the connection an SQL function with one argument, whose result depends on nothing else. */
+  define(name: string, call: (value: SQLInputValue) => SQLInputValue): void {
+    this.#connection!.function(name, { deterministic: true }, call);
   }
 
   all<Row>(sql: string, ...values: SQLInputValue[]): Row[] {
@@ -229,6 +235,23 @@ export class Database {
     this.#connection?.close();
     this.#connection = undefined;
   }
+}
+
+/** The columns of `select * FROM`, with their declared types. It needs a transaction, and reads no row. */
+export function resultColumns(
+  database: Database,
+  from: string,
+): readonly { readonly name: string; readonly declared: string }[] {
+  // Only a SELECT can be a subquery. This run finds no row, but it lets SQLite read a changed schema.
+  const shape = database.prepared(`select * ${from} limit 0`);
+  shape.all();
+  const columns = shape.columns();
+  // SQLite renames the second "id" of a subquery to "id:1".
+  requireDistinct(columns.map(({ name }) => {
+    const plain = name.replace(/:\d+$/, "");
+    return columns.some((each) => each.name === plain) ? plain : name;
+  }));
+  return columns.map(({ name, type }) => ({ name, declared: type ?? "" }));
 }
 
 export function labelOf(path: string): string {

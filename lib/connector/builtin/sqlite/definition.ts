@@ -15,6 +15,12 @@ import {
 import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
 import {
+  queryConflict,
+  queryFields,
+  queryWords,
+  selectOption,
+} from "../../sql/query/options.ts";
+import {
   replaceConflict,
   replaceFacts,
   replaceField,
@@ -41,10 +47,24 @@ const sinkOptions = group({
   replace: replaceField,
 }, (options) => tableConflict(options) ?? replaceConflict(options));
 
+const sourceOptions = group({
+  path,
+  ...queryFields,
+  query: required(selectOption, queryFields.query.help),
+}, queryConflict);
+
 const lookupOptions = group({ path, query: queryField });
 
 export type LookupOptions = ValueOf<typeof lookupOptions>;
+export type SourceOptions = ValueOf<typeof sourceOptions>;
 export type SinkOptions = ValueOf<typeof sinkOptions>;
+
+export const sqliteSource: Spec<SourceOptions> = {
+  options: since(4, sourceOptions),
+  load: driverAt(new URL("./source.ts", import.meta.url)),
+  facts: (options) => ({ uses: uses(options), gives: "data" }),
+  words: queryWords,
+};
 
 export const sqliteSink: Spec<SinkOptions> = {
   options: since(3, sinkOptions),
@@ -69,7 +89,9 @@ export const sqliteLookup: Spec<LookupOptions> = {
 
 export const sqlite: Connector = {
   name: "sqlite",
-  summary: "Writes rows to a SQLite file, and looks them up.",
+  summary:
+    "Reads the result of a query from a SQLite file, writes rows, and looks them up.",
+  source: sqliteSource,
   sink: sqliteSink,
   lookup: sqliteLookup,
 };

@@ -14,3 +14,5 @@ export const sqliteBatchRecords = 10_000;
 export const sqliteBatchBytes = 4 * 1024 * 1024;
 /** Time for which a lookup in SQLite runs queries in a row. Then the other stages of its Worker get a turn. */
 export const sqliteLookupSliceMs = 20;
+/** The young generation of a query's thread. With more garbage, it is collected. */
+export const sqliteThreadYoungMib = 3;

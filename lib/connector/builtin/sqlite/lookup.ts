@@ -15,9 +15,9 @@ import type {
   WriteCall,
 } from "../../contract.ts";
 import { identifier } from "../../sql/clauses.ts";
-import { requireDistinct, severalRows } from "../../sql/lookup_options.ts";
+import { severalRows } from "../../sql/lookup_options.ts";
 import { subquery } from "../../sql/lookup_query.ts";
-import { Database, isFailedExpression } from "./database.ts";
+import { Database, isFailedExpression, resultColumns } from "./database.ts";
 import type { LookupOptions } from "./definition.ts";
 import { sqliteLookupSliceMs } from "./limits.ts";
 import { exactNumber } from "./numbers.ts";
@@ -90,15 +90,9 @@ class SqliteFinder implements Finder {
 }
 
 function prepare(database: Database, query: string): Omit<Prepared, "version"> {
-  // Only a SELECT can be a subquery. This run finds no row, but it lets SQLite read a changed schema.
-  const shape = database.prepared(`select * from ${query} limit 0`);
-  shape.all();
-  const names = shape.columns().map(({ name }) => name);
-  // SQLite renames the second "id" of a subquery to "id:1".
-  requireDistinct(names.map((name) => {
-    const plain = name.replace(/:\d+$/, "");
-    return names.includes(plain) ? plain : name;
-  }));
+  const names = resultColumns(database, `from ${query}`).map(({ name }) =>
+    name
+  );
   // The runtime reads a text only up to a zero byte, so texts cross as JSON.
   const values = names.map(identifier).map((name) =>
     `iif(typeof(${name}) = 'text', json_quote(${name} || ''), ${name})`

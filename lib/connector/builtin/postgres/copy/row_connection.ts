@@ -2,12 +2,12 @@
  * A connection that returns rows as the bytes that the server sent. The library only logs in. An
  * answer that grows too large is cut, and the connection is closed, so the size of rows need not be known.
  */
-import { Buffer } from "node:buffer";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import { connect, disconnect, type Settings, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
 import { postgresChunkBytesMax } from "../limits.ts";
 import { ReplicationSocket } from "../replication_socket.ts";
+import { requestOf } from "../request.ts";
 import { errorOf } from "../wal_stream.ts";
 import type { Rows } from "./chunk.ts";
 
@@ -105,27 +105,4 @@ export class RowConnection {
 
 function closed(): Error {
   return new Error("the server closed the connection");
-}
-
-/** Parse, Bind, Execute and Sync, with values and results as text. */
-function requestOf(text: string, values: readonly string[]): Uint8Array {
-  const integer = (value: number, size: number): Uint8Array => {
-    const bytes = Buffer.alloc(size);
-    bytes.writeUIntBE(value, 0, size);
-    return bytes;
-  };
-  const message = (type: string, parts: Uint8Array[]): Uint8Array[] => {
-    const body = Buffer.concat(parts);
-    return [Buffer.from(type), integer(body.length + 4, 4), body];
-  };
-  const bound = values.flatMap((
-    value,
-  ) => [integer(value.length, 4), Buffer.from(value, "latin1")]);
-  const count = integer(values.length, 2);
-  return Buffer.concat([
-    ...message("P", [Buffer.from(`\0${text}\0\0\0`)]),
-    ...message("B", [Buffer.alloc(4), count, ...bound, Buffer.alloc(2)]),
-    ...message("E", [Buffer.alloc(5)]),
-    ...message("S", []),
-  ]);
 }

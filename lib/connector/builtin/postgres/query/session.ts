@@ -1,0 +1,293 @@
+/**
+ * One pass of a query source in PostgreSQL. All of it is one read-only transaction, and its settings end
+ * with that transaction. So it works on a standby, and through a pooler.
+ */
+import postgres from "postgres";
+import { Code, ConveyorError } from "../../../../base/errors.ts";
+import { ByteWriter } from "../../../../data/byte_writer.ts";
+import type { DataType } from "../../../../table/data_type.ts";
+import { typeWithId } from "../../../../table/postgres_types.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import { subquery } from "../../../sql/lookup_query.ts";
+import type {
+  Described,
+  Dialect,
+  QuerySession,
+  RowWriter,
+  Writers,
+} from "../../../sql/query/dialect.ts";
+import type { QueryOptions } from "../../../sql/query/options.ts";
+import { serverFault, serverOf, withDatabase } from "../database.ts";
+import type { ServerOptions } from "../definition.ts";
+import { postgresQueryMissesMax } from "../limits.ts";
+import { type Column, constant, sqlNull, type Tuple } from "../pgoutput.ts";
+import { utcTimestamp, writeCell, writeRow } from "../row_json.ts";
+import { type ResultColumn, ResultStream } from "./result_stream.ts";
+
+type Options = ServerOptions & QueryOptions;
+
+export function postgresDialect(options: Options): Dialect {
+  return { server: serverOf(options), open: () => new Session(options) };
+}
+
+const timestamptz = 1184;
+const timeTypes = new Map([[1082, "date"], [1114, "timestamp"], [
+  timestamptz,
+  "timestamptz",
+]]);
+
+/** TimeZone and the order of DateStyle stay, because they decide what the user's query means. */
+const settings = {
+  DateStyle: "'ISO'",
+  IntervalStyle: "'iso_8601'",
+  bytea_output: "'hex'",
+  extra_float_digits: "'3'",
+  // The server would end each pass at the same text that is not UTF-8.
+  client_encoding:
+    "case getdatabaseencoding() when 'SQL_ASCII' then 'SQL_ASCII' else 'UTF8' end",
+  // A slow sink can hold a statement for any time.
+  statement_timeout: "'0'",
+  idle_in_transaction_session_timeout: "'0'",
+  transaction_timeout: "'0'",
+  // An interrupted pass recognises the rows that it has sent only if they come in the same order.
+  synchronize_seqscans: "'off'",
+  max_parallel_workers_per_gather: "'0'",
+  // The server ends a long statement whose client is gone. Other systems refuse the setting.
+  client_connection_check_interval:
+    "case when version() ~ 'linux' then '2s' else '0' end",
+};
+
+const setUp = `select pg_backend_pid(), current_database(),
+    has_function_privilege('pg_control_system()', 'execute'), count(set_config(name, value, true))
+  from (values ${
+  Object.entries(settings).map(([name, value]) => `('${name}', ${value})`)
+}) as s (name, value)
+  where current_setting(name, true) is not null`;
+
+const decoder = new TextDecoder();
+
+class Session implements QuerySession {
+  readonly #options: Options;
+  readonly #from: string;
+  readonly #stream: ResultStream;
+  #columns: readonly ResultColumn[] = [];
+  #pid: string | undefined;
+  /** Looks in a row at which the server did not run the statement. */
+  #misses = 0;
+  #shape: Shape | undefined;
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.#from = `from ${subquery(options.query, (n) => `$${n}`)} as q`;
+    this.#stream = new ResultStream(options, (count) => this.#look(count));
+  }
+
+  /** Each role sees the locks of the others. A standby has no such locks, but knows the primary's open ids. */
+  readonly writers: Writers = {
+    list: async () => {
+      const [list] = await this.#row(`select case when pg_is_in_recovery()
+        then nullif(pg_snapshot_xmax(s), pg_snapshot_xmin(s))::text
+        else (
+          select array_agg(distinct virtualtransaction)::text from pg_locks
+          where mode = 'RowExclusiveLock' and (database, relation) in (
+            select database, relation from pg_locks where pid = pg_backend_pid()))
+        end from pg_current_snapshot() as s`);
+      return list && JSON.parse(list);
+    },
+    haveEnded: async (list) => {
+      const [answer] = await this.#row(
+        list.startsWith("{")
+          ? `select not exists (select from pg_locks where virtualtransaction = any(${
+            quoted(list)
+          }))`
+          : `select pg_snapshot_xmin(pg_current_snapshot()) >= ${quoted(list)}`,
+      );
+      return answer === "true";
+    },
+  };
+
+  async describe(): Promise<Described> {
+    await this.#row("begin isolation level read committed, read only");
+    const [pid, database, mayIdentify] = await this.#row(setUp);
+    this.#pid = pid;
+    const [system] = mayIdentify === "true"
+      ? await this.#row("select system_identifier from pg_control_system()")
+      : [];
+    await this.#row(`select * ${this.#from} limit 0`);
+    this.#columns = this.#stream.columns;
+    const names = this.#columns.map(({ name }) => name);
+    return { origin: `${system}/${database}`, names };
+  }
+
+  column(name: string): string {
+    return `q.${identifier(name)}`;
+  }
+
+  literal(value: string): string {
+    return quoted(value.startsWith('"') ? JSON.parse(value) : value);
+  }
+
+  async select(clauses: string): Promise<DataType> {
+    const columns = this.#columns;
+    const values = columns.map(({ name, type }) =>
+      type === timestamptz
+        ? `${this.column(name)} at time zone 'UTC'`
+        : this.column(name)
+    );
+    this.#shape ??= shapeOf(columns, this.#options);
+    await this.#orFault(
+      this.#stream.send(`select ${values} ${this.#from} ${clauses}`),
+    );
+    const fields = columns.map(({ name, type, modifier }) =>
+      [name, typeWithId(type, modifier)] as const
+    );
+    return { kind: "object", name: "query", fields };
+  }
+
+  fetch(out: RowWriter): Promise<boolean> {
+    const { all, key, cursor, tuple } = this.#shape!;
+    const { batch, cursors } = out;
+    return this.#orFault(this.#stream.read((view, at) => {
+      readRow(view, at, tuple);
+      writeRow(batch.payload, view, all, tuple);
+      if (key) writeRow(batch.key, view, key, tuple);
+      if (cursor) writeCell(cursors, cursor.type, view, tuple[cursor.index]!);
+      out.end();
+    }));
+  }
+
+  async value(expression: string, clauses = ""): Promise<string | undefined> {
+    return (await this.#row(`select ${expression} ${this.#from} ${clauses}`))[
+      0
+    ];
+  }
+
+  hasTimes(): Promise<boolean> {
+    return Promise.resolve(this.#timeType() !== undefined);
+  }
+
+  /** `now()` is the start of its transaction. Without further rights, only the own role's starts are visible. */
+  async timeFloor(
+    ms: number,
+    floor: string | undefined,
+  ): Promise<string | undefined> {
+    const column = this.column(this.#options.cursor!), type = this.#timeType();
+    const lowest = floor ? this.literal(floor) : "'-infinity'";
+    const [value] = await this.#row(
+      `select nullif(greatest(time, ${lowest}), ${lowest}) from (
+      select (least(latest, (
+        select min(xact_start)::${type} from pg_stat_activity
+        where datname = current_database() and backend_type = 'client backend'
+      )) - interval '${ms} ms')::${type} as time
+      from (select max(${column}) as latest ${this.#from} where ${column} <= now()) as past
+      where latest is not null) as floor`,
+    );
+    return value;
+  }
+
+  close(): Promise<void> {
+    return this.#stream.close();
+  }
+
+  #timeType(): string | undefined {
+    const { cursor } = this.#options;
+    return timeTypes.get(
+      this.#columns.find(({ name }) => name === cursor)!.type,
+    );
+  }
+
+  /** The values of the only row, if there is one. */
+  #row(statement: string): Promise<(string | undefined)[]> {
+    const stream = this.#stream;
+    let values: (string | undefined)[] = [];
+    const take = (view: DataView, at: number): void => {
+      const tuple = readRow(view, at, new Int32Array(stream.columns.length));
+      values = stream.columns.map(({ type }, n) => {
+        if (tuple[n] === sqlNull) return undefined;
+        const out = new ByteWriter();
+        writeCell(out, type, view, tuple[n]!);
+        return decoder.decode(out.written);
+      });
+    };
+    return this.#orFault((async () => {
+      await stream.send(statement);
+      while (await stream.read(take));
+      return values;
+    })());
+  }
+
+  #orFault<T>(work: Promise<T>): Promise<T> {
+    return work.catch((error) => Promise.reject(faultOf(this.#options, error)));
+  }
+
+  /** A query can be silent for hours. So a second connection asks whether the server still runs it. */
+  async #look(silences: number): Promise<void> {
+    const isRunning = await withDatabase(
+      this.#options,
+      async (sql) =>
+        (await sql.unsafe(
+          `select from pg_stat_activity where pid = ${this.#pid ?? 0}
+          and coalesce(wait_event_type, '') <> 'Client'`,
+        )).length > 0,
+      // A server that refuses a further connection can still be reached.
+    ).catch(({ cause }) => cause instanceof postgres.PostgresError);
+    this.#misses = isRunning ? 0 : Math.min(silences, this.#misses + 1);
+    if (this.#misses < postgresQueryMissesMax) return;
+    throw new ConveyorError(
+      Code.Unavailable,
+      `${serverOf(this.#options)} sends nothing, and no longer runs the query`,
+    );
+  }
+}
+
+/** The columns that each part of a record gets. */
+interface Shape {
+  readonly all: readonly Column[];
+  readonly key: readonly Column[] | undefined;
+  readonly cursor: Column | undefined;
+  readonly tuple: Tuple;
+}
+
+function shapeOf(
+  columns: readonly ResultColumn[],
+  { key, cursor }: QueryOptions,
+): Shape {
+  const all = columns.map(({ name, type, modifier }, index) => ({
+    index,
+    name,
+    label: constant(`,${JSON.stringify(name)}:`),
+    type: type === timestamptz ? utcTimestamp : type,
+    modifier,
+    inIdentity: false,
+  }));
+  const named = (name?: string) => all.find((each) => each.name === name);
+  return {
+    all,
+    key: key?.map((name) => named(name)!),
+    cursor: named(cursor),
+    tuple: new Int32Array(all.length),
+  };
+}
+
+function readRow(view: DataView, start: number, tuple: Tuple): Tuple {
+  for (let n = 0, at = start + 2; n < tuple.length; n++) {
+    const size = view.getInt32(at);
+    tuple[n] = size < 0 ? sqlNull : at;
+    at += size < 0 ? 4 : 4 + size;
+  }
+  return tuple;
+}
+
+function quoted(text: string): string {
+  return `E'${text.replace(/['\\]/g, "$&$&")}'`;
+}
+
+/** A sink waits at a server that is read-only for now. For a query, that error means that it tries to write. */
+function faultOf(options: Options, error: unknown): ConveyorError {
+  const fault = serverFault(options, error);
+  return error instanceof postgres.PostgresError && error.code === "25006"
+    ? new ConveyorError(Code.FailedPrecondition, fault.message, {
+      cause: error,
+    })
+    : fault;
+}

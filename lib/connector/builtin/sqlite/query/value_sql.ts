@@ -1,0 +1,78 @@
+/** The SQL that turns SQLite's values into JSON and back, and that finds their types. */
+import { type DataType, unknownType } from "../../../../table/data_type.ts";
+import { joined } from "../../../../table/widening.ts";
+import { identifier } from "../../../sql/clauses.ts";
+
+/** The name of `realJson` in SQL. SQLite's own text of a real has too few digits, or too many. */
+export const realFunction = "conveyor_real";
+
+/** The name of `exactNumber` in SQL. SQLite can read the text of a real as its neighbour. */
+export const numberFunction = "conveyor_number";
+
+export function realJson(value: number): string {
+  if (Object.is(value, -0)) return "-0";
+  return Number.isFinite(value) ? `${value}` : `"${value}"`;
+}
+
+export function columnOf(name: string): string {
+  return `q.${identifier(name)}`;
+}
+
+export function literalOf(json: string): string {
+  if (!json.startsWith('"')) return `${numberFunction}(${quoted(json)})`;
+  return `(${quoted(json)} ->> '$')`;
+}
+
+/** A blob becomes hex text with `\x`, as in PostgreSQL. */
+export function jsonOf(value: string): string {
+  return `case typeof(${value})
+    when 'real' then ${realFunction}(${value})
+    when 'blob' then '"\\\\x' || lower(hex(${value})) || '"'
+    else json_quote(${value}) end`;
+}
+
+/** The text of a JSON object with these names and values. */
+export function objectOf(
+  members: readonly (readonly [name: string, value: string])[],
+): string {
+  const parts = members.map(([name, value], n) =>
+    `${quoted(`${n ? "," : "{"}${JSON.stringify(name)}:`)} || ${jsonOf(value)}`
+  );
+  return concatenation([...parts, "'}'"]);
+}
+
+/** SQLite limits the depth of an expression, so the tree is balanced. */
+function concatenation(parts: readonly string[]): string {
+  if (parts.length === 1) return parts[0]!;
+  const half = parts.length >> 1;
+  return `(${concatenation(parts.slice(0, half))} || ${
+    concatenation(parts.slice(half))
+  })`;
+}
+
+function quoted(text: string): string {
+  return `'${text.replaceAll("'", "''")}'`;
+}
+
+const classes: { readonly [name: string]: DataType } = {
+  integer: { kind: "long" },
+  real: { kind: "double" },
+  text: { kind: "string" },
+  blob: { kind: "bytes", isHex: true },
+};
+
+/** The storage class that a declared type prefers, by SQLite's rules. */
+const affinities: readonly (readonly [RegExp, string])[] = [
+  [/int/i, "integer"],
+  [/char|clob|text/i, "text"],
+  [/blob/i, "blob"],
+  [/real|floa|doub/i, "real"],
+];
+
+/** The type of a column by the storage classes of its values. Without values, the declared type counts. */
+export function typeOf(declared: string, found: readonly string[]): DataType {
+  const types = found.flatMap((name) => classes[name] ?? []);
+  if (types.length > 0) return types.reduce((all, each) => joined(all, each));
+  const name = affinities.find(([form]) => form.test(declared))?.[1];
+  return name ? classes[name]! : unknownType;
+}

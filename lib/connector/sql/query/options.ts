@@ -1,0 +1,127 @@
+/** The options of a source that reads the result of a query, and the rules between them. */
+import { Faults } from "../../../records/pipeline/faults.ts";
+import { plural, wordsBy } from "../../cursor/words.ts";
+import {
+  duration,
+  type Field,
+  integer,
+  list,
+  type Option,
+  optional,
+  parsed,
+  since,
+  text,
+} from "../../option.ts";
+import { parametersIn } from "../lookup_query.ts";
+import { queryEveryMs, queryOverlapMs, queryOverlapRows } from "./limits.ts";
+
+export interface QueryOptions {
+  readonly query: string;
+  readonly cursor: string | undefined;
+  readonly key: readonly string[] | undefined;
+  readonly every: number | undefined;
+  readonly overlap: Overlap | undefined;
+}
+
+export type Overlap = { readonly ms: number } | { readonly rows: number };
+
+/** A source can have another mode, so `query` may be missing. */
+type GivenOptions = Omit<QueryOptions, "query"> & {
+  readonly query: string | undefined;
+};
+
+const dayMs = 86_400_000;
+const comments = /--[^\n]*|\/\*.*?\*\//gs;
+
+export const selectOption: Option<string> = since(
+  4,
+  text(
+    'must be a "select" without parameters; $1 belongs to a stage with "lookup"',
+    (query) =>
+      /^[\s(]*(select|with|values|table)\b/i.test(
+        query.replace(comments, " "),
+      ) &&
+      parametersIn(query).length === 0,
+  ),
+);
+
+const overlap: Option<Overlap> = parsed(
+  'must be a time up to 365 days such as "5m", or a number of rows up to 10000000',
+  (value) => {
+    const faults = new Faults();
+    const found = typeof value === "number"
+      ? { rows: integer(0, 10_000_000).read(value, "", faults) }
+      : { ms: duration(0, 365 * dayMs).read(value, "", faults) };
+    return faults.none ? found : undefined;
+  },
+  { kind: "scalar" },
+);
+
+export const queryFields: {
+  readonly [Name in keyof GivenOptions]: Field<GivenOptions[Name]>;
+} = {
+  query: optional(
+    selectOption,
+    "A `select`. Each row of its result becomes a record.",
+    { unset: "required" },
+  ),
+  cursor: optional(
+    text(),
+    "A column of the result whose value grows with each change. The source then takes only new and changed rows.",
+    { since: 4 },
+  ),
+  key: optional(
+    list(text()),
+    "The columns that identify a row. They become the key of its record. `cursor` needs them.",
+    { since: 4 },
+  ),
+  every: optional(
+    duration(10, 7 * dayMs),
+    "How often a router runs the query.",
+    {
+      unset: `\`${queryEveryMs / 1_000}s\` with \`cursor\`, else only once`,
+      since: 4,
+    },
+  ),
+  overlap: optional(
+    overlap,
+    "How far the source reads back for rows that commit late: a time, or a number of rows.",
+    {
+      unset: `\`${
+        queryOverlapMs / 60_000
+      }m\` for a time, else \`${queryOverlapRows}\``,
+      since: 4,
+    },
+  ),
+};
+
+/** Describes options that do not fit together. */
+export function queryConflict(
+  options: GivenOptions,
+): string | undefined {
+  const { query, cursor, key, overlap } = options;
+  const given = Object.keys(queryFields)
+    .find((name) => options[name as keyof GivenOptions] !== undefined);
+  return query === undefined
+    ? given && `has "${given}", which needs "query"`
+    : cursor && !key
+    ? 'has "cursor", which needs the columns that identify a row, such as key: [id]'
+    : overlap && !cursor
+    ? 'has "overlap", which needs "cursor"'
+    : undefined;
+}
+
+const rowsOf = (count: string): string => plural(Number(count), "row");
+
+/** A cursor value that is no time can be the key of a row, so the words leave it out. */
+export const queryWords: (cursor: string) => string | undefined = wordsBy(
+  [
+    /^query:\w+:(\d+):\{"floor":"\\"(\d{4}-\d\d-\d\d[\d T:.Z+-]*)\\"/,
+    (count, time) => `after ${rowsOf(count)}, with an overlap from ${time}`,
+  ],
+  [
+    /^query:\w+:(\d+):\{"endedMs"/,
+    (count) => `at the end of a result of ${rowsOf(count)}`,
+  ],
+  [/^query:\w+:(\d+):/, (count) => `after ${rowsOf(count)}`],
+);
