@@ -2,6 +2,7 @@
  * The chunks of a file's content, unpacked. A reader can go back to a line whose quote was stray. The
  * recent chunks stay in memory for that, because a compressed file must otherwise be unpacked from its start.
  */
+import { Buffer } from "node:buffer";
 import { decompressed } from "./compression.ts";
 import type { Compression } from "./format.ts";
 import { keptContentBytesMax } from "./limits.ts";
@@ -17,13 +18,20 @@ export interface Chunk {
 export class ContentChunks implements AsyncDisposable {
   readonly #readAt: ReadAt;
   readonly #compression: Compression | undefined;
+  readonly #firstBytesMin: number;
   /** In the order of their positions. */
   #kept: Chunk[] = [];
   #unpacked: AsyncGenerator<Uint8Array> | undefined;
   /** The position after the last chunk that was read. */
   #end = 0;
 
-  constructor(readAt: ReadAt, compression: Compression | undefined) {
+  /** The first unpacked chunk has `firstBytesMin` bytes, if the content has so many. */
+  constructor(
+    readAt: ReadAt,
+    compression: Compression | undefined,
+    firstBytesMin = 0,
+  ) {
+    this.#firstBytesMin = firstBytesMin;
     this.#readAt = readAt;
     this.#compression = compression;
   }
@@ -58,7 +66,10 @@ export class ContentChunks implements AsyncDisposable {
     byte: number,
     compression: Compression,
   ): Promise<Chunk | undefined> {
-    this.#unpacked ??= decompressed(this.#packed(), compression);
+    this.#unpacked ??= withLargeFirst(
+      decompressed(this.#packed(), compression),
+      this.#firstBytesMin,
+    );
     for (;;) {
       const { done, value: bytes } = await this.#unpacked.next();
       if (done) return undefined;
@@ -74,6 +85,27 @@ export class ContentChunks implements AsyncDisposable {
       yield bytes;
       at += bytes.length;
     }
+  }
+}
+
+async function* withLargeFirst(
+  chunks: AsyncIterable<Uint8Array>,
+  bytesMin: number,
+): AsyncGenerator<Uint8Array> {
+  const first: Uint8Array[] = [];
+  let size = 0;
+  try {
+    for await (const chunk of chunks) {
+      if (size >= bytesMin) yield chunk;
+      else {
+        first.push(chunk);
+        size += chunk.length;
+        if (size >= bytesMin) yield Buffer.concat(first.splice(0));
+      }
+    }
+  } finally {
+    // The rows before a damage still arrive.
+    if (first.length > 0) yield Buffer.concat(first);
   }
 }
 

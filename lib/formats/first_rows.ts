@@ -2,7 +2,7 @@
  * Reads the start of an input a second time, ahead of its reader, for the sample of `types: infer`. It
  * also does so if that reader continues in the middle, so a restart infers the same types.
  */
-import { readChunkBytes, typeSampleBytes } from "./limits.ts";
+import { typeSampleBytes } from "./limits.ts";
 import type { FormatReader, RowOutput } from "./row.ts";
 import { RowList } from "./row_list.ts";
 
@@ -31,7 +31,7 @@ export class FirstRows {
   push(chunk: Uint8Array, start: number): void {
     const end = Math.min(chunk.length, typeSampleBytes - start);
     // A short first chunk is the whole input, whose last row may have no line end.
-    const isWhole = start === 0 && end % readChunkBytes !== 0;
+    const isWhole = start === 0 && end < typeSampleBytes;
     while (this.nextByte < start + end) {
       this.#reader.push(chunk.subarray(this.nextByte - start, end));
       if (isWhole && this.nextByte === end) this.#reader.finish();

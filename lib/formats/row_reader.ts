@@ -11,7 +11,7 @@ import {
 } from "./format.ts";
 import { hasCsv, hasJsonLines, hasUnicodeTable } from "./format_probe.ts";
 import { JsonRows } from "./json_rows.ts";
-import { readChunkBytes } from "./limits.ts";
+import { readChunkBytes, typeSampleBytes } from "./limits.ts";
 import type { LineParser } from "./line.ts";
 import { LineRows } from "./line_rows.ts";
 import {
@@ -67,6 +67,11 @@ export class RowReader {
   /** The position of the byte that `push` expects next. After a stray quote in CSV, it goes back. */
   get nextByte(): number {
     return Math.min(this.#rows.nextByte, this.#first?.nextByte ?? Infinity);
+  }
+
+  /** The first chunk must have this many bytes, or the whole input, so that all rows get the same types. */
+  get firstBytesMin(): number {
+    return this.#first ? typeSampleBytes : 0;
   }
 
   /** The earliest position that `nextByte` can go back to. */

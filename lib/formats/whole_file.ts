@@ -19,7 +19,10 @@ export async function* readWholeFile(
 ): AsyncGenerator<void> {
   let bytes = await readAt(0);
   // A pipe can deliver the bytes that announce a compression one by one. Text need not wait for them.
-  while (bytes.length < magicBytes && mayBeMagic.test(bytes.toHex())) {
+  while (
+    bytes.length < reader.firstBytesMin ||
+    bytes.length < magicBytes && mayBeMagic.test(bytes.toHex())
+  ) {
     const more = await readAt(bytes.length);
     if (more.length === 0) break;
     bytes = Buffer.concat([bytes, more]);
@@ -27,6 +30,7 @@ export async function* readWholeFile(
   await using content = new ContentChunks(
     (byte) => byte === 0 ? bytes : readAt(byte),
     compressionOf(bytes),
+    reader.firstBytesMin,
   );
   for (;;) {
     const byte = reader.nextByte;
