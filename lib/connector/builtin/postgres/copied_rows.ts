@@ -8,14 +8,22 @@ import { type Cells, char, hasEscape } from "../../sql/cells.ts";
 import { namesOf } from "../../sql/clauses.ts";
 import { writeCopyValue } from "./cell_texts.ts";
 import type { Sql } from "./database.ts";
-import { postgresCopyPieceBytes, postgresSinkCopyRowsMin } from "./limits.ts";
+import {
+  postgresCopyPieceBytes,
+  postgresCopyRowsMin,
+  postgresSinkCopyBytesMin,
+  postgresSinkCopyRowsMin,
+} from "./limits.ts";
 import type { Column, Rows } from "./table.ts";
 
 const tab = 9, lineFeed = 10;
 
 /** True if the rows are many, and one COPY stores them as a plain INSERT does. */
 export function canCopy({ accepted, cells, table }: Rows): boolean {
-  return accepted.length >= postgresSinkCopyRowsMin &&
+  const isLarge = accepted.length >= postgresSinkCopyRowsMin ||
+    accepted.length >= postgresCopyRowsMin &&
+      cells.batch.bytes.length >= postgresSinkCopyBytesMin;
+  return isLarge &&
     cells.given(table.columns, accepted)
       .every(({ takesCopy, input }) => takesCopy && input !== "member") &&
     cells.runs(accepted, false).length === 1;

@@ -1,6 +1,6 @@
 /** The limits of the connector `postgres`. Each comment says what happens at the limit. */
 
-/** Copied rows of a table from which a mirror uses COPY. Fewer are inserted. */
+/** Rows of a table from which COPY is used. Fewer are inserted. */
 export const postgresCopyRowsMin = 200;
 /** The data of COPY is sent in pieces of this size, so the server works while the next is encoded. */
 export const postgresCopyPieceBytes = 64 * 1024;
@@ -20,9 +20,10 @@ export const postgresPlainInsertRowsMin = 100;
 export const postgresKeptBytesMax = 2 * 1024 * 1024;
 /** Records and bytes of a batch for the sink. Each batch waits for the server's disk. More go into the next batch. */
 export const postgresBatchRecords = 10_000;
-export const postgresBatchBytes = 4 * 1024 * 1024;
-/** New rows of a batch from which a sink uses COPY. For fewer, the further round trips cost too much. */
+export const postgresBatchBytes = 2 * 1024 * 1024;
+/** Rows, or bytes, of a batch from which a sink uses COPY. For less, the further round trips cost too much. */
 export const postgresSinkCopyRowsMin = 2_500;
+export const postgresSinkCopyBytesMin = 1280 * 1024;
 /** Bytes of the values of a row in a page. If a row could need more, `create` chooses smaller types. */
 export const postgresRowBytesMax = 8_000;
 /** Bytes of a name in PostgreSQL. The column of a longer field gets a shorter name. */
