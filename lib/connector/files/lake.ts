@@ -5,6 +5,7 @@
 import { crc32 } from "node:zlib";
 import { quote } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
+import { DeltaLog, type ListLog } from "./delta_log.ts";
 import {
   type FolderColumns,
   FolderTypes,
@@ -20,7 +21,7 @@ import { lakeTablesMax } from "./limits.ts";
 export class Leftovers {
   count = 0;
   first: string | undefined;
-  /** The kind of each table, by its folder. */
+  /** The kind of each table, by the start of its paths. */
   readonly tables = new Map<string, string>();
 
   add(path: string): void {
@@ -35,31 +36,14 @@ export class Leftovers {
     const at = names.findIndex((name, n) => tableKindOf(name, names[n - 1]));
     if (at < 0 || this.tables.size >= lakeTablesMax) return;
     const kind = tableKindOf(names[at]!, names[at - 1])!;
-    const root = names.slice(0, kind === "Iceberg" ? at - 1 : at).join("/");
-    this.tables.set(root || ".", kind);
-  }
-
-  get warnings(): string[] {
-    const skipped = `${skippedWords}: ${this.count}, such as ${
-      quote(this.first)
-    }`;
-    return [
-      ...this.count > 0 ? [skipped] : [],
-      ...this.tables.entries().map(([root, kind]) =>
-        `${quote(root)} is a table of ${kind}. ${tableWords}`
-      ),
-    ];
+    const root = names.slice(0, kind === "Iceberg" ? at - 1 : at);
+    this.tables.set(root.map((name) => `${name}/`).join(""), kind);
   }
 }
 
-const skippedWords = "Markers and leftovers of jobs are left out";
-const tableWords =
-  "The source does not read the log of the table, so it also reads deleted rows and old versions of rows. " +
-  "Export the table with its own engine, and read the export";
-
 export class Lake {
   readonly #options: LakeOptions;
-  readonly #log: Log;
+  readonly #log: Log | undefined;
   readonly #types = new FolderTypes();
   /** The number of names that the user has written out. */
   readonly #written: number;
@@ -67,13 +51,16 @@ export class Lake {
   readonly logsAbove: readonly string[];
   #lastFolder = "";
   #loggedCount = 0;
-  readonly #loggedTables = new Set<string>();
+  /** The logged warnings of the last listing. */
+  #warnings: readonly string[] = [];
+  /** By the start of their paths. Only a table of Delta Lake has a log that the source can read. */
+  readonly #tables = new Map<string, { kind: string; log?: DeltaLog }>();
 
   /**
    * `base` is the start of all paths that the user has written out. Only the pairs at its end are columns,
    * so a folder above the data set is none.
    */
-  constructor(base: string, options: LakeOptions, log: Log) {
+  constructor(base: string, options: LakeOptions, log?: Log) {
     this.#options = options;
     this.#log = log;
     const names = base.split("/").slice(0, -1), depth = depthOf(names);
@@ -111,17 +98,62 @@ export class Lake {
     return pairs.size > 0 ? crc32(JSON.stringify([...pairs])) : 0;
   }
 
+  /** True if the log of a table says that this file is no part of it. */
+  isRemoved(path: string): boolean {
+    if (this.#tables.size === 0) return false;
+    let end = 0;
+    do {
+      const log = this.#tables.get(path.slice(0, end))?.log;
+      if (log?.lacks(path.slice(end))) return true;
+    } while ((end = path.indexOf("/", end) + 1) > 0);
+    return false;
+  }
+
+  /** Reads the logs. It comes before a listing, so that each file of a log is in that listing. */
+  async refresh(list: ListLog): Promise<void> {
+    for (const { log } of this.#tables.values()) await log?.refresh(list);
+  }
+
+  /** Takes the tables that a listing has found. Returns true if `refresh` and another listing must follow. */
+  adopt({ tables }: Leftovers): boolean {
+    let hasNewLog = false;
+    for (const [root, kind] of tables) {
+      if (this.#tables.has(root) || this.#tables.size >= lakeTablesMax) {
+        continue;
+      }
+      const isDelta = kind === "Delta Lake";
+      this.#tables.set(root, {
+        kind,
+        ...isDelta && { log: new DeltaLog(root) },
+      });
+      hasNewLog ||= isDelta;
+    }
+    return hasNewLog;
+  }
+
+  /** One for each table whose files do not give its rows. */
+  get warnings(): string[] {
+    return [...this.#tables].flatMap(([root, { kind, log }]) => {
+      const doubt = log ? log.doubt : "the source cannot read its log";
+      return doubt === undefined ? [] : [
+        `${quote(root || "./")} is a table of ${kind}, and ${doubt}. ` +
+        "So the records can have deleted rows and old values. Export the table with its own engine, and read the export",
+      ];
+    });
+  }
+
   /** A job that keeps running adds leftovers all the time, so a count is logged only if it has doubled. */
-  report({ count, first, tables }: Leftovers): void {
+  report({ count, first }: Leftovers): void {
     if (count > 2 * this.#loggedCount) {
-      this.#log.warn(skippedWords, { count, first });
+      this.#log?.warn("Markers and leftovers of jobs are left out", {
+        count,
+        first,
+      });
       this.#loggedCount = count;
     }
-    for (const [table, kind] of tables) {
-      const logged = this.#loggedTables;
-      if (logged.has(table) || logged.size >= lakeTablesMax) continue;
-      logged.add(table);
-      this.#log.warn(tableWords, { table, kind });
+    const logged = new Set(this.#warnings);
+    for (const warning of this.#warnings = this.warnings) {
+      if (!logged.has(warning)) this.#log?.warn(warning);
     }
   }
 

@@ -71,7 +71,7 @@ export class MinioServer extends ServerProgram {
   async ask(
     method: string,
     path: string,
-    body?: string,
+    body?: string | Uint8Array<ArrayBuffer>,
     service: "s3" | "sts" = "s3",
   ): Promise<string> {
     using client = Deno.createHttpClient({ caCerts: [this.tls.ca] });

@@ -10,6 +10,7 @@ import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { changeSituations, DirectMirror } from "./change_situations.ts";
 import { createSituations } from "./create_situations.ts";
 import { faultSituations } from "./fault_situations.ts";
+import { fileSituations } from "./file_situations.ts";
 import { lookupSituations } from "./lookup_situations.ts";
 import { Mirror } from "./mirror.ts";
 import { mirrorSituations } from "./mirror_situations.ts";
@@ -72,7 +73,7 @@ export function accept<Server = undefined>(subject: Subject<Server>): void {
 }
 
 function* stepsOf<Server>(
-  { source, sink, faults, table, created, lookup }: Subject<Server>,
+  { source, files, sink, faults, table, created, lookup }: Subject<Server>,
   server: Server,
 ): Generator<Step> {
   yield* steps(
@@ -98,6 +99,7 @@ function* stepsOf<Server>(
       async (situation, trial) =>
         await situation(trial, await part!.open(trial, server)),
     );
+  yield* opened("source", files, fileSituations);
   yield* opened("sink", sink, sinkSituations);
   yield* opened("sink", faults, faultSituations);
   yield* opened("sink", table, tableSituations);

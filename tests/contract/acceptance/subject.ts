@@ -4,6 +4,7 @@ import type { Record } from "../../../proto/messages/common.ts";
 import type { changeSituations } from "./change_situations.ts";
 import type { createSituations } from "./create_situations.ts";
 import type { faultSituations } from "./fault_situations.ts";
+import type { fileSituations } from "./file_situations.ts";
 import type { lookupSituations } from "./lookup_situations.ts";
 import type { mirrorSituations } from "./mirror_situations.ts";
 import type { Copies, MirrorSource } from "./mirror_subject.ts";
@@ -25,6 +26,8 @@ export interface Subject<Server> {
     readonly exempt?: Exemptions<typeof sourceSituations>;
     open(trial: Trial, server: Server, plan: Plan): Origin | Promise<Origin>;
   };
+  /** For a source that reads files or objects. */
+  readonly files?: Part<Server, Folder, typeof fileSituations>;
   readonly sink?: Part<Server, Target, typeof sinkSituations>;
   /** For a sink that puts fields into columns. */
   readonly table?: Part<Server, TableTarget, typeof tableSituations>;
@@ -102,6 +105,12 @@ export interface Origin extends Place {
   readonly keepsAfterRead?: boolean;
   /** The reason why a repeated record has another idempotency key. */
   readonly newKeys?: string;
+}
+
+/** A folder or a prefix. The source keeps reading all files below it. */
+export interface Folder extends Place {
+  /** Writes a whole file, and the folders of its path. */
+  put(path: string, content: string | Uint8Array<ArrayBuffer>): unknown;
 }
 
 /** The place that a sink writes. */

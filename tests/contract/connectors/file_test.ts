@@ -1,5 +1,5 @@
 /** `file` on the local disk. In an outage, the path of the folder leads to no folder. */
-import { globSync } from "node:fs";
+import { globSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { cri } from "../../fixtures/formats/container_logs.ts";
@@ -95,6 +95,20 @@ function logOf(trial: Trial, { partitions = 1 }: Plan, form: LogForm): Origin {
 accept({
   connector: "file",
   source: { open: (trial, _server, plan) => logOf(trial, plan, jsonLines) },
+  files: {
+    open({ router, name }) {
+      const folder = `${router.folder}/env=test/${name}`;
+      Deno.mkdirSync(folder, { recursive: true });
+      return {
+        options: { path: folder, follow: true },
+        put(path, content) {
+          mkdirSync(dirname(`${folder}/${path}`), { recursive: true });
+          writeFileSync(`${folder}/.new`, content);
+          Deno.renameSync(`${folder}/.new`, `${folder}/${path}`);
+        },
+      };
+    },
+  },
   sink: {
     exempt: { "unknown failure": "a disk does not look at the rows" },
     open: (trial) => targetOf(trial, (folder) => ({ folder })),

@@ -82,6 +82,17 @@ accept({
       };
     },
   },
+  files: {
+    open: async (trial, server) => ({
+      ...await placeOf(trial, server, { poll: "100ms", prefix: "env=test/in" }),
+      put: (path, content) =>
+        server.ask(
+          "PUT",
+          `${trial.name}/env=test/in/${encodeURI(path)}`,
+          content,
+        ),
+    }),
+  },
   sink: {
     exempt: { "unknown failure": "a bucket does not look at the rows" },
 

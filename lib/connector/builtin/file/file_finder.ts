@@ -4,7 +4,6 @@
  */
 import { messageOf } from "../../../base/errors.ts";
 import type { ReadEvent, StageContext } from "../../contract.ts";
-import type { Lake } from "../../files/lake.ts";
 import { reportDoubts } from "../../files/listing_doubts.ts";
 import { ClosedFiles } from "./closed_files.ts";
 import type { FileSettings } from "./definition.ts";
@@ -16,7 +15,7 @@ import {
   firstBookmark,
   spansOf,
 } from "./file_cursor.ts";
-import { lakeOf, leftoversOf } from "./file_lake.ts";
+import { FileLake } from "./file_lake.ts";
 import { openFilesMax } from "./limits.ts";
 import {
   failOn,
@@ -25,7 +24,6 @@ import {
   hasSameNames,
   inTurns,
   type Listing,
-  matchingFiles,
   openFound,
   slashed,
 } from "./listing.ts";
@@ -43,7 +41,7 @@ import {
 export class FileFinder implements Disposable {
   readonly #options: FileSettings;
   readonly #stage: StageContext;
-  readonly #lake: Lake;
+  readonly #lake: FileLake;
   readonly #partitionOf = ({ path }: FoundFile): number =>
     this.#lake.partitionOf(slashed(path));
   /** By identity, in the order of reading. */
@@ -71,7 +69,7 @@ export class FileFinder implements Disposable {
   constructor(options: FileSettings, cursor: string, stage: StageContext) {
     this.#options = options;
     this.#stage = stage;
-    this.#lake = lakeOf(options, stage);
+    this.#lake = new FileLake(options, stage, stage.log);
     this.parked = bookmarksOf(cursor, options.follow);
     this.closed = new ClosedFiles(spansOf(cursor));
     this.#isSamePath = cursor.startsWith(cursorStart(options));
@@ -101,17 +99,11 @@ export class FileFinder implements Disposable {
   /** `wasAway` is true if files can have grown and been cut since the last read. */
   async *scan(wasAway: boolean): AsyncGenerator<ReadEvent> {
     const { follow, when_done } = this.#options, stage = this.#stage;
-    const listing = this.#scanned = await matchingFiles(this.#options, stage);
+    const listing = this.#scanned = await this.#lake.listing();
     const { files } = listing;
     // If the folder is at fault, its files are not gone.
     if (files.size === 0 && this.open.size === 0) failOn(listing.faults);
     this.matching = files;
-    for (const { path } of files.values()) this.#lake.see(slashed(path));
-    this.#lake.report(
-      this.#isFirstScan
-        ? leftoversOf(listing, this.#lake, stage)
-        : listing.leftovers,
-    );
     this.#byReal = new Map(files.values().map((file) => [file.real, file]));
     const faultsBefore = this.faults;
     this.faults = new Map(listing.faults);
@@ -173,7 +165,7 @@ export class FileFinder implements Disposable {
   async hold(mayHold: () => boolean): Promise<void> {
     // To list a very large folder each few seconds would slow the read.
     if (this.isCrowded && hasSameNames(this.#heldListing)) return;
-    const listing = await matchingFiles(this.#options, this.#stage);
+    const listing = await this.#lake.listing();
     for await (const [id, found] of inTurns(listing.files)) {
       if (!mayHold()) return;
       if (this.#isNamed(id) || this.waiting.has(id) || this.#held.has(id)) {

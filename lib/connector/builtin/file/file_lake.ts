@@ -1,36 +1,85 @@
 /** The data set in the folders of a `file` source. */
 import { join } from "node:path";
+import type { Log } from "../../../base/log.ts";
+import { nextTurn } from "../../../base/pause.ts";
 import type { StageContext } from "../../contract.ts";
+import type { LogFile } from "../../files/delta_log.ts";
 import { grantedPath } from "../../files/granted_path.ts";
-import { Lake, type Leftovers } from "../../files/lake.ts";
+import { Lake, Leftovers } from "../../files/lake.ts";
 import type { FileSourceOptions } from "./definition.ts";
-import { type Listing, slashed } from "./listing.ts";
+import { readAt } from "./disk.ts";
+import { inTurns, type Listing, matchingFiles, slashed } from "./listing.ts";
 import { baseFolder } from "./path_pattern.ts";
 
-export function lakeOf(
-  options: FileSourceOptions,
-  { log }: StageContext,
-): Lake {
-  // The paths of a listing are joined in the same way.
-  const base = join(baseFolder(options.path), "x").slice(0, -1);
-  return new Lake(slashed(base), options, log);
-}
+export class FileLake extends Lake {
+  readonly #options: FileSourceOptions;
+  readonly #stage: StageContext;
+  /** A scan and a search for new files can overlap, but a log is read by one at a time. */
+  #refreshed: Promise<void> = Promise.resolve();
 
-/** The leftovers of a listing, with the tables that its base folder lies in. */
-export function leftoversOf(
-  { leftovers }: Listing,
-  lake: Lake,
-  stage: StageContext,
-): Leftovers {
-  for (const folder of lake.logsAbove) {
-    try {
-      for (const { name } of Deno.readDirSync(grantedPath(folder, stage))) {
-        leftovers.noteTable(`${folder}/${name}`);
-        if (leftovers.tables.size > 0) break;
-      }
-    } catch {
-      // Most data sets have no log, and the source need not be allowed to look there.
-    }
+  constructor(options: FileSourceOptions, stage: StageContext, log?: Log) {
+    // The paths of a listing are joined in the same way.
+    super(
+      slashed(join(baseFolder(options.path), "x").slice(0, -1)),
+      options,
+      log,
+    );
+    this.#options = options;
+    this.#stage = stage;
+    this.adopt(this.#tablesAbove());
   }
-  return leftovers;
+
+  /** The matching files, without the files that their table has removed. */
+  async listing(countMax?: number): Promise<Listing> {
+    await (this.#refreshed = this.#refreshed.then(() =>
+      this.refresh((folder) => this.#logFiles(folder))
+    ));
+    const all = await matchingFiles(this.#options, this.#stage, countMax);
+    if (this.adopt(all.leftovers)) return await this.listing(countMax);
+    const files = new Map(all.files);
+    for (const { id, path } of all.files.values()) {
+      if (!this.isRemoved(slashed(path))) this.see(slashed(path));
+      else if (files.delete(id)) all.leftovers.add(slashed(path));
+    }
+    this.report(all.leftovers);
+    return { ...all, files };
+  }
+
+  #tablesAbove(): Leftovers {
+    const found = new Leftovers();
+    for (const folder of this.logsAbove) {
+      try {
+        for (
+          const { name } of Deno.readDirSync(grantedPath(folder, this.#stage))
+        ) {
+          found.noteTable(`${folder}/${name}`);
+          if (found.tables.size > 0) break;
+        }
+      } catch {
+        // Most data sets have no log, and the source need not be allowed to look there.
+      }
+    }
+    return found;
+  }
+
+  async #logFiles(folder: string): Promise<readonly LogFile[]> {
+    const files: LogFile[] = [];
+    const entries = Deno.readDirSync(grantedPath(folder, this.#stage));
+    for await (const { name, isDirectory } of inTurns([...entries])) {
+      if (isDirectory || !/^\d+\..*(json|parquet)$/.test(name)) continue;
+      const path = grantedPath(join(folder, name), this.#stage);
+      const { size, mtime } = Deno.statSync(path);
+      files.push({
+        name,
+        size,
+        modifiedMs: mtime?.getTime() ?? 0,
+        async readAt(byte, length) {
+          await nextTurn();
+          using file = Deno.openSync(path);
+          return readAt(file, byte, Math.max(0, Math.min(length, size - byte)));
+        },
+      });
+    }
+    return files;
+  }
 }

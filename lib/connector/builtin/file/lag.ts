@@ -6,13 +6,9 @@ import { ClosedFiles } from "./closed_files.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { diskError } from "./disk.ts";
 import { type Bookmark, bookmarksOf, spansOf } from "./file_cursor.ts";
+import { FileLake } from "./file_lake.ts";
 import { withFolderPath } from "./folder_path.ts";
-import {
-  filesAround,
-  type FoundFile,
-  inTurns,
-  matchingFiles,
-} from "./listing.ts";
+import { filesAround, type FoundFile, inTurns } from "./listing.ts";
 
 export function filesLag(
   options: FileSourceOptions,
@@ -35,7 +31,7 @@ async function distanceOf(
   const options = withFolderPath(given, stage, cursor), { follow } = options;
   const bookmarks = bookmarksOf(cursor, follow);
   const closed = new ClosedFiles(spansOf(cursor));
-  const listing = await matchingFiles(options, stage);
+  const listing = await new FileLake(options, stage).listing();
   const files = new Map(listing.files);
   // A rotation can have given a file another name.
   if (bookmarks.keys().some((id) => !files.has(id))) {

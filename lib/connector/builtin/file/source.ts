@@ -24,11 +24,11 @@ import { diskError } from "./disk.ts";
 import { requireRemovable } from "./done_files.ts";
 import { endCursor } from "./end_cursor.ts";
 import { spansOf } from "./file_cursor.ts";
-import { lakeOf, leftoversOf } from "./file_lake.ts";
+import { FileLake } from "./file_lake.ts";
 import { FileSet } from "./file_set.ts";
 import { withFolderPath } from "./folder_path.ts";
 import { filesLag } from "./lag.ts";
-import { inTurns, matchingFiles, openFound } from "./listing.ts";
+import { inTurns, openFound } from "./listing.ts";
 import { seesWriters } from "./open_writers.ts";
 
 export const driver: SourceDriver<FileSourceOptions> = {
@@ -72,8 +72,8 @@ async function warningsOf(
   stage: StageContext,
 ): Promise<readonly string[]> {
   const { path, follow } = options;
-  const listing = await matchingFiles(options, stage, openFilesMax);
-  const { files, faults: ofNames } = listing;
+  const lake = new FileLake(options, stage);
+  const { files, faults: ofNames } = await lake.listing(openFilesMax);
   if (files.size + ofNames.size === 0) return [`No file matches "${path}" yet`];
   const faults = new Map(ofNames);
   for await (const file of inTurns(files.values())) {
@@ -86,9 +86,7 @@ async function warningsOf(
   const warnings = [...faults].slice(0, fileFaultsLoggedMax).map((
     [file, error],
   ) => `${quote(file)} is skipped until it can be read: ${error}`);
-  warnings.push(
-    ...leftoversOf(listing, lakeOf(options, stage), stage).warnings,
-  );
+  warnings.push(...lake.warnings.slice(0, fileFaultsLoggedMax));
   return follow && compressionOfName(path)
     ? [
       ...warnings,

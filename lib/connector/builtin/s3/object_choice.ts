@@ -1,37 +1,59 @@
 /** Chooses the objects of a listing that an `s3` source reads. */
-import { textOf } from "../../http/http_answer.ts";
-import type { Lake, Leftovers } from "../../files/lake.ts";
+import type { ListLog, LogFile } from "../../files/delta_log.ts";
+import { type Lake, Leftovers } from "../../files/lake.ts";
 import { isLeftover } from "../../../formats/lake_names.ts";
+import { textOf } from "../../http/http_answer.ts";
 import { element } from "../../login/aws_xml.ts";
-import type { Bucket, ListedObject } from "./bucket.ts";
+import { type Bucket, type ListedObject, s3Error } from "./bucket.ts";
 import type { S3SourceOptions } from "./definition.ts";
 
 /** Adds a leftover to `leftovers`. A name that `prefix` or `suffix` spells out is none. */
 export function isChosen(
   { key, size }: ListedObject,
   { prefix, suffix, all_files }: S3SourceOptions,
-  leftovers?: Leftovers,
+  lake: Lake,
+  leftovers: Leftovers,
 ): boolean {
   const fits = key.endsWith(suffix);
   if (all_files || isLeftover(suffix)) return fits && size > 0;
   const names = key.split("/"), given = prefix.split("/");
-  const isLeftOut = names.some((name, at) =>
-    name !== given[at] &&
-    isLeftover(name, at < given.length ? "" : names[at - 1])
-  );
-  if (isLeftOut && fits) leftovers?.add(key);
-  else if (isLeftOut) leftovers?.noteTable(key);
+  const isLeftOut = lake.isRemoved(key) ||
+    names.some((name, at) =>
+      name !== given[at] &&
+      isLeftover(name, at < given.length ? "" : names[at - 1])
+    );
+  if (isLeftOut && fits) leftovers.add(key);
+  else if (isLeftOut) leftovers.noteTable(key);
   return fits && size > 0 && !isLeftOut;
 }
 
-/** Notes the tables that the prefix lies in. The source need not be allowed to look there. */
-export async function noteTablesAbove(
+/** Finds the tables that the prefix lies in. The source need not be allowed to look there. */
+export async function adoptTablesAbove(
   bucket: Bucket,
-  { logsAbove }: Lake,
-  leftovers: Leftovers,
+  lake: Lake,
 ): Promise<void> {
-  for (const folder of logsAbove) {
+  const found = new Leftovers();
+  for (const folder of lake.logsAbove) {
     const answer = await bucket.probe(`${folder}/`);
-    if (answer.ok) leftovers.noteTable(element(textOf(answer), "Key"));
+    if (answer.ok) found.noteTable(element(textOf(answer), "Key"));
   }
+  lake.adopt(found);
+}
+
+/** Lists the logs of tables in a bucket. */
+export function logsIn(bucket: Bucket, signal: AbortSignal): ListLog {
+  const fileOf = (object: ListedObject, folder: string): LogFile => ({
+    ...object,
+    name: object.key.slice(folder.length + 1),
+    async readAt(byte, length) {
+      if (byte >= object.size) return new Uint8Array(0);
+      const headers = { range: `bytes=${byte}-${byte + length - 1}` };
+      const answer = await bucket.send(object.key, { headers, signal });
+      if (!answer.ok) throw s3Error(answer);
+      return answer.body;
+    },
+  });
+  return async (folder) =>
+    (await Array.fromAsync(bucket.list(`${folder}/`, signal))).flat()
+      .map((object) => fileOf(object, folder));
 }

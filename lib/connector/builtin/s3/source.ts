@@ -31,7 +31,7 @@ import {
   objectRangeBytes,
   objectsListedMax,
 } from "./limits.ts";
-import { isChosen, noteTablesAbove } from "./object_choice.ts";
+import { adoptTablesAbove, isChosen, logsIn } from "./object_choice.ts";
 import { ObjectCursor, timeOf, versionOf } from "./object_cursor.ts";
 
 interface Reading {
@@ -48,13 +48,7 @@ export const driver: SourceDriver<S3SourceOptions> = {
     using bucket = new Bucket(options, new AwsCredentials(options, stage));
     const answer = await bucket.probe(options.prefix);
     if (!answer.ok) throw s3Error(answer);
-    const leftovers = new Leftovers();
-    await noteTablesAbove(
-      bucket,
-      new Lake(options.prefix, options, stage.log),
-      leftovers,
-    );
-    return leftovers.warnings;
+    return [];
   },
   open: (options, stage) => new ObjectReader(options, stage),
 };
@@ -116,7 +110,7 @@ class ObjectReader implements Reader {
     using bucket = new Bucket(options, this.#credentials);
     const scope = [bucketUrl(options), options.prefix, options.suffix];
     const cursor = this.#cursor = new ObjectCursor(scope, stored, this.#cursor);
-    const lake = this.#lake, above = new Leftovers();
+    const lake = this.#lake;
     const reading = {
       bucket,
       options,
@@ -125,18 +119,19 @@ class ObjectReader implements Reader {
       signal,
       stage: this.#stage,
     };
-    await noteTablesAbove(bucket, lake, above);
-    lake.report(above);
+    await adoptTablesAbove(bucket, lake);
     while (!signal.aborted) {
       const before = cursor.position;
-      const objects = await unreadObjects(reading);
+      const leftovers = new Leftovers();
+      const objects = await unreadObjects(reading, leftovers);
       const { doubts, lost, wasExact } = cursor.endListing();
       yield* reportDoubts(doubts, "objects", this.#stage);
       for (const version of lost) yield lostGap(options, version);
       if (cursor.position !== before) {
         yield { kind: "progress", cursor: cursor.position };
       }
-      if (!wasExact) continue;
+      if (lake.adopt(leftovers) || !wasExact) continue;
+      lake.report(leftovers);
       const refusals = new Set<string>();
       const alone = this.#fetchesAlone &&
         objects.map((object) => ({ object, start: undefined }));
@@ -193,12 +188,13 @@ class ObjectReader implements Reader {
 
 async function unreadObjects(
   { bucket, options, cursor, lake, signal }: Reading,
+  leftovers: Leftovers,
 ): Promise<readonly ListedObject[]> {
   let oldest: ListedObject[] = [];
-  const leftovers = new Leftovers();
+  await lake.refresh(logsIn(bucket, signal));
   for await (const page of bucket.list(options.prefix, signal)) {
     const unread = page.filter((object) => {
-      const isWanted = isChosen(object, options, leftovers);
+      const isWanted = isChosen(object, options, lake, leftovers);
       if (isWanted) lake.see(object.key);
       // The spans of an earlier version have leftovers too, and must not miss them.
       return object.size > 0 && object.key.endsWith(options.suffix) &&
@@ -207,7 +203,6 @@ async function unreadObjects(
     oldest = [...oldest, ...unread].sort((a, b) => a.modifiedMs - b.modifiedMs)
       .slice(0, objectsListedMax);
   }
-  lake.report(leftovers);
   return oldest;
 }
 
@@ -327,23 +322,27 @@ function objectsLag(
   options: S3SourceOptions,
   credentials: AwsCredentials,
 ): LagMeter {
-  const { prefix, suffix } = options;
+  const { prefix, suffix } = options, lake = new Lake(prefix, options);
   return {
     unit: "bytes",
     async measure(cursors, signal) {
       const scope = [bucketUrl(options), prefix, suffix];
       const cursor = new ObjectCursor(scope, cursors.get(0));
       using bucket = new Bucket(options, credentials);
+      await adoptTablesAbove(bucket, lake);
+      await lake.refresh(logsIn(bucket, signal));
+      const leftovers = new Leftovers();
       let amount = 0, end = 0;
       for await (const page of bucket.list(prefix, signal)) {
         for (const object of page) {
           const { key, size } = object;
-          if (!isChosen(object, options)) continue;
+          if (!isChosen(object, options, lake, leftovers)) continue;
           end += size;
           if (!cursor.see(object)) continue;
           amount += bytesAfter(cursor.startOf(versionOf(object)), key, size);
         }
       }
+      if (lake.adopt(leftovers)) return await this.measure(cursors, signal);
       return { amount, end };
     },
   };

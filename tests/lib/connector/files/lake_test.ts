@@ -90,8 +90,8 @@ Deno.test("Leftovers finds the tables by their logs", () => {
   leftovers.add(`b/c/metadata/00001-${uuid}.metadata.json`);
   leftovers.add("d/_SUCCESS");
   assertEquals([...leftovers.tables], [
-    ["a", "Delta Lake"],
-    [".", "Hudi"],
-    ["b/c", "Iceberg"],
+    ["a/", "Delta Lake"],
+    ["", "Hudi"],
+    ["b/c/", "Iceberg"],
   ]);
 });

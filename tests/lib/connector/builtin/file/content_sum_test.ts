@@ -2,13 +2,12 @@
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
-import { binaryFormat } from "../../../../../lib/formats/binary_format.ts";
+import { ByteWriter } from "../../../../../lib/data/byte_writer.ts";
+import { bytesOf } from "../../../../fixtures/drivers/direct_stage.ts";
 import { Follower } from "../../../../fixtures/drivers/file_follower.ts";
+import { parquetOf } from "../../../../fixtures/formats/parquet_bytes.ts";
 import { inFolder } from "../../../../fixtures/process/in_folder.ts";
 import { until } from "../../../../fixtures/time/until.ts";
-import { ByteWriter } from "../../../../../lib/data/byte_writer.ts";
-import { batchOf } from "../../../../fixtures/drivers/batches.ts";
-import { bytesOf } from "../../../../fixtures/drivers/direct_stage.ts";
 
 /** Three rows. The first and the last are long, and hardly compress. */
 function rowsWith(middle: string): string[] {
@@ -41,17 +40,7 @@ const forms: Record<
     }
     return out.written;
   },
-  "a.parquet": async (rows) => {
-    const writer = (await binaryFormat("parquet")).writer(undefined, "snappy");
-    const batch = batchOf(rows.map((v) => ({ payload: bytesOf(jsonOf(v)) })));
-    const encoded = rows.map((_, i) => {
-      const out = new ByteWriter();
-      writer.row(batch, i, out);
-      return out.written;
-    });
-    writer.inferredType!();
-    return await writer.file(encoded);
-  },
+  "a.parquet": (rows) => parquetOf(rows.map((v) => ({ v }))),
 };
 
 /** Returns when the clock of the file system has moved on. */
