@@ -1,4 +1,3 @@
-// Pure: no I/O, no clock, no randomness.
 /**
  * Splits one row of CSV into fields. It takes the text in any pieces, so it can follow the quotes of a row
  * that is too long to keep.

@@ -112,6 +112,14 @@ export class RowReader {
     }
   }
 
+  /** Reads and finishes a whole input that is in memory. At each step, the output may be full. */
+  *whole(bytes: Uint8Array): Generator<void> {
+    do {
+      yield* this.steps(bytes, 0);
+      yield this.finish();
+    } while (this.nextByte < bytes.length);
+  }
+
   /** Takes the open quote for a stray one. The lines after it must come again. */
   dropQuote(): void {
     this.#rows.dropQuote?.();

@@ -121,8 +121,7 @@ function onlyRow(
   const rows = new RowList();
   const ofLine = { encoding: undefined, records_at: undefined, skip_lines: 0 };
   const reader = new RowReader(format, { ...ofFile, ...ofLine }, rows);
-  for (const _ of reader.steps(bytes, 0)) if (rows.isFull) break;
-  if (!rows.isFull) reader.finish();
+  for (const _ of reader.whole(bytes)) if (rows.isFull) break;
   const [first, ...others] = rows.take();
   if (first?.fault) return first.fault.replace(/^.*?line \d+ /, "");
   return first && others.length === 0 ? first : "must be one whole row";

@@ -1,4 +1,3 @@
-// Pure: no I/O, no clock, no randomness.
 /**
  * The columns that a data set keeps in the names of its folders, such as `year=2026/country=DE/`. All folders
  * of a listing decide the type of a column together, so `10` is a text beside `007`.

@@ -454,3 +454,18 @@ Deno.test("http source marks the cells of CSV, and gives them real values with t
     '{"n":2,"zip":"7"}',
   ]);
 });
+
+Deno.test("http source reads a long cell, Spark's quotes and Python's NaN", async () => {
+  await using source = await webhook({});
+  const csv = { "content-type": "text/csv" }, cell = "7,x\n".repeat(1_500);
+  await post(source.url, `n,v\n1,"${cell}"\n2,"5\\""\n3,y`, csv);
+  await post(source.url, '{"v": NaN}', { "content-type": "application/json" });
+  assertMatch(
+    await post(source.url, `n,v\n1,"${cell}`, csv),
+    /^400 .*not closed/,
+  );
+  assertEquals(
+    source.payloads().map((payload) => JSON.parse(payload).v),
+    [cell, '5"', "y", "NaN"],
+  );
+});

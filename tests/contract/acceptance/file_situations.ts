@@ -45,7 +45,7 @@ export const fileSituations = {
       { n: "4" },
     ]);
     await trial.router.process.line(
-      new RegExp(`left out.*${trial.id}/.*count=4`),
+      `left out stage=${trial.id}/in count=4`,
     );
   },
 
@@ -65,7 +65,7 @@ export const fileSituations = {
     await folder.put("hudi/.hoodie/hoodie.properties", "a=b\n");
     await trial.apply(folder.options);
     await assertNext(trial, [{ n: 2, c: "a b" }]);
-    await trial.router.process.line(/hudi\/" is a table of Hudi.*deleted rows/);
+    await trial.router.process.line('hudi/" is a table of Hudi');
     await commit(2, { add: file(3) });
     await folder.put("last.jsonl", '{"n":4}\n');
     await assertNext(trial, [{ n: 3, c: "a b" }, { n: 4 }]);

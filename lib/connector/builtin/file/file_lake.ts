@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import type { Log } from "../../../base/log.ts";
 import { nextTurn } from "../../../base/pause.ts";
+import { processPermits } from "../../../base/permissions.ts";
 import type { StageContext } from "../../contract.ts";
 import type { LogFile } from "../../files/delta_log.ts";
 import { grantedPath } from "../../files/granted_path.ts";
@@ -14,8 +15,8 @@ import { baseFolder } from "./path_pattern.ts";
 export class FileLake extends Lake {
   readonly #options: FileSourceOptions;
   readonly #stage: StageContext;
-  /** A scan and a search for new files can overlap, but a log is read by one at a time. */
-  #refreshed: Promise<void> = Promise.resolve();
+  /** A scan and a search for new files can overlap, but neither may see half of a log. */
+  #turn: Promise<unknown> = Promise.resolve();
 
   constructor(options: FileSourceOptions, stage: StageContext, log?: Log) {
     // The paths of a listing are joined in the same way.
@@ -30,12 +31,16 @@ export class FileLake extends Lake {
   }
 
   /** The matching files, without the files that their table has removed. */
-  async listing(countMax?: number): Promise<Listing> {
-    await (this.#refreshed = this.#refreshed.then(() =>
-      this.refresh((folder) => this.#logFiles(folder))
-    ));
+  listing(countMax?: number): Promise<Listing> {
+    const listing = this.#turn.then(() => this.#list(countMax));
+    this.#turn = listing.catch(() => {});
+    return listing;
+  }
+
+  async #list(countMax: number | undefined): Promise<Listing> {
+    await this.refresh((folder) => this.#logFiles(folder));
     const all = await matchingFiles(this.#options, this.#stage, countMax);
-    if (this.adopt(all.leftovers)) return await this.listing(countMax);
+    if (this.adopt(all.leftovers)) return await this.#list(countMax);
     const files = new Map(all.files);
     for (const { id, path } of all.files.values()) {
       if (!this.isRemoved(slashed(path))) this.see(slashed(path));
@@ -48,6 +53,7 @@ export class FileLake extends Lake {
   #tablesAbove(): Leftovers {
     const found = new Leftovers();
     for (const folder of this.logsAbove) {
+      if (!processPermits.query({ name: "read", path: folder })) continue;
       try {
         for (
           const { name } of Deno.readDirSync(grantedPath(folder, this.#stage))

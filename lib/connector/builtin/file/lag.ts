@@ -8,30 +8,44 @@ import { diskError } from "./disk.ts";
 import { type Bookmark, bookmarksOf, spansOf } from "./file_cursor.ts";
 import { FileLake } from "./file_lake.ts";
 import { withFolderPath } from "./folder_path.ts";
-import { filesAround, type FoundFile, inTurns } from "./listing.ts";
+import {
+  filesAround,
+  type FoundFile,
+  inTurns,
+  type Listing,
+} from "./listing.ts";
 
 export function filesLag(
-  options: FileSourceOptions,
+  given: FileSourceOptions,
   stage: StageContext,
 ): LagMeter {
+  /** By `path`, which changes if it becomes a folder. A lake keeps the logs that it has read. */
+  const lakes = new Map<string, FileLake>();
   return {
     unit: "bytes",
-    measure: (cursors) =>
-      distanceOf(options, cursors.get(0) ?? "", stage).catch((error) => {
-        throw diskError(`read "${options.path}"`, error);
-      }),
+    async measure(cursors) {
+      const cursor = cursors.get(0) ?? "";
+      const options = withFolderPath(given, stage, cursor);
+      const lake = lakes.get(options.path) ?? new FileLake(options, stage);
+      lakes.set(options.path, lake);
+      try {
+        return await distanceOf(await lake.listing(), options, cursor, stage);
+      } catch (error) {
+        throw diskError(`read "${given.path}"`, error);
+      }
+    },
   };
 }
 
 async function distanceOf(
-  given: FileSourceOptions,
+  listing: Listing,
+  options: FileSourceOptions,
   cursor: string,
   stage: StageContext,
 ): Promise<Distance> {
-  const options = withFolderPath(given, stage, cursor), { follow } = options;
+  const { follow } = options;
   const bookmarks = bookmarksOf(cursor, follow);
   const closed = new ClosedFiles(spansOf(cursor));
-  const listing = await new FileLake(options, stage).listing();
   const files = new Map(listing.files);
   // A rotation can have given a file another name.
   if (bookmarks.keys().some((id) => !files.has(id))) {

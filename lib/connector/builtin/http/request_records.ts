@@ -132,9 +132,7 @@ function rowsOf(
   const reader = new RowReader(format, { ...options, encoding }, rows);
   const read: Row[] = [];
   let bytes = 0;
-  while (reader.nextByte < body.length) {
-    reader.push(body.subarray(reader.nextByte));
-    if (reader.nextByte === body.length) reader.finish();
+  for (const _ of reader.whole(body)) {
     for (const row of rows.take()) {
       const { payload, fault } = row;
       if (fault) {

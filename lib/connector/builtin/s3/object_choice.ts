@@ -1,4 +1,5 @@
 /** Chooses the objects of a listing that an `s3` source reads. */
+import { Code, hasCode } from "../../../base/errors.ts";
 import type { ListLog, LogFile } from "../../files/delta_log.ts";
 import { type Lake, Leftovers } from "../../files/lake.ts";
 import { isLeftover } from "../../../formats/lake_names.ts";
@@ -34,8 +35,10 @@ export async function adoptTablesAbove(
 ): Promise<void> {
   const found = new Leftovers();
   for (const folder of lake.logsAbove) {
-    const answer = await bucket.probe(`${folder}/`);
-    if (answer.ok) found.noteTable(element(textOf(answer), "Key"));
+    const answer = await bucket.probe(`${folder}/`).catch((error) => {
+      if (hasCode(error, Code.Unavailable)) throw error;
+    });
+    if (answer?.ok) found.noteTable(element(textOf(answer), "Key"));
   }
   lake.adopt(found);
 }

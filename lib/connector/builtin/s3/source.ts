@@ -323,13 +323,15 @@ function objectsLag(
   credentials: AwsCredentials,
 ): LagMeter {
   const { prefix, suffix } = options, lake = new Lake(prefix, options);
+  let hasLookedAbove = false;
   return {
     unit: "bytes",
     async measure(cursors, signal) {
       const scope = [bucketUrl(options), prefix, suffix];
       const cursor = new ObjectCursor(scope, cursors.get(0));
       using bucket = new Bucket(options, credentials);
-      await adoptTablesAbove(bucket, lake);
+      if (!hasLookedAbove) await adoptTablesAbove(bucket, lake);
+      hasLookedAbove = true;
       await lake.refresh(logsIn(bucket, signal));
       const leftovers = new Leftovers();
       let amount = 0, end = 0;
