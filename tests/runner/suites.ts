@@ -12,6 +12,7 @@ export const slowFiles: readonly string[] = [
   "connectors/hosting/hosting",
   "connectors/hosting/large_records",
   "connectors/pipelines/dedupe",
+  "connectors/query/sqlite",
   "contract/connectors/file",
   "integration/certificates",
   "integration/cluster_removal",

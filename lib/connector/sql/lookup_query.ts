@@ -1,5 +1,5 @@
 // Pure: no I/O, no clock, no randomness.
-/** Finds the parameters `$1`, `$2`, … in the query of a lookup, which is SQL of PostgreSQL or SQLite. */
+/** Finds the parameters `$1`, `$2`, … in the query of a lookup or a source, which is SQL of PostgreSQL or SQLite. */
 
 /** The parts of SQL in which `$1` is no parameter, and then a parameter or the end of the statement. */
 const token = new RegExp(
@@ -33,4 +33,18 @@ export function parametersIn(query: string): readonly number[] {
   const numbers = new Set<number>();
   subquery(query, (n) => `${numbers.add(n)}`);
   return [...numbers].sort((a, b) => a - b);
+}
+
+/** True if the text is one statement that begins as a `select` does. It can end with a semicolon. */
+export function isOneSelect(query: string): boolean {
+  const bare = query.replace(
+    token,
+    (text) =>
+      /^(--|\/\*)/.test(text)
+        ? " "
+        : text === ";"
+        ? text
+        : text.replaceAll(";", ""),
+  );
+  return /^[\s(]*(select|with|values|table)\b[^;]*[;\s]*$/i.test(bare);
 }

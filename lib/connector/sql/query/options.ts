@@ -12,7 +12,7 @@ import {
   since,
   text,
 } from "../../option.ts";
-import { parametersIn } from "../lookup_query.ts";
+import { isOneSelect, parametersIn } from "../lookup_query.ts";
 import { queryEveryMs, queryOverlapMs, queryOverlapRows } from "./limits.ts";
 
 export interface QueryOptions {
@@ -31,16 +31,13 @@ type GivenOptions = Omit<QueryOptions, "query"> & {
 };
 
 const dayMs = 86_400_000;
-const comments = /--[^\n]*|\/\*.*?\*\//gs;
 
 export const selectOption: Option<string> = since(
   4,
   text(
-    'must be a "select" without parameters; $1 belongs to a stage with "lookup"',
+    'must be one "select" without parameters; $1 belongs to a stage with "lookup"',
     (query) =>
-      /^[\s(]*(select|with|values|table)\b/i.test(
-        query.replace(comments, " "),
-      ) &&
+      isOneSelect(query) &&
       parametersIn(query).length === 0,
   ),
 );

@@ -1,0 +1,293 @@
+/** The query source of `postgres`, with a role that may only select. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import postgres from "postgres";
+import { Code } from "../../../lib/base/errors.ts";
+import { typeAt } from "../../../lib/table/data_type.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { Pgbouncer, pgbouncerMissing } from "../servers/pgbouncer.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { type Place, range, Runs } from "./runs.ts";
+import { runSituations } from "./situations.ts";
+
+const byId = {
+  query: "select * from t",
+  cursor: "id",
+  key: ["id"],
+  overlap: 0,
+};
+/** More than the buffers of a connection hold. */
+const wideRows =
+  "insert into t select n, null, repeat('x', 10000) from generate_series(1, 4000) n";
+
+function placeOf({ url, sql }: Pick<PostgresServer, "url" | "sql">): Place {
+  return {
+    connector: "postgres",
+    options: { url: url.replace("postgres:elephant", "reader:owl") },
+    run: (statements) => sql.unsafe(statements),
+  };
+}
+
+type Situation = (server: PostgresServer, place: Place) => Promise<void>;
+
+const situations: Record<string, Situation> = {
+  async "values do not depend on the role's settings, and the query means what it means in psql"(
+    _,
+    place,
+  ) {
+    await using runs = new Runs(place, {
+      query: String
+        .raw`select 9223372036854775807 as long, 1.10::numeric(5, 2) as price, 0.1::float8 + 0.2 as double,
+        'NaN'::numeric as nan, true as yes, '\x00ff'::bytea as bytes, e'{"a":\n1.0}'::json as json, e'é"\t' as text,
+        array[1, null] as list, interval '1 day 2 s' as span, '02/01/2020'::date as day, null::uuid as uuid,
+        '2020-01-31 23:00:00.000001+00'::timestamptz as at, '2020-01-31 23:00+00'::timestamptz::date as there,
+        '2020-01-31 08:00'::timestamp as local, 'infinity'::timestamptz as never, '0044-03-15 12:00+00 BC'::timestamptz as ides`,
+    });
+    await place.run(
+      `alter role reader set timezone = 'Asia/Tokyo'; alter role reader set datestyle = 'German';
+      alter role reader set extra_float_digits = -3; alter role reader set bytea_output = 'escape';
+      alter role reader set intervalstyle = 'postgres_verbose'`,
+    );
+    assertEquals(await runs.run(), [
+      String
+        .raw`{"long":9223372036854775807,"price":1.10,"double":0.30000000000000004,"nan":"NaN","yes":true,` +
+      String
+        .raw`"bytes":"\\x00ff","json":{"a": 1.0},"text":"é\"\t","list":"{1,NULL}","span":"P1DT2S",` +
+      '"day":"2020-01-02","uuid":null,"at":"2020-01-31T23:00:00.000001Z","there":"2020-02-01",' +
+      '"local":"2020-01-31T08:00:00","never":"infinity","ides":"0044-03-15T12:00:00Z BC"}',
+    ]);
+    const { atSource } = await runs.stage.types.load();
+    assertEquals(
+      ["price", "uuid", "at"].map((name) => typeAt(atSource, [name])),
+      [
+        { kind: "decimal", digits: 3, scale: 2 },
+        { kind: "uuid" },
+        { kind: "time", form: "instant", digits: 6 },
+      ],
+    );
+  },
+
+  async "a date and a local time are cursors"(_, place) {
+    for (const type of ["date", "timestamp"]) {
+      await place.run(
+        "truncate t; insert into t values (1, now() - interval '3 days'), (2, now())",
+      );
+      await using runs = new Runs(place, {
+        query: `select id, at::${type} from t`,
+        cursor: "at",
+        key: ["id"],
+      });
+      assertEquals(await runs.ids(), [1, 2]);
+      await place.run("insert into t values (3, now())");
+      assertEquals([await runs.ids(), await runs.ids()], [[3], []]);
+    }
+  },
+
+  async "a function of the query cannot write"(server, place) {
+    await place.run(
+      "create function add() returns int language sql as 'insert into t values (1) returning 1'",
+    );
+    await using runs = new Runs(place, {
+      url: server.url,
+      query: "select add()",
+    });
+    assertMatch(
+      (await rejection(runs.run(), Code.FailedPrecondition)).message,
+      /read-only transaction/,
+    );
+    assertEquals(await server.count("t"), 0);
+  },
+
+  async "an open writer of another role holds the overlap, and a writer of another table does not"(
+    { sql },
+    place,
+  ) {
+    await using runs = new Runs(place, byId);
+    await sql.begin(async (other) => {
+      await other`create table other as select 1`;
+      await sql.begin(async (late) => {
+        await late`insert into t values (1)`;
+        await sql`insert into t values (2), (3)`;
+        assertEquals([await runs.ids(), await runs.ids()], [[2, 3], []]);
+      });
+      assertEquals([await runs.ids(), await runs.ids()], [[1], []]);
+      assertMatch(runs.cursor!, /\{"floor":"3","spans"/);
+    });
+    assertMatch(runs.stage.logged.join(), /transaction stays open/);
+  },
+
+  async "with pg_read_all_stats, a transaction holds the overlap before its first write"(
+    { sql },
+    place,
+  ) {
+    await sql`grant pg_read_all_stats to reader`;
+    await using runs = new Runs(place, {
+      ...byId,
+      cursor: "at",
+      overlap: "0s",
+    });
+    await sql.begin(async (late) => {
+      await sql`insert into t values (2, now())`;
+      assertEquals(await runs.ids(), [2]);
+      await late`insert into t values (1, now())`;
+    });
+    assertEquals(await runs.ids(), [1]);
+    await sql`revoke pg_read_all_stats from reader`;
+  },
+
+  async "a pass with nothing new reads only the index of the cursor"(
+    { sql },
+    place,
+  ) {
+    await place.run(
+      `insert into t select n, now() - n * interval '1 min' from generate_series(1, 20000) n;
+      create index on t (at); analyze t; select pg_stat_force_next_flush()`,
+    );
+    await using runs = new Runs(place, {
+      ...byId,
+      cursor: "at",
+      overlap: "5m",
+    });
+    const rowsRead = async (): Promise<number> => {
+      await until(async () =>
+        (await sql`select from pg_stat_activity where usename = 'reader'`)
+          .length === 0
+      );
+      const [row] =
+        await sql`select (seq_tup_read + idx_tup_fetch)::int as n from pg_stat_user_tables where relname = 't'`;
+      return row!.n;
+    };
+    await runs.run();
+    const before = await rowsRead();
+    await runs.run();
+    const count = await rowsRead() - before;
+    assert(count > 0 && count < 100, `${count} rows were read`);
+  },
+
+  async "a slow reader holds the server back beyond its timeout, and a cut connection repeats no row"(
+    server,
+    place,
+  ) {
+    const { sql } = server;
+    await place.run(
+      `${wideRows}; alter role reader set statement_timeout = '1s'`,
+    );
+    await using proxy = new TcpProxy(server.port);
+    const url = `postgres://reader:owl@127.0.0.1:${proxy.port}/postgres`;
+    await using runs = new Runs(place, { url, query: "select * from t" });
+    await rejection(
+      runs.run(Infinity, async () => {
+        await until(async () =>
+          proxy.open === 0 || (await sql`select from pg_stat_activity
+            where wait_event = 'ClientWrite' and clock_timestamp() - query_start > '1s'`)
+              .length > 0
+        );
+        proxy.cut();
+      }),
+      Code.Unavailable,
+    );
+    const count = runs.records.length;
+    assert(count > 0 && count < 1_000, `${count} rows were read ahead`);
+    assertEquals(await runs.ids(), range(count + 1, 4_000));
+    await place.run("alter role reader reset all");
+  },
+
+  async "a standby waits for the primary's writers, and goes on after a conflict with recovery"(
+    server,
+    place,
+  ) {
+    await place.run(wideRows);
+    await using standby = await server.startStandby();
+    await standby.restart("max_standby_streaming_delay=0");
+    const replayed = async (): Promise<void> => {
+      const [row] = await server.sql`select pg_current_wal_lsn() as lsn`;
+      await until(async () =>
+        (await standby.sql`select where pg_last_wal_replay_lsn() >= ${
+          row!.lsn
+        }`).length > 0
+      );
+    };
+    await using runs = new Runs(placeOf(standby), byId);
+    await rejection(
+      runs.run(Infinity, async () => {
+        await place.run(
+          "alter table t set (fillfactor = 90); alter table t alter note drop default",
+        );
+        await replayed();
+      }),
+      Code.Unavailable,
+    );
+    const count = runs.records.length;
+    assertEquals(await runs.ids(), range(count + 1, 4_000));
+    await server.sql.begin(async (late) => {
+      await late`insert into t values (4001)`;
+      await server.sql`insert into t values (4002)`;
+      await replayed();
+      assertEquals(await runs.ids(), [4_002]);
+    });
+    await replayed();
+    await using atPrimary = new Runs(place, byId);
+    atPrimary.cursor = runs.cursor;
+    assertEquals([await runs.ids(), await atPrimary.ids()], [[4_001], [4_001]]);
+  },
+
+  async "a pooler's connection keeps its settings"(server, place) {
+    await place.run("insert into t values (1, now())");
+    await using pooler = await Pgbouncer.start(server);
+    await using runs = new Runs(place, { ...byId, url: pooler.url });
+    assertEquals([await runs.ids(), await runs.ids()], [[1], []]);
+    const sql = postgres(pooler.url, { prepare: false });
+    const [row] = await sql`select current_setting('intervalstyle') as style,
+      current_setting('transaction_read_only') as "readOnly"`.finally(() =>
+      sql.end()
+    );
+    assertEquals({ ...row }, { style: "postgres", readOnly: "off" });
+  },
+
+  // The source notices this only after half a minute.
+  ...Deno.args.includes("long") && {
+    async "a silent query is awaited, and a silent connection is replaced"(
+      server,
+      place,
+    ) {
+      await place.run(wideRows);
+      await using proxy = new TcpProxy(server.port);
+      const url = `postgres://reader:owl@127.0.0.1:${proxy.port}/postgres`;
+      await using slow = new Runs(place, {
+        query: "select 1 as id from pg_sleep(45)",
+      });
+      await using runs = new Runs(place, { ...byId, url });
+      let isFrozen = false;
+      const freeze = () => {
+        if (!isFrozen) proxy.freeze();
+        isFrozen = true;
+      };
+      const [ids] = await Promise.all([
+        slow.ids(),
+        rejection(runs.run(Infinity, freeze), Code.Unavailable),
+      ]);
+      const count = runs.records.length;
+      assertEquals([ids, await runs.ids()], [[1], range(count + 1, 4_000)]);
+    },
+  } satisfies Record<string, Situation>,
+};
+
+testOrSkip(
+  postgresMissing ?? pgbouncerMissing,
+  "a query of PostgreSQL",
+  async (t) => {
+    await using server = await PostgresServer.start();
+    const place = placeOf(server);
+    await place.run(`create user reader password 'owl';
+    alter default privileges grant select on tables to reader`);
+    await runSituations(t, place, "timestamptz");
+    for (const [name, situation] of Object.entries(situations)) {
+      await place.run(
+        "drop table t; create table t (id integer, at timestamptz, note text)",
+      );
+      await t.step(name, () => situation(server, place));
+    }
+  },
+);

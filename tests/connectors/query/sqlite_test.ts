@@ -1,0 +1,143 @@
+/** The query source of `sqlite`. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../../lib/base/errors.ts";
+import { driver } from "../../../lib/connector/builtin/sqlite/source.ts";
+import { sqliteSource } from "../../../lib/connector/builtin/sqlite/definition.ts";
+import { typeAt } from "../../../lib/table/data_type.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { optionsOf, Reading } from "../../fixtures/drivers/direct_stage.ts";
+import { openReader } from "../../fixtures/drivers/open_reader.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { SqliteFile } from "../sqlite/file.ts";
+import { numbers, type Place, Runs } from "./runs.ts";
+import { runSituations } from "./situations.ts";
+
+function placeOf(file: SqliteFile): Place {
+  const options = { path: file.path };
+  return { connector: "sqlite", options, run: (sql) => file.exec(sql) };
+}
+
+Deno.test("a query of SQLite", async (t) => {
+  using file = new SqliteFile();
+  await runSituations(t, placeOf(file), "datetime");
+});
+
+Deno.test("a query of SQLite keeps each value, and announces the types that the values have", async () => {
+  for (const encoding of ["UTF-8", "UTF-16le"]) {
+    using file = new SqliteFile();
+    file.exec(`pragma encoding = '${encoding}';
+      create table t (i integer, r real, "it's ""x""" text, b blob, odd integer, none bigint);
+      insert into t values (9223372036854775807, 0.1 + 0.2, 'é' || char(0, 10) || '"', x'00ff', 'text', null),
+        (-9007199254740993, 9e999, '{"a":1}', x'', 1.5, null)`);
+    await using runs = new Runs(placeOf(file), {
+      query: "select *, 5.0 as five from t",
+    });
+    assertEquals(await runs.run(), [
+      String
+        .raw`{"i":9223372036854775807,"r":0.30000000000000004,"it's \"x\"":"é\u0000\n\"","b":"\\x00ff","odd":"text","none":null,"five":5}`,
+      String
+        .raw`{"i":-9007199254740993,"r":"Infinity","it's \"x\"":"{\"a\":1}","b":"\\x","odd":1.5,"none":null,"five":5}`,
+    ]);
+    const { atSource } = await runs.stage.types.load();
+    assertEquals(
+      ["i", "r", "b", "odd", "none", "five"].map((name) =>
+        typeAt(atSource, [name]).kind
+      ),
+      ["long", "double", "bytes", "mixed", "long", "double"],
+    );
+  }
+});
+
+Deno.test("a query of SQLite reads a result of 1,500 columns", async () => {
+  using file = new SqliteFile();
+  const row = Object.fromEntries(
+    Array.from({ length: 1_500 }, (_, n) => [`c${n}`, n]),
+  );
+  file.exec("create table t (id)");
+  const query = `select ${
+    Object.entries(row).map(([name, n]) => `${n} as ${name}`)
+  }`;
+  await using runs = new Runs(placeOf(file), { query });
+  assertEquals(await runs.run(), [JSON.stringify(row)]);
+});
+
+Deno.test("a cursor of SQLite takes times in mixed forms, and refuses numbers among texts", async () => {
+  using file = new SqliteFile();
+  file.exec(
+    "create table t (id integer primary key, at); insert into t (at) values ('2020-10-25T02:59:00+02:00')",
+  );
+  const options = { query: "select * from t", cursor: "at", key: ["id"] };
+  await using runs = new Runs(placeOf(file), options);
+  assertEquals(await runs.ids(), [1]);
+  for (
+    const [n, time] of [
+      "2020-10-25T02:01:00+01:00",
+      "2020-10-25 01:02:00",
+      "2020-10-25T01:03:00.123Z",
+    ].entries()
+  ) {
+    file.exec(`insert into t (at) values ('${time}')`);
+    assertEquals(await runs.ids(), [n + 2]);
+  }
+  file.exec("insert into t (at) values (1603588000)");
+  const { message } = await rejection(runs.run(), Code.FailedPrecondition);
+  assertMatch(
+    message,
+    /"at" has numbers and times.*Convert its values in the query/,
+  );
+  await using converted = new Runs(placeOf(file), {
+    ...options,
+    query: "select id, datetime(at, 'auto') as at from t",
+  });
+  assertEquals(await converted.ids(), [1, 2, 3, 4, 5]);
+});
+
+Deno.test("an endless query of SQLite blocks no other work, and frees the file when its read ends", async () => {
+  using file = new SqliteFile();
+  file.exec("create table t (id); insert into t values (1)");
+  const query =
+    "with recursive s (id) as (select id from t union all select id + 1 from s) select * from s";
+  await using reader = await openReader(
+    driver,
+    optionsOf(sqliteSource, { path: file.path, query }),
+  );
+  using writer = file.open();
+  writer.exec("pragma busy_timeout = 0");
+  const isFree = (): boolean => {
+    try {
+      writer.exec("begin exclusive; commit");
+      return true;
+    } catch {
+      return false;
+    }
+  };
+  const reading = new Reading(reader);
+  const next = reading.next().catch(({ message }) => message);
+  let locked = 0;
+  // Other steps of the read lock the file for a moment too.
+  await until(() => (locked = isFree() ? 0 : locked + 1) > 10);
+  await reading[Symbol.asyncDispose]();
+  assertEquals(await next, "the reader has ended");
+  await until(isFree);
+});
+
+Deno.test("once reads and writes one SQLite file without WAL", async () => {
+  using file = new SqliteFile(), folder = new OnceFolder();
+  const { path } = file;
+  file.exec(
+    `create table t as select n as id, n / 2.0 as half, x'00ff' as bytes from ${
+      numbers(1, 45_000)
+    }`,
+  );
+  await folder.pipeline({
+    read: { connector: { sqlite: { path, query: "select * from t" } } },
+    copy: { connector: { sqlite: { path, table: "copy", create: true } } },
+  }).once();
+  assertEquals(
+    file.values(
+      "select count(*), (select count(*) from (select * from t except select * from copy)) from copy",
+    ),
+    [[45_000n, 0n]],
+  );
+});
