@@ -2,6 +2,8 @@
 
 /** The tables, files or folders that one stage keeps open. The target that was idle longest is closed. */
 export const openTargetsMax = 64;
+/** The same for tables that share their connections, so that each needs only its description. */
+export const sharingTargetsMax = 1_000;
 /** The names whose values a stage remembers, to find other values with the same name. It forgets the oldest. */
 export const rememberedNamesMax = 10_000;
 /** Characters of a value in a name. A longer value makes a dead letter. */

@@ -1,7 +1,7 @@
 /** The open writers of a stage's targets. A target has at most one writer at a time. */
-import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
+import { Code, ConveyorError, hasCode, quote } from "../../base/errors.ts";
+import { inTime } from "../../base/pause.ts";
 import type { Writer } from "../contract.ts";
-import { openTargetsMax } from "./limits.ts";
 
 interface Target {
   readonly writer: Promise<Writer>;
@@ -10,14 +10,17 @@ interface Target {
 
 export class OpenTargets {
   readonly #open: (name: string) => Promise<Writer>;
+  readonly #max: number;
   /** In the order of their last use. */
   readonly #targets = new Map<string, Target>();
   /** Resolves when the writers that were let go are closed. */
   #closing: Promise<unknown> = Promise.resolve();
+  #unfinished: unknown;
   #isClosed = false;
 
-  constructor(open: (name: string) => Promise<Writer>) {
+  constructor(open: (name: string) => Promise<Writer>, max: number) {
     this.#open = open;
+    this.#max = max;
   }
 
   /** In another order, a batch with many targets would close each writer just before its turn. */
@@ -26,33 +29,47 @@ export class OpenTargets {
     return [...names].sort((a, b) => rank(a) - rank(b));
   }
 
-  async use<T>(name: string, work: (writer: Writer) => Promise<T>): Promise<T> {
-    if (this.#isClosed) {
-      throw new ConveyorError(Code.Unavailable, "The connector was stopped");
-    }
-    const target = this.#targets.get(name) ?? this.#added(name);
-    this.#targets.delete(name);
-    this.#targets.set(name, target);
+  async open(name: string): Promise<void> {
+    const { writer } = this.#target(name);
+    await writer.catch((error) => {
+      this.#letGo(name);
+      throw error;
+    });
+  }
+
+  /** Rejects with Unavailable if the writer is not open after `waitMs`. Its opening goes on. */
+  async use<T>(
+    name: string,
+    waitMs: number,
+    work: (writer: Writer) => Promise<T>,
+  ): Promise<T> {
+    const target = this.#target(name);
     target.calls++;
-    let isUsable = false;
+    let isBroken = true;
     try {
-      const writer = await target.writer;
-      isUsable = true;
-      return await work(writer);
+      const writer = await inTime(waitMs, target.writer);
+      isBroken = false;
+      if (writer) return await work(writer);
+      throw new ConveyorError(
+        Code.Unavailable,
+        `${quote(name)} is not open yet`,
+      );
     } catch (error) {
       // The target may be gone. Only a new writer checks that.
-      if (hasCode(error, Code.FailedPrecondition)) isUsable = false;
+      isBroken ||= hasCode(error, Code.FailedPrecondition);
       throw error;
     } finally {
-      if (--target.calls === 0 && !isUsable) this.#letGo(name);
+      if (--target.calls === 0 && isBroken) this.#letGo(name);
     }
   }
 
+  /** Also rejects if a writer that was closed could not finish. */
   async finish(waitMs: number): Promise<void> {
     await this.#closing;
     for (const { writer } of this.#targets.values()) {
-      await (await writer).finish?.(waitMs);
+      await writer.then((open) => open.finish?.(waitMs), () => {});
     }
+    if (this.#unfinished) throw this.#unfinished;
   }
 
   async close(): Promise<void> {
@@ -61,22 +78,32 @@ export class OpenTargets {
     await this.#closing;
   }
 
+  #target(name: string): Target {
+    if (this.#isClosed) {
+      throw new ConveyorError(Code.Unavailable, "The connector was stopped");
+    }
+    const target = this.#targets.get(name) ?? this.#added(name);
+    this.#targets.delete(name);
+    this.#targets.set(name, target);
+    return target;
+  }
+
   #added(name: string): Target {
     for (const [other, { calls }] of this.#targets) {
-      if (this.#targets.size < openTargetsMax) break;
+      if (this.#targets.size < this.#max) break;
       if (calls === 0) this.#letGo(other, true);
     }
     return { writer: this.#closing.then(() => this.#open(name)), calls: 0 };
   }
 
-  /** A writer has little time to close, so an idle writer first finishes its work. */
-  #letGo(name: string, isIdle = false): void {
+  #letGo(name: string, finishes = false): void {
     const closed = this.#targets.get(name)?.writer.then(async (writer) => {
       try {
-        if (isIdle) await writer.finish?.(0);
-      } finally {
-        await writer.close?.();
+        if (finishes) await writer.finish?.(0);
+      } catch (error) {
+        this.#unfinished ??= error;
       }
+      await writer.close?.();
     }).catch(() => {});
     this.#targets.delete(name);
     this.#closing = this.#closing.then(() => closed);

@@ -20,7 +20,11 @@ import type {
   Writer,
 } from "../contract.ts";
 import { encodingFault, failureAt } from "../sink/write_encoded.ts";
-import { targetsTimeShare } from "./limits.ts";
+import {
+  openTargetsMax,
+  sharingTargetsMax,
+  targetsTimeShare,
+} from "./limits.ts";
 import { OpenTargets } from "./open_targets.ts";
 import {
   isRecordTemplate,
@@ -38,6 +42,8 @@ export interface Targets<Options> {
   optionsFor(options: Options, name: string): Options;
   /** Throws if no target could be written. It is all that `apply` can check. */
   checkServer(options: Options, stage: StageContext): Promise<unknown>;
+  /** The targets with work that a crash has left. No later record may name them, so they are opened at the start. */
+  unfinished?(options: Options): readonly string[];
   /** For targets that share something. @default each target has a writer of the sink's own driver */
   share?(options: Options, stage: StageContext): TargetDriver<Options>;
 }
@@ -93,7 +99,18 @@ export function withTargets<Options>(
         }
       };
       const nameOf = namesFor(targets.template(options), targets.naming);
-      const writers = new OpenTargets(open);
+      const writers = new OpenTargets(
+        open,
+        targets.share ? sharingTargetsMax : openTargetsMax,
+      );
+      for (const name of targets.unfinished?.(options) ?? []) {
+        await writers.open(name).catch((error) =>
+          stage.log.warn("Cannot finish the work of an earlier run", {
+            target: name,
+            error,
+          })
+        );
+      }
       return {
         write: targetWrite(nameOf, writers),
         finish: (waitMs) => writers.finish(waitMs),
@@ -128,7 +145,11 @@ function targetWrite(nameOf: NameOf, writers: OpenTargets): Writer["write"] {
       hasStopped ||= hasWritten &&
         timeLeftMs(call) < call.timeoutMs * targetsTimeShare;
       const own: readonly Failure[] = hasStopped ? whole() : await writers
-        .use(name, (writer) => writeSome(writer, batch, indexes, call))
+        .use(
+          name,
+          timeLeftMs(call) * targetsTimeShare,
+          (writer) => writeSome(writer, batch, indexes, call),
+        )
         .catch((error) => {
           if (error instanceof TargetRefusal) return whole(error);
           // The stage gets the error when the target is the first of a write.

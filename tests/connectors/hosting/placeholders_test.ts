@@ -1,12 +1,12 @@
 /** Goal: each record reaches the table or the file that it names, and no other. Method: the drivers, with odd values. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { cpSync, readdirSync } from "node:fs";
 import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
 import { driver as fileDriver } from "../../../lib/connector/builtin/file/sink_driver.ts";
 import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
 import { driver as postgresDriver } from "../../../lib/connector/builtin/postgres/sink_driver.ts";
 import { sqliteSink } from "../../../lib/connector/builtin/sqlite/definition.ts";
 import { driver as sqliteDriver } from "../../../lib/connector/builtin/sqlite/sink_driver.ts";
-import { openTargetsMax } from "../../../lib/connector/names/limits.ts";
 import {
   openSink,
   optionsOf,
@@ -51,7 +51,7 @@ testOrSkip(
     await using sink = await open({ create: true });
     const values = [
       ...odd,
-      ...Array.from({ length: openTargetsMax + 5 }, (_, n) => `${n}`),
+      ...Array.from({ length: 20 }, (_, n) => `${n}`),
     ];
     for (const _ of [1, 2]) {
       assertEquals(
@@ -115,4 +115,28 @@ Deno.test("file writes each record to its file, and never leaves the granted fol
       ),
       ["n\n0\n2\n", "n\n1\n"],
     );
+  }));
+
+Deno.test("file joins the parts that a crash has left, also if no record names their file again", () =>
+  inFolder(async (folder) => {
+    const open = (root: string) =>
+      openSink(
+        fileDriver,
+        optionsOf(fileSink, {
+          path: `${folder}/${root}/{{json.to}}/x-{{json.to}}.parquet`,
+        }),
+      );
+    {
+      await using sink = await open("live");
+      await sink.write(recordsTo("a", "a"));
+      // The copy has what a crash at this moment would leave.
+      cpSync(`${folder}/live`, `${folder}/crashed`, { recursive: true });
+    }
+    await using sink = await open("crashed");
+    await sink.finish();
+    assertEquals(readdirSync(`${folder}/crashed/a`), ["x-a.parquet"]);
+    const [live, crashed] = ["live", "crashed"].map((root) =>
+      Deno.readFileSync(`${folder}/${root}/a/x-a.parquet`)
+    );
+    assertEquals(crashed, live);
   }));

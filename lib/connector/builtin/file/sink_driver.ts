@@ -5,6 +5,7 @@ import { withTargets } from "../../names/target_writer.ts";
 import { filledIn } from "../../names/template.ts";
 import { type FileSinkOptions, sinkFormat } from "./definition.ts";
 import { driver as oneTarget } from "./sink.ts";
+import { pathsWithParts } from "./unjoined_parts.ts";
 
 const ignoresCase = ["darwin", "windows"].includes(Deno.build.os);
 
@@ -15,6 +16,10 @@ export const driver: SinkDriver<FileSinkOptions> = withTargets(oneTarget, {
   },
   template,
   optionsFor,
+  unfinished: (options) =>
+    options.path && sinkFormat(options) === "parquet"
+      ? pathsWithParts(options.path)
+      : [],
   checkServer: (options, stage) =>
     oneTarget.check!(
       optionsFor(options, filledIn(template(options), () => "_")),

@@ -93,12 +93,14 @@ interface Shortcuts {
   readonly copies?: boolean;
 }
 
+/** The memory for the parameters of each connection, which can serve many tables. */
+const parameterBytes = new WeakMap<Sql, ByteWriter>();
+
 export class TableSession implements Session {
   readonly #options: SinkOptions;
   readonly #warnings: FieldWarnings;
   readonly #sql: Sql;
   readonly #keeper: TableKeeper<PostgresColumn>;
-  #parameterBytes = new ByteWriter();
   /** The rows since the last conflict, and the number from which no conflict is expected. */
   #newRows = 0;
   #newRowsMin = postgresNewRowsMin;
@@ -250,12 +252,11 @@ export class TableSession implements Session {
     textOf: (parameters: readonly Parameter[]) => string,
   ): ReturnType<Sql["unsafe"]>[] {
     const sql = this.#sql;
-    const out = this.#parameterBytes;
+    const out = parameterBytes.get(sql) ?? new ByteWriter();
     out.length = 0;
     const statements = parametersOf(rows, indexes, out, this.#oneRowEach);
-    if (out.length > postgresKeptBytesMax) {
-      this.#parameterBytes = new ByteWriter();
-    }
+    if (out.length > postgresKeptBytesMax) parameterBytes.delete(sql);
+    else parameterBytes.set(sql, out);
     return statements.map((parameters) =>
       sql.unsafe(
         textOf(parameters),

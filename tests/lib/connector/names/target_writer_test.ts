@@ -43,6 +43,7 @@ class Lists {
             ),
           );
         },
+        finish: () => this.#require(name),
         close: () => void this.open.delete(name),
       };
     },
@@ -136,4 +137,18 @@ Deno.test("withTargets() stops at half of its time, and leaves the other targets
   );
   assertEquals(failures, [{ from: 1, to: 2 }]);
   assertEquals([...lists.rows], [["a", [1]]]);
+});
+
+Deno.test("withTargets() fails at its finish if a target that it has closed could not finish", async () => {
+  const lists = new Lists();
+  await using sink = await openSink(lists.driver, "{{json.to}}");
+  await sink.write(rowsOf(["a", 1]));
+  lists.busy.add("a");
+  const rows = Array.from(
+    { length: openTargetsMax },
+    (_, n) => [`t${n}`, n] as const,
+  );
+  await sink.write(rowsOf(...rows));
+  assertEquals(lists.open.has("a"), false);
+  await assertRejects(() => sink.finish(), Error, "busy");
 });
