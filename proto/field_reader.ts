@@ -51,6 +51,14 @@ export class FieldReader extends WireReader {
         return tag;
       }
     }
+    // Each row of CSV has `Record.cells`, with one letter.
+    if (
+      tag === 0xa2 && pos + 4 <= end && this.#view.getUint16(pos + 1) === 0x101
+    ) {
+      this.pos = pos + 3;
+      this.valueEnd = pos + 4;
+      return tag;
+    }
     return this.#anyField();
   }
 

@@ -285,7 +285,13 @@ function writeFields(
 
 /** The tag takes two bytes. */
 function writeCells(out: ByteWriter, mark: string): void {
-  writeText(out.byte(0xa2), 0x01, mark);
+  const letter = mark.charCodeAt(0);
+  if (mark.length > 1 || letter > 127) {
+    return void writeText(out.byte(0xa2), 0x01, mark);
+  }
+  out.reserve(4);
+  out.view.setInt32(out.length, letter << 24 | 0x01_01a2, true);
+  out.length += 4;
 }
 
 function writeText(out: ByteWriter, tag: number, text: string): ByteWriter {
