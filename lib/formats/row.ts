@@ -58,6 +58,8 @@ export interface Part {
 
 /** The output for a file that can have parts. */
 export interface PartOutput extends RowOutput {
+  /** Gets the names of all members of a zip that are read, before the first row. */
+  listMembers?(names: readonly string[]): void;
   /** The next rows are from this part. */
   enter(part: Part): void;
   /** Says that data of the file is in no record, so the file must not be deleted. */

@@ -13,7 +13,14 @@ Deno.test("the binary has the router and the connectors, and nothing of the test
     const listed = await shell.output(
       `deno task compile --output ${folder}/conveyor 2>&1`,
     );
-    const needed = ["sorted-btree", "dagre", "@grpc", "ioredis"];
+    const needed = [
+      "sorted-btree",
+      "dagre",
+      "@grpc",
+      "ioredis",
+      "saxen",
+      "yauzl",
+    ];
     const needless = [
       "vega-datasets",
       "playwright",

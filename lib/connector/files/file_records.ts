@@ -25,7 +25,12 @@ import { type DataType, unknownType } from "../../table/data_type.ts";
 import { joined } from "../../table/widening.ts";
 import type { ReadRecords, StageContext } from "../contract.ts";
 import { sourceKey } from "../source/source_key.ts";
-import type { FolderColumns } from "./folder_columns.ts";
+import {
+  type FolderColumns,
+  FolderTypes,
+  type Pairs,
+  pairsOf,
+} from "./folder_columns.ts";
 import { warnOfMissingColumns } from "./types_option.ts";
 
 /** The key of a row is `NAME:START`, or `NAME:START:CHECKSUM`. A cursor also names other files. */
@@ -43,6 +48,7 @@ export interface RowMark extends Position {
 
 interface RecordOptions {
   readonly record_type: string;
+  readonly folder_columns?: boolean | undefined;
   readonly types?: GivenTypes | undefined;
 }
 
@@ -58,6 +64,9 @@ export class FileRecords implements PartOutput {
   readonly #checksumOf: RowKeys["checksumOf"];
   #fields: NumberedFields;
   #folders: FolderColumns | undefined;
+  /** For the folders inside a zip. Undefined if `folder_columns` is false. */
+  readonly #memberTypes: FolderTypes | undefined;
+  #memberFolders: FolderColumns | undefined;
   #offset = 0;
   #part: Omit<Part, "offset"> = {};
   /** An idle file has no batch. */
@@ -75,12 +84,13 @@ export class FileRecords implements PartOutput {
 
   constructor(
     file: string,
-    { record_type: recordType, types }: RecordOptions,
+    { record_type: recordType, types, folder_columns }: RecordOptions,
     { name, checksumOf }: RowKeys,
     stage: StageContext,
     folders?: FolderColumns,
   ) {
     this.#folders = folders;
+    if (folder_columns !== false) this.#memberTypes = new FolderTypes();
     this.#file = file;
     this.#stage = stage;
     this.#typing = types && new RowTyping(types);
@@ -116,6 +126,7 @@ export class FileRecords implements PartOutput {
     const { idempotencyKey: key, fields } = batch;
     const rowStart = batch.borders[4 * batch.count + 2]!;
     if (fault === undefined) {
+      this.#memberFolders?.addTo(batch.payload, rowStart, fields);
       this.#folders?.addTo(batch.payload, rowStart, fields);
     }
     if (this.#typing && fault === undefined) {
@@ -157,7 +168,15 @@ export class FileRecords implements PartOutput {
     batch.end();
   }
 
+  listMembers(names: readonly string[]): void {
+    for (const name of names) this.#memberTypes?.add(pairsAbove(name));
+  }
+
   enter({ offset, ...part }: Part): void {
+    const pairs = pairsAbove(part.member ?? "");
+    this.#memberFolders = pairs.size > 0
+      ? this.#memberTypes?.columnsOf(pairs, false)
+      : undefined;
     this.#offset = offset;
     this.#part = part;
     this.#noteTypes();
@@ -192,7 +211,8 @@ export class FileRecords implements PartOutput {
   }
 
   describe(type: DataType): Promise<void> | undefined {
-    const own = this.#folders?.typeWith(type) ?? type;
+    const inner = this.#memberFolders?.typeWith(type) ?? type;
+    const own = this.#folders?.typeWith(inner) ?? inner;
     return this.#stage.types?.announce(this.#typing?.typeOver(own) ?? own);
   }
 
@@ -262,6 +282,10 @@ export class FileRecords implements PartOutput {
       },
     });
   }
+}
+
+function pairsAbove(member: string): Pairs {
+  return pairsOf(member.split("/").slice(0, -1));
 }
 
 function markAt(marks: readonly number[], i: number): RowMark {

@@ -63,9 +63,12 @@ function isBelowTitles(rows: readonly SheetRow[], at: number): boolean {
   if (above.at(-1)!.number < number - 1) {
     return above.every((row) => 2 * row.cells.length <= cells.length);
   }
+  const left = Math.min(
+    ...rows.slice(at).map((row) => row.cells[0]?.column ?? Infinity),
+  );
   return cells.every(({ isText }) => isText) &&
     above.every(({ cells: [only, other] }) =>
-      !other && (only?.column ?? 0) <= cells[0]!.column
+      !other && (only?.column ?? 0) <= left
     );
 }
 

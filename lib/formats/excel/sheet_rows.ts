@@ -89,7 +89,7 @@ export class SheetRows implements XmlHandler {
     const row = this.#row, value = this.#value ?? "";
     if (this.#lacksResult(type)) {
       row.fault ??= `has a formula without a stored value in ${this.#place}; ` +
-        "let a spreadsheet program calculate the workbook and save it";
+        "recalculate all formulas in a spreadsheet program, and save the workbook";
       return this.#add(JSON.stringify(`=${decoded(this.#formula!)}`), true);
     }
     if (type === "inlineStr" || type === "str") {

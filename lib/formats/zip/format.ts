@@ -15,7 +15,7 @@ import {
   textFormat,
 } from "../binary_format.ts";
 import { DamagedFile } from "../format.ts";
-import { isLeftover } from "../lake_names.ts";
+import { isLeftover, tableKindOf } from "../lake_names.ts";
 import { readChunkBytes, zipMemberBytesMax } from "../limits.ts";
 import { noBytes, type PartOutput } from "../row.ts";
 import { RowReader } from "../row_reader.ts";
@@ -40,6 +40,8 @@ export const format: BinaryReader = {
     }
     const chosen = dataMembers(archive.members, reading.options.members);
     Archive.requireUsualSize([...chosen], input.size);
+    out.listMembers?.(Array.from(chosen, ({ name }) => name));
+    warnOfLeftovers(archive.members, out);
     for (const [index, member] of archive.members.entries()) {
       const offset = index * zipMemberBytesMax, last = zipMemberBytesMax - 1;
       if (!chosen.has(member) || skipped >= offset + last) continue;
@@ -78,6 +80,20 @@ const ofDesktop = /^(\.(?!\.?$)|~\$|(__MACOSX|Thumbs\.db|desktop\.ini)$)/i;
 function isDataFile({ name }: Member): boolean {
   return !name.endsWith("/") &&
     !name.split("/").some((each) => ofDesktop.test(each) || isLeftover(each));
+}
+
+function warnOfLeftovers(members: readonly Member[], out: PartOutput): void {
+  const names = members.map(({ name }) => name)
+    .filter((name) => name.split("/").some((each) => isLeftover(each)));
+  if (names.length === 0) return;
+  const kind = names.flatMap((name) => name.split("/"))
+    .map((each) => tableKindOf(each)).find(Boolean);
+  out.warn(
+    kind
+      ? `The zip has a table of ${kind}, whose deleted rows are read too: unpack the zip, and read its folder`
+      : "Markers and leftovers of jobs are left out",
+    { count: names.length, first: names[0]! },
+  );
 }
 
 function dataMembers(

@@ -1,4 +1,4 @@
-/** pyarrow and DuckDB. `.ci/servers/parquet` installs them. */
+/** pyarrow, DuckDB, pandas, polars, openpyxl and XlsxWriter. `.ci/servers/parquet` installs them. */
 import { existsSync } from "node:fs";
 import { assert } from "@std/assert";
 import { serversFolder } from "./server_program.ts";
@@ -11,14 +11,20 @@ export const peersMissing: string | undefined = existsSync(`${home}/installed`)
   : "pyarrow and DuckDB are not installed; run .ci/servers/parquet";
 
 /** Runs a function of `parquet_peers.py` in a folder, and returns its output. */
-export async function peers(
+export function peers(folder: string, ...args: string[]): Promise<string> {
+  return python(`${import.meta.dirname}/parquet_peers.py`, folder, ...args);
+}
+
+/** Runs a script that uses these libraries in a folder, and returns its output. */
+export async function python(
+  script: string,
   folder: string,
   ...args: string[]
 ): Promise<string> {
   const { success, stdout, stderr } = await new Deno.Command(
     `${home}/bin/python`,
     {
-      args: [`${import.meta.dirname}/parquet_peers.py`, ...args],
+      args: ["-B", script, ...args],
       cwd: folder,
     },
   ).output();

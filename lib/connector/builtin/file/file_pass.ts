@@ -53,7 +53,7 @@ export class FilePass {
       settings,
       keys,
       stage,
-      format === "text" ? undefined : parts.folders,
+      format.startsWith("text") ? undefined : parts.folders,
     );
     this.#checkedMax = plain ? fileCheckBytes : 0;
     if (settings.follow) {

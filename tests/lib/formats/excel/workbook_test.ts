@@ -37,7 +37,7 @@ Deno.test("a formula is its stored value, and is unreadable without one", async 
   const formula = (value: string, type = "n") =>
     `<c t="${type}"><f>A1</f>${value}</c>`;
   const lacks = (row: number) =>
-    `sheet "a": row ${row} has a formula without a stored value in A${row}; let a spreadsheet program calculate the workbook and save it`;
+    `sheet "a": row ${row} has a formula without a stored value in A${row}; recalculate all formulas in a spreadsheet program, and save the workbook`;
   await assertValues([
     [formula(""), lacks(2)],
     [formula("<v/>"), lacks(3)],
