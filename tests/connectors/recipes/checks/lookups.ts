@@ -17,7 +17,7 @@ export const checks: RecipeChecks = {
       using database = new DatabaseSync(`${recipe.folder}/orders.db`);
       assertEquals(
         database.prepare("select * from orders").all().map(Object.values),
-        [["1", "Ann", "01067"], ["2", null, null]],
+        [[1, "Ann", "01067"], [2, null, null]],
       );
     },
   },
