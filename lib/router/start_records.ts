@@ -95,7 +95,8 @@ export async function startRecords(
     },
     random: systemRandom,
     release: releaseBytes,
-    messageBytesMax: dial.messageBytesMax,
+    // A router without ports sends no messages, and has no flag for their size.
+    messageBytesMax: options.local ? Infinity : dial.messageBytesMax,
     isStrict: options.local !== undefined,
     spans: spans && started.add(spans),
   }, options.flow);

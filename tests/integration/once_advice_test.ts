@@ -130,3 +130,30 @@ Deno.test("a replay on a data directory ends with 69 if its server stays away", 
   await folder.follow(first, "replay them", 69);
   assertMatch((await folder.follow(first, "list")).stdout, /no day/);
 });
+
+Deno.test("once replays a file of the third release, with a corrected line", async () => {
+  const written = new URL(
+    "../fixtures/releases/third/refused.jsonl",
+    import.meta.url,
+  );
+  using folder = new OnceFolder().write("in.csv", "id;v\n");
+  const f = { function: "export default (record) => record;" };
+  await folder.pipeline({ read, f, out })
+    .write("old.jsonl", Deno.readTextFileSync(written))
+    .edit("old.jsonl", '"payload_text":"3"', '"payload_text":"3;1,5"')
+    .once("--replay old.jsonl");
+  assertEquals(folder.lines("out.jsonl").sort(), [
+    '{"id":"2","v":"bad"}',
+    '{"id":"3","v":"1,5"}',
+  ]);
+});
+
+Deno.test("once reads the rest of its input after its limit of dead letters was raised", async () => {
+  using folder = new OnceFolder().write("in.csv", "a,b\n1\n2\n3\n4,5\n");
+  const limited = (max_records: number) =>
+    folder.pipeline({ read, out }, { dead_letter: { max_records } })
+      .once("--data-dir d", 1);
+  assertMatch(`${(await limited(2)).error}`, /raise "dead_letter.max_records"/);
+  assertObjectMatch(await limited(9), { finished: true, dead_letters: 3 });
+  assertEquals(folder.lines("out.jsonl").at(-1), '{"a":"4","b":"5"}');
+});

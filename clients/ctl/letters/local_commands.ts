@@ -1,9 +1,11 @@
 /** The commands for dead letters that need a data directory. Only Deno can import this file. */
 import { invalidArgument } from "../../../lib/base/errors.ts";
+import type { Plan } from "../../../lib/plan/plan.ts";
 import { hostedPlans } from "../../../lib/plan/stored_plan.ts";
 import { OnceRun } from "../../../lib/router/local/once_run.ts";
 import type { Call } from "../command.ts";
 import { endSignal, jobIn, store, waitOf } from "../once/local_job.ts";
+import { findingsOf } from "../once/run_findings.ts";
 import { chosen } from "../pipeline_file/chosen_pipeline.ts";
 import { LocalLetters } from "./local_letters.ts";
 
@@ -18,17 +20,23 @@ export async function replayLocally(
   await using stack = new AsyncDisposableStack();
   const signal = endSignal(call, stack);
   const router = await session.local(), { records } = router;
-  if (file) await store(call, router, file, (text) => note(`Warning: ${text}`));
-  const plans = hostedPlans(records.state.pipelines.list());
-  for (const plan of plans) {
+  const warn = (text: string): void => note(`Warning: ${text}`);
+  if (file) await store(call, router, file, warn);
+  const options = { waitMs, signal, progress: () => {} };
+  const runs = new Map<Plan, OnceRun>();
+  for (const plan of hostedPlans(records.state.pipelines.list())) {
     const mend = await new LocalLetters(records, plan).mending();
     router.menders.set(plan.config.id, mend);
+    const { pipeline } = plan.running;
+    if (pipeline) runs.set(plan, new OnceRun(router, pipeline, options));
   }
+  // A replay has too few records in flight to fill a batch.
+  records.flow.endLingering();
   const work = replay().then(() => records.finishSinks(waitMs));
-  const runs = plans.flatMap(({ running }) => running.pipeline ?? []).map((
-    pipeline,
-  ) => new OnceRun(router, pipeline, { waitMs, signal, progress: () => {} }));
-  await Promise.all([work, ...runs.map((run) => run.watch(work))]);
+  await Promise.all([work, ...runs.values().map((run) => run.watch(work))]);
+  for (const [plan, { reports, counts }] of runs) {
+    findingsOf(plan, reports, counts, false).warnings.forEach(warn);
+  }
 }
 
 export async function exportLetters(call: Call): Promise<void> {

@@ -4,19 +4,24 @@ import { unreadableType } from "../../../lib/base/unreadable_type.ts";
 import { withFolders } from "../../../lib/connector/files/folder_columns.ts";
 import { cellMark } from "../../../lib/data/cell_marks.ts";
 import { RowTyping } from "../../../lib/formats/cells/row_typing.ts";
+import { delimiterOf } from "../../../lib/formats/csv_title.ts";
 import {
   formatOfName,
   type InputFormat,
   isTable,
   type ReadOptions,
 } from "../../../lib/formats/format.ts";
-import { lineBytesMax } from "../../../lib/formats/limits.ts";
+import {
+  keptHeaderCharsMax,
+  lineBytesMax,
+} from "../../../lib/formats/limits.ts";
 import { Misfit } from "../../../lib/formats/misfit.ts";
 import { type Row, RowList } from "../../../lib/formats/row_list.ts";
 import { RowReader } from "../../../lib/formats/row_reader.ts";
 import type { PlannedStage } from "../../../lib/plan/reading.ts";
 import { type DataType, unknownType } from "../../../lib/table/data_type.ts";
 import type { Record } from "../../../proto/messages/common.ts";
+import { isRegularFile } from "../files.ts";
 import {
   type SourceReading,
   sourceReading,
@@ -56,10 +61,11 @@ export class Rereader {
 
   #parsed(record: Record): Record {
     const reading = this.#reading, { payload, recordType } = record;
-    const { error = "", header, folders, ...metadata } = record.metadata;
+    const { error = "", header: kept, folders, ...metadata } = record.metadata;
     // A longer line was cut.
     const isLine = /\bline \d/.test(error) && payload.length < lineBytesMax;
     if (!reading || recordType !== unreadableType || !isLine) return record;
+    const header = kept ?? headerOf(metadata.file ?? "", error);
     const row = rowOf(
       payload,
       header,
@@ -75,6 +81,21 @@ export class Rereader {
       recordType: reading.recordType,
     };
   }
+}
+
+/** An earlier release kept no header. The file has it, if its first line still has the names of the error. */
+function headerOf(file: string, error: string): string | undefined {
+  const [, names] = /in the header "(.+)"; if that/.exec(error) ?? [];
+  if (names === undefined || !isRegularFile(file)) return undefined;
+  const start = new Uint8Array(keptHeaderCharsMax);
+  using opened = Deno.openSync(file);
+  opened.readSync(start);
+  const [line = ""] = new TextDecoder().decode(start).split(/[\r\n]/, 1);
+  const found = line.replaceAll(delimiterOf(line), ",").replaceAll('"', "");
+  const isSame = names.endsWith("…")
+    ? found.startsWith(names.slice(0, -1))
+    : found === names;
+  return isSame ? line : undefined;
 }
 
 function unreadable(record: Record, fault: string): Record {
@@ -96,13 +117,7 @@ function rowOf(
   const line = isUtf8(bytes) || options.encoding === undefined
     ? Buffer.from(bytes)
     : Buffer.from(new TextDecoder(options.encoding).decode(bytes));
-  const named = set ?? formatOfName(file);
-  const format = set ??
-    (header?.includes("\t") && named !== "csv"
-      ? "tsv"
-      : header
-      ? "csv"
-      : named);
+  const format = set ?? formatOf(file, header);
   if (!isTable(format)) return onlyRow(line, format, options);
   if (/^\s*\{\s*"/.test(line.toString())) return onlyRow(line, "json", options);
   if (options.columns) return onlyRow(line, format, options);
@@ -111,6 +126,13 @@ function rowOf(
   }
   const table = Buffer.concat([Buffer.from(`${header}\n`), line]);
   return onlyRow(table, format, options);
+}
+
+/** A file with a header is a table, whatever its name says. */
+function formatOf(file: string, header: string | undefined): InputFormat {
+  const named = formatOfName(file);
+  if (header === undefined || named === "csv") return named;
+  return header.includes("\t") ? "tsv" : "csv";
 }
 
 function onlyRow(

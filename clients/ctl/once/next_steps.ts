@@ -57,6 +57,15 @@ export function gapSteps({ plan, flags }: Run): readonly string[] {
   return [step("accept the loss", "gaps accept", id, ...place)];
 }
 
+/** The way out of a gap names a command for a router. */
+export function onDirectory({ flags }: Run, wayOut: string): string {
+  const place = flagWords("data-dir", flags.text("data-dir"));
+  return wayOut.replace(
+    /conveyor recopy [^"]+$/,
+    (command) => [command, ...place].join(" "),
+  );
+}
+
 /** A job of cron has a folder and variables that the reader's shell may lack. */
 export function surroundings({ config }: Plan, folder: string): string {
   const texts = config.stages.flatMap((stage) => [

@@ -1,6 +1,11 @@
 /** The steps of `once`. Only Deno can import this file. */
 import { systemClock } from "../../../lib/base/clock.ts";
-import { notAccepted } from "../../../lib/base/errors.ts";
+import {
+  Code,
+  ConveyorError,
+  messageOf,
+  notAccepted,
+} from "../../../lib/base/errors.ts";
 import { timestampOf } from "../../../lib/base/wire_time.ts";
 import { removalFaults } from "../../../lib/plan/once_checks.ts";
 import {
@@ -102,6 +107,7 @@ export async function runOnce(call: Call): Promise<void> {
     })
     .then(() => undefined, (error) => error);
   line.clear();
+  router.failed.throwIfAborted();
   await reportRun(call, {
     plan,
     counts: { ...run.counts, ...file && { read: file.loaded } },
@@ -118,11 +124,13 @@ export async function runOnce(call: Call): Promise<void> {
 /** Replays the dead letters that were loaded from `sinceMs` on. The report lists those that stay. */
 async function replay(
   { flags }: Call,
-  { transport }: LocalRouter,
+  { transport, records }: LocalRouter,
   pipelineId: string,
   sinceMs: number,
   warnings: RunWarnings,
 ): Promise<void> {
+  // A replay has too few records in flight to fill a batch.
+  records.flow.endLingering();
   const results = new DeadLetterClient(transport).replay(
     { pipelineId, failedFrom: timestampOf(sinceMs) },
     { fromSource: flags.isSet("from-source") },
@@ -136,7 +144,14 @@ async function temporaryFolder(
   stack: AsyncDisposableStack,
   borrowed: string[],
 ): Promise<string> {
-  const folder = await Deno.makeTempDir({ prefix: "conveyor-once-" });
+  const folder = await Deno.makeTempDir({ prefix: "conveyor-once-" }).catch(
+    (cause) => {
+      const message = `Cannot make a temporary folder: ${
+        messageOf(cause)
+      }. Set TMPDIR, or add --data-dir FOLDER`;
+      throw new ConveyorError(Code.FailedPrecondition, message, { cause });
+    },
+  );
   borrowed.push(`the folder "${folder}"`);
   stack.defer(() => Deno.remove(folder, { recursive: true }));
   return folder;

@@ -19,7 +19,12 @@ import type { Call } from "../command.ts";
 import { letterFileName } from "../letters/letter_file.ts";
 import { LetterReasons, lettersText } from "../letters/letter_reasons.ts";
 import type { LocalLetters } from "../letters/local_letters.ts";
-import { gapSteps, letterSteps, surroundings } from "./next_steps.ts";
+import {
+  gapSteps,
+  letterSteps,
+  onDirectory,
+  surroundings,
+} from "./next_steps.ts";
 import { findingsOf } from "./run_findings.ts";
 import type { RunWarnings } from "./run_warnings.ts";
 
@@ -38,6 +43,9 @@ export interface RunResult {
   readonly failure: unknown;
 }
 
+const rerunNote =
+  "The run has stopped early. A new run reads all its input again, with these records, and then they need no replay";
+
 /**
  * Dead letters and gaps of earlier runs fail this run too. A killed run has no exit code, so otherwise
  * nobody would learn of them.
@@ -47,8 +55,8 @@ export async function reportRun(call: Call, result: RunResult): Promise<void> {
   const { plan, counts, elapsedMs, letters, warnings, failure } = result;
   const { tables } = result, replaces = tables.length > 0;
   const hasDirectory = flags.text("data-dir") !== undefined && !replaces;
-  const isFirst = !hasDirectory && !flags.text("replay") && !failure;
-  const found = findingsOf(plan, result.stages, counts, isFirst);
+  const readsAll = !hasDirectory && !flags.text("replay");
+  const found = findingsOf(plan, result.stages, counts, readsAll && !failure);
   found.warnings.forEach(warnings.add);
   for (const each of tables) {
     (each.outcome === "replaced" ? note : warnings.add)(tableText(each));
@@ -57,8 +65,13 @@ export async function reportRun(call: Call, result: RunResult): Promise<void> {
   const file = reasons.count > 0 && !hasDirectory
     ? await letters.save()
     : undefined;
+  const run = { plan, path: path!, flags };
   const gaps = Object.entries(result.gaps).flatMap(([stage, { latest }]) =>
-    latest.map(({ what, wayOut }) => ({ stage, what, way_out: wayOut }))
+    latest.map(({ what, wayOut }) => ({
+      stage,
+      what,
+      way_out: onDirectory(run, wayOut),
+    }))
   );
   if ((flags.text("output") ?? "table") === "table") {
     // Standard output belongs to a `stdout` sink.
@@ -81,7 +94,6 @@ export async function reportRun(call: Call, result: RunResult): Promise<void> {
     };
     show({ forms, table: () => [] });
   }
-  const run = { plan, path: path!, flags };
   const earlier = hasDirectory ? reasons.count - counts.refused : 0;
   const lines = reasons.count === 0 ? [] : [
     lettersText(reasons.count) + (file ? `, kept in ${file}` : "") +
@@ -90,6 +102,7 @@ export async function reportRun(call: Call, result: RunResult): Promise<void> {
     ...replaces
       ? ["Correct the input or the pipeline, and run it again"]
       : letterSteps(run, file ?? letterFileName(plan.config.id), mayStartLate),
+    ...readsAll && failure && !replaces ? [rerunNote] : [],
   ];
   for (const { stage, what, way_out } of gaps) {
     lines.push(

@@ -216,6 +216,6 @@ function reasonOf(
   }
   const wayOut = kind === "time" || name.startsWith("record.metadata")
     ? `Write ${converted}`
-    : `Cells of CSV are text unless the source has "types": add "types: infer" to it, or write ${converted}`;
+    : `Cells of CSV are text unless the source has "types": add "types: infer" or a type for this column, or write ${converted}`;
   return `${name} is text, not a ${kind}. ${wayOut}`;
 }

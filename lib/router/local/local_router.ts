@@ -5,6 +5,7 @@
 import { existsSync } from "node:fs";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import { LockedError } from "../../metadata/store/file_lock.ts";
+import { StorageError } from "../../metadata/store/storage_error.ts";
 import { storeFile } from "../../metadata/store/store_file.ts";
 import { Loopback } from "../../net/rpc/loopback.ts";
 import type { Transport } from "../../net/transport.ts";
@@ -72,12 +73,12 @@ export class LocalRouter implements AsyncDisposable {
           ...resolveRouterOptions({ ...addresses, dataDir, settings }),
           local: { server, reads, mend },
         },
-        (reason) => failed.abort(reason),
+        (reason) => failed.abort(forExit(reason)),
         failed.signal,
       );
       return new LocalRouter(running, server, failed.signal, menders);
     } catch (error) {
-      throw failed.signal.reason ?? asTemporary(error);
+      throw failed.signal.reason ?? forExit(error);
     }
   }
 
@@ -95,11 +96,12 @@ export class LocalRouter implements AsyncDisposable {
   }
 }
 
-function asTemporary(error: unknown): unknown {
-  if (!(error instanceof LockedError)) return error;
-  return new ConveyorError(
-    Code.Unavailable,
-    `${error.what}; try again when it has ended`,
-    { cause: error },
-  );
+/** A router is restarted after a failed write, but a job needs a person for its full disk. */
+function forExit(cause: unknown): unknown {
+  if (cause instanceof LockedError) {
+    const message = `${cause.what}; try again when it has ended`;
+    return new ConveyorError(Code.Unavailable, message, { cause });
+  }
+  if (!(cause instanceof StorageError)) return cause;
+  return new ConveyorError(Code.FailedPrecondition, cause.message, { cause });
 }

@@ -4,6 +4,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { openKvStore } from "../../../../lib/metadata/store/open_kv_store.ts";
 import { StorageError } from "../../../../lib/metadata/store/storage_error.ts";
+import { smallDisk, unmount } from "../../../fixtures/process/small_disk.ts";
 import { Child } from "../../../fixtures/process/child.ts";
 import {
   entry,
@@ -133,28 +134,6 @@ Deno.test("openKvStore() refuses a Deno KV that is disabled or that keeps files 
 
 const disk = await smallDisk();
 if (disk !== undefined) await unmount(disk);
-
-/** A file system of 4 MiB, if this process may mount one. */
-async function smallDisk(): Promise<string | undefined> {
-  const directory = await Deno.makeTempDir();
-  try {
-    const { success } = await new Deno.Command("mount", {
-      args: ["-t", "tmpfs", "-o", "size=4m", "tmpfs", directory],
-      stdout: "null",
-      stderr: "null",
-    }).output();
-    if (success) return directory;
-  } catch {
-    // Mounting is not possible here.
-  }
-  await Deno.remove(directory);
-  return undefined;
-}
-
-async function unmount(disk: string): Promise<void> {
-  await new Deno.Command("umount", { args: [disk] }).output();
-  await Deno.remove(disk);
-}
 
 /** A test on its own small disk. */
 function diskTest(name: string, fn: (disk: string) => Promise<void>): void {

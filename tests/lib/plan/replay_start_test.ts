@@ -1,0 +1,48 @@
+import { assertEquals, assertNotEquals } from "@std/assert";
+import {
+  hasArrivedNowhere,
+  makersOf,
+  runningId,
+} from "../../../lib/plan/replay_start.ts";
+import { noRoute } from "../../../lib/records/flow/failure.ts";
+import { childLineage } from "../../../lib/records/flow/lineage.ts";
+import {
+  buffer,
+  generated,
+  logged,
+  planFrom,
+} from "../../fixtures/flow/plans.ts";
+
+const same = 'function: "(r) => r"', other = 'function: "(r) => [r]"';
+const chain = { in: generated, a: same, b: same, out: logged };
+const at = (stageId: string, errorMessage = "", lineage = 7) => ({
+  stageId,
+  errorMessage,
+  lineage,
+});
+
+Deno.test("the makers of a dead letter are the stages that its record has passed", () => {
+  const old = planFrom(chain), changed = planFrom({ ...chain, b: other });
+  assertEquals(makersOf(old, at("b")), makersOf(changed, at("b")));
+  for (const letter of [at("out"), at("b", noRoute.message)]) {
+    assertNotEquals(makersOf(old, letter), makersOf(changed, letter));
+  }
+});
+
+Deno.test("a record can have arrived if it was split, or if the pipeline branches before its stage", () => {
+  const edges = "in -> a -> b -> out, a -> copy";
+  const plan = planFrom({ ...chain, copy: logged }, edges);
+  const part = at("a", "", childLineage(0, 1, 0, true));
+  assertEquals(
+    [at("a"), at("b"), at("copy"), at("removed"), part]
+      .map((letter) => hasArrivedNowhere(plan, letter)),
+    [true, false, false, false, false],
+  );
+  assertEquals(hasArrivedNowhere(planFrom(chain), at("removed")), true);
+});
+
+Deno.test("a replay starts behind a buffer, and at the source once the buffer is gone", () => {
+  const buffered = planFrom(chain, undefined, buffer);
+  assertEquals(runningId(buffered, "in"), "in.from-buffer");
+  assertEquals(runningId(planFrom(chain), "in.from-buffer"), "in");
+});
