@@ -5,6 +5,7 @@
  */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { zstdFrame } from "../../lib/formats/zstd.ts";
+import { rowsXml, workbookOf } from "../fixtures/formats/zips.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { pageFiles } from "../../lib/router/dashboard/page_files.ts";
 import packageJson from "../../package.json" with { type: "json" };
@@ -174,6 +175,13 @@ END
     await user.output(`echo ${packed} | base64 -d > in.zst
       ${ctl} push logged/ticks --partition 1 --file in.zst`),
     "1 record",
+  );
+  const book = workbookOf({ a: rowsXml(["word"], ["tack"]) }).toBase64();
+  assertStringIncludes(
+    await user.output(`echo ${book} | base64 -d > in.xlsx
+      sed 's/generate: { template: tick }/file: { path: in.xlsx }/; s/connector: log/connector: stdout/' logged.yaml > book.yaml
+      ${ctl} once book.yaml`),
+    "TACK",
   );
 
   // The connector dials its server as soon as its library is there.
