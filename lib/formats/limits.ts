@@ -95,8 +95,11 @@ export const zipMemberBytesMax = 2 ** 36;
 export const zipHeldBytesMax = 128 * 1024 * 1024;
 /** Bytes of memory for the texts and styles that the sheets of a workbook share. A workbook with more is unreadable. */
 export const workbookSharedBytesMax = 256 * 1024 * 1024;
-/** Sheets of a workbook. A workbook with more is unreadable. */
+/** Sheets of a workbook, and its own formats of numbers. A workbook with more is unreadable. */
 export const workbookSheetsMax = 4_000;
+export const workbookFormatsMax = 4_000;
+/** Characters of a format of numbers that are read. Excel allows no more. */
+export const numberFormatCharsMax = 255;
 /** Rows and columns of a sheet. A sheet with more is damaged. Stored cursors count with the rows, so that number must never change. */
 export const sheetRowsMax = 2 ** 24;
 export const sheetColumnsMax = 16_384;

@@ -1,7 +1,12 @@
 /** Reads what the sheets of a workbook share: their list, the texts, and the formats of numbers. */
 import { posix } from "node:path";
 import { DamagedFile } from "../format.ts";
-import { workbookSharedBytesMax, workbookSheetsMax } from "../limits.ts";
+import {
+  numberFormatCharsMax,
+  workbookFormatsMax,
+  workbookSharedBytesMax,
+  workbookSheetsMax,
+} from "../limits.ts";
 import type { Archive, Member } from "../zip/archive.ts";
 import { type NumberKind, numberKind } from "./cell_values.ts";
 import { decoded, readXml, RichText, type XmlHandler } from "./xml.ts";
@@ -92,15 +97,22 @@ async function kindsOf(
 ): Promise<NumberKind[]> {
   const custom = new Map<number, NumberKind>(), kinds: NumberKind[] = [];
   // Conditional formats and named styles have elements of the same names.
-  let list = "";
+  let list = "", formats = 0;
   await parts.read(path, {
     open(name, attributes) {
       if (name === "numFmts" || name === "cellXfs") list = name;
       if (list === "" || name !== "numFmt" && name !== "xf") return;
       const { numFmtId, formatCode = "" } = attributes();
       const id = Number(numFmtId ?? 0), code = parts.kept(formatCode);
-      if (name === "numFmt") custom.set(id, numberKind(id, code));
-      else kinds.push(custom.get(id) ?? numberKind(id, undefined));
+      if (name === "xf") {
+        kinds.push(custom.get(id) ?? numberKind(id, undefined));
+      } else if (++formats <= workbookFormatsMax) {
+        custom.set(id, numberKind(id, code.slice(0, numberFormatCharsMax)));
+      } else {
+        throw new DamagedFile(
+          `it has more than ${workbookFormatsMax} formats of numbers`,
+        );
+      }
     },
     close(name) {
       if (name === list) list = "";

@@ -33,10 +33,13 @@ export function headerOf(
     if (!hasNamesUnder(levels.at(-1)!, row, merges)) break;
     levels.push(row);
   }
+  // One merged cell alone is a title rather than the name of many columns.
+  const isAlone = levels.length === 1 && levels[0]!.cells.length === 1;
   const names: string[] = [];
   for (const { number, cells } of levels) {
     for (const cell of cells) {
-      const right = mergeAt(merges, number, cell)?.right ?? cell.column;
+      const right = mergeAt(isAlone ? [] : merges, number, cell)?.right ??
+        cell.column;
       for (let at = cell.column; at <= right; at++) {
         names[at] = `${names[at] ?? ""} ${cellText(cell)}`.trim();
       }

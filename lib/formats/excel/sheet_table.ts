@@ -113,7 +113,7 @@ export class SheetTable {
     if (last >= this.#members.length) {
       const names = this.#names;
       this.#setNames(
-        Array.from({ length: last + 1 }, (_, i) => names[i] ?? ""),
+        Array.from({ length: 2 * last + 1 }, (_, i) => names[i] ?? ""),
       );
     }
     const members = this.#members;

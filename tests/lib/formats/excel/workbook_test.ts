@@ -103,6 +103,18 @@ Deno.test("a workbook beyond its limits is refused", async () => {
       ),
       /row 2 has more than 8388608 characters/,
     ],
+    [
+      workbookOf(
+        Object.fromEntries(Array.from({ length: 4_001 }, (_, n) => [n, ""])),
+      ),
+      /more than 4000 sheets/,
+    ],
+    [
+      workbookOf({}, {
+        styles: `<numFmts>${"<numFmt/>".repeat(4_001)}</numFmts>`,
+      }),
+      /more than 4000 formats/,
+    ],
     [zipOf({ "[Content_Types].xml": "<Types/>" }), /no \.xlsx workbook/],
   ];
   for (const [book, fault] of cases) {
