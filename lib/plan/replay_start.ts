@@ -3,6 +3,7 @@
  * stages made, so it starts at the source if one of these has changed, and if nothing arrives twice then.
  */
 import { StageType } from "../../proto/messages/router.ts";
+import { recordCodec } from "../../proto/shared_codecs.ts";
 import { hostedName } from "../metadata/state/pipeline_outline.ts";
 import { isUnrouted } from "../records/flow/failure.ts";
 import { hashOfNames, sharesKey } from "../records/flow/lineage.ts";
@@ -14,6 +15,8 @@ export interface LetterPlace {
   readonly stageId: string;
   readonly errorMessage: string;
   readonly lineage: number;
+  readonly record: Uint8Array;
+  readonly sourceRecord?: Uint8Array | undefined;
 }
 
 /** Digests of the settings that have made the record of a dead letter. */
@@ -42,7 +45,15 @@ export function hasArrivedNowhere(plan: Plan, letter: LetterPlace): boolean {
   const before = idsBefore(plan, stageId);
   const starts = plan.config.edges.map(({ fromStage }) => fromStage)
     .filter((id) => !isKnown || before.has(id));
-  return new Set(starts).size === starts.length && !sharesKey(letter.lineage);
+  return new Set(starts).size === starts.length && !mayBePart(letter);
+}
+
+/** The parts of a record share its idempotency key, unless a function gives them other keys. */
+function mayBePart({ lineage, record, sourceRecord }: LetterPlace): boolean {
+  const keyOf = (bytes: Uint8Array) =>
+    recordCodec.decode(bytes).id?.idempotencyKey.toHex();
+  return sharesKey(lineage) ||
+    sourceRecord !== undefined && keyOf(record) !== keyOf(sourceRecord);
 }
 
 /** The source stage of a record with this source id. */

@@ -22,7 +22,7 @@ const mismatched = new Error("a text has the place of another value");
 export class TextMismatches {
   /** Describes the first mismatch since `begin`. */
   found: string | undefined;
-  /** True if an equality has met a mismatch. It gives a value all the same. */
+  /** True if a comparison has met a mismatch, and has given a value all the same. */
   isSilent = false;
   #readsValues = false;
   /** The literals of the expression, as JSON. */
@@ -54,6 +54,7 @@ export class TextMismatches {
     else if (op === "in") this.#watchMembership(node, operands);
     else if (orders.has(op) || arithmetic.has(op) || op === "-_") {
       this.#watchOperator(node, operands);
+      if (/[<>]/.test(op)) this.#watchOrder(node, operands);
     } else if (node.op === "call" && conversions.has(node.args[0])) {
       this.#watchConversion(node, operands[0]!);
     }
@@ -126,6 +127,23 @@ export class TextMismatches {
     );
   }
 
+  /** Two cells compare as texts, so "9" is above "10". A literal in quotes asks for that order. */
+  #watchOrder(node: ExpressionNode, sides: ExpressionNode[]): void {
+    if (!sides.every(isCell)) return;
+    wrap(node, (handle) => (a, b, c, d) => {
+      const byTexts = handle(a, b, c, d);
+      if (typeof a !== "string" || typeof b !== "string") return byTexts;
+      const x = valueOf(a, "number"), y = valueOf(b, "number");
+      if (x === undefined || y === undefined) return byTexts;
+      const byNumbers = handle(x, y, c, d);
+      // Long ids can differ in digits that a double lacks.
+      if (byNumbers === byTexts || x === y && a.length > 15) return byTexts;
+      this.isSilent = true;
+      this.found ??= reasonOf("number", sides[0]!);
+      return this.#readsValues ? byNumbers : byTexts;
+    });
+  }
+
   #watchBoolean(node: ExpressionNode): void {
     if (node.op !== "." && node.op !== "[]") return;
     wrap(node, (handle) => (a, b, c, d) => {
@@ -170,6 +188,12 @@ export class TextMismatches {
 function wrap(node: ExpressionNode, around: (handle: Handle) => Handle): void {
   const checked = node as { handle?: Handle };
   if (checked.handle) checked.handle = around(checked.handle);
+}
+
+/** True for a field of the payload. Its type is not known before. */
+function isCell(node: ExpressionNode): boolean {
+  return (node.op === "." || node.op === "[]") &&
+    sourceOf(node).startsWith("record.payload");
 }
 
 function booleanOperands(node: ExpressionNode): readonly ExpressionNode[] {

@@ -6,6 +6,7 @@ import {
 } from "../../../lib/plan/replay_start.ts";
 import { noRoute } from "../../../lib/records/flow/failure.ts";
 import { childLineage } from "../../../lib/records/flow/lineage.ts";
+import { recordCodec } from "../../../proto/shared_codecs.ts";
 import {
   buffer,
   generated,
@@ -15,10 +16,14 @@ import {
 
 const same = 'function: "(r) => r"', other = 'function: "(r) => [r]"';
 const chain = { in: generated, a: same, b: same, out: logged };
+const withKey = (key: number) =>
+  recordCodec.encode({ id: { idempotencyKey: Uint8Array.of(key) } });
 const at = (stageId: string, errorMessage = "", lineage = 7) => ({
   stageId,
   errorMessage,
   lineage,
+  record: withKey(1),
+  sourceRecord: withKey(1),
 });
 
 Deno.test("the makers of a dead letter are the stages that its record has passed", () => {
@@ -33,10 +38,11 @@ Deno.test("a record can have arrived if it was split, or if the pipeline branche
   const edges = "in -> a -> b -> out, a -> copy";
   const plan = planFrom({ ...chain, copy: logged }, edges);
   const part = at("a", "", childLineage(0, 1, 0, true));
+  const ownPart = { ...at("a"), record: withKey(2) };
   assertEquals(
-    [at("a"), at("b"), at("copy"), at("removed"), part]
+    [at("a"), at("b"), at("copy"), at("removed"), part, ownPart]
       .map((letter) => hasArrivedNowhere(plan, letter)),
-    [true, false, false, false, false],
+    [true, false, false, false, false, false],
   );
   assertEquals(hasArrivedNowhere(planFrom(chain), at("removed")), true);
 });
