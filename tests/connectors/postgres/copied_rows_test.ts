@@ -64,6 +64,18 @@ testOrSkip(postgresMissing, "large batches for postgres", async (t) => {
     }
   });
 
+  await t.step(
+    "ends a long search for bad rows before the timeout",
+    async () => {
+      await using sink = await prepare("slow");
+      await sql.unsafe(`create sequence calls; alter table slow add late text
+      default pg_sleep(case nextval('calls') when 1 then 2 else 0 end)::text`);
+      const [bad, good] = await sink.write(['{"n":-13}', '{"n":1}'], 4_000);
+      assertMatch(bad!, /check constraint/);
+      assertEquals([good, await commands("slow")], ["not tried", []]);
+    },
+  );
+
   await t.step("gives a missing field its default", async () => {
     await using sink = await prepare("partly");
     await sink.write([...many, '{"command":"mine"}']);

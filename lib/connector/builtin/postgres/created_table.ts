@@ -44,6 +44,8 @@ const names: NameRules = {
 /** Writers take turns, and each reads the table again when it has the lock. */
 const lockSql = [
   "begin isolation level read committed",
+  // The user's own timeout could end each rewrite of a large table.
+  "set local statement_timeout = 0",
   `set local lock_timeout = ${postgresLockTimeoutMs}`,
   `set local idle_in_transaction_session_timeout = ${postgresSetupTimeoutMs}`,
   "select pg_advisory_xact_lock(hashtext('conveyor create'))",

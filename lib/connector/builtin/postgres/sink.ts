@@ -2,7 +2,8 @@
  * Writes each batch to a table in one transaction: with INSERT in two round trips, or with COPY in four.
  * If the server refuses a row, the sink inserts the batch in halves until that row fails alone.
  */
-import { Code } from "../../../base/errors.ts";
+import { systemClock } from "../../../base/clock.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import {
@@ -108,6 +109,8 @@ export class TableSession implements Session {
   #copyPause = 0;
   /** True if the current batch has keys that only the server knows to be equal. */
   #oneRowEach = false;
+  /** The time at which the search for refused rows leaves the rest of the batch to the next call. */
+  #searchEndMs = 0;
 
   constructor(
     sql: Sql,
@@ -123,6 +126,7 @@ export class TableSession implements Session {
 
   async write(batch: BatchView, call: SessionCall): Promise<void> {
     this.#oneRowEach = false;
+    this.#searchEndMs = systemClock.monotonicMs() + call.timeoutMs / 2;
     try {
       let rows = await this.#keeper.rowsAsBefore(batch);
       if (!rows || !await this.#writeAsBefore(rows, call)) {
@@ -193,6 +197,10 @@ export class TableSession implements Session {
       if (indexes.length === 1) return call.refuse(indexes[0]!, refusal);
       const half = indexes.length >> 1;
       await this.#writeInHalves(rows, indexes.slice(0, half), call);
+      // A timeout could cut a COMMIT, and the rows of that transaction would be written again.
+      if (systemClock.monotonicMs() > this.#searchEndMs) {
+        throw new ConveyorError(Code.Unavailable, "The batch needs more time");
+      }
       await this.#writeInHalves(rows, indexes.slice(half), call);
     }
   }
