@@ -20,7 +20,8 @@ export function replaceFaults(plan: Plan): readonly FieldViolation[] {
 function twinReason({ stages }: Plan, sink: PlannedStage): string | undefined {
   const { database, name } = sink.facts.table!;
   const twin = stages.find(({ id, facts: { table } }) =>
-    id !== sink.id && table?.database === database && table.name === name
+    id !== sink.id && table?.database === database &&
+    table.name.toLowerCase() === name.toLowerCase()
   );
   return twin &&
     `stage ${

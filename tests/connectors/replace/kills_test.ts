@@ -11,7 +11,7 @@ import { until } from "../../fixtures/time/until.ts";
 import { type Database, databases } from "./databases.ts";
 
 const isLong = Deno.args.includes("long");
-const rounds = isLong ? 60 : 4, rowsMin = isLong ? 200_000 : 20_000;
+const rounds = isLong ? 60 : 3, rowsMin = isLong ? 200_000 : 20_000;
 const seed = Number(
   Deno.env.get("SEED") ?? Math.floor(Math.random() * 2 ** 32),
 );

@@ -1,6 +1,8 @@
 /** Goal: a replaced table keeps all that belongs to it. Method: the drivers, on tables of many kinds. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { Pgbouncer, pgbouncerMissing } from "../servers/pgbouncer.ts";
 import { postgresMissing } from "../servers/postgres.ts";
 import {
   type Database,
@@ -319,3 +321,49 @@ testOrSkip(
     );
   },
 );
+
+testOrSkip(
+  postgresMissing ?? pgbouncerMissing,
+  "replace keeps its lock behind a pooler",
+  async () => {
+    await using db = await startPostgres();
+    await using pooler = await Pgbouncer.start(db.server, 2);
+    const options = { url: pooler.url, create: true };
+    await replace(db, { t: [{ n: 1 }] }, options);
+    const first = await db.open({ table: "t", ...options });
+    await assertRejects(
+      () => db.open({ table: "public.t", ...options }),
+      Error,
+      "Another run",
+    );
+    await write(first, [{ n: 2 }]);
+    assert(await first.swap!([await first.draft!(1)]));
+    await first.close!();
+    assertEquals([await db.rows("table t"), await db.drafts()], [["2"], []]);
+  },
+);
+
+// Only `.ci/run long` asks for it.
+if (Deno.args.includes("long")) {
+  testOrSkip(
+    postgresMissing,
+    "a swap fails if its connection goes silent",
+    async () => {
+      await using db = await startPostgres();
+      await using proxy = new TcpProxy(db.server.port);
+      await db.run("create table t (n int); insert into t values (0)");
+      const url = db.server.url.replace(`:${db.server.port}`, `:${proxy.port}`);
+      const writer = await db.open({ table: "t", url });
+      await write(writer, [{ n: 1 }]);
+      const drafts = [await writer.draft!(1)];
+      proxy.freeze();
+      await assertRejects(
+        () => writer.swap!(drafts),
+        Error,
+        "has ended its transaction",
+      );
+      await writer.close!();
+      assertEquals([await db.rows("table t"), await db.drafts()], [["0"], []]);
+    },
+  );
+}

@@ -1,4 +1,4 @@
-/** PgBouncer in front of a PostgreSQL server. All clients take turns on one connection, for each transaction. */
+/** PgBouncer in front of a PostgreSQL server. All clients take turns on its connections, for each transaction. */
 import postgres from "postgres";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import type { PostgresServer } from "./postgres.ts";
@@ -14,7 +14,7 @@ export const pgbouncerMissing: string | undefined = program
 export class Pgbouncer extends ServerProgram {
   readonly url: string;
 
-  private constructor(server: PostgresServer, port: number) {
+  private constructor(server: PostgresServer, port: number, size: number) {
     super(
       // It refuses to run as root.
       [program!, ...Deno.uid() === 0 ? ["--user=nobody"] : []],
@@ -26,14 +26,14 @@ listen_port = ${port}
 unix_socket_dir =
 auth_type = any
 pool_mode = transaction
-default_pool_size = 1
+default_pool_size = ${size}
 `,
     );
     this.url = `postgres://postgres@127.0.0.1:${port}/postgres`;
   }
 
-  static async start(server: PostgresServer): Promise<Pgbouncer> {
-    const pooler = new Pgbouncer(server, freePort());
+  static async start(server: PostgresServer, size = 1): Promise<Pgbouncer> {
+    const pooler = new Pgbouncer(server, freePort(), size);
     await pooler.launch(async () => {
       const sql = postgres(pooler.url);
       return (await sql`select`.finally(() => sql.end())).length === 1;

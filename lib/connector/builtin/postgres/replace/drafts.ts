@@ -37,7 +37,7 @@ import {
   postgresLockTimeoutMs,
   postgresSetupTimeoutMs,
 } from "../limits.ts";
-import { locate, readRelation } from "./catalog.ts";
+import { locate, readRelation, type Relation } from "./catalog.ts";
 import { draftedTable, draftStatements } from "./statements.ts";
 
 export const drafts: Drafts<SinkOptions> = {
@@ -91,11 +91,12 @@ class PostgresDraft implements OpenDraft {
   readonly #table: string;
   readonly #bareName: string;
   readonly #client: Sql;
-  readonly #closing = new AbortController();
+  readonly #beating = new AbortController();
   /** A client that is not reserved could reconnect, and then go on without the lock. */
   #held!: postgres.ReservedSql;
   #lost: ConveyorError | undefined;
-  #isSwapping = false;
+  /** True while the transaction has work, which can take any time. */
+  #isBusy = false;
   #mayExist = false;
 
   constructor(options: SinkOptions, schema: string, table: string) {
@@ -110,7 +111,11 @@ class PostgresDraft implements OpenDraft {
   async open(): Promise<void> {
     const options = this.#options, schema = identifier(this.#schema);
     const prefix = draftPrefix(this.#table);
-    await this.#inTime(this.#lock(`${schema}.${prefix}`));
+    await answerOf(
+      serverOf(options),
+      postgresSetupTimeoutMs,
+      this.#lock(),
+    );
     void this.#beat();
     await withDatabase(options, async (sql) => {
       const left = await sql`
@@ -125,6 +130,12 @@ class PostgresDraft implements OpenDraft {
         ...left.map(({ name }) => `drop table if exists ${name} cascade`),
         ...table ? draftStatements(table, schema, this.#bareName) : [],
       ].join(";")).simple();
+    }).catch((error) => {
+      if (!isTimeout(error)) throw error;
+      throw new ConveyorError(
+        error.code,
+        `${error.message}. A pooler needs one more connection for each sink with "replace"`,
+      );
     });
   }
 
@@ -134,18 +145,23 @@ class PostgresDraft implements OpenDraft {
 
   async count(): Promise<number> {
     this.requireHeld();
-    // The lock of the draft must end, because the swap may run in the transaction of another sink.
-    const [, [found]] = await this.#held.unsafe(
-      `savepoint count; select count(*) from ${this.name}; rollback to count`,
-    ).simple().catch((error) =>
-      Promise.reject(this.#fault(error))
-    ) as never as [unknown, [{ count: string }]];
-    return Number(found.count);
+    this.#isBusy = true;
+    const sql = this.#held;
+    try {
+      await sql`savepoint count`;
+      const [found] = await sql.unsafe(`select count(*) from ${this.name}`);
+      // The lock of the draft must end, because the swap may run in the transaction of another sink.
+      await sql.unsafe("rollback to count").simple();
+      this.#isBusy = false;
+      return Number(found!.count);
+    } catch (error) {
+      throw this.#fault(error);
+    }
   }
 
   readonly swap = async (all: readonly Draft[]): Promise<boolean> => {
     this.requireHeld();
-    this.#isSwapping = true;
+    this.#isBusy = true;
     const sql = this.#held;
     try {
       await sql.unsafe(swapSql).simple();
@@ -163,26 +179,32 @@ class PostgresDraft implements OpenDraft {
       ).simple();
     } catch (error) {
       if (!/^(55P03|40P01)$/.test(Object(error).code)) throw this.#fault(error);
-      await sql.unsafe("rollback to swap").simple();
-      return this.#isSwapping = false;
+      await sql.unsafe("rollback to swap").simple()
+        .catch((error) => Promise.reject(this.#fault(error)));
+      this.#isBusy = false;
+      return false;
     }
-    await sql`commit`.catch((error) => {
-      throw error instanceof postgres.PostgresError &&
-          error.severity === "ERROR"
-        ? this.#fault(error)
-        : new ConveyorError(
-          Code.Unknown,
-          `${serverOf(this.#options)} did not confirm the commit: ${
-            wordsOf(error)
-          }`,
-        );
-    });
+    // The commit frees the lock, which must not look like a loss.
+    this.#beating.abort();
+    await answerOf(serverOf(this.#options), draftLockIdleMs, sql`commit`).catch(
+      (error) => {
+        throw error instanceof postgres.PostgresError &&
+            error.severity === "ERROR"
+          ? this.#fault(error)
+          : new ConveyorError(
+            Code.Unknown,
+            `${serverOf(this.#options)} did not confirm the commit: ${
+              wordsOf(error)
+            }`,
+          );
+      },
+    );
     this.#mayExist = false;
     return true;
   };
 
   async close(): Promise<void> {
-    this.#closing.abort();
+    this.#beating.abort();
     await disconnect(this.#client);
     if (!this.#mayExist) return;
     // If this fails, the next run drops the draft.
@@ -192,26 +214,43 @@ class PostgresDraft implements OpenDraft {
     ).catch(() => {});
   }
 
-  async #lock(key: string): Promise<void> {
+  async #lock(): Promise<void> {
     const sql = this.#held = await this.#client.reserve();
     await sql.unsafe(lockSql).simple();
-    const [found] = await sql`
-      select pg_try_advisory_xact_lock(hashtextextended(${
-      textParameter(sql, key)
-    }, 0)) as held`;
-    if (!found!.held) throw otherRun(this.#options.table);
+    if (!await this.#tryLock(sql)) throw otherRun(this.#options.table);
   }
 
-  /** The server frees the lock of a machine that has gone silent. A simple query also ends the last snapshot. */
+  async #tryLock(sql: Sql | postgres.ReservedSql): Promise<boolean> {
+    const key = textParameter(
+      sql,
+      `${this.#schema}.${draftPrefix(this.#table)}`,
+    );
+    const [found] =
+      await sql`select pg_try_advisory_xact_lock(hashtextextended(${key}, 0)) as held`;
+    return found!.held;
+  }
+
+  /** Each side learns if the other has gone silent. A simple query also ends the last snapshot. */
   async #beat(): Promise<void> {
-    const { signal } = this.#closing;
+    const options = this.#options, { signal } = this.#beating;
     try {
-      while (!signal.aborted) {
-        if (!this.#isSwapping) await this.#held.unsafe("select").simple();
-        await pause(draftLockBeatMs, signal);
+      for (; !signal.aborted; await pause(draftLockBeatMs, signal)) {
+        if (this.#isBusy) {
+          const isFree = await withDatabase(
+            options,
+            (sql) => this.#tryLock(sql),
+          )
+            .catch((error) => isTimeout(error) && Promise.reject(error));
+          if (isFree) throw new Error("the server has ended its transaction");
+        } else {
+          const answer = this.#held.unsafe("select").simple();
+          await answerOf(serverOf(options), draftLockIdleMs, answer);
+        }
       }
     } catch (error) {
+      if (signal.aborted) return;
       this.#lost = this.#broken(error);
+      await disconnect(this.#client);
     }
   }
 
@@ -238,7 +277,7 @@ class PostgresDraft implements OpenDraft {
     );
   }
 
-  async #relation(name: string) {
+  async #relation(name: string): Promise<Relation> {
     const found = await readRelation(this.#held, name);
     if (found) return found;
     throw lostDraft(`the table ${quote(name)} is gone`);
@@ -249,7 +288,7 @@ class PostgresDraft implements OpenDraft {
     if (
       !(error instanceof postgres.PostgresError) || error.severity !== "ERROR"
     ) {
-      return this.#broken(error);
+      return this.#lost ?? this.#broken(error);
     }
     // Values, constraints and triggers: the rows are at fault, as with dead letters.
     return /^(21|22|23|44|P0)/.test(error.code)
@@ -265,8 +304,9 @@ class PostgresDraft implements OpenDraft {
       `the connection to ${serverOf(this.#options)} broke (${wordsOf(error)})`,
     );
   }
+}
 
-  #inTime<T>(work: Promise<T>): Promise<T> {
-    return answerOf(serverOf(this.#options), postgresSetupTimeoutMs, work);
-  }
+/** For an error of `withDatabase`. All others have a cause. */
+function isTimeout({ cause }: Error): boolean {
+  return cause === undefined;
 }

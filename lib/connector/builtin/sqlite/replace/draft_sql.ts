@@ -8,6 +8,8 @@
 const opaque =
   /"(?:[^"]|"")*"|'(?:[^']|'')*'|`(?:[^`]|``)*`|\[[^\]]*\]|--.*|\/\*[^]*?\*\//g;
 const name = String.raw`(?:"+|[^\s"(),]+)`;
+/** The name of the table before a column, in an expression. */
+const qualifier = /(?:"+|(?<![\w.])[a-z_]\w*)\s*\.(?=\s*["a-z_])/gi;
 const foreignKey = new RegExp(
   String
     .raw`(?:\bforeign\s+key\s*\([^)]*\)\s*)?\breferences\b\s*${name}(?:\s*\([^)]*\))?` +
@@ -28,7 +30,11 @@ export function draftTableSql(
 ): string {
   const { definitions, end } = partsOf(tableSql);
   const own = definitions.map((definition, n) => {
-    const plain = replaced(definition, foreignKey, " check (1) ");
+    const plain = replaced(
+      replaced(definition, qualifier, ""),
+      foreignKey,
+      " check (1) ",
+    );
     if (idColumn < 0) return plain;
     const unique = replaced(
       replaced(plain, /\bprimary\s+key(\s+asc\b)?/gi, "unique"),
@@ -48,7 +54,9 @@ export function draftIndexSql(
   draft: string,
 ): string {
   const rest = indexSql.slice(masked(indexSql).indexOf("("));
-  return `create unique index ${index} on ${draft} ${rest}`;
+  return `create unique index ${index} on ${draft} ${
+    replaced(rest, qualifier, "")
+  }`;
 }
 
 /** The text of each column and constraint of a table. The columns come first. */

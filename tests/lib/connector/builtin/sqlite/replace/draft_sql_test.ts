@@ -10,7 +10,7 @@ import {
 const table = `CREATE TABLE [a (b] ( -- not null, references x (
   "id,)" INTEGER NOT NULL CONSTRAINT one PRIMARY KEY ASC AUTOINCREMENT,
   up int references"a (b"("id,)")on delete set null on update no action not null,
-  \`references\` text collate nocase default 'primary key, on conflict' check (up is not null), /* ) */
+  \`references\` text collate nocase default 'primary key, on conflict' check ([a (b].up is not null and up < 1.e9), /* ) */
   constraint two foreign key (up) references other match simple deferrable initially deferred
   unique (up)
 ) STRICT`;
@@ -21,7 +21,7 @@ Deno.test("draftTableSql() drops the foreign keys and the ids, and keeps all els
   database.exec(draftTableSql(table, "draft", 0));
   database.exec(
     draftIndexSql(
-      'CREATE UNIQUE INDEX "(" on [a (b] ("references") where up > 0',
+      'CREATE UNIQUE INDEX "(" on [a (b] ("references") where [a (b].up > 0',
       "i",
       "draft",
     ),
