@@ -154,6 +154,8 @@ function rootsOf(
     const [reason, ...shown] = error.message.split("\n");
     const hint = shown.some((line) => line.includes("\u00a0"))
       ? ", which has a no-break space: write a normal space"
+      : shown.some((line) => /:\s+[^\s"']*\{\{/.test(line))
+      ? ": a text with {{…}} needs quotes"
       : "";
     throw unreadable(file, reason!.replace(/:$/, "") + hint);
   }

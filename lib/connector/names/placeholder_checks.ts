@@ -20,11 +20,12 @@ export function checkPlaceholders(
   const mirror = "mirror" in group.fields
     ? Reflect.get(Object(options), "mirror") === true
     : undefined;
-  for (const [at, written, { placeholders }] of textsIn(options, group, path)) {
+  for (const [at, written, type] of textsIn(options, group, path)) {
+    const { placeholders } = type;
     // A reference can stand inside a placeholder, and its default can have braces.
     const text = replaceReferences(written, () => "0");
     const breach = placeholders === undefined
-      ? strayBreach(text, at, takers)
+      ? partBreach(text, at, type) ?? strayBreach(text, at, takers)
       : placeholders !== "record"
       ? unknownBreach(text, placeholders)
       : nameBreach(text, mirror);
@@ -53,6 +54,19 @@ function* textsIn(
 
 /** Other texts between double braces are JSON, or an array of PostgreSQL. */
 const word = /^[a-z_.$][\w.()|$ -]*$/i;
+
+/** For an option that names a part of the record by itself. */
+function partBreach(
+  text: string,
+  path: string,
+  { kind }: OptionType,
+): Breach | undefined {
+  const { names: [name], texts } = templateOf(text);
+  const isPart = kind === "part" || /\.partition_by\[\d+\]$/.test(path);
+  return isPart && texts.join() === ","
+    ? { rule: "must have no braces", found: text + hint(name) }
+    : undefined;
+}
 
 /** For an option without placeholders. A schema or a query can have a word between braces for its own reasons. */
 function strayBreach(

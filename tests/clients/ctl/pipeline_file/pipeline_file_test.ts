@@ -268,6 +268,8 @@ for (
       "description must not contain half a surrogate pair",
     ],
     ["no YAML", "id: [", "Cannot read the pipelines in file: "],
+    ["a bare placeholder", "a: { b: c_{{key}} }", "needs quotes"],
+    ["only a placeholder", "a: {{key}}\n", "needs quotes"],
     ["a repeated key", "id: a\nid: b\n", "Map keys must be unique at line 2"],
     [
       "an invalid name",

@@ -50,6 +50,10 @@ Deno.test("a wrong placeholder in a name is refused, with the right form", () =>
 });
 
 Deno.test("an option without placeholders refuses them", () => {
+  assertStringIncludes(
+    faultsOf("elasticsearch", { url, index: "a", id: "{{json.id}}" }),
+    "must have no braces, found {{json.id}}; did you mean json.id?",
+  );
   assertEquals(
     faultsOf("sqlite", { path: "{{date}}.db", table: "t" }),
     'c.sqlite.path takes no placeholders (only "table" can have them), found {{date}}',
