@@ -225,6 +225,12 @@ export class FolderSchema {
     const files = await Array.fromAsync(
       withFacts(store, sampleOf(listing), signal),
     );
+    if (listing.refusal && !this.#form) {
+      this.#stage.log.warn(
+        "Sink cannot list its Parquet files, so it infers no types from texts, and gives no new column to earlier files. For a new prefix, grant s3:ListBucket",
+        { error: listing.refusal },
+      );
+    }
     if (files.length === 0) {
       // A folder that cannot be seen may be old.
       if (!listing.isWhole) this.#form ??= oldForm(partitions);

@@ -16,8 +16,8 @@ export interface StoredFile {
 
 export interface FolderStore extends MergeStore {
   /**
-   * Yields the Parquet files that lie `levels` folders deep, some at a time. Throws PermissionDenied if the
-   * sink has no right to list them.
+   * Yields the Parquet files that lie `levels` folders deep, some at a time, and an empty list for a page of
+   * other files. Throws PermissionDenied if the sink cannot list them.
    */
   list(
     levels: number,

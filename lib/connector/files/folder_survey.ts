@@ -1,5 +1,5 @@
 /** Lists the Parquet files of a sink, and reads their footers. */
-import { Code, hasCode } from "../../base/errors.ts";
+import { Code, hasCode, messageOf } from "../../base/errors.ts";
 import { DamagedFile } from "../../formats/format.ts";
 import { factsOf, type FileFacts } from "../../formats/parquet/file_facts.ts";
 import {
@@ -7,7 +7,7 @@ import {
   type FolderStore,
   type StoredFile,
 } from "./folder_store.ts";
-import { footersAtOnce, sampledFilesMax } from "./limits.ts";
+import { filesPerEmptyPage, footersAtOnce, sampledFilesMax } from "./limits.ts";
 import { isFolderOf, type Partition } from "./partitions.ts";
 
 export interface Listing {
@@ -15,6 +15,8 @@ export interface Listing {
   readonly files: readonly StoredFile[];
   /** False if the folder has more files, or if the sink may not list it. */
   readonly isWhole: boolean;
+  /** Why the sink may not list it. */
+  readonly refusal: string | undefined;
 }
 
 export type KnownFile = StoredFile & FileFacts;
@@ -27,7 +29,7 @@ export async function listFolder(
   signal: AbortSignal,
 ): Promise<Listing> {
   const files: StoredFile[] = [];
-  let isWhole = true;
+  let isWhole = true, emptyPages = 0, refusal: string | undefined;
   try {
     for await (const some of store.list(partitions.length, signal)) {
       for (const file of some) {
@@ -36,17 +38,19 @@ export async function listFolder(
           files.push(file);
         }
       }
-      isWhole = files.length <= filesMax;
+      if (some.length === 0) emptyPages++;
+      isWhole = files.length <= filesMax &&
+        emptyPages <= filesMax / filesPerEmptyPage;
       if (!isWhole) break;
     }
   } catch (error) {
     if (!hasCode(error, Code.PermissionDenied)) throw error;
-    isWhole = false;
+    [isWhole, refusal] = [false, messageOf(error)];
   }
   files.sort((a, b) =>
     b.modifiedMs - a.modifiedMs || (a.path < b.path ? 1 : -1)
   );
-  return { files, isWhole };
+  return { files, isWhole, refusal };
 }
 
 /** The newest and the oldest files. A rewritten file is new, so the oldest show an unfinished rewrite. */

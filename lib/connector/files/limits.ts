@@ -26,6 +26,8 @@ export const mergeCloseMs = 1_200;
 export const listedFilesMax = 10_000;
 /** The same with `rewrite: true`. */
 export const rewrittenFilesMax = 500_000;
+/** A page of a listing that has none of the sink's files counts as this many of them. */
+export const filesPerEmptyPage = 100;
 /** Bytes of the files that need a wider schema. With more, only `rewrite: true` rewrites them. */
 export const rewrittenBytesMax = 1024 * 1024 * 1024;
 /** Files whose footers a sink reads at its start. It reads the others only if these differ. */

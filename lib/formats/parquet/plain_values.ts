@@ -13,6 +13,7 @@ import { digitsEnd, textIn } from "../../table/number_text.ts";
 import { writeTyped } from "../../table/typed_json.ts";
 import { Misfit } from "../misfit.ts";
 import { dayOf, hasText } from "../times.ts";
+import { writeIeee } from "../typed_values.ts";
 import { Physical } from "./codes.ts";
 import { wordsFor } from "./column_choice.ts";
 import type { LeafType } from "./leaf_types.ts";
@@ -79,6 +80,12 @@ export function writePlain(
   if (type.kind === "boolean" && (first === 0x74 || first === 0x66)) {
     return void out.byte(first === 0x74 ? 1 : 0);
   }
+  if (type.kind === "double" && (isCell || first !== 0x22)) {
+    // Most programs write the shortest text of a double.
+    const text = textIn(bytes, start + inset, end - inset),
+      value = Number(text);
+    if (`${value}` === text) return writeIeee(out, value, 64);
+  }
   if (type.kind === "null" || !fits(type, bytes, start, end, isCell)) {
     const value = fieldJson(json, start, end);
     const isTaken = reading.isGiven || type.kind !== "null" &&
@@ -129,12 +136,17 @@ function writeShortNumber(
     return false;
   }
   if (first > start) value = -value;
+  const scale = point === end ? 0 : end - point - 1;
   if (leaf.physical === Physical.Double) {
-    out.reserve(8);
-    const power = point === end ? 1 : powers[end - point - 1]!;
-    out.view.setFloat64(out.length, value / power, true);
-    out.length += 8;
+    writeIeee(out, value / powers[scale]!, 64);
     return true;
+  }
+  if (leaf.type.kind === "decimal") {
+    const unscaled = value * powers[leaf.type.scale - scale]!;
+    const isExact = point - first <= leaf.type.digits &&
+      Number.isSafeInteger(unscaled);
+    if (isExact) writeBigEndian(unscaled, leaf.element![2] as number, out);
+    return isExact;
   }
   if (point < end || first > start && value === 0) return false;
   if (leaf.type.kind !== "long" && !isInRange(value, leaf.type)) return false;
@@ -147,6 +159,16 @@ function isInRange(value: number, type: DataType): boolean {
   if (!range) return false;
   const end = 2 ** (range.isSigned ? range.bits - 1 : range.bits);
   return value < end && value >= (range.isSigned ? -end : 0);
+}
+
+/** A two's complement of `size` bytes. */
+function writeBigEndian(value: number, size: number, out: ByteWriter): void {
+  const bytes = out.reserve(size);
+  for (let at = out.length + size - 1; at >= out.length; at--) {
+    bytes[at] = value & 255;
+    value = Math.floor(value / 256);
+  }
+  out.length += size;
 }
 
 function writeInteger(leaf: LeafType, value: number, out: ByteWriter): void {

@@ -4,7 +4,12 @@
  */
 import type { BatchView } from "../../data/batch_view.ts";
 import { isNullCell } from "../../data/cell_marks.ts";
-import { JsonFlag, JsonParts, scanJson } from "../../data/json_scan.ts";
+import {
+  JsonFlag,
+  type JsonLayout,
+  JsonParts,
+  scanJson,
+} from "../../data/json_scan.ts";
 import { basicType } from "../../table/basic_type.ts";
 import {
   type DataType,
@@ -76,6 +81,9 @@ class RowSample {
   readonly #parts: JsonParts[] = [new JsonParts()];
   /** The size of the schema, in fields. */
   #size: number;
+  /** The layout of the last record, and its names. */
+  #layout: JsonLayout | undefined;
+  #names: readonly string[] = [];
 
   constructor(batch: BatchView, root: Place, reading: Reading) {
     this.#batch = batch;
@@ -96,9 +104,15 @@ class RowSample {
     const flags = scanJson(view, starts[i]!, ends[i]!, parts);
     if (!(flags & JsonFlag.Object) || parts.count > inferredColumnsMax) return;
     const isCell = batch.hasCells(i);
+    if (!parts.layout || parts.layout !== this.#layout) {
+      this.#layout = parts.layout;
+      this.#names = Array.from(
+        { length: parts.count },
+        (_, n) => nameOf(batch, parts, n),
+      );
+    }
     for (let n = 0; n < parts.count; n++) {
-      const name = nameOf(batch, parts, n);
-      const place = this.#field(this.#root, name);
+      const name = this.#names[n]!, place = this.#field(this.#root, name);
       if (!place) continue;
       const start = parts.valueStarts[n]!, end = parts.valueEnds[n]!;
       if (!isAbsent(bytes, start, end, isCell)) {

@@ -9,6 +9,7 @@ import { objectStore } from "../../../lib/connector/builtin/s3/object_store.ts";
 import { driver as s3Driver } from "../../../lib/connector/builtin/s3/sink.ts";
 import { digest } from "../../../lib/connector/digest.ts";
 import { FileMerger } from "../../../lib/connector/files/file_merger.ts";
+import { FileChanged } from "../../../lib/connector/files/folder_store.ts";
 import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
 import { parquetGroupBytes } from "../../../lib/formats/limits.ts";
 import {
@@ -18,6 +19,7 @@ import {
   stageOf,
   textOf,
 } from "../../fixtures/drivers/direct_stage.ts";
+import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";
 import { parquetOf } from "../../fixtures/formats/parquet_of.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -71,6 +73,72 @@ testOrSkip(
         numbers.map((n) => [n]),
       );
     }),
+);
+
+testOrSkip(
+  minioMissing,
+  "s3 gives its earlier objects the new columns, and leaves those of other sinks",
+  async () => {
+    await using minio = await MinioServer.start();
+    await minio.ask("PUT", "lake");
+    const bucket = { endpoint: minio.url, bucket: "lake", ...minio.keys };
+    const options = (prefix: string) =>
+      optionsOf(s3Sink, {
+        ...bucket,
+        prefix,
+        format: "parquet",
+        part_bytes: uploadPartBytesMin,
+      });
+    const night = async (prefix: string, row: string) => {
+      await using sink = await openSink(s3Driver, options(prefix));
+      assertEquals(await sink.write([row]), ["ok"]);
+      await sink.finish();
+    };
+    const { signal } = new AbortController();
+    using client = new Bucket(
+      options(""),
+      new AwsCredentials(options(""), stageOf()),
+    );
+    const store = objectStore(client, options(""));
+    const large = noise(1.5 * uploadPartBytesMin);
+    const rows = async () => {
+      const files = (await Array.fromAsync(store.list(1, signal))).flat();
+      const all = await Promise.all(
+        files.map(async ({ path }) =>
+          await binaryRowsOf("parquet", (await store.read(path))!)
+        ),
+      );
+      return all.flat(2).map((row) =>
+        JSON.stringify(
+          JSON.parse(`${row}`, (_, it) => it === large ? "large" : it),
+        )
+      ).sort();
+    };
+    const first = `{"a":1,"text":"${large}"}`;
+    await night("{{date}}/orders2", '{"other":1}');
+    await night("{{date}}/orders", first);
+    await night("{{date}}/orders", '{"a":2}');
+    await night("{{date}}/orders", '{"a":0.5,"b":true}');
+    // The sink still knows the batch in a rewritten object.
+    await night("{{date}}/orders", first);
+    assertEquals(await rows(), [
+      '{"a":0.5,"text":null,"b":true}',
+      '{"a":1,"text":"large","b":null}',
+      '{"a":2,"text":null,"b":null}',
+      '{"other":1}',
+    ]);
+
+    const [file] = (await Array.fromAsync(store.list(1, signal))).flat();
+    async function* chunks() {
+      await store.remove([file!.path]);
+      yield bytesOf("new");
+    }
+    assert(
+      await store.replace(file!, chunks(), signal).catch((it) => it) instanceof
+        FileChanged,
+    );
+    assertEquals((await rows()).length, 3);
+  },
 );
 
 testOrSkip(minioMissing, "merge with MinIO", async ({ step }) => {
@@ -213,4 +281,32 @@ testOrSkip(minioMissing, "merge with MinIO", async ({ step }) => {
     assertEquals(await run("parts", healthy), { log: "", uploads: 0 });
     assertEquals(await keysIn("parts"), ["0.parquet", "1.parquet"]);
   });
+});
+
+Deno.test("s3 writes Parquet without the right to list, and says what is missing", async () => {
+  const stored: Uint8Array[] = [], stage = stageOf();
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    async (request) => {
+      if (request.method !== "PUT") {
+        return new Response("<Code>AccessDenied</Code>", { status: 403 });
+      }
+      stored.push(await request.bytes());
+      return new Response();
+    },
+  );
+  const options = optionsOf(s3Sink, {
+    endpoint: `http://127.0.0.1:${server.addr.port}`,
+    bucket: "lake",
+    access_key_id: "a",
+    secret_access_key: "b",
+    format: "parquet",
+  });
+  await using sink = await openSink(s3Driver, options, stage);
+  assertEquals(await sink.write(['{"at":"2026-01-31 08:00"}']), ["ok"]);
+  await sink.finish();
+  assertEquals((await binaryRowsOf("parquet", stored[0]!)).flat(), [
+    '{"at":"2026-01-31 08:00"}',
+  ]);
+  assertMatch(`${stage.logged}`, /^Sink cannot list.*s3:ListBucket[^S]*$/s);
 });

@@ -107,19 +107,19 @@ export class SinkFolder implements FolderStore {
     signal: AbortSignal,
     below = "",
   ): AsyncGenerator<readonly StoredFile[]> {
-    const names = this.namesIn(below);
+    // The newest files, and the folders of the latest dates, have the last names.
+    const names = this.namesIn(below).sort().reverse();
     if (levels > 0) {
       for (const name of names.filter((name) => name.includes("="))) {
         yield* this.list(levels - 1, signal, `${below}${name}/`);
       }
       return;
     }
-    // The newest files have the last names.
-    names.sort().reverse();
     for (; names.length > 0; await nextTurn()) {
       signal.throwIfAborted();
-      yield names.splice(0, listedFilesAtOnce).filter(isParquetName)
+      const files = names.splice(0, listedFilesAtOnce).filter(isParquetName)
         .flatMap((name) => this.stored(below + name) ?? []);
+      if (files.length > 0) yield files;
     }
   }
 

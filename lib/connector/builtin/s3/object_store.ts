@@ -12,6 +12,7 @@ import { type Answer, answerError, textOf } from "../../http/http_answer.ts";
 import type { HttpRequest } from "../../http/http_client.ts";
 import { element, xmlText } from "../../login/aws_xml.ts";
 import { fixedStart, templateOf } from "../../names/template.ts";
+import { isOutage } from "../../sink/unknown_fault.ts";
 import { type Bucket, errorName, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
@@ -125,8 +126,11 @@ async function* listed(
       });
     }
   } catch (error) {
-    const isDenied = !signal.aborted &&
-      errorName(await bucket.probe(fixedStart(prefix))) === "AccessDenied";
+    if (signal.aborted) throw error;
+    // A wrong key or a missing bucket can be mended, and then the listing works.
+    const answer = await bucket.probe(fixedStart(prefix));
+    const isDenied = errorName(answer) === "AccessDenied" ||
+      [405, 501].includes(answer.status) || answer.ok && !isOutage(error);
     throw isDenied
       ? new ConveyorError(Code.PermissionDenied, messageOf(error))
       : error;

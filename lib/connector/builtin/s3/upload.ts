@@ -158,6 +158,9 @@ function wasCreated(answer: Answer, condition: NewObject["headers"]): boolean {
   if ("if-match" in condition && errorName(answer) === "NoSuchKey") {
     return false;
   }
+  if ("if-match" in condition && [403, 501].includes(answer.status)) {
+    throw new ConveyorError(Code.PermissionDenied, s3Error(answer).message);
+  }
   // MinIO has no status 412 for an object with a customer key, if the request has no key.
   const exists = answer.status === 412 || answer.status === 400 &&
       textOf(answer).includes("The object was stored using");

@@ -1,0 +1,114 @@
+/** A `path` that ends with `.parquet` is one Parquet file, and no sink writes text under the name of a binary format. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../../lib/base/errors.ts";
+import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
+import { driver } from "../../../lib/connector/builtin/file/sink_driver.ts";
+import { openTargetsMax } from "../../../lib/connector/names/limits.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import {
+  openSink,
+  optionsOf,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import { inFolder } from "../../fixtures/process/in_folder.ts";
+import { namesIn, rowsIn } from "./parquet_files.ts";
+
+const open = (path: string, nodeId = 1) =>
+  openSink(driver, optionsOf(fileSink, { path }), { ...stageOf(), nodeId });
+
+Deno.test("two routers share one Parquet file, and leave nothing beside it", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/out.parquet`;
+    Deno.writeTextFileSync(path, "");
+    await using one = await open(path, 1);
+    await using two = await open(path, 2);
+    for (const n of [1, 3]) {
+      await Promise.all([
+        one.write([`{"a":${n}}`]),
+        two.write([`{"a":${n + 1.5}}`]),
+      ]);
+      await Promise.all([one.finish(), two.finish()]);
+    }
+    assertEquals(
+      (await rowsIn(path)).sort(),
+      [1, 2.5, 3, 4.5].map((n) => `{"a":${n}}`),
+    );
+    assertEquals(namesIn(folder), ["out.parquet"]);
+  }));
+
+Deno.test("the next run adds the parts of a crash once, whether the file has got them or not", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/out.parquet`,
+      parts = `${folder}/.out.parquet.parts`;
+    const saved = new Map<string, Uint8Array>();
+    {
+      await using sink = await open(path);
+      await sink.write(['{"a":1}']);
+      for (const name of namesIn(parts)) {
+        saved.set(`${parts}/${name}`, Deno.readFileSync(`${parts}/${name}`));
+      }
+    }
+    for (const isJoined of [true, false]) {
+      if (!isJoined) Deno.removeSync(path);
+      Deno.mkdirSync(parts);
+      for (const [name, bytes] of saved) Deno.writeFileSync(name, bytes);
+      await using sink = await open(path);
+      await sink.finish();
+      assertEquals(await rowsIn(path), ['{"a":1}']);
+      assertEquals(namesIn(folder), ["out.parquet"]);
+    }
+  }));
+
+Deno.test("each value of a placeholder gets a whole Parquet file, also beyond the open targets", () =>
+  inFolder(async (folder) => {
+    const rows = Array.from(
+      { length: openTargetsMax + 2 },
+      (_, n) => `{"a":${n}}`,
+    );
+    await using sink = await open(`${folder}/{{json.a}}.parquet`);
+    await sink.write(rows);
+    await sink.finish();
+    assertEquals(namesIn(folder).length, rows.length);
+    for (const [n, row] of rows.entries()) {
+      assertEquals(await rowsIn(`${folder}/${n}.parquet`), [row]);
+    }
+  }));
+
+Deno.test("a sink refuses a name whose format it cannot write, and a Parquet file that is not its own", () =>
+  inFolder(async (folder) => {
+    Deno.writeTextFileSync(`${folder}/cut.parquet`, "PAR1 and no footer");
+    Deno.writeTextFileSync(`${folder}/real.xlsx`, "PK\x03\x04\0\0");
+    const names = [
+      "a.xlsx",
+      "a.AVRO",
+      "a.parquet.gz",
+      "{{key}}.zip",
+      "real.xlsx",
+      "cut.parquet",
+    ];
+    for (const name of names) {
+      const { message } = await rejection(
+        open(`${folder}/${name}`),
+        Code.FailedPrecondition,
+      );
+      assertMatch(
+        message,
+        name === "cut.parquet" ? /move it away/ : /cannot write the format/,
+      );
+    }
+    assertEquals(namesIn(folder), ["cut.parquet", "real.xlsx"]);
+  }));
+
+Deno.test("a file to which an earlier version has written text gets more text, with a warning", () =>
+  inFolder(async (folder) => {
+    for (const path of [`${folder}/a.parquet`, `${folder}/a.xlsx`]) {
+      Deno.writeTextFileSync(path, "old\n");
+      assertMatch(
+        `${await driver.check!(optionsOf(fileSink, { path }), stageOf())}`,
+        /gets the format text/,
+      );
+      await using sink = await open(path);
+      await sink.write(["new"]);
+      assertEquals(Deno.readTextFileSync(path), "old\nnew\n");
+    }
+  }));
