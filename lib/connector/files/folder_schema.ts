@@ -35,7 +35,7 @@ import {
   sampleOf,
   withFacts,
 } from "./folder_survey.ts";
-import { listedFilesMax } from "./limits.ts";
+import { listedFilesMax, sharedSchemaCharsMax } from "./limits.ts";
 import type { Partition } from "./partitions.ts";
 
 export interface FolderSettings {
@@ -184,7 +184,10 @@ export class FolderSchema {
     const { type, form } = this;
     if (this.#shared && changedColumns(this.#shared, type).length === 0) return;
     const note: Note = { table: this.#table, form, type };
-    await this.#stage.memory?.save(this.#noteName, JSON.stringify(note));
+    const text = JSON.stringify(note);
+    if (text.length <= sharedSchemaCharsMax) {
+      await this.#stage.memory?.save(this.#noteName, text);
+    }
     this.#shared = type;
   }
 

@@ -32,6 +32,8 @@ export const filesPerEmptyPage = 100;
 export const rewrittenBytesMax = 1024 * 1024 * 1024;
 /** Files whose footers a sink reads at its start. It reads the others only if these differ. */
 export const sampledFilesMax = 32;
+/** Characters of a folder's schema in the cluster. Routers learn a larger schema from the files, at their start. */
+export const sharedSchemaCharsMax = 256 * 1024;
 /** Footers that are read at the same time. */
 export const footersAtOnce = 8;
 /** The pause before a sink rewrites or joins files. It is also this many times as long as that work last took. */

@@ -74,7 +74,8 @@ export class ParquetFolder implements SinkFiles {
     let accepted: Promise<void> | undefined;
     const files: BatchFiles = {
       row: (batch, i, out) => encoder.row(batch, i, out),
-      foldersOf: (batch, i) => foldersOf(partitions, batch, i, infers),
+      foldersOf: (batch, i) =>
+        foldersOf(partitions, batch, i, infers ? encoder.type : undefined),
       async file(rows) {
         await (accepted ??= schema.accept(encoder.type, given !== undefined));
         return await encoder.file(rows, schema.styleOf(encoder.type));

@@ -33,18 +33,18 @@ export const partitionField = optional(
   { since: 3 },
 );
 
-/** The folders of a record, with a slash after each. With `hasNulls`, an empty cell can be a missing value. */
+/** The folders of a record, with a slash after each. If its type is inferred as `row`, an empty cell can be a missing value. */
 export function foldersOf(
   partitions: readonly Partition[],
   batch: BatchView,
   i: number,
-  hasNulls = false,
+  row?: DataType,
 ): string {
   let path = "";
-  for (const { text, name, read } of partitions) {
-    const value = read(batch, i);
-    const isMissing = value === undefined || value === "" && hasNulls &&
-        isNullCell(batch, i, /json\.([^)]*)/.exec(text)?.[1] ?? "");
+  for (const partition of partitions) {
+    const { text, name, read } = partition, value = read(batch, i);
+    const isMissing = value === undefined ||
+      value === "" && !!row && isNull(partition, row, batch, i);
     const folder = `${name}=${isMissing ? missing : escaped(value)}`;
     if (folder.length > partitionNameBytesMax) {
       throw new ConveyorError(
@@ -57,6 +57,19 @@ export function foldersOf(
     path += `${folder}/`;
   }
   return path;
+}
+
+/** Decides on an empty text. In a column of another type, each empty cell is NULL. */
+function isNull(
+  { text, typeIn }: Partition,
+  row: DataType,
+  batch: BatchView,
+  i: number,
+): boolean {
+  const field = /json\.([^)]*)/.exec(text)?.[1];
+  return field !== undefined && batch.hasCells(i) &&
+    (!/^(string|json|null)$/.test(typeIn(row).kind) ||
+      isNullCell(batch, i, field));
 }
 
 const missing = "__HIVE_DEFAULT_PARTITION__";

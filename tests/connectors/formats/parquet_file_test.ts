@@ -36,6 +36,20 @@ Deno.test("two routers share one Parquet file, and leave nothing beside it", () 
     assertEquals(namesIn(folder), ["out.parquet"]);
   }));
 
+Deno.test("a link to a Parquet file stays a link", () =>
+  inFolder(async (folder) => {
+    Deno.symlinkSync("real.parquet", `${folder}/link.parquet`);
+    for (const name of ["real", "link"]) {
+      await using sink = await open(`${folder}/${name}.parquet`);
+      await sink.write([`{"a":"${name}"}`]);
+      await sink.finish();
+    }
+    assertEquals(await rowsIn(`${folder}/real.parquet`), [
+      '{"a":"real"}',
+      '{"a":"link"}',
+    ]);
+  }));
+
 Deno.test("the next run adds the parts of a crash once, whether the file has got them or not", () =>
   inFolder(async (folder) => {
     const path = `${folder}/out.parquet`,

@@ -22,7 +22,8 @@ type Row = Record<string, unknown>;
 interface Load {
   /** For each night, the JSON of the field `v` of its records. Undefined leaves the field out. */
   readonly nights: readonly (readonly (string | undefined)[])[];
-  readonly areCells?: boolean;
+  /** The mark of the cells: "n" if the empty ones had no quotes. */
+  readonly cells?: "n" | "t";
   readonly announced?: DataType;
   readonly options?: object;
   /** The type of `v` in DuckDB, and its values in all readers. */
@@ -100,25 +101,25 @@ const loads: Record<string, Load> = {
   },
   "cells with numbers": {
     nights: [['"-1"', '""'], ['".5"', '"1e-3"']],
-    areCells: true,
+    cells: "n",
     type: "DOUBLE",
     values: [-1, null, 0.5, 0.001],
   },
   "cells with booleans": {
     nights: [['""'], ['"True"', '"false"']],
-    areCells: true,
+    cells: "n",
     type: "BOOLEAN",
     values: [null, true, false],
   },
   "cells with numbers, then a code": {
     nights: [['"12"'], ['"007"', '""']],
-    areCells: true,
+    cells: "n",
     type: "VARCHAR",
     values: ["12", "007", null],
   },
   "cells without inference": {
     nights: [['"12"', '""']],
-    areCells: true,
+    cells: "n",
     options: { infer_types: false },
     type: "VARCHAR",
     values: ["12", ""],
@@ -135,7 +136,7 @@ const loads: Record<string, Load> = {
     type: "UBIGINT",
     values: ["18446744073709551615", 1],
   },
-  "announced bytes, then a larger integer": {
+  "announced integers of 8 bits, then a larger integer": {
     nights: [["255"], ["-300"]],
     announced: { kind: "utiny" },
     type: "BIGINT",
@@ -155,10 +156,17 @@ const loads: Record<string, Load> = {
   },
   "partitions of integers": {
     nights: [['"1"', '""'], ['"-20"']],
-    areCells: true,
+    cells: "n",
     options: byV,
     type: "BIGINT",
     values: [1, null, -20],
+  },
+  "partitions of quoted integers": {
+    nights: [['""', '"1"']],
+    cells: "t",
+    options: byV,
+    type: "BIGINT",
+    values: [null, 1],
   },
   "partitions of dates": {
     nights: [['"2026-01-31"', "null"]],
@@ -190,7 +198,7 @@ const loads: Record<string, Load> = {
 async function night(
   options: object,
   payloads: readonly string[],
-  { areCells, announced }: Partial<Load> = {},
+  { cells, announced }: Partial<Load> = {},
 ): Promise<string> {
   const cluster = new ClusterTypes(), stage = cluster.stage("out");
   if (announced) {
@@ -200,7 +208,7 @@ async function night(
   const given = optionsOf(fileSink, { format: "parquet", ...options });
   await using sink = await openSink(driver, given, stage);
   const results = await sink.write(payloads.map((json) => (
-    { payload: bytesOf(json), ...areCells && { cells: "n" } }
+    { payload: bytesOf(json), ...cells && { cells } }
   )));
   assertEquals(results, payloads.map(() => "ok"));
   await sink.finish();
@@ -267,7 +275,7 @@ testOrSkip(
       assertMatch(
         await night({ folder: old }, [
           '{"id":"1","n":"","day":"2026-01-31","more":"2"}',
-        ], { areCells: true }),
+        ], { cells: "n" }),
         /set "rewrite: true".*"more"/s,
       );
       assertEquals(Deno.readFileSync(`${old}/0.parquet`), first);

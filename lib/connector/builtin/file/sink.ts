@@ -125,7 +125,10 @@ async function parquetFile(
   stage: StageContext,
 ): Promise<ParquetFile> {
   const { ParquetFile } = await import("./parquet_file.ts");
-  const file = new ParquetFile(options, stage);
+  // The new file must replace the target of a link, and not the link.
+  const given = grantedPath(options.path!, stage);
+  const path = ifFound(() => Deno.realPathSync(given)) ?? given;
+  const file = new ParquetFile({ ...options, path }, stage);
   await file.requireOwn(new AbortController().signal);
   return file;
 }
