@@ -20,7 +20,7 @@ import {
   textOf,
 } from "../../fixtures/drivers/direct_stage.ts";
 import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";
-import { parquetOf } from "../../fixtures/formats/parquet_of.ts";
+import { parquetOf } from "../../fixtures/formats/parquet_bytes.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { ManualTime } from "../../fixtures/time/manual_time.ts";
@@ -180,7 +180,7 @@ testOrSkip(minioMissing, "merge with MinIO", async ({ step }) => {
       faulty(request.method, `?${Object.keys(query)}`) || ask(query, request);
     const store = objectStore(bucket, options), files = [];
     for (const [n, row] of rows.entries()) {
-      files.push(await parquetOf(row));
+      files.push(await parquetOf([row]));
       await store.write(
         `${n}.parquet`,
         [files[n]!],

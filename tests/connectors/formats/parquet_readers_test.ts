@@ -12,7 +12,7 @@ import {
   openSink,
   optionsOf,
 } from "../../fixtures/drivers/direct_stage.ts";
-import { parquetOf } from "../../fixtures/formats/parquet_of.ts";
+import { parquetOf } from "../../fixtures/formats/parquet_bytes.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { peers, peersMissing } from "../servers/parquet_peers.ts";
@@ -269,7 +269,7 @@ testOrSkip(
   () =>
     inFolder(async (folder) => {
       const [old, other] = [`${folder}/old`, `${folder}/other`];
-      const first = await parquetOf('{"id":0,"n":"1","day":"2026-01-30"}');
+      const first = await parquetOf(['{"id":0,"n":"1","day":"2026-01-30"}']);
       for (const each of [old, other]) Deno.mkdirSync(each);
       Deno.writeFileSync(`${old}/0.parquet`, first);
       assertMatch(

@@ -13,7 +13,7 @@ import {
   optionsOf,
   stageOf,
 } from "../../fixtures/drivers/direct_stage.ts";
-import { parquetOf } from "../../fixtures/formats/parquet_of.ts";
+import { parquetOf } from "../../fixtures/formats/parquet_bytes.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { namesIn, record, rowsIn } from "./parquet_files.ts";
@@ -174,7 +174,7 @@ Deno.test("files keep the field of a partition in a folder that exists, and with
     const partition_by = ["json.c"], row = '{"c":"DE","n":1}';
     const [old, kept] = [`${folder}/old`, `${folder}/kept`];
     Deno.mkdirSync(`${old}/c=DE`, { recursive: true });
-    Deno.writeFileSync(`${old}/c=DE/0.parquet`, await parquetOf(row));
+    Deno.writeFileSync(`${old}/c=DE/0.parquet`, await parquetOf([row]));
     assertMatch(
       await run({ folder: old, partition_by }, [row]),
       /unfit for pyarrow.*by_c=/,

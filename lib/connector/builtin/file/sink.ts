@@ -21,7 +21,7 @@ import type {
   Writer,
 } from "../../contract.ts";
 import { fileCompression } from "../../files/format_options.ts";
-import { grantedPath } from "../../files/granted_path.ts";
+import { grantedPath, realPath } from "../../files/granted_path.ts";
 import {
   binaryFiles,
   plainFiles,
@@ -126,8 +126,7 @@ async function parquetFile(
 ): Promise<ParquetFile> {
   const { ParquetFile } = await import("./parquet_file.ts");
   // The new file must replace the target of a link, and not the link.
-  const given = grantedPath(options.path!, stage);
-  const path = ifFound(() => Deno.realPathSync(given)) ?? given;
+  const path = realPath(grantedPath(options.path!, stage));
   const file = new ParquetFile({ ...options, path }, stage);
   await file.requireOwn(new AbortController().signal);
   return file;

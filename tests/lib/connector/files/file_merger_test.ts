@@ -17,7 +17,7 @@ import {
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { bytesOf, stageOf } from "../../../fixtures/drivers/direct_stage.ts";
 import { binaryRowsOf } from "../../../fixtures/formats/binary_rows.ts";
-import { parquetOf } from "../../../fixtures/formats/parquet_of.ts";
+import { parquetOf } from "../../../fixtures/formats/parquet_bytes.ts";
 import { ManualTime } from "../../../fixtures/time/manual_time.ts";
 
 class Lake implements MergeStore {
@@ -37,7 +37,7 @@ class Lake implements MergeStore {
   }
 
   async add(merger: FileMerger, path: string, json: string): Promise<void> {
-    this.files.set(path, await parquetOf(json));
+    this.files.set(path, await parquetOf([json]));
     merger.add(path, this.files.get(path)!, dirname(path));
   }
 
