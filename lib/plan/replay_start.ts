@@ -38,13 +38,14 @@ export function makersOf(plan: Plan, letter: LetterPlace): Makers {
   };
 }
 
-/** True if no sink can have the source's record, or a part of it. */
-export function hasArrivedNowhere(plan: Plan, letter: LetterPlace): boolean {
+/** True if the source's record leads to this dead letter alone: it was not split, and has one way to the stage. */
+export function hasOneWay(plan: Plan, letter: LetterPlace): boolean {
   const stageId = writtenId(letter.stageId);
   const isKnown = plan.stages.some(({ id }) => id === stageId);
-  const before = idsBefore(plan, stageId);
-  const starts = plan.config.edges.map(({ fromStage }) => fromStage)
-    .filter((id) => !isKnown || before.has(id));
+  const way = idsBefore(plan, stageId).add(stageId);
+  const starts = plan.config.edges
+    .filter(({ toStage }) => !isKnown || way.has(toStage))
+    .map(({ fromStage }) => fromStage);
   return new Set(starts).size === starts.length && !mayBePart(letter);
 }
 

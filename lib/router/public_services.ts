@@ -32,7 +32,7 @@ import {
 } from "../records/dead_letters/dead_letter_handler.ts";
 import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
 import type {
-  LetterReplayParts,
+  Mend,
   ReplayPort,
 } from "../records/dead_letters/letter_replay.ts";
 import {
@@ -99,7 +99,7 @@ export interface PublicServicesParts {
   readonly letters: KvDeadLetters;
   readonly tails: TailHandler;
   readonly replays: ReplayPort;
-  readonly mend?: LetterReplayParts["mend"];
+  readonly mend?: Mend | undefined;
   readonly activity: FlowActivity;
   readonly lags: SourceLags;
   /** Counts records in flight in the whole cluster. */

@@ -27,10 +27,15 @@ function fileIn({ stderr, stdout }: Ended): string {
 }
 
 for (const [name, place] of Object.entries(places)) {
-  Deno.test(`${name} a data directory, a replay goes through a mended function once`, async () => {
+  Deno.test(`${name} a data directory, a replay goes through a mended function once, and to no other sink`, async () => {
     using folder = new OnceFolder().write("in.csv", days);
     const write = (cents: object) => {
-      folder.pipeline({ read, cents, strict, out }, { id: "a/b c" });
+      const edges = ["read -> cents -> strict -> out", "cents -> all"];
+      const all = fileAt("all.jsonl");
+      folder.pipeline({ read, cents, strict, out, all }, {
+        id: "a/b c",
+        edges,
+      });
       const other = folder.lines("p.yaml").join("\n").replace("a/b c", "other");
       const text = [...folder.lines("p.yaml"), "---", other].join("\n");
       folder.write("my job.yaml", text);
@@ -43,6 +48,7 @@ for (const [name, place] of Object.entries(places)) {
     write(mended);
     await folder.follow(first, "replay them");
     assertEquals(folder.lines("out.jsonl"), inCents);
+    assertEquals(folder.lines("all.jsonl").length, 2);
   });
 
   Deno.test(`${name} a data directory, a replay brings the rows of a failed condition once the source has types`, async () => {
@@ -102,18 +108,18 @@ for (const [name, place] of Object.entries(places)) {
   });
 }
 
-Deno.test("a replay sends a record to another sink again only with --from-source", async () => {
-  using folder = new OnceFolder().write("in.csv", days);
-  const edges = ["read -> cents -> strict -> out", "read -> all"];
-  const write = (cents: object) =>
-    folder.pipeline({ read, cents, strict, out, all: fileAt("all.jsonl") }, {
-      edges,
-    });
-  const first = await write(centsWith("day")).shell("once p.yaml");
-  const second = await write(mended).follow(first, "replay them", 1);
-  assertEquals(folder.lines("all.jsonl").length, 2);
+Deno.test("a replay sends a split record through an earlier stage only with --from-source", async () => {
+  using folder = new OnceFolder().write("in.csv", "id\n1\n");
+  const write = (day: string) => {
+    const code =
+      `export default () => ["mon", "${day}"].map((day) => ({ json: { day } }));`;
+    return folder.pipeline({ read, split: { function: code }, strict, out });
+  };
+  const first = await write("n/a").shell("once p.yaml");
+  const second = await write("tue").follow(first, "replay them", 1);
+  assertEquals(folder.lines("out.jsonl"), ['{"day":"mon"}']);
   await folder.follow(second, "send them through a corrected");
-  assertEquals(folder.lines("out.jsonl"), inCents);
+  assertEquals(folder.lines("out.jsonl").at(-1), '{"day":"tue"}');
 });
 
 Deno.test("a replay on a data directory ends with 69 if its server stays away", async () => {

@@ -4,12 +4,15 @@
  */
 import type { Plan } from "../../../lib/plan/plan.ts";
 import {
-  hasArrivedNowhere,
+  hasOneWay,
   type Makers,
   makersOf,
   runningId,
   sourceOf,
 } from "../../../lib/plan/replay_start.ts";
+import type { KeptLetter } from "../../../lib/records/dead_letters/letter.ts";
+import type { Mend } from "../../../lib/records/dead_letters/letter_replay.ts";
+import { isMismatch } from "../../../lib/records/flow/failure.ts";
 import { sourceLineage } from "../../../lib/records/flow/lineage.ts";
 import type { FailedRecord } from "../../../lib/records/flow/ports.ts";
 import { type DataType, unknownType } from "../../../lib/table/data_type.ts";
@@ -46,24 +49,37 @@ export class LetterMender {
     origin?.reader.sample(origin.record);
   }
 
-  mend<Given extends Letter>(given: Given, past: LetterPast): Given {
-    const plan = this.#plan, origin = this.#originOf(given);
-    const letter = { ...given, stageId: runningId(plan, given.stageId) };
-    if (origin === undefined) return letter;
-    const { makers, isEdited } = past, now = makersOf(plan, letter);
-    const isStale = makers?.sources !== now.sources;
-    const record = recordCodec.encode(
-      isStale || isEdited ? origin.reader.read(origin.record) : origin.record,
-    );
-    const isChanged = makers && (isStale || makers.stages !== now.stages);
-    if (isChanged && hasArrivedNowhere(plan, letter)) {
-      const stageId = runningId(plan, origin.stageId);
-      const lineage = sourceLineage;
-      return { ...letter, record, sourceRecord: undefined, stageId, lineage };
-    }
+  /** Reads the source's record again, if the source or the record has changed. */
+  reread<Given extends Letter>(given: Given, past: LetterPast): Given {
+    const letter = { ...given, stageId: runningId(this.#plan, given.stageId) };
+    const origin = this.#originOf(letter), { makers, isEdited } = past;
+    const isStale = makers?.sources !== makersOf(this.#plan, letter).sources;
+    if (origin === undefined || !isStale && !isEdited) return letter;
+    const record = recordCodec.encode(origin.reader.read(origin.record));
     return letter.sourceRecord
       ? { ...letter, sourceRecord: record }
       : { ...letter, record };
+  }
+
+  /** Moves the dead letter to its source, if its record is the work of stages that have changed. */
+  restart(letter: KeptLetter, makers: Makers | undefined): ReturnType<Mend> {
+    const plan = this.#plan, { sources, stages } = makersOf(plan, letter);
+    const isChanged = makers &&
+      (makers.sources !== sources || makers.stages !== stages);
+    const origin = isChanged && hasOneWay(plan, letter) &&
+      this.#originOf(letter);
+    if (!origin) return letter;
+    const { sourceRecord, ...others } = letter;
+    return {
+      ...others,
+      record: sourceRecord ?? letter.record,
+      lineage: sourceLineage,
+      stageId: runningId(plan, origin.stageId),
+      goal: {
+        stageId: letter.stageId,
+        hadMismatch: isMismatch(letter.errorMessage),
+      },
+    };
   }
 
   /** Undefined if the dead letter lacks the source's record. */

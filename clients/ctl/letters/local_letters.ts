@@ -1,10 +1,12 @@
 /** The dead letters of one pipeline in a router without ports: to a file, from a file, and into a replay. */
 import { systemClock } from "../../../lib/base/clock.ts";
+import { crc32c } from "../../../lib/base/crc32c.ts";
 import { Plan } from "../../../lib/plan/plan.ts";
 import { type Makers, makersOf } from "../../../lib/plan/replay_start.ts";
 import { letterOf } from "../../../lib/records/dead_letters/dead_letter_handler.ts";
 import type { KeptLetter } from "../../../lib/records/dead_letters/letter.ts";
 import { wholeLetter } from "../../../lib/records/dead_letters/letter_message.ts";
+import type { Mend } from "../../../lib/records/dead_letters/letter_replay.ts";
 import type { FailedRecord } from "../../../lib/records/flow/ports.ts";
 import { letterBoundsOf } from "../../../lib/router/letter_bounds.ts";
 import type { StartedRecords } from "../../../lib/router/start_records.ts";
@@ -23,6 +25,8 @@ export class LocalLetters {
   readonly #mender: LetterMender;
   /** The earlier versions of the pipeline. */
   readonly #plans = new Map<Uint8Array, Plan>();
+  /** What the file says about each dead letter of `load`. */
+  readonly #loaded = new Map<string, Makers>();
 
   /** `plan` is the stored pipeline. */
   constructor(records: StartedRecords, plan: Plan) {
@@ -42,7 +46,7 @@ export class LocalLetters {
   }
 
   /**
-   * Stores the mended dead letters of a file, with the present time as their last failure. With `byId`, a
+   * Stores the dead letters of a file, with the present time as their last failure. With `byId`, a
    * line with an id replaces that dead letter, and is skipped if that is gone.
    */
   async load(
@@ -71,11 +75,9 @@ export class LocalLetters {
       }
       const failed = letterOf({ ...letter, deadLetterId: "" });
       const lastFailureMs = systemClock.nowMs();
-      some.push({
-        ...this.#mender.mend(failed, past),
-        replayOf,
-        lastFailureMs,
-      });
+      const read = this.#mender.reread(failed, past);
+      if (past.makers) this.#loaded.set(keyOf(read), past.makers);
+      some.push({ ...read, replayOf, lastFailureMs });
       counts.loaded++;
       if (some.length >= letterFileLinesAtOnce) await store();
     }
@@ -83,19 +85,25 @@ export class LocalLetters {
     return counts;
   }
 
-  /** Returns the function that mends a stored dead letter for its replay. */
-  async mending(): Promise<(letter: KeptLetter) => KeptLetter> {
+  /** Mends a dead letter of `load` for its replay. */
+  readonly mendLoaded: Mend = (letter) =>
+    this.#mender.restart(letter, this.#makersOf(letter));
+
+  /** Returns the function that mends a dead letter of an earlier run for its replay. */
+  async mending(): Promise<Mend> {
     let sampled = 0;
     for await (const letter of this.list()) {
       if (sampled++ === lettersSampled) break;
       this.#mender.sample(letter);
     }
     await this.#announce(unknownType);
-    return (letter) =>
-      this.#mender.mend(letter, {
-        makers: this.#makersOf(letter),
-        isEdited: false,
-      });
+    return (letter) => {
+      const past = { makers: this.#makersOf(letter), isEdited: false };
+      return this.#mender.restart(
+        this.#mender.reread(letter, past),
+        past.makers,
+      );
+    };
   }
 
   /** The present `types` of a source win over the types of the earlier run. */
@@ -116,6 +124,8 @@ export class LocalLetters {
 
   /** By the version of the pipeline in which the record failed. Undefined if the history has lost it. */
   #makersOf(letter: Letter): Makers | undefined {
+    const loaded = this.#loaded.get(keyOf(letter));
+    if (loaded) return loaded;
     let plan = this.#plan;
     for (const { atMs, replaced } of this.#records.state.history.of(this.#id)) {
       if (atMs <= letter.lastFailureMs) return makersOf(plan, letter);
@@ -126,4 +136,9 @@ export class LocalLetters {
     }
     return undefined;
   }
+}
+
+/** The store chooses the id of a loaded dead letter, so its content names it. */
+function keyOf({ stageId, lineage, record }: Letter): string {
+  return `${stageId} ${lineage} ${crc32c(record)}`;
 }

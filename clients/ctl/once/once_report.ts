@@ -8,7 +8,7 @@ import {
 } from "../../../lib/base/errors.ts";
 import { print } from "../../../lib/base/platform.ts";
 import type { Plan } from "../../../lib/plan/plan.ts";
-import { hasArrivedNowhere } from "../../../lib/plan/replay_start.ts";
+import { hasOneWay } from "../../../lib/plan/replay_start.ts";
 import type { StageReport } from "../../../lib/records/flow/flow_report.ts";
 import type { OnceCounts } from "../../../lib/router/local/once_run.ts";
 import type { ReplacedTable } from "../../../lib/router/local/replaced_tables.ts";
@@ -122,7 +122,7 @@ async function surveyOf({ plan, letters }: RunResult) {
   let mayStartLate = false;
   for await (const letter of letters.list()) {
     reasons.add({ ...letter, record: recordCodec.decode(letter.record) });
-    mayStartLate ||= !!letter.sourceRecord && !hasArrivedNowhere(plan, letter);
+    mayStartLate ||= !!letter.sourceRecord && !hasOneWay(plan, letter);
   }
   return { reasons, mayStartLate };
 }

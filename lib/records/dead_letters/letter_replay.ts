@@ -40,8 +40,11 @@ export interface LetterReplayParts {
   readonly flow: ReplayPort;
   readonly scheduler: Scheduler;
   /** Changes a dead letter for its replay. The stored one changes only if it fails again. */
-  readonly mend?: ((letter: KeptLetter) => KeptLetter) | undefined;
+  readonly mend?: Mend | undefined;
 }
+
+export type Mend = (letter: KeptLetter) => MendedLetter;
+type MendedLetter = KeptLetter & Pick<Replay, "goal">;
 
 type Result = MessageInit<ReplayResult>;
 
@@ -174,9 +177,9 @@ export class LetterReplay {
   }
 }
 
-function replayOf(letter: KeptLetter, fromSource: boolean): Replay {
+function replayOf(letter: MendedLetter, fromSource: boolean): Replay {
   const { id: letterId, pipelineId, attempts, firstFailureMs } = letter;
-  const { record, sourceRecord, lineage, stageId } = letter;
+  const { record, sourceRecord, lineage, stageId, goal } = letter;
   const history = { letterId, pipelineId, attempts, firstFailureMs };
   if (!fromSource) {
     return {
@@ -185,6 +188,7 @@ function replayOf(letter: KeptLetter, fromSource: boolean): Replay {
       lineage,
       stageId,
       ...sourceRecord && { sourceRecord },
+      ...goal && { goal },
       ...isUnrouted(letter.errorMessage) && { isUnrouted: true },
     };
   }

@@ -1,5 +1,6 @@
 /** The state and the ports that all parts of a flow share. */
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
+import type { Goal } from "../pipeline/replay_routes.ts";
 import type { RecordView } from "../../../proto/record_view.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Random } from "../../base/random.ts";
@@ -78,6 +79,8 @@ export interface ReplayHistory {
   readonly firstFailureMs: number;
   /** As in `FailedRecord`. */
   readonly sourceRecord?: Uint8Array;
+  /** As in `Replay`. */
+  readonly goal?: Goal;
   /** Why the replay failed. Undefined if it has not failed. */
   failure: Failure | undefined;
   /** Dead letters that other sidecars made of the record and did not store. */

@@ -9,7 +9,7 @@ import { StorageError } from "../../metadata/store/storage_error.ts";
 import { storeFile } from "../../metadata/store/store_file.ts";
 import { Loopback } from "../../net/rpc/loopback.ts";
 import type { Transport } from "../../net/transport.ts";
-import type { KeptLetter } from "../../records/dead_letters/letter.ts";
+import type { Mend } from "../../records/dead_letters/letter_replay.ts";
 import { resolveRouterOptions } from "../router_options.ts";
 import { RunningRouter } from "../running_router.ts";
 import type { StartedRecords } from "../start_records.ts";
@@ -18,8 +18,6 @@ import type { StartedRecords } from "../start_records.ts";
 const settings = {
   flow: { offsetCommitMs: 60_000, offsetCommitRecords: 2 ** 30 },
 };
-
-type Mend = (letter: KeptLetter) => KeptLetter;
 
 export interface LocalRouterOptions {
   readonly dataDir: string;

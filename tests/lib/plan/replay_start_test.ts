@@ -1,6 +1,6 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
 import {
-  hasArrivedNowhere,
+  hasOneWay,
   makersOf,
   runningId,
 } from "../../../lib/plan/replay_start.ts";
@@ -34,17 +34,17 @@ Deno.test("the makers of a dead letter are the stages that its record has passed
   }
 });
 
-Deno.test("a record can have arrived if it was split, or if the pipeline branches before its stage", () => {
-  const edges = "in -> a -> b -> out, a -> copy";
+Deno.test("a record has one way to its stage unless it was split, or branches join there", () => {
+  const edges = "in -> a -> b -> out, a -> out, a -> copy";
   const plan = planFrom({ ...chain, copy: logged }, edges);
   const part = at("a", "", childLineage(0, 1, 0, true));
   const ownPart = { ...at("a"), record: withKey(2) };
   assertEquals(
-    [at("a"), at("b"), at("copy"), at("removed"), part, ownPart]
-      .map((letter) => hasArrivedNowhere(plan, letter)),
-    [true, false, false, false, false, false],
+    [at("a"), at("copy"), at("out"), at("removed"), part, ownPart]
+      .map((letter) => hasOneWay(plan, letter)),
+    [true, true, false, false, false, false],
   );
-  assertEquals(hasArrivedNowhere(planFrom(chain), at("removed")), true);
+  assertEquals(hasOneWay(planFrom(chain), at("removed")), true);
 });
 
 Deno.test("a replay starts behind a buffer, and at the source once the buffer is gone", () => {

@@ -3,6 +3,7 @@
  * again keeps its id and history.
  */
 import { readerSuffix } from "../../pipeline/buffer_stages.ts";
+import type { Goal } from "../../pipeline/replay_routes.ts";
 import { SourceAccount } from "../acks/budget.ts";
 import { type InboundBatch, Outcome } from "../acks/inbound_batch.ts";
 import type { Failure } from "../failure.ts";
@@ -27,6 +28,8 @@ export interface Replay {
   readonly pipelineId: string;
   /** The stage at which the record continues. Undefined for the start of the pipeline. */
   readonly stageId: string | undefined;
+  /** A later stage. The record skips the branches that do not lead there. */
+  readonly goal?: Goal;
   readonly attempts: number;
   /** In ms since the epoch. */
   readonly firstFailureMs: number;

@@ -6,6 +6,7 @@ import { mismatchFailure, noRoute } from "../failure.ts";
 import { tooLargeFailure, unreadableFailure } from "./source_failures.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { RegisteredSource } from "../ports.ts";
+import { towardGoals } from "../../pipeline/replay_routes.ts";
 import { type Routed, Router } from "../../pipeline/route.ts";
 import type {
   CompiledPipeline,
@@ -151,7 +152,7 @@ export class PipelineRun implements PipelineScope {
 
   forward(stage: number, buffer: RecordBuffer, records: Records): void {
     this.#tap(stage, buffer, records);
-    const routed = this.#router.route(stage, buffer.view, records);
+    const routed = this.#route(stage, buffer, records);
     const { targets, unrouted, unreadable, failures, failure } = routed;
     if (failures > 0) this.stages[stage]!.conditionsFailed(failures, failure!);
     const loose = buffer.countOf(unrouted);
@@ -253,6 +254,19 @@ export class PipelineRun implements PipelineScope {
   /** Looks for services again after a change. */
   servicesChanged(): void {
     for (const stage of this.stages) stage.servicesChanged();
+  }
+
+  #route(
+    stage: number,
+    { view, slots }: RecordBuffer,
+    records: Records,
+  ): Routed {
+    const { replays, ports } = this.context;
+    const routed = this.#router.route(stage, view, records);
+    // Only a router without ports gives its replays a goal.
+    if (!ports.isStrict || replays.size === 0) return routed;
+    const goalOf = (i: number) => replays.get(slots[i]!)?.goal;
+    return towardGoals(this.pipeline, stage, routed, view.count, goalOf);
   }
 
   #tap(stage: number, { view }: RecordBuffer, records: Records): void {
