@@ -12,8 +12,8 @@ export const lookupRowBytesMax = 64 * 1024;
  * sockets and libraries. By itself V8 lets it grow to 64 MiB.
  */
 export const workerYoungMib = 3;
-/** The same for `once`, whose few Workers are always busy. It saves a tenth of the CPU time. */
-export const busyWorkerYoungMib = 24;
+/** The same for `once`, whose few Workers are always busy. It saves CPU time. Twice as much would cost 35 MiB. */
+export const busyWorkerYoungMib = 12;
 /** The heap of a Worker. Above it, the Worker restarts. With this limit V8 also keeps less garbage. */
 export const workerHeapMibMax = 1_024;
 /** A larger batch moves to another thread without a copy. A smaller one can share its buffer. */
