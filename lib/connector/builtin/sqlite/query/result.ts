@@ -1,12 +1,9 @@
 /**
- * The entry of a `ResultThread`. It copies each result into a
- * temporary table first. So the file is locked only for that time, however slow the pipeline is, and a
- * sink can write to the same file.
+ * The entry of a `ResultThread`. It copies each result into a temporary table first. So the file is locked
+ * only for that time, however slow the pipeline is, and a sink can write to the same file.
  */
-import type { StatementSync } from "node:sqlite";
 import { parentPort, workerData } from "node:worker_threads";
-import { asConveyorError, type Code } from "../../../../base/errors.ts";
-import { ByteWriter } from "../../../../data/byte_writer.ts";
+import type { Code, ConveyorError } from "../../../../base/errors.ts";
 import type { DataType } from "../../../../table/data_type.ts";
 import type { StageContext } from "../../../contract.ts";
 import { queryEventBytes, queryEventRows } from "../../../sql/query/limits.ts";
@@ -14,6 +11,7 @@ import type { QueryOptions } from "../../../sql/query/options.ts";
 import { Database, resultColumns } from "../database.ts";
 import { exactNumber } from "../numbers.ts";
 import {
+  chain,
   jsonOf,
   numberFunction,
   objectOf,
@@ -47,7 +45,9 @@ export class Result {
   #setup!: Setup;
   #database!: Database;
   #columns: ReturnType<typeof resultColumns> = [];
-  #lines: ReturnType<StatementSync["iterate"]> | undefined;
+  /** The statements that measure and read the copied rows after one row id, up to another. */
+  #page = { size: "", lines: "" };
+  #fetched = 0;
 
   /** Returns the names of the columns. */
   open(setup: Setup): Promise<readonly string[]> {
@@ -65,9 +65,11 @@ export class Result {
   }
 
   close(): void {
-    this.#lines?.return?.();
-    this.#lines = undefined;
     this.#database?.close();
+  }
+
+  fault(error: unknown): ConveyorError {
+    return this.#database.fault(error);
   }
 
   async select(clauses: string): Promise<DataType> {
@@ -81,38 +83,33 @@ export class Result {
           select *, iif(random() & 1023, null, ${pulseFunction}(random() & 1)) ${this.#setup.from} ${clauses};
         commit`)
     );
-    try {
-      const [found] = database.all<Record<string, string | null>>(
-        `select ${
-          copies.map((name) =>
-            `group_concat(distinct typeof(${name})) as ${name}`
-          )
-        } from temp.conveyor_result`,
-      );
-      this.#lines = this.#linesStatement().iterate();
-      const fields = columns.map(({ name, declared }, n) =>
-        [name, typeOf(declared, found![`c${n}`]?.split(",") ?? [])] as const
-      );
-      return { kind: "object", name: "query", fields };
-    } catch (error) {
-      throw database.fault(error);
-    }
+    const [found] = database.all<Record<string, string | null>>(
+      `select ${
+        copies.map((name) =>
+          `group_concat(distinct typeof(${name})) as ${name}`
+        )
+      } from temp.conveyor_result`,
+    );
+    this.#page = this.#pageStatements();
+    this.#fetched = 0;
+    const fields = columns.map(({ name, declared }, n) =>
+      [name, typeOf(declared, found![`c${n}`]?.split(",") ?? [])] as const
+    );
+    return { kind: "object", name: "query", fields };
   }
 
   /** Three lines for each of the next rows: payload, key and cursor value. Empty at the end. */
   fetch(): Uint8Array {
-    const out = new ByteWriter();
-    for (
-      let count = 0;
-      this.#lines && count < queryEventRows && out.length < queryEventBytes;
-      count++
-    ) {
-      const { done, value } = this.#lines.next();
-      if (done) this.#lines = undefined;
-      else if (typeof value.line === "string") out.text(value.line);
-      else out.raw(value.line as Uint8Array);
+    const { size, lines } = this.#page, from = this.#fetched;
+    const resultOf = <T>(statement: string, count: number): T =>
+      this.#database.all<{ v: T }>(statement, from, from + count)[0]!.v;
+    let count = queryEventRows;
+    while (count > 1 && resultOf<number>(size, count) > queryEventBytes) {
+      count >>= 1;
     }
-    return out.written;
+    this.#fetched += count;
+    const text = resultOf<Uint8Array | string | null>(lines, count) ?? "";
+    return typeof text === "string" ? new TextEncoder().encode(text) : text;
   }
 
   /** Runs a statement with one column `v`. */
@@ -126,7 +123,7 @@ export class Result {
   }
 
   /** As a blob, a text that is not UTF-8 keeps its bytes. */
-  #linesStatement(): StatementSync {
+  #pageStatements(): { size: string; lines: string } {
     const database = this.#database, { key, cursor } = this.#setup;
     const names = this.#columns.map(({ name }) => name);
     const copyOf = (name: string) => `c${names.indexOf(name)}`;
@@ -140,11 +137,14 @@ export class Result {
     const [{ encoding } = {}] = database.all<{ encoding?: string }>(
       "pragma encoding",
     );
-    return database.prepared(
-      `select cast(${line} as ${
+    const sizes = names.map((name) => `total(octet_length(${copyOf(name)}))`);
+    const rows = "from temp.conveyor_result where rowid > ? and rowid <= ?";
+    return {
+      size: `select ${chain(sizes, "+")} as v ${rows}`,
+      lines: `select cast(group_concat(${line}, '') as ${
         encoding === "UTF-8" ? "blob" : "text"
-      }) as line from temp.conveyor_result order by rowid`,
-    );
+      }) as v ${rows}`,
+    };
   }
 
   #read<T>(work: (database: Database) => T): Promise<T> {
@@ -160,7 +160,7 @@ export class Result {
         return null;
       });
       return work(database);
-    }).catch((error) => Promise.reject(database.fault(error)));
+    });
   }
 }
 
@@ -176,7 +176,7 @@ parentPort!.on("message", async (call: Call | null) => {
     const value = await Reflect.apply(result[call.name], result, call.values);
     parentPort!.postMessage({ value } satisfies Answer);
   } catch (error) {
-    const { code, message } = asConveyorError(error);
+    const { code, message } = result.fault(error);
     parentPort!.postMessage({ code, message } satisfies Answer);
   }
 });

@@ -38,15 +38,16 @@ export function objectOf(
   const parts = members.map(([name, value], n) =>
     `${quoted(`${n ? "," : "{"}${JSON.stringify(name)}:`)} || ${jsonOf(value)}`
   );
-  return concatenation([...parts, "'}'"]);
+  return chain([...parts, "'}'"], "||");
 }
 
-/** SQLite limits the depth of an expression, so the tree is balanced. */
-function concatenation(parts: readonly string[]): string {
+/** Joins expressions by an operator. SQLite limits the depth of an expression, so the tree is balanced. */
+export function chain(parts: readonly string[], operator: string): string {
   if (parts.length === 1) return parts[0]!;
   const half = parts.length >> 1;
-  return `(${concatenation(parts.slice(0, half))} || ${
-    concatenation(parts.slice(half))
+  const sides = [parts.slice(0, half), parts.slice(half)];
+  return `(${
+    sides.map((side) => chain(side, operator)).join(` ${operator} `)
   })`;
 }
 
@@ -71,6 +72,8 @@ const affinities: readonly (readonly [RegExp, string])[] = [
 
 /** The type of a column by the storage classes of its values. Without values, the declared type counts. */
 export function typeOf(declared: string, found: readonly string[]): DataType {
+  // SQLite has no class for times. The sinks find their form in the texts.
+  if (/date|time/i.test(declared) && found.includes("text")) return unknownType;
   const types = found.flatMap((name) => classes[name] ?? []);
   if (types.length > 0) return types.reduce((all, each) => joined(all, each));
   const name = affinities.find(([form]) => form.test(declared))?.[1];
