@@ -223,7 +223,7 @@ const situations: Record<string, (place: Place) => Promise<void>> = {
   async "apply refuses what cannot work, runs no query to its end, and names deletes"(
     place,
   ) {
-    await place.run(fill(1, 1));
+    await place.run(`${fill(1, 1)}; create index t_id on t (id)`);
     for (
       const [options, words] of [
         [{ query: "select id, id from t" }, /two columns named "id"/],
@@ -247,7 +247,21 @@ const situations: Record<string, (place: Place) => Promise<void>> = {
     }
     const endless =
       "with recursive s (id) as (select 1 union all select id + 1 from s) select * from s";
-    assertEquals(await new Runs(place, { query: endless }).check(), []);
+    for (
+      const query of [
+        endless,
+        `select count(*) from (${endless}) as a`,
+        `with a as materialized (${endless}) select a.id from a, a as b`,
+      ]
+    ) {
+      assertEquals(await new Runs(place, { query }).check(), []);
+    }
+    assertMatch(
+      (await new Runs(place, byTime).check())[1]!,
+      /No index .* "at"/,
+    );
+    await place.run("create index t_at on t (at)");
+    assertEquals((await new Runs(place, byTime).check()).length, 1);
     for (const more of [{ ...byId, overlap: 1_000 }, { every: "1m" }]) {
       const [warning] = await new Runs(place, { ...more, query: endless })
         .check();

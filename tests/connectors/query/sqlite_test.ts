@@ -1,4 +1,5 @@
 /** The query source of `sqlite`. */
+import { existsSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { driver } from "../../../lib/connector/builtin/sqlite/source.ts";
@@ -8,6 +9,7 @@ import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf, Reading } from "../../fixtures/drivers/direct_stage.ts";
 import { openReader } from "../../fixtures/drivers/open_reader.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { SqliteFile } from "../sqlite/file.ts";
 import { numbers, type Place, Runs } from "./runs.ts";
@@ -120,6 +122,55 @@ Deno.test("an endless query of SQLite blocks no other work, and frees the file w
   await reading[Symbol.asyncDispose]();
   assertEquals(await next, "the reader has ended");
   await until(isFree);
+});
+
+Deno.test("a router sends a whole result once, after each `every`, and after a reset, but not after a restart", async () => {
+  using file = new SqliteFile();
+  file.exec("create table t (id); insert into t values (1)");
+  await using router = await HostedRouter.start();
+  const sent = (id: string): number => {
+    const path = `${router.folder}/${id}.jsonl`;
+    return existsSync(path)
+      ? Deno.readTextFileSync(path).split("\n").length - 1
+      : 0;
+  };
+  const output = async (...words: string[]) =>
+    (await router.ctl(...words)).stdout;
+  const paces = { single: undefined, hourly: "1h", busy: "10ms" };
+  await router.apply(
+    Object.entries(paces).map(([id, every]) =>
+      JSON.stringify({
+        id,
+        enabled: true,
+        stages: [
+          {
+            id: "read",
+            connector: {
+              sqlite: { path: file.path, query: "select * from t", every },
+            },
+          },
+          { id: "save", connector: { file: { path: `${id}.jsonl` } } },
+        ],
+        edges: ["read -> save"],
+      })
+    ).join("\n---\n"),
+  );
+  for (const id of ["single", "hourly"]) {
+    await until(async () =>
+      (await output("offsets", `${id}/read`)).includes(
+        "at the end of a result of 1 row",
+      )
+    );
+  }
+  await router.restart();
+  const before = sent("busy");
+  await until(async () =>
+    /has ended: it needs "every"/.test(await output("status", "single"))
+  );
+  await until(() => sent("busy") > before + 5);
+  assertEquals([sent("single"), sent("hourly")], [1, 1]);
+  await output("offsets", "reset", "single/read", "--to", "earliest", "--yes");
+  await until(() => sent("single") === 2);
 });
 
 Deno.test("once reads and writes one SQLite file without WAL", async () => {

@@ -23,6 +23,7 @@ import { checks as functions } from "./checks/functions.ts";
 import { checks as lookups } from "./checks/lookups.ts";
 import { checks as nightly } from "./checks/nightly.ts";
 import { checks as parquet } from "./checks/parquet.ts";
+import { checks as query } from "./checks/query.ts";
 import { checks as telemetry } from "./checks/telemetry.ts";
 import { checks as trial } from "./checks/trial.ts";
 
@@ -38,6 +39,7 @@ const checks: RecipeChecks = {
   ...lookups,
   ...nightly,
   ...parquet,
+  ...query,
   ...telemetry,
   ...trial,
 };

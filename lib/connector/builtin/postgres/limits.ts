@@ -86,10 +86,12 @@ export const postgresReadPauseMs = 10;
 /** With this many changes in `postgresBusyWindowMs`, the pause is a short sleep of the whole thread. */
 export const postgresFloodChanges = 800;
 export const postgresThreadSleepMs = 2;
-/** Silence of a query source's connection after which the source asks the server whether the query runs. */
-export const postgresQuerySilenceMs = 10_000;
-/** Answers in a row that do not confirm it. Then the source reconnects. */
-export const postgresQueryMissesMax = 3;
+/** Pause between two looks at a query. If it is held back and blocks another session, it is ended. */
+export const postgresQueryLookMs = 2_000;
+/** Time for which a pipeline may hold a query back. Then its transaction ends, so that vacuum can work. */
+export const postgresQueryHeldMsMax = 300_000;
+/** Silence of a query. Then the source reconnects, unless the server confirms that the query runs. */
+export const postgresQuerySilenceMs = 30_000;
 /** Rows of a source that `verify` compares at once. A page also has the size of a chunk at most. */
 export const inspectionPageRows = 5_000;
 /** Time that `verify` waits for the lock of a table. Then it fails. */

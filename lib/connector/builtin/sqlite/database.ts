@@ -134,6 +134,12 @@ export class Database {
     this.#connection!.function(name, { deterministic: true }, call);
   }
 
+  /** Prepares a statement, and does not run it. A kept statement would have the columns of an earlier schema. */
+  columnsOf(sql: string): ReturnType<StatementSync["columns"]> {
+    this.#statements.delete(sql);
+    return this.prepared(sql).columns();
+  }
+
   all<Row>(sql: string, ...values: SQLInputValue[]): Row[] {
     return this.prepared(sql).all(...values) as Row[];
   }
@@ -242,10 +248,10 @@ export function resultColumns(
   database: Database,
   from: string,
 ): readonly { readonly name: string; readonly declared: string }[] {
-  // Only a SELECT can be a subquery. This run finds no row, but it lets SQLite read a changed schema.
-  const shape = database.prepared(`select * ${from} limit 0`);
-  shape.all();
-  const columns = shape.columns();
+  // This statement lets SQLite read a changed schema. Even with LIMIT 0, a run of the query can take long.
+  database.all("select 1 from sqlite_schema limit 1");
+  // Only a SELECT can be a subquery.
+  const columns = database.columnsOf(`select * ${from}`);
   // SQLite renames the second "id" of a subquery to "id:1".
   requireDistinct(columns.map(({ name }) => {
     const plain = name.replace(/:\d+$/, "");

@@ -14,28 +14,43 @@ export async function checkQuery(
   dialect: Dialect,
   options: QueryOptions,
 ): Promise<readonly string[]> {
-  const session = dialect.open(), { cursor, every, overlap } = options;
-  const check = async (): Promise<void> => {
-    await sourceOf(session, options);
-    if (cursor === undefined) return;
-    await session.value("1", `${orderOf(session, options)} limit 0`);
-    if (overlap && "ms" in overlap) await overlapOf(session, options);
-  };
-  await answerOf(dialect.server, queryCheckTimeoutMs, check())
-    .finally(() => session.close()).finally(() => dialect.close?.());
-  return cursor
-    ? [
-      `A query sees no deletes, and no update that leaves ${
-        quote(cursor)
-      } as it is. Mark a deleted row in a column, and update ${
-        quote(cursor)
-      } too`,
-    ]
-    : every
-    ? [
-      'A query sees no deletes. Without "cursor", each "every" sends all rows again',
-    ]
-    : [];
+  const session = dialect.open();
+  try {
+    return await answerOf(
+      dialect.server,
+      queryCheckTimeoutMs,
+      warningsOf(session, options),
+    );
+  } finally {
+    await session.close();
+    dialect.close?.();
+  }
+}
+
+async function warningsOf(
+  session: QuerySession,
+  options: QueryOptions,
+): Promise<readonly string[]> {
+  const { cursor, every, overlap } = options, name = quote(cursor);
+  await sourceOf(session, options);
+  if (cursor === undefined) {
+    return every
+      ? [
+        'A query sees no deletes. Without "cursor", each "every" sends all rows again',
+      ]
+      : [];
+  }
+  const ofDeletes =
+    `A query sees no deletes, and no update that leaves ${name} as it is. Mark a deleted row in a column, and update ${name} too`;
+  if (!await session.hasIndex(orderOf(session, options))) {
+    return [
+      ofDeletes,
+      `No index has the order of ${name}, so each pass reads all rows at the database. Create an index on that column`,
+    ];
+  }
+  // Without an index, this could read the whole result.
+  if (overlap && "ms" in overlap) await overlapOf(session, options);
+  return [ofDeletes];
 }
 
 /** Describes the result, and returns the digest that the positions in this result have. */

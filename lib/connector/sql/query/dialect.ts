@@ -29,7 +29,9 @@ export interface QuerySession {
   fetch(out: RowWriter): Promise<boolean>;
   /** The result of `select EXPRESSION from q CLAUSES`. Undefined for NULL, or if there is no row. */
   value(expression: string, clauses?: string): Promise<string | undefined>;
-  /** True if the cursor column has times. Undefined if that is not known before it has a value. */
+  /** True if the server has an index for the first column of this ORDER BY clause. It reads no row. */
+  hasIndex(order: string): Promise<boolean>;
+  /** True if the cursor column has times. Undefined if that depends on values, and there are none. */
   hasTimes(): Promise<boolean | undefined>;
   /**
    * The time that is `ms` before the latest value of the cursor column. Values in the future do not

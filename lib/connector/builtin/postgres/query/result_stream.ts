@@ -3,11 +3,11 @@
  * only while the rows are taken, so a result of any size needs little memory. The library only logs in.
  */
 import { Buffer } from "node:buffer";
-import { inTime } from "../../../../base/pause.ts";
+import { abortable } from "../../../../base/abortable.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import { connect, disconnect, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import { postgresQuerySilenceMs, postgresReadAheadBytes } from "../limits.ts";
+import { postgresReadAheadBytes } from "../limits.ts";
 import { ReplicationSocket } from "../replication_socket.ts";
 import { requestOf } from "../request.ts";
 import { errorOf } from "../wal_stream.ts";
@@ -28,42 +28,43 @@ const frame = { row: 68, error: 69, columns: 84, ready: 90 };
 export class ResultStream {
   /** The columns of the latest result. They are known before its first row. */
   columns: readonly ResultColumn[] = [];
+  /** Grows with each read of the socket, and with each call. */
+  steps = 0;
+  /** True while a call waits for the server. */
+  isWaiting = false;
   readonly #socket = new ReplicationSocket();
   readonly #sql: Sql;
-  readonly #onSilence: (count: number) => Promise<void>;
+  readonly #ending = new AbortController();
   readonly #received = new ByteWriter();
   /** The size of the frame at the start of `#received`, as far as it is known. */
   #needed = headBytes;
   #isOpen = false;
-  #error: Error | undefined;
   #wakeReader: () => void = () => {};
   #wakeSocket: () => void = () => {};
 
-  /** `onSilence` is called after each `postgresQuerySilenceMs` without a byte, and throws to give up. */
-  constructor(
-    options: ServerOptions,
-    onSilence: (count: number) => Promise<void>,
-  ) {
+  constructor(options: ServerOptions) {
     this.#sql = connect(options, {}, this.#socket);
-    this.#onSilence = onSilence;
+  }
+
+  /** Aborts with the reason why the connection has ended. */
+  get ended(): AbortSignal {
+    return this.#ending.signal;
   }
 
   async send(statement: string): Promise<void> {
-    if (!this.#isOpen) await this.#open();
+    if (!this.#isOpen) await abortable(this.#open(), this.ended);
     this.#socket.write(requestOf(statement, [], "described"));
   }
 
   /** Passes on the rows that have arrived, or waits for some. Returns false at the end of the result. */
   async read(take: RowTaker): Promise<boolean> {
     const received = this.#received;
-    for (let silences = 0; received.length < this.#needed;) {
-      if (this.#error) throw this.#error;
-      const woken = new Promise<true>((wake) =>
-        this.#wakeReader = () => wake(true)
-      );
-      this.#wakeSocket();
-      if (await inTime(postgresQuerySilenceMs, woken)) silences = 0;
-      else await this.#onSilence(++silences);
+    this.steps++;
+    while (received.length < this.#needed) {
+      this.ended.throwIfAborted();
+      this.isWaiting = true;
+      await new Promise<void>((wake) => this.#wakeReader = wake);
+      this.isWaiting = false;
     }
     const { view, bytes, length } = received;
     let at = 0, hasMore = true;
@@ -85,8 +86,14 @@ export class ResultStream {
     return hasMore;
   }
 
-  close(): Promise<void> {
+  /** The reader still gets the rows that have arrived, and then an error with this reason. */
+  end(reason = "the server closed the connection"): void {
+    this.#fail(new Error(reason));
     this.#socket.close();
+  }
+
+  close(): Promise<void> {
+    this.end();
     return disconnect(this.#sql);
   }
 
@@ -98,25 +105,29 @@ export class ResultStream {
   }
 
   async #open(): Promise<void> {
+    this.isWaiting = true;
     await this.#sql.unsafe("select");
     this.#isOpen = true;
     this.#socket.takeOver({
       data: (bytes) => {
+        this.steps++;
         this.#received.raw(bytes);
         this.#wakeReader();
       },
       pace: () =>
-        this.#received.length <
-            Math.max(postgresReadAheadBytes, this.#needed) ||
-          this.#error
+        this.ended.aborted ||
+          this.#received.length < Math.max(postgresReadAheadBytes, this.#needed)
           ? undefined
           : new Promise((wake) => this.#wakeSocket = wake),
-      end: (error) => {
-        this.#error ??= error ?? new Error("the server closed the connection");
-        this.#wakeReader();
-        this.#wakeSocket();
-      },
+      end: (error) =>
+        this.#fail(error ?? new Error("the server closed the connection")),
     });
+  }
+
+  #fail(error: Error): void {
+    this.#ending.abort(error);
+    this.#wakeReader();
+    this.#wakeSocket();
   }
 }
 

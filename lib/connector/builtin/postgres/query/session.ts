@@ -17,12 +17,12 @@ import type {
   Writers,
 } from "../../../sql/query/dialect.ts";
 import type { QueryOptions } from "../../../sql/query/options.ts";
-import { serverFault, serverOf, withDatabase } from "../database.ts";
+import { serverFault, serverOf } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import { postgresQueryMissesMax } from "../limits.ts";
 import { type Column, constant, sqlNull, type Tuple } from "../pgoutput.ts";
 import { utcTimestamp, writeCell, writeRow } from "../row_json.ts";
 import { type ResultColumn, ResultStream } from "./result_stream.ts";
+import { watch } from "./watch.ts";
 
 type Options = ServerOptions & QueryOptions;
 
@@ -71,15 +71,15 @@ class Session implements QuerySession {
   readonly #from: string;
   readonly #stream: ResultStream;
   #columns: readonly ResultColumn[] = [];
-  #pid: string | undefined;
-  /** Looks in a row at which the server did not run the statement. */
-  #misses = 0;
+  /** The server's process, as soon as it is known. */
+  #pid = "0";
   #shape: Shape | undefined;
 
   constructor(options: Options) {
     this.#options = options;
     this.#from = `from ${subquery(options.query, (n) => `$${n}`)} as q`;
-    this.#stream = new ResultStream(options, (count) => this.#look(count));
+    this.#stream = new ResultStream(options);
+    void watch(options, this.#stream, () => this.#pid);
   }
 
   /** Each role sees the locks of the others. A standby has no such locks, but knows the primary's open ids. */
@@ -109,7 +109,7 @@ class Session implements QuerySession {
   async describe(): Promise<Described> {
     await this.#row("begin isolation level read committed, read only");
     const [pid, database, mayIdentify] = await this.#row(setUp);
-    this.#pid = pid;
+    this.#pid = pid!;
     const [system] = mayIdentify === "true"
       ? await this.#row("select system_identifier from pg_control_system()")
       : [];
@@ -157,9 +157,18 @@ class Session implements QuerySession {
   }
 
   async value(expression: string, clauses = ""): Promise<string | undefined> {
-    return (await this.#row(`select ${expression} ${this.#from} ${clauses}`))[
-      0
-    ];
+    const [value] = await this.#row(
+      `select ${expression} ${this.#from} ${clauses}`,
+    );
+    return value;
+  }
+
+  async hasIndex(order: string): Promise<boolean> {
+    await this.#row("set local enable_sort = off");
+    const [plan] = await this.#row(
+      `explain (format json) select ${this.#from} ${order} limit 1`,
+    );
+    return !/"Node Type": "Sort"/.test(plan!);
   }
 
   hasTimes(): Promise<boolean> {
@@ -218,25 +227,6 @@ class Session implements QuerySession {
 
   #orFault<T>(work: Promise<T>): Promise<T> {
     return work.catch((error) => Promise.reject(faultOf(this.#options, error)));
-  }
-
-  /** A query can be silent for hours. So a second connection asks whether the server still runs it. */
-  async #look(silences: number): Promise<void> {
-    const isRunning = await withDatabase(
-      this.#options,
-      async (sql) =>
-        (await sql.unsafe(
-          `select from pg_stat_activity where pid = ${this.#pid ?? 0}
-          and coalesce(wait_event_type, '') <> 'Client'`,
-        )).length > 0,
-      // A server that refuses a further connection can still be reached.
-    ).catch(({ cause }) => cause instanceof postgres.PostgresError);
-    this.#misses = isRunning ? 0 : Math.min(silences, this.#misses + 1);
-    if (this.#misses < postgresQueryMissesMax) return;
-    throw new ConveyorError(
-      Code.Unavailable,
-      `${serverOf(this.#options)} sends nothing, and no longer runs the query`,
-    );
   }
 }
 

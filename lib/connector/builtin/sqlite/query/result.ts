@@ -122,6 +122,15 @@ export class Result {
     );
   }
 
+  /** The steps in which SQLite would run a statement. */
+  plan(statement: string): Promise<readonly string[]> {
+    return this.#read((database) =>
+      database.all<{ detail: string }>(`explain query plan ${statement}`).map((
+        { detail },
+      ) => detail)
+    );
+  }
+
   /** As a blob, a text that is not UTF-8 keeps its bytes. */
   #pageStatements(): { size: string; lines: string } {
     const database = this.#database, { key, cursor } = this.#setup;

@@ -103,6 +103,14 @@ class Session implements QuerySession {
     );
   }
 
+  async hasIndex(order: string): Promise<boolean> {
+    const steps = await this.#own.call(
+      "plan",
+      `select 1 ${this.#from} ${order} limit 1`,
+    );
+    return !steps.some((step) => /TEMP B-TREE FOR (ORDER|GROUP) BY/.test(step));
+  }
+
   /** SQLite sorts all numbers before all texts, so a new number would be below the floor. */
   async hasTimes(): Promise<boolean | undefined> {
     const { cursor } = this.#options, column = columnOf(cursor!);
