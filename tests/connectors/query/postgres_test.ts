@@ -205,7 +205,7 @@ const situations: Record<string, Situation> = {
       runs.run(Infinity, migrate),
       Code.Unavailable,
     );
-    assertMatch(message, /another session waited for its lock/);
+    assertMatch(message, /a lock .* waited for it/);
     const count = runs.records.length;
     assertEquals(await runs.ids(), range(count + 1, 4_000));
   },
@@ -226,10 +226,18 @@ const situations: Record<string, Situation> = {
       );
     };
     await using runs = new Runs(placeOf(standby), byId);
+    let hasConflict = false;
     await rejection(
       runs.run(Infinity, async () => {
+        const isBlocked = async () =>
+          (await standby
+            .sql`select from pg_stat_activity where wait_event = 'ClientWrite'`)
+            .length > 0;
+        if (hasConflict) return;
+        hasConflict = true;
+        await until(isBlocked);
         await place.run(
-          "alter table t set (fillfactor = 90); alter table t alter note drop default",
+          "alter table t alter note drop default",
         );
         await replayed();
       }),

@@ -30,9 +30,15 @@ export async function watch(
       where pid = ${pidOf()} and wait_event_type is distinct from 'Client'`)
       // A server that refuses a further connection can still be reached.
       .catch(({ cause }) => cause instanceof postgres.PostgresError);
+  // A standby cannot cancel a query that waits for its client, so its replay would stop too.
   const blocksOthers = () =>
     holds(
-      `select from pg_locks where not granted and ${pidOf()} = any(pg_blocking_pids(pid))`,
+      `select from pg_locks where not granted and ${pidOf()} = any(pg_blocking_pids(pid))
+      union all
+      select from cast(current_setting('max_standby_streaming_delay') as interval) as delay
+      where pg_last_wal_replay_lsn() < pg_last_wal_receive_lsn() and delay >= '0'
+        and coalesce(pg_last_xact_replay_timestamp(), pg_postmaster_start_time())
+          < now() - delay - '${postgresQueryLookMs} ms'::interval`,
     )
       .catch(() => false);
 
@@ -56,7 +62,7 @@ export async function watch(
       );
     } else if (await blocksOthers() && isStill()) {
       stream.end(
-        "the source has ended its transaction, because another session waited for its lock",
+        "the source has ended its transaction, because a lock or the replay of a standby waited for it",
       );
     }
   }

@@ -183,7 +183,10 @@ parentPort!.on("message", async (call: Call | null) => {
   }
   try {
     const value = await Reflect.apply(result[call.name], result, call.values);
-    parentPort!.postMessage({ value } satisfies Answer);
+    const moved = value instanceof Uint8Array
+      ? [value.buffer as ArrayBuffer]
+      : [];
+    parentPort!.postMessage({ value } satisfies Answer, moved);
   } catch (error) {
     const { code, message } = result.fault(error);
     parentPort!.postMessage({ code, message } satisfies Answer);

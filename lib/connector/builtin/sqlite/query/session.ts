@@ -93,7 +93,10 @@ class Session implements QuerySession {
         at = end + 1;
       }
     }
-    return bytes.length > 0;
+    const hasRows = bytes.length > 0;
+    // A collection would come only after many pages.
+    (bytes.buffer as ArrayBuffer).transfer(0);
+    return hasRows;
   }
 
   value(expression: string, clauses = ""): Promise<string | undefined> {
@@ -106,7 +109,9 @@ class Session implements QuerySession {
   async hasIndex(order: string): Promise<boolean> {
     const steps = await this.#own.call(
       "plan",
-      `select 1 ${this.#from} ${order} limit 1`,
+      `select 1 ${this.#from} where ${
+        columnOf(this.#options.cursor!)
+      } >= 0 ${order}`,
     );
     return !steps.some((step) => /TEMP B-TREE FOR (ORDER|GROUP) BY/.test(step));
   }
