@@ -17,6 +17,7 @@ import type { ReadOptions } from "./format.ts";
 import { uniqueNames } from "./header_names.ts";
 import {
   csvNameCharsMax,
+  csvRowLikeLinesMax,
   csvSurplusFieldsMax,
   lineBytesMax,
 } from "./limits.ts";
@@ -52,6 +53,7 @@ export class CsvParser implements LineParser {
   #row: CsvLines | undefined;
   /** The tries of the present row that have failed. The third try repeats the first, to report its fault. */
   #tries = 0;
+  #hasWarned = false;
 
   constructor(
     format: "csv" | "tsv",
@@ -195,6 +197,13 @@ export class CsvParser implements LineParser {
     if (fault !== undefined) return this.#fail(row, fault, last);
     this.#row = undefined;
     this.#tries = 0;
+    if (row.rowLike > csvRowLikeLinesMax && !this.#hasWarned) {
+      this.#hasWarned = true;
+      this.#out.warn?.(
+        "A quoted cell has many lines that look like rows. If they are rows, remove the two stray quotes",
+        { firstLine: row.first.line, lastLine: last.line },
+      );
+    }
   }
 
   /** `last` is the line that ends the row. Without it, the quote is stray. */

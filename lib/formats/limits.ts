@@ -7,6 +7,8 @@
 export const lineBytesMax = 8 * 1024 * 1024;
 /** Fields beyond the header in a CSV row with an open quote. With more, that quote counts as stray. */
 export const csvSurplusFieldsMax = 100;
+/** Lines of a CSV row that can look like rows themselves. With more, the row arrives with a warning. */
+export const csvRowLikeLinesMax = 1_000;
 /** Bytes after an open quote that stay in memory. If the quote is stray, earlier bytes are read again. */
 export const keptContentBytesMax = lineBytesMax;
 /** Lines at the start of a CSV file that tell a title from the name of one column. Later ones do not count. */

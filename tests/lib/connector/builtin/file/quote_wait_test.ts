@@ -22,6 +22,7 @@ Deno.test("file waits for the rest of a cell in a followed file, also over a res
       assertEquals(await files.read(openQuoteWaitMs), [
         JSON.stringify({ a: "2", b: lines + lines }),
       ]);
+      assertMatch(files.stage.logged.at(-1)!, /look like rows.*firstLine: 3/s);
     }
   }));
 
