@@ -7,6 +7,7 @@ import { type Row, RowList } from "../../../lib/formats/row_list.ts";
 import { RowReader } from "../../../lib/formats/row_reader.ts";
 import { readWholeFile } from "../../../lib/formats/whole_file.ts";
 import { rowsOf, shown } from "../../fixtures/formats/rows.ts";
+import { zipOf, zipRows } from "../../fixtures/formats/zips.ts";
 
 /** The values of a row, or its fault. */
 function valuesOf(row: Row): unknown {
@@ -152,6 +153,13 @@ Deno.test("CsvParser loses only the line of a stray quote, also in a long gzip f
       assert(others.every(({ fault }) => fault === undefined));
     }
   }
+});
+
+Deno.test("CsvParser goes back to a stray quote in a long member of a zip", async () => {
+  const { rows } = await zipRows(
+    zipOf({ "a.csv": `a,b\n1,"x\n${beyondLimit}` }),
+  );
+  assertEquals(rows.length, 1 + beyondLimit.length / longLine.length);
 });
 
 Deno.test("CsvParser does not follow quotes that each line opens again to the end", () => {

@@ -6,6 +6,7 @@ import { ByteWriter } from "../../../../../lib/data/byte_writer.ts";
 import { bytesOf } from "../../../../fixtures/drivers/direct_stage.ts";
 import { Follower } from "../../../../fixtures/drivers/file_follower.ts";
 import { parquetOf } from "../../../../fixtures/formats/parquet_bytes.ts";
+import { zipOf } from "../../../../fixtures/formats/zips.ts";
 import { inFolder } from "../../../../fixtures/process/in_folder.ts";
 import { until } from "../../../../fixtures/time/until.ts";
 
@@ -30,6 +31,8 @@ const forms: Record<
   "a.json": (rows) => bytesOf(`[${rows.map(jsonOf)}]\n`),
   "a.jsonl.gz": (rows) =>
     Buffer.concat(rows.map((row) => gzipSync(`${jsonOf(row)}\n`))),
+  "a.zip": (rows) =>
+    zipOf(Object.fromEntries(rows.map((row, n) => [`${n}.txt`, `${row}\n`]))),
   "a.avro": (rows) => {
     const text = (value: string) =>
       new ByteWriter().varint(2 * value.length).text(value).written;
@@ -43,23 +46,15 @@ const forms: Record<
   "a.parquet": (rows) => parquetOf(rows.map((v) => ({ v }))),
 };
 
-/** Returns when the clock of the file system has moved on. */
-async function write(path: string, bytes: Uint8Array, seconds: number) {
-  const changed = () => Deno.statSync(path).ctime!.getTime();
+function write(path: string, bytes: Uint8Array, seconds: number): void {
   Deno.writeFileSync(path, bytes);
-  const before = changed();
-  await until(() => {
-    Deno.utimeSync(path, seconds, seconds);
-    return changed() > before;
-  });
+  Deno.utimeSync(path, seconds, seconds);
 }
 
 const ways = {
-  "an overwrite": (path: string, bytes: Uint8Array) => write(path, bytes, 2),
-  "an overwrite that keeps the time": (path: string, bytes: Uint8Array) =>
-    write(path, bytes, 1),
-  "a rename": async (path: string, bytes: Uint8Array) => {
-    await write(`${path}.new`, bytes, 2);
+  "an overwrite": write,
+  "a rename": (path: string, bytes: Uint8Array, seconds: number) => {
+    write(`${path}.new`, bytes, seconds);
     Deno.renameSync(`${path}.new`, path);
   },
 };
@@ -77,13 +72,13 @@ for (const [name, form] of Object.entries(forms)) {
     for (const [way, replace] of Object.entries(ways)) {
       await inFolder(async (folder) => {
         const path = `${folder}/${name}`, follow = !name.endsWith(".gz");
-        await write(path, first, 1);
+        write(path, first, 1);
         using running = new Follower(path, "", { follow });
         assertEquals((await running.read()).length, 3);
         const keys = new Set(running.keys);
         let { cursor } = running;
         for (const [bytes, count] of [[first, 0], [second, 3]] as const) {
-          await replace(path, bytes);
+          replace(path, bytes, 2 + count);
           using restarted = new Follower(path, cursor, { follow: false });
           for (const files of follow ? [running, restarted] : [restarted]) {
             const rows = [...await files.read(), ...await files.read()];
@@ -101,7 +96,7 @@ for (const [name, form] of Object.entries(forms)) {
   Deno.test(`file adds the sum to an earlier cursor of ${name}, and reads nothing twice`, () =>
     inFolder(async (folder) => {
       const path = `${folder}/${name}`, once = { follow: false };
-      await write(path, await form(rowsWith("1")), 1);
+      write(path, await form(rowsWith("1")), 1);
       using first = new Follower(path, "", once);
       await first.read();
       const [start, ...parts] = withoutDots(first.cursor).split(" ")
@@ -109,7 +104,7 @@ for (const [name, form] of Object.entries(forms)) {
       const earlier = `${start} ${parts.slice(0, 9).join(":")}:0:0`;
       using second = new Follower(path, earlier, once);
       assertEquals(await second.read(), []);
-      await write(path, await form(rowsWith("2")), 1);
+      write(path, await form(rowsWith("2")), 2);
       using third = new Follower(path, second.cursor, once);
       assertEquals((await third.read()).length, 3);
     }));
@@ -119,7 +114,7 @@ Deno.test("file gives a corrected Parquet file new keys without a cursor", () =>
   inFolder(async (folder) => {
     const path = `${folder}/a.parquet`, later = Date.now() / 1_000 + 60;
     const keysAfter = async (middle: string, seconds: number) => {
-      await write(path, await forms["a.parquet"]!(rowsWith(middle)), seconds);
+      write(path, await forms["a.parquet"]!(rowsWith(middle)), seconds);
       using files = new Follower(path, "", { follow: false });
       await files.read();
       return files.keys;
@@ -132,10 +127,34 @@ Deno.test("file gives a corrected Parquet file new keys without a cursor", () =>
 Deno.test("file does not read a gzip file again for the time in its header", () =>
   inFolder(async (folder) => {
     const path = `${folder}/a.gz`, bytes = gzipSync("1\n");
-    await write(path, bytes, 1);
+    write(path, bytes, 1);
     using first = new Follower(path, "", { follow: false });
     assertEquals(await first.read(), ["1"]);
-    await write(path, bytes.fill(7, 4, 8), 2);
+    write(path, bytes.fill(7, 4, 8), 2);
     using second = new Follower(path, first.cursor, { follow: false });
     assertEquals(await second.read(), []);
+  }));
+
+Deno.test("file finds a correction that keeps the time of the file", () =>
+  inFolder(async (folder) => {
+    const writeAll = async (middle: string) => {
+      for (const [name, form] of Object.entries(forms)) {
+        write(`${folder}/${name}`, await form(rowsWith(middle)), 1);
+      }
+    };
+    await writeAll("1");
+    using first = new Follower(`${folder}/a.*`, "", { follow: false });
+    const { length } = await first.read();
+    // The runtime has the time of a change in whole seconds.
+    const now = () => {
+      write(`${folder}/clock`, bytesOf("1"), 1);
+      return Deno.statSync(`${folder}/clock`).ctime!.getTime();
+    };
+    const before = now();
+    await until(() => now() > before);
+    await writeAll("2");
+    using second = new Follower(`${folder}/a.*`, first.cursor, {
+      follow: false,
+    });
+    assertEquals((await second.read()).length, length);
   }));
