@@ -65,7 +65,9 @@ Deno.test("the first pipeline of the README works as written, with the file of t
     const [counts] = /\d+ read.*refused/.exec(printed)!;
     assert(Deno.readTextFileSync(`${root}README.md`).includes(counts), printed);
     using database = new DatabaseSync(`${cwd}/weather.db`);
-    assertEquals(database.prepare("select * from rain").all().length, 623);
+    const [found] = database
+      .prepare("select count(*), max(precipitation) from rain").all();
+    assertEquals(Object.values(found!), [623, 55.9]);
   }));
 
 Deno.test("the router of the README works as written, without a warning", async () => {
