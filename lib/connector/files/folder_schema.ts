@@ -230,7 +230,7 @@ export class FolderSchema {
     );
     if (listing.refusal && !this.#form) {
       this.#stage.log.warn(
-        "Sink cannot list its Parquet files, so it infers no types from texts, and gives no new column to earlier files. For a new prefix, grant s3:ListBucket",
+        "Sink cannot list its Parquet files, so it infers no types from texts, and gives no new column to earlier files",
         { error: listing.refusal },
       );
     }

@@ -101,15 +101,16 @@ Deno.test("a sink refuses a name whose format it cannot write, and a Parquet fil
       "cut.parquet",
     ];
     for (const name of names) {
-      const { message } = await rejection(
-        open(`${folder}/${name}`),
-        Code.FailedPrecondition,
-      );
+      const options = optionsOf(fileSink, { path: `${folder}/${name}` });
+      const [code, words] = name === "cut.parquet"
+        ? [Code.FailedPrecondition, /move it away/]
+        : [Code.InvalidArgument, /cannot write the format/];
       assertMatch(
-        message,
-        name === "cut.parquet" ? /move it away/ : /cannot write the format/,
+        (await rejection(driver.check!(options, stageOf()), code)).message,
+        words,
       );
     }
+    await rejection(open(`${folder}/a.xlsx`), Code.FailedPrecondition);
     assertEquals(namesIn(folder), ["cut.parquet", "real.xlsx"]);
   }));
 

@@ -1,6 +1,7 @@
 /** Writes each batch as a new file of a folder, or appends it to one file. Both flush the disk. */
 import { Buffer } from "node:buffer";
 import { systemClock } from "../../../base/clock.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import {
   type BinaryName,
   type FileWriter,
@@ -62,6 +63,10 @@ export const driver: SinkDriver<FileSinkOptions> = {
       const fault = await faultOfFile(options, format);
       if (fault) throw new Error(fault);
       return nameWarnings(path, format, options);
+    }).catch((error) => {
+      // The pipeline is wrong, and no repair of the disk helps.
+      if (!(error.cause instanceof WrongName)) throw error;
+      throw new ConveyorError(Code.InvalidArgument, error.message);
     }),
   async open(options, stage) {
     const { path } = options;
@@ -226,6 +231,8 @@ async function faultOfFile(
   return faultOfHeader(file, header, await membersFor(path));
 }
 
+class WrongName extends Error {}
+
 /** Names that promise a format in which the sink cannot append to a file. */
 const binaryName =
   /\.(7z|arrow|avro|bz2|duckdb|feather|lz4|ods|orc|parquet|pq|sqlite3?|tar|xls[bmx]?|xz|zip)(\.gz|\.zstd?)?$/i;
@@ -243,7 +250,7 @@ async function writtenFormat(
   ) {
     if (!options.format && hasText(path)) return "text";
     if (format === "parquet") return format;
-    throw new Error(
+    throw new WrongName(
       `the sink cannot write the format of this name. Name the file ".csv", ".jsonl" or ".parquet", or use "folder" with a "format"`,
     );
   }

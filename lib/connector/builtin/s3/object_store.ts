@@ -132,7 +132,10 @@ async function* listed(
     const isDenied = errorName(answer) === "AccessDenied" ||
       [405, 501].includes(answer.status) || answer.ok && !isOutage(error);
     throw isDenied
-      ? new ConveyorError(Code.PermissionDenied, messageOf(error))
+      ? new ConveyorError(
+        Code.PermissionDenied,
+        `${messageOf(error)}; grant s3:ListBucket`,
+      )
       : error;
   }
 }
