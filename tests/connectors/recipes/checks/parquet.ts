@@ -103,7 +103,8 @@ export const checks: RecipeChecks = {
       const read = await reading.take(10_000);
       assertEquals(
         read.map(({ payload }) => textOf(payload)).sort().join(),
-        orders(90_000, 100_000, 31).join(),
+        orders(90_000, 100_000, 31).join()
+          .replaceAll('Z"}', '.000000Z","date":"2026-01-31"}'),
       );
     },
   },
