@@ -99,7 +99,7 @@ export interface PublicServicesParts {
   readonly letters: KvDeadLetters;
   readonly tails: TailHandler;
   readonly replays: ReplayPort;
-  readonly mend?: Mend | undefined;
+  readonly menders?: ReadonlyMap<string, Mend>;
   readonly activity: FlowActivity;
   readonly lags: SourceLags;
   /** Counts records in flight in the whole cluster. */
@@ -143,7 +143,7 @@ export class PublicServices {
       audit,
       letters,
       flow: replays,
-      mend: parts.mend,
+      mend: (each) => parts.menders?.get(each.pipelineId)?.(each) ?? each,
       scheduler: systemScheduler,
       boundsOf: (pipelineId: string) =>
         letterBoundsOf(replicated.state, pipelineId),

@@ -33,7 +33,6 @@ import {
   resolveRpcServerOptions,
   type RpcServerOptions,
 } from "../net/rpc/server_options.ts";
-import type { Mend } from "../records/dead_letters/letter_replay.ts";
 import {
   type FlowOptions,
   resolveFlowOptions,
@@ -134,7 +133,6 @@ export interface ResolvedRouterOptions {
   readonly local?: {
     readonly server: ServiceHost;
     readonly reads: string | undefined;
-    readonly mend: Mend;
   };
 }
 

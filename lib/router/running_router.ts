@@ -188,7 +188,6 @@ export class RunningRouter {
       replays: this.#started.add(
         new LetterReplays({ nodeId, state, flow, letters, dial }),
       ),
-      mend: this.#options.local?.mend,
       tails: new TailHandler(flow.taps, node, dial),
       pending: new PendingRecords({ ...node, flow, dial }),
       traces: new ClusterTraces({ ...node, flow, letters, dial }),

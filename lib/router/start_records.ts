@@ -9,6 +9,7 @@ import { ProcessMetrics } from "../monitor/process_metrics.ts";
 import { ChannelPool } from "../net/channel_pool.ts";
 import { releaseBytes } from "../net/runtime/release_bytes.ts";
 import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
+import type { Mend } from "../records/dead_letters/letter_replay.ts";
 import { openKvDeadLetters } from "../records/dead_letters/open_kv_dead_letters.ts";
 import { SinkLetters } from "../records/dead_letters/sink_letters.ts";
 import { Flow } from "../records/flow/flow.ts";
@@ -59,6 +60,8 @@ export interface StartedRecords {
   readonly sources: () => Iterable<LocalSource>;
   readonly finishSinks: (waitMs: number) => Promise<void>;
   readonly sink: HostedStages["sink"];
+  /** By pipeline id. That caller can change each dead letter for its replay. */
+  readonly menders: Map<string, Mend>;
   readonly host: ConnectorHost;
   readonly state: State;
 }
@@ -136,6 +139,7 @@ export async function startRecords(
     sources: () => targets.hosted.sources(),
     finishSinks: (waitMs) => targets.hosted.finish(waitMs),
     sink: (stageId) => targets.hosted.sink(stageId),
+    menders: new Map(),
     host: targets.host,
     state,
     activity: new FlowActivity(flow, directory.calls, pulls, {

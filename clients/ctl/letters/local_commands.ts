@@ -26,7 +26,7 @@ export async function replayLocally(
   const runs = new Map<Plan, OnceRun>();
   for (const plan of hostedPlans(records.state.pipelines.list())) {
     const mend = await new LocalLetters(records, plan).mending();
-    router.menders.set(plan.config.id, mend);
+    records.menders.set(plan.config.id, mend);
     const { pipeline } = plan.running;
     if (pipeline) runs.set(plan, new OnceRun(router, pipeline, options));
   }

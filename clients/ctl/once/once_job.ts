@@ -87,7 +87,7 @@ export async function runOnce(call: Call): Promise<void> {
   const file = replayed === undefined
     ? undefined
     : await letters.load(replayed, dataDir !== undefined);
-  router.menders.set(config.id, letters.mendLoaded);
+  router.records.menders.set(config.id, letters.mendLoaded);
   if (file?.skipped) {
     warnings.add(
       `Lines skipped, because their dead letters were replayed or discarded before: ${file.skipped}`,

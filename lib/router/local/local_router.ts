@@ -9,7 +9,6 @@ import { StorageError } from "../../metadata/store/storage_error.ts";
 import { storeFile } from "../../metadata/store/store_file.ts";
 import { Loopback } from "../../net/rpc/loopback.ts";
 import type { Transport } from "../../net/transport.ts";
-import type { Mend } from "../../records/dead_letters/letter_replay.ts";
 import { resolveRouterOptions } from "../router_options.ts";
 import { RunningRouter } from "../running_router.ts";
 import type { StartedRecords } from "../start_records.ts";
@@ -32,17 +31,13 @@ export class LocalRouter implements AsyncDisposable {
   readonly transport: Transport;
   /** Aborts if the router stops by itself, as after a failed write to its disk. */
   readonly failed: AbortSignal;
-  /** By pipeline id: changes each dead letter for its replay. */
-  readonly menders: Map<string, Mend>;
   readonly #running: RunningRouter;
 
   private constructor(
     running: RunningRouter,
     server: Loopback,
     failed: AbortSignal,
-    menders: Map<string, Mend>,
   ) {
-    this.menders = menders;
     this.#running = running;
     this.failed = failed;
     this.transport = {
@@ -61,20 +56,18 @@ export class LocalRouter implements AsyncDisposable {
       throw invalidArgument("--data-dir", rule, dataDir);
     }
     const server = new Loopback(), failed = new AbortController();
-    const menders = new Map<string, Mend>();
-    const mend: Mend = (each) => menders.get(each.pipelineId)?.(each) ?? each;
     // With this address, connectors may use all that the user may. Nothing listens on it.
     const addresses = { grpcAddr: "127.0.0.1:0", httpAddr: "" };
     try {
       const running = await RunningRouter.start(
         {
           ...resolveRouterOptions({ ...addresses, dataDir, settings }),
-          local: { server, reads, mend },
+          local: { server, reads },
         },
         (reason) => failed.abort(forExit(reason)),
         failed.signal,
       );
-      return new LocalRouter(running, server, failed.signal, menders);
+      return new LocalRouter(running, server, failed.signal);
     } catch (error) {
       throw failed.signal.reason ?? forExit(error);
     }
