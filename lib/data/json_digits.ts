@@ -5,13 +5,14 @@
  * That is not enough if different decimals are the same double. The places of such numbers get
  * accessors, which show what the function has read and assigned. If doubt remains, writing fails.
  *
- * Rounding can return the very double that it got: 19.989999999999998 is 19.99. So the process of a
- * function reports each rounding, and a rounded number loses the digits that it was read with.
+ * The process of a function reports each rounding, and a rounded number loses the digits that it was
+ * read with.
  */
 import { eachNumber } from "./json_reader.ts";
 import type { Holder } from "./json_scan.ts";
 import { comparedHoldersMax } from "./limits.ts";
 import { isPrint, isShort, scaleOf, significant } from "./number_text.ts";
+import { RoundedNumber, type Rounding } from "./rounded_number.ts";
 
 /** A value that cannot be written as JSON without a loss. The message is the broken rule. */
 export class UnwritableValue extends TypeError {
@@ -26,16 +27,6 @@ export interface Place {
   readonly holder: Holder;
   readonly name: Name;
   readonly text: string;
-}
-
-/** A rounding whose result is a number that was read, or that number times a factor. */
-export interface Rounding {
-  /** The digits after the point that it keeps. */
-  readonly scale: number;
-  /** What the function has got, as text. */
-  readonly result: string;
-  /** False if the function has rounded a multiple, which may also be another number. */
-  readonly isDirect: boolean;
 }
 
 /** Makes the private fields of a subclass fields of `holder`. */
@@ -102,9 +93,12 @@ export class JsonDigits {
   static round(value: number, rounding: Rounding): void {
     const groups = roundable?.get(value);
     if (!groups) return;
-    const others = groups.filter((group) => !group.round(rounding));
-    if (others.length > 0) roundable!.set(value, others);
-    else roundable!.delete(value);
+    // The function most likely works on the last document, so that one goes on counting.
+    const last = groups.at(-1);
+    roundable!.set(
+      value,
+      groups.filter((group) => !group.round(rounding) || group === last),
+    );
   }
 
   /** True if a watched number was replaced, perhaps by an equal double. */
@@ -156,7 +150,7 @@ class SameDouble {
   #byHolder: Map<Holder, Map<Name, Place>> | undefined;
   /** If the places are watched, how often each was read, in the order of the first reads. */
   #reads: Map<Place, number> | undefined;
-  #rounding: Rounding | undefined;
+  #rounded: RoundedNumber | undefined;
 
   constructor(value: number) {
     this.#value = value;
@@ -184,7 +178,10 @@ class SameDouble {
   get #needsWatch(): boolean {
     const text = this.#text, value = this.#value;
     if (text !== undefined && !this.#isCommon) {
-      return text.length > 16 && isShort(value) && !isPrint(text, value);
+      const label = labelOf(this.places[0]!.name);
+      return text.length > 16 && isShort(value) &&
+        (this.places.some(({ name }) => labelOf(name) !== label) ||
+          !isPrint(text, value));
     }
     const decimal = significant(
       this.#isCommon ? `${value}` : this.places[0]!.text,
@@ -203,48 +200,56 @@ class SameDouble {
     if (!this.places.some((it) => scaleOf(it.text) > scale && isMeant(it))) {
       return false;
     }
-    this.#rounding = rounding;
-    if (this.#reads) return true;
+    if (!this.#rounded) this.#beginRounded();
+    this.#rounded!.add(rounding);
+    return true;
+  }
+
+  #beginRounded(): void {
+    const texts = this.places.map(({ text }) => text);
+    this.#rounded = new RoundedNumber(this.#value, texts);
+    if (this.#reads) return;
     // The function may put the result into the number's own place, which changes no double.
     for (const place of this.places) {
       const { value, configurable } =
         Object.getOwnPropertyDescriptor(place.holder, place.name) ?? {};
       if (configurable && Object.is(value, this.#value)) this.#watch(place);
     }
-    return true;
   }
 
-  /** True if `holder[name]` has the result of the rounding, and not the number that was read. */
+  /** True if `holder[name]` has the result of a rounding, and not the number that was read. */
   #isRoundedAt(holder: Holder | undefined, name: Name): boolean {
-    if (!holder) return true;
+    const rounded = this.#rounded;
+    if (!rounded || !holder) return rounded !== undefined;
     if (this.#placesIn(holder)?.has(name)) {
       const found = Object.getOwnPropertyDescriptor(holder, name)!;
       return !found.get && found.writable!;
     }
-    const named = this.#named(name);
-    if (named.length === 0) return true;
-    // This may be a copy. It is one if the result stands beside it. In doubt, a decimal keeps its own digits.
-    const { result } = this.#rounding!, origin = named[0]!.holder;
-    const isDouble = named.every(({ text }) => isPrint(text, this.#value));
-    if (!isDouble && named.length < this.places.length) return false;
-    return Array.isArray(holder) ||
-      !Object.entries(holder).some(([other, value]) =>
-        other in origin
-          ? !isDouble && other !== name && value === +result
-          : value === this.#value || value === +result ||
-            typeof value === "string" && value.includes(result)
-      );
+    const { places } = this, named = this.#named(name), [place] = named;
+    if (!place && rounded.isDouble) return true;
+    const mayBeAnother = place && named.length < places.length &&
+      rounded.count < places.length;
+    if (mayBeAnother && !this.#isReadMost(place)) return false;
+    const origin = (place ?? places[0]!).holder;
+    return rounded.isAt(holder, name, origin, this.#byHolder!.size);
+  }
+
+  /** A spread reads each member once, so a member that is also rounded has more reads. */
+  #isReadMost(place: Place): boolean {
+    const own = this.#reads?.get(place) ?? 0;
+    return own > 0 &&
+      this.#reads!.values().take(comparedHoldersMax).every((it) => it <= own);
   }
 
   textAt(holder: Holder | undefined, name: Name): string | undefined {
-    if (this.#rounding && this.#isRoundedAt(holder, name)) return undefined;
+    if (this.#isRoundedAt(holder, name)) return undefined;
     if (this.#text !== undefined && !(this.#reads && this.#isCommon)) {
       const isRead = !this.#isCommon || !holder ||
         this.places[0]!.name === name || this.#named(name).length > 0;
       return isRead ? this.#text : undefined;
     }
     const own = holder && this.#placesIn(holder)?.get(name);
-    if (this.#reads) {
+    if (this.#reads && (own || !this.#rounded?.isDouble)) {
       const isKept = own && Object.getOwnPropertyDescriptor(holder, name)?.get;
       return isKept ? own.text : this.#movedText(this.#reads, holder, name);
     }

@@ -25,6 +25,18 @@ const situations: readonly (readonly [string, string, string])[] = [
       ],
       [`{"p":${noisy}}`, `(j.r = ${rounded}, j)`, `{"p":${noisy},"r":19.99}`],
       [`{"p":${noisy}}`, `{ ...j, r: ${rounded} }`, `{"p":${noisy},"r":19.99}`],
+      [
+        `{"p":${noisy}}`,
+        `{ ...j, p: ${rounded}, r: ${rounded} }`,
+        '{"p":19.99,"r":19.99}',
+      ],
+      ...[[noisy, noisy], [noisy, "19.99"], [long, long]].map(([p, q]) =>
+        [
+          `{"p":${p},"q":${q}}`,
+          `{ ...j, p: ${rounded} }`,
+          `{"p":19.99,"q":${q}}`,
+        ] as const
+      ),
       [`{"p":${nines}}`, `{ ...j, p: ${rounded} }`, '{"p":10}'],
     ] as const
   ),
@@ -39,6 +51,11 @@ const situations: readonly (readonly [string, string, string])[] = [
     '[{"p":19.99},{"p":19.99}]',
   ],
   [`[${noisy},${noisy}]`, "j.map((p) => +p.toFixed(2))", "[19.99,19.99]"],
+  [
+    `{"p":${noisy}}`,
+    `{ p: ${fixed}, label: j.p.toFixed(2) }`,
+    '{"p":19.99,"label":"19.99"}',
+  ],
   // No rounding removes a digit of these numbers.
   [`{"p":${noisy}}`, "{ cost: j.p }", `{"cost":${noisy}}`],
   [`{"p":${noisy}}`, "{ ...j, big: j.p > 5 }", `{"p":${noisy},"big":true}`],
@@ -58,6 +75,22 @@ const situations: readonly (readonly [string, string, string])[] = [
     "{ ...j, gas: Math.round(j.gas) }",
     `{"p":${wei},"gas":100}`,
   ],
+  [
+    `{"p":${long}}`,
+    "{ amount: j.p, cents: Math.round(j.p * 100) }",
+    `{"amount":${long},"cents":1999}`,
+  ],
+  [
+    `{"p":${wei}}`,
+    "{ ...j, big: Math.floor(j.p) > 3 }",
+    `{"p":${wei},"big":false}`,
+  ],
+  [
+    '{"p":0.500000000000000001,"n":5}',
+    "{ ...j, n: Math.floor(j.n) }",
+    '{"p":0.500000000000000001,"n":5}',
+  ],
+  ['{"p":10.00,"n":10}', "(Math.floor(j.n), { ...j })", '{"p":10.00,"n":10}'],
   ['{"p":1.10}', "(Math.floor(11), { ...j })", '{"p":1.10}'],
   [`{"p":${long}}`, `(${fixed}, j)`, `{"p":${long}}`],
   [
