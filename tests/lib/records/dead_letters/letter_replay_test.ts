@@ -26,7 +26,7 @@ class Growing {
       hold: () => true,
       release: () => {},
       settle: () => Promise.resolve(),
-      get: (id) => Promise.resolve({ id } as KeptLetter),
+      get: (id) => Promise.resolve({ id, errorMessage: "" } as KeptLetter),
       slices: () => this.#slices(),
     },
   };
