@@ -57,21 +57,36 @@ export function cellText({ json }: Cell): string {
 }
 
 /**
- * A title is one cell at the left, directly above a row of texts. If an empty row sets the titles off,
- * they can be anywhere, and half as wide as the header.
+ * Titles are narrower than the header. Without an empty row below them, they begin with one cell at the
+ * left, and the header must look like names.
  */
 function isBelowTitles(rows: readonly SheetRow[], at: number): boolean {
   const { number, cells } = rows[at]!, above = rows.slice(0, at);
   if (at === 0 || cells.length < 2 || !cells[0]!.isText) return false;
+  const width = widthOf(above), isHalf = 2 * width <= cells.length;
+  // The rows above can be the table itself, and this row a note.
+  if (width > 1 && widthOf(rows.slice(at + 1)) <= width) return false;
+  const hasHeading = above[0]!.cells.length <= 1 && areNames(cells);
   if (above.at(-1)!.number < number - 1) {
-    return above.every((row) => 2 * row.cells.length <= cells.length);
+    return isHalf || hasHeading && width < cells.length;
   }
   const left = Math.min(
     ...rows.slice(at).map((row) => row.cells[0]?.column ?? Infinity),
   );
-  return cells.every(({ isText }) => isText) &&
-    above.every(({ cells: [only, other] }) =>
-      !other && (only?.column ?? 0) <= left
+  return hasHeading && isHalf &&
+    above.every(({ cells }) => (cells[0]?.column ?? 0) <= left);
+}
+
+function widthOf(rows: readonly SheetRow[]): number {
+  return Math.max(0, ...rows.map(({ cells }) => cells.length));
+}
+
+/** Names are texts, or several years or dates in rising order. */
+function areNames(cells: readonly Cell[]): boolean {
+  const periods = cells.filter(({ isText }) => !isText).map(cellText);
+  return periods.length !== 1 &&
+    periods.every((period, at) =>
+      /^(19|20)\d\d(-|$)/.test(period) && period > (periods[at - 1] ?? "")
     );
 }
 
