@@ -62,8 +62,6 @@ export const eventRestBytesMax = 2 * eventBytesMax;
 export const eventPatternCharsMax = 1_024;
 /** Bytes at the start of a file, and of the last line read, that show whether it was overwritten. */
 export const fileCheckBytes = 1_024;
-/** A Parquet file that was written this long after its creation may be a correction, and gets other keys. */
-export const firstWriteMs = 250;
 /** A file that grows is compared whole at this rate, so a file of 1 GB every three hours. */
 export const fileCompareBytesPerMs = 100;
 /** Bytes that a `file` sink copies into the system's cache itself. Another thread writes more. */

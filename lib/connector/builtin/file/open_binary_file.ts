@@ -13,7 +13,7 @@ import {
   type ReaderName,
 } from "../../../formats/binary_format.ts";
 import { DamagedFile } from "../../../formats/format.ts";
-import { binarySampleBytes } from "../../../formats/limits.ts";
+import { binarySampleBytes, readChunkBytes } from "../../../formats/limits.ts";
 import type { ReadRecords } from "../../contract.ts";
 import { FileRecords } from "../../files/file_records.ts";
 import { ContentSum } from "./content_sum.ts";
@@ -21,14 +21,13 @@ import { readAt } from "./disk.ts";
 import {
   type Bookmark,
   bookmarkText,
-  createdMsOf,
   firstBookmark,
   timesOf,
   versionOf,
 } from "./file_cursor.ts";
 import type { FileContext } from "./file_pass.ts";
 import { isQuietEnough } from "./last_row.ts";
-import { fileQuietMs, firstWriteMs } from "./limits.ts";
+import { fileQuietMs } from "./limits.ts";
 import type { FoundFile } from "./listing.ts";
 import { OpenFile } from "./open_file.ts";
 
@@ -122,9 +121,10 @@ class OpenBinaryFile implements SourceFile {
     if (binaryNameOf(head, this.found.path, options) !== name) return true;
     if (byte === 0) return false;
     if (await this.#checksum(info.size) !== bookmark.checksum) return true;
-    // Without a sum, as in the cursor of an earlier version, a touch cannot be told from a correction.
+    // The cursor of an earlier version has no sum. Its checksum misses the middle of a large Parquet file,
+    // so a touch of that file counts as a correction.
     if (bookmark.summed === 0) {
-      return info.size === start &&
+      return name === "parquet" && info.size > readChunkBytes &&
         timesOf(info).modifiedMs !== bookmark.modifiedMs;
     }
     return await this.#sum.isEdited(info, bookmark, this.#version === "");
@@ -142,14 +142,16 @@ class OpenBinaryFile implements SourceFile {
     const isUnread = before.byte === 0;
     const isReported = size === before.start &&
       (!isUnread || times.modifiedMs === before.modifiedMs);
-    await this.#sum.extend(size, isUnread && !isReported);
+    const checksum = isReported ? before.checksum : await this.#checksum(size);
+    // A file without a row may be arriving, and each poll would sum it from its start.
+    const end = isUnread && checksum === 0 ? 0 : size;
+    await this.#sum.extend(end, isUnread && !isReported);
     const { summed, sum } = this.#sum;
     this.bookmark = { ...before, ...times, summed, sum };
     if (isReported) return;
     this.bookmark = {
       ...this.bookmark,
-      origin: isUnread ? this.#originOfContent() : before.origin,
-      checksum: await this.#checksum(size),
+      checksum,
       start: 0,
       checked: before.isOwed ? before.checked : 0,
       isOwed: true,
@@ -218,20 +220,6 @@ class OpenBinaryFile implements SourceFile {
   #end(): void {
     this.#cut = undefined;
     this.bookmark = { ...this.bookmark, start: this.size, isOwed: false };
-  }
-
-  /**
-   * A source without a bookmark cannot count how often a file was overwritten. So the keys of a Parquet file
-   * that was written after its creation have its sum. The keys of other files must never change.
-   */
-  #originOfContent(): string | undefined {
-    const { id, generation, modifiedMs, changedMs, sum } = this.bookmark;
-    const createdMs = createdMsOf(id);
-    const writtenMs = modifiedMs < createdMs ? changedMs : modifiedMs;
-    return this.#settings.name === "parquet" && generation === 0 &&
-        writtenMs - createdMs > firstWriteMs
-      ? `${id}:0.${sum}`
-      : undefined;
   }
 
   #records(): FileRecords {

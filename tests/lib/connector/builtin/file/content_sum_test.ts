@@ -1,7 +1,7 @@
 /** A corrected file is read again with new keys, and a file with the same bytes is not. */
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
-import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { ByteWriter } from "../../../../../lib/data/byte_writer.ts";
 import { bytesOf } from "../../../../fixtures/drivers/direct_stage.ts";
 import { Follower } from "../../../../fixtures/drivers/file_follower.ts";
@@ -59,8 +59,11 @@ const ways = {
   },
 };
 
-/** The cursor as a version without the numbers after dots writes it again. */
-const withoutDots = (cursor: string) => cursor.replace(/\.\w+/g, "");
+/** The cursor of one file, as an earlier version writes it. */
+function withoutSum(cursor: string): string {
+  const [start, bookmark] = cursor.replace(/\.\w+/g, "").split(" ");
+  return `${start} ${bookmark!.split(":").slice(0, 9).join(":")}:0:0`;
+}
 
 for (const [name, form] of Object.entries(forms)) {
   Deno.test(`file tells a corrected ${name} from the same bytes`, async () => {
@@ -99,10 +102,7 @@ for (const [name, form] of Object.entries(forms)) {
       write(path, await form(rowsWith("1")), 1);
       using first = new Follower(path, "", once);
       await first.read();
-      const [start, ...parts] = withoutDots(first.cursor).split(" ")
-        .flatMap((each, at) => at === 0 ? each : each.split(":"));
-      const earlier = `${start} ${parts.slice(0, 9).join(":")}:0:0`;
-      using second = new Follower(path, earlier, once);
+      using second = new Follower(path, withoutSum(first.cursor), once);
       assertEquals(await second.read(), []);
       write(path, await form(rowsWith("2")), 2);
       using third = new Follower(path, second.cursor, once);
@@ -110,18 +110,36 @@ for (const [name, form] of Object.entries(forms)) {
     }));
 }
 
-Deno.test("file gives a corrected Parquet file new keys without a cursor", () =>
+Deno.test("file gives a Parquet file the same keys whenever it was written", () =>
   inFolder(async (folder) => {
-    const path = `${folder}/a.parquet`, later = Date.now() / 1_000 + 60;
-    const keysAfter = async (middle: string, seconds: number) => {
-      write(path, await forms["a.parquet"]!(rowsWith(middle)), seconds);
+    const path = `${folder}/a.parquet`;
+    const keysNow = async () => {
       using files = new Follower(path, "", { follow: false });
       await files.read();
       return files.keys;
     };
-    const first = await keysAfter("1", later);
-    assertEquals(await keysAfter("1", later + 1), first);
-    assertNotEquals((await keysAfter("2", later + 2))[1], first[1]);
+    Deno.writeFileSync(path, await forms["a.parquet"]!(rowsWith("1")));
+    const first = await keysNow(), later = Date.now() / 1_000 + 60;
+    Deno.utimeSync(path, later, later);
+    assertEquals(await keysNow(), first);
+  }));
+
+Deno.test("file reads a touched file again only if its earlier cursor can miss a correction", () =>
+  inFolder(async (folder) => {
+    const cases = [
+      ["a.parquet", ["a", "b", "c"], 0],
+      ["a.avro", rowsWith("1"), 0],
+      ["a.parquet", rowsWith("1"), 3],
+    ] as const;
+    for (const [name, rows, count] of cases) {
+      const path = `${folder}/${name}`, once = { follow: false };
+      write(path, await forms[name]!([...rows]), 1);
+      using first = new Follower(path, "", once);
+      await first.read();
+      Deno.utimeSync(path, 2, 2);
+      using second = new Follower(path, withoutSum(first.cursor), once);
+      assertEquals((await second.read()).length, count, name);
+    }
   }));
 
 Deno.test("file does not read a gzip file again for the time in its header", () =>
