@@ -10,6 +10,8 @@ export const queryEventRows = 2_500;
 export const queryEventBytes = 1024 * 1024;
 /** Spans in which a cursor describes a run of rows. With more rows, each span has several. */
 export const querySpansMax = 4_096;
+/** The same without a cursor column. Only an interrupted pass needs them, and a long load stores many cursors. */
+export const queryResultSpansMax = 512;
 /** Bytes of rows that wait until their span is complete. With more, the rows are sent again. */
 export const queryHeldBytesMax = 32 * 1024 * 1024;
 /** Bytes of a value in the cursor column. A longer value stops the source. */

@@ -18,6 +18,7 @@ import { extended, rowsIn, type Span } from "./spans.ts";
 export interface PassParts {
   readonly session: Pick<QuerySession, "select" | "fetch">;
   readonly rows: RowBuffer;
+  readonly spansMax: number;
   readonly announce: (type: DataType) => Promise<void> | undefined;
 }
 
@@ -92,7 +93,7 @@ export class Pass {
   }
 
   *#send(mayWait: boolean): Generator<ReadRecords> {
-    const { rows } = this.#parts, { marks, batch: { count } } = rows;
+    const { rows, spansMax } = this.#parts, { marks, batch: { count } } = rows;
     const known = this.#known, start = this.#start, earlier = this.#earlier;
     const trail = this.#trail, rise = this.#rise, sent = this.#sent;
     const { end, unsent } = known.sort(
@@ -103,12 +104,12 @@ export class Pass {
     );
     if (end === 0 && count > 0) return;
     const batch = rows.take(end, unsent);
-    this.#trail = trailAfter(trail, marks, end, rise);
+    this.#trail = trailAfter(trail, marks, end, rise, spansMax);
     this.#sent += unsent.length;
     if (unsent.length === 0) return batch.release();
     const cursorAfter = (i: number): string => {
       const to = unsent[i]! + 1;
-      const { floor, spans } = trailAfter(trail, marks, to, rise);
+      const { floor, spans } = trailAfter(trail, marks, to, rise, spansMax);
       return cursorOf({
         ...start,
         sent: sent + i + 1,
@@ -126,15 +127,19 @@ function trailAfter(
   marks: RowMarks,
   to: number,
   rise: Rise,
+  spansMax: number,
 ): Trail {
   const { hashes, first } = marks;
   if (first + to > rise.row) {
     const spans = first > rise.row ? trail.spans : [];
     const from = Math.max(0, rise.row - first);
-    return { floor: rise.floor, spans: extended(spans, hashes, from, to) };
+    return {
+      floor: rise.floor,
+      spans: extended(spans, hashes, from, to, spansMax),
+    };
   }
   if (first + to === rise.row) return { floor: rise.floor, spans: [] };
   const from = marks.groupStart(to - 1), floor = marks.cursor(from);
   const spans = from === 0 && floor === trail.floor ? trail.spans : [];
-  return { floor, spans: extended(spans, hashes, from, to) };
+  return { floor, spans: extended(spans, hashes, from, to, spansMax) };
 }

@@ -18,7 +18,7 @@ import { sourceKey } from "../../source/source_key.ts";
 import { orderOf, sourceOf } from "./check.ts";
 import type { Dialect, QuerySession } from "./dialect.ts";
 import { fromFloor, overlapOf, raised } from "./floor.ts";
-import { queryEveryMs } from "./limits.ts";
+import { queryEveryMs, queryResultSpansMax, querySpansMax } from "./limits.ts";
 import type { QueryOptions } from "./options.ts";
 import { Pass } from "./pass.ts";
 import {
@@ -203,6 +203,7 @@ export class QueryReader implements Reader {
     return new Pass(start, {
       session,
       rows: new RowBuffer(keyHead, pass !== undefined),
+      spansMax: pass ? queryResultSpansMax : querySpansMax,
       announce: (type) => stage.types?.announce(type),
     });
   }

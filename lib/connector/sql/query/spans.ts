@@ -4,7 +4,6 @@
  * of rows: their number, the hash of the first row, and the sum of all hashes. Few rows have a span each.
  */
 import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
-import { querySpansMax } from "./limits.ts";
 
 /** A hash has two halves of 32 bits. */
 export interface Span {
@@ -55,10 +54,11 @@ export function extended(
   hashes: RowHashes,
   from: number,
   to: number,
+  spansMax: number,
 ): readonly Span[] {
   const total = rowsIn(spans) + to - from;
   let size = 1;
-  while (size * querySpansMax < total) size *= 2;
+  while (size * spansMax < total) size *= 2;
   const all: Span[] = [];
   const room = (): number => size - (all[all.length - 1]?.count ?? size);
   const add = (span: Span): void =>

@@ -18,9 +18,12 @@ Deno.test("extended() stays within its limit, and gives the same spans for any s
     let spans: readonly Span[] = [];
     for (let at = 0, to; at < count; at = to) {
       to = Math.min(count, at + 1 + Math.floor(random() * (at + 1_000)));
-      spans = extended(spans, hashes, at, to);
+      spans = extended(spans, hashes, at, to, querySpansMax);
     }
-    assertEquals(spansText(spans), spansText(extended([], hashes, 0, count)));
+    assertEquals(
+      spansText(spans),
+      spansText(extended([], hashes, 0, count, querySpansMax)),
+    );
     assertEquals(spansIn(spansText(spans)), spans);
     assertEquals(rowsIn(spans), count);
     assert(spans.length <= querySpansMax);
