@@ -61,6 +61,7 @@ export type SinkOptions = ValueOf<typeof sinkOptions>;
 
 export const sqliteSource: Spec<SourceOptions> = {
   options: since(4, sourceOptions),
+  onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options) => ({ uses: uses(options), gives: "data" }),
   words: queryWords,

@@ -60,7 +60,6 @@ export const queryFields: {
   query: optional(
     selectOption,
     "A `select`. Each row of its result becomes a record.",
-    { unset: "required" },
   ),
   cursor: optional(
     text(),
