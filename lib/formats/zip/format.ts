@@ -131,6 +131,10 @@ async function* memberRows(
     if (first.length === 0) return;
     const name = binaryNameOf(first, member.name, options);
     if (name === undefined) {
+      // Without the types of its folders, a sink would take `version=1.10` for a number.
+      if (member.name.includes("=")) {
+        await out.describe?.({ kind: "object", fields: [] });
+      }
       const format = textFormat(options, member.name);
       const rows = new RowReader(format, options, out, { byte: skipped, line });
       for await (const _ of readWholeFile(rows, readAt)) {
