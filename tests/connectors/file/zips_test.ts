@@ -1,5 +1,6 @@
 /** The cursor of a `file` source inside zips and workbooks. */
 import { existsSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Follower } from "../../fixtures/drivers/file_follower.ts";
 import { rowsXml, workbookOf, zipOf } from "../../fixtures/formats/zips.ts";
@@ -78,6 +79,39 @@ Deno.test("a source waits for the end of a workbook, and reads a corrected one a
     assertEquals([...await source.read(), ...await source.read()], ['{"n":2}']);
     assertEquals(new Set(source.keys).size, 2);
   }));
+
+Deno.test("a refused file is read after it was overwritten with a workbook", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a.xlsx`;
+    const withPassword = Uint8Array.fromHex(
+      "d0cf11e0a1b11ae1" + "0".repeat(64),
+    );
+    Deno.writeFileSync(path, withPassword);
+    Deno.utimeSync(path, 1, 1);
+    using first = new Follower(path);
+    assertMatch(`${await first.read()}`, /^Cannot read/);
+    for (const cursor of [first.records[0]!.cursor, first.cursor]) {
+      Deno.writeFileSync(path, workbookOf({ x: sheet(1) }));
+      using next = new Follower(path, cursor);
+      assertEquals([...await next.read(), ...await next.read()], ['{"n":1}']);
+    }
+  }));
+
+Deno.test("a folder in a zip keeps its type beside the cells of CSV", async () => {
+  using folder = new OnceFolder();
+  const zip = zipOf({ "version=1.10/a.csv": "n\n1\n" });
+  Deno.writeFileSync(`${folder.path}/in.zip`, zip);
+  const sqlite = { path: "out.db", table: "t", create: true };
+  await folder.pipeline({
+    read: { connector: { file: { path: "in.zip" } } },
+    store: { connector: { sqlite } },
+  }).once();
+  using database = new DatabaseSync(`${folder.path}/out.db`);
+  assertEquals({ ...database.prepare("select * from t").get() }, {
+    n: 1,
+    version: "1.10",
+  });
+});
 
 Deno.test("delete keeps a file with an unread sheet or member, also after a restart", () =>
   inFolder(async (folder) => {

@@ -34,7 +34,7 @@ import { OpenFile } from "./open_file.ts";
 /** `OpenFile` describes the members. */
 export type SourceFile = Omit<OpenFile, "isUnread" | "readBefore">;
 
-/** A file that an earlier version has refused as binary stays refused, so no old rows arrive late. */
+/** A file that was refused as binary stays refused until it is written again, so no old rows arrive late. */
 export function sourceFile(
   file: Deno.FsFile,
   found: FoundFile,

@@ -281,7 +281,8 @@ export class OpenFile {
     const { id, generation, byte, line } = this.bookmark;
     this.isDamaged = true;
     if (byte === 0 && line > 0) return;
-    const refused = { ...firstBookmark(id, generation + 1), line: 1 };
+    const next = firstBookmark(id, generation + 1);
+    const refused = { ...next, ...this.#times, line: 1 };
     this.#check = new ContentCheck(this.handle, refused);
     this.#pass = this.#newPass(refused);
     const cursor = others + bookmarkText(refused);
