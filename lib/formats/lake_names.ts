@@ -6,6 +6,14 @@
 
 const uuid = "[\\da-f]{8}(-[\\da-f]{4}){3}-[\\da-f]{12}";
 
+/** The changed rows of Hudi, and the deleted rows of Iceberg. */
+const changes = new RegExp(`^(${
+  [
+    "\\..*_\\d+\\.log\\.\\d+_[\\d-]+",
+    `\\d{5}-\\d+-${uuid}(-\\d+)*-deletes\\.(parquet|avro|orc|puffin)`,
+  ].join("|")
+})$`);
+
 const leftover = new RegExp(`^(${
   [
     // The markers and checksums of a job.
@@ -21,8 +29,8 @@ const leftover = new RegExp(`^(${
     "_.*\\.(in-progress|pending|valid-length)|_.*_tmp_" + uuid,
     // The logs and the deletes of Delta Lake, Hudi and Iceberg.
     `_delta_log|_change_data|_symlink_format_manifest|deletion_vector_${uuid}\\.bin`,
-    "\\.hoodie(_partition_metadata.*)?|\\..*_\\d+\\.log\\.\\d+_[\\d-]+",
-    `\\d{5}-\\d+-${uuid}(-\\d+)*-deletes\\.(parquet|avro|orc|puffin)`,
+    "\\.hoodie(_partition_metadata.*)?",
+    changes.source,
   ].join("|")
 })$`);
 
@@ -36,6 +44,11 @@ const ofIceberg = new RegExp(`^(${
 /** True for a file or a folder without rows of the data set. `folder` is the name of its parent. */
 export function isLeftover(name: string, folder = ""): boolean {
   return leftover.test(name) || folder === "metadata" && ofIceberg.test(name);
+}
+
+/** True for a leftover that changes or deletes rows of other files. */
+export function listsChanges(name: string): boolean {
+  return changes.test(name);
 }
 
 /** The folders in which a table keeps its log. */

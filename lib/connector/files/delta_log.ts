@@ -33,7 +33,7 @@ interface Action {
 }
 
 export class DeltaLog {
-  readonly #folder: string;
+  readonly folder: string;
   /** By their paths below the table. The value is true for a file with a deletion vector. */
   readonly #files = new Map<string, boolean>();
   /** The last file of the log that was read. */
@@ -42,13 +42,17 @@ export class DeltaLog {
   #mapsColumns = false;
 
   constructor(root: string) {
-    this.#folder = `${root}_delta_log`;
+    this.folder = `${root}_delta_log`;
+  }
+
+  get hasDeletionVectors(): boolean {
+    return this.#files.values().some(Boolean);
   }
 
   /** Says why the files do not give the rows of the table. */
   get doubt(): string | undefined {
     if (this.#fault) return `its log is unreadable: ${this.#fault}`;
-    if (this.#files.values().some(Boolean)) return "it has deletion vectors";
+    if (this.hasDeletionVectors) return "it has deletion vectors";
     return this.#mapsColumns ? "it maps its columns to other names" : undefined;
   }
 
@@ -60,7 +64,7 @@ export class DeltaLog {
   /** Reads the new commits. Throws only Unavailable. */
   async refresh(list: ListLog): Promise<void> {
     try {
-      const log = (await list(this.#folder))
+      const log = (await list(this.folder))
         .toSorted((a, b) => a.name < b.name ? -1 : 1);
       const last = this.#last;
       const isKnown = log.some(({ name, modifiedMs }) =>

@@ -14,13 +14,19 @@ import {
   pairsOf,
 } from "./folder_columns.ts";
 import type { LakeOptions } from "./format_options.ts";
-import { logFolders, tableKindOf } from "../../formats/lake_names.ts";
+import {
+  listsChanges,
+  logFolders,
+  tableKindOf,
+} from "../../formats/lake_names.ts";
 import { lakeTablesMax } from "./limits.ts";
 
 /** The files and folders that one listing has left out. */
 export class Leftovers {
   count = 0;
   first: string | undefined;
+  /** The first file that changes or deletes rows of other files. */
+  changes: string | undefined;
   /** The kind of each table, by the start of its paths. */
   readonly tables = new Map<string, string>();
 
@@ -30,10 +36,11 @@ export class Leftovers {
     this.noteTable(path);
   }
 
-  /** Notes a table if this path leads to its log. */
+  /** Notes a table if this path leads to its log or to its changes. */
   noteTable(path: string): void {
     const names = path.split("/");
     const at = names.findIndex((name, n) => tableKindOf(name, names[n - 1]));
+    if (at < 0 && listsChanges(names.at(-1)!)) this.changes ??= path;
     if (at < 0 || this.tables.size >= lakeTablesMax) return;
     const kind = tableKindOf(names[at]!, names[at - 1])!;
     const root = names.slice(0, kind === "Iceberg" ? at - 1 : at);
@@ -51,6 +58,7 @@ export class Lake {
   readonly logsAbove: readonly string[];
   #lastFolder = "";
   #loggedCount = 0;
+  #changes: string | undefined;
   /** The logged warnings of the last listing. */
   #warnings: readonly string[] = [];
   /** By the start of their paths. Only a table of Delta Lake has a log that the source can read. */
@@ -142,8 +150,19 @@ export class Lake {
     });
   }
 
+  /** Set if the records certainly differ from the rows of a table. A read with an end then fails. */
+  get fault(): string | undefined {
+    const path = this.#changes ??
+      this.#tables.values().find(({ log }) => log?.hasDeletionVectors)?.log
+        ?.folder;
+    return path &&
+      `The source cannot apply the deletes and updates in ${quote(path)}. ` +
+        "Export the table with its own engine, and read the export";
+  }
+
   /** A job that keeps running adds leftovers all the time, so a count is logged only if it has doubled. */
-  report({ count, first }: Leftovers): void {
+  report({ count, first, changes }: Leftovers): void {
+    this.#changes = changes;
     if (count > 2 * this.#loggedCount) {
       this.#log?.warn("Markers and leftovers of jobs are left out", {
         count,

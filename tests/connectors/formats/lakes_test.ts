@@ -1,6 +1,7 @@
 /** Data sets of pyarrow, polars, pandas and DuckDB, with the pipeline of the manual. */
 import { DatabaseSync } from "node:sqlite";
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { parquetOf } from "../../fixtures/formats/parquet_bytes.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { pageExample } from "../recipes/page_example.ts";
@@ -36,6 +37,25 @@ testOrSkip(
     );
   },
 );
+
+Deno.test("once loads a table whose deletes it cannot apply, and fails", async () => {
+  using folder = new OnceFolder();
+  Deno.mkdirSync(`${folder.path}/in/_delta_log`, { recursive: true });
+  Deno.writeFileSync(
+    `${folder.path}/in/a.parquet`,
+    await parquetOf([{ id: 1 }]),
+  );
+  const add = { path: "a.parquet", deletionVector: { cardinality: 1 } };
+  const { code, stderr } = await folder
+    .write(`in/_delta_log/${"0".repeat(20)}.json`, JSON.stringify({ add }))
+    .pipeline({
+      read: { connector: { file: { path: "in/" } } },
+      store: { connector: { file: { path: "out.jsonl" } } },
+    }).run("once p.yaml");
+  assertEquals(code, 78, stderr);
+  assertStringIncludes(stderr, 'deletes and updates in "in/_delta_log"');
+  assertEquals(folder.lines("out.jsonl"), ['{"id":1}']);
+});
 
 Deno.test("a table that refuses further fields still gets the rows of a lake", async () => {
   using folder = new OnceFolder();

@@ -41,9 +41,9 @@ import {
 export class FileFinder implements Disposable {
   readonly #options: FileSettings;
   readonly #stage: StageContext;
-  readonly #lake: FileLake;
+  readonly lake: FileLake;
   readonly #partitionOf = ({ path }: FoundFile): number =>
-    this.#lake.partitionOf(slashed(path));
+    this.lake.partitionOf(slashed(path));
   /** By identity, in the order of reading. */
   readonly open = new Map<string, SourceFile>();
   /** The bookmarks of the cursor whose files are not open. */
@@ -69,7 +69,7 @@ export class FileFinder implements Disposable {
   constructor(options: FileSettings, cursor: string, stage: StageContext) {
     this.#options = options;
     this.#stage = stage;
-    this.#lake = new FileLake(options, stage, stage.log);
+    this.lake = new FileLake(options, stage, stage.log);
     this.parked = bookmarksOf(cursor, options.follow);
     this.closed = new ClosedFiles(spansOf(cursor));
     this.#isSamePath = cursor.startsWith(cursorStart(options));
@@ -99,7 +99,7 @@ export class FileFinder implements Disposable {
   /** `wasAway` is true if files can have grown and been cut since the last read. */
   async *scan(wasAway: boolean): AsyncGenerator<ReadEvent> {
     const { follow, when_done } = this.#options, stage = this.#stage;
-    const listing = this.#scanned = await this.#lake.listing();
+    const listing = this.#scanned = await this.lake.listing();
     const { files } = listing;
     // If the folder is at fault, its files are not gone.
     if (files.size === 0 && this.open.size === 0) failOn(listing.faults);
@@ -149,7 +149,7 @@ export class FileFinder implements Disposable {
     const opened = sourceFile(file, found, from, {
       options: this.#options,
       stage: this.#stage,
-      folders: this.#lake.columnsOf(slashed(found.path)),
+      folders: this.lake.columnsOf(slashed(found.path)),
       partition: this.#partitionOf(found),
     });
     // With so many files, the source cannot watch each one for a minute.
@@ -165,7 +165,7 @@ export class FileFinder implements Disposable {
   async hold(mayHold: () => boolean): Promise<void> {
     // To list a very large folder each few seconds would slow the read.
     if (this.isCrowded && hasSameNames(this.#heldListing)) return;
-    const listing = await this.#lake.listing();
+    const listing = await this.lake.listing();
     for await (const [id, found] of inTurns(listing.files)) {
       if (!mayHold()) return;
       if (this.#isNamed(id) || this.waiting.has(id) || this.#held.has(id)) {

@@ -87,8 +87,8 @@ class ObjectReader implements Reader {
 
   skipped(): string | undefined {
     const [first] = this.#refusals;
-    return first &&
-      `Objects skipped: ${this.#refusals.size}. Allow the source to read them, or remove them. ${first}`;
+    if (first === undefined) return this.#lake.fault;
+    return `Objects skipped: ${this.#refusals.size}. Allow the source to read them, or remove them. ${first}`;
   }
 
   async *read(start: ReadStart): AsyncGenerator<ReadEvent> {

@@ -80,3 +80,21 @@ Deno.test("Leftovers finds the tables by their logs", () => {
     ["b/c/", "Iceberg"],
   ]);
 });
+
+Deno.test("Lake has a fault while a listing has changes of Hudi or Iceberg", () => {
+  const lake = new Lake("", {});
+  const id = "0a1b2c3d-0000-4000-8000-0123456789ab";
+  for (
+    const [path, isFault] of [
+      [`t/.${id}-0_20260101.log.1_0-1-2`, true],
+      [`t/data/00000-4-${id}-00001-deletes.parquet`, true],
+      // Each table of Hudi has such files for its own index.
+      ["t/.hoodie/metadata/files/.files-0_000.log.1_0-0-0", false],
+    ] as const
+  ) {
+    const leftovers = new Leftovers();
+    leftovers.add(path);
+    lake.report(leftovers);
+    assertEquals(lake.fault?.includes(path) ?? false, isFault, path);
+  }
+});
