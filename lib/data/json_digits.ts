@@ -89,6 +89,10 @@ export class JsonDigits {
     return isWatching && roundable !== undefined && roundable.size > 0;
   }
 
+  static isRoundable(value: number): boolean {
+    return JsonDigits.canRound && roundable!.has(value);
+  }
+
   /** Notes that the function has rounded `value`, and that the double has stayed the same. */
   static round(value: number, rounding: Rounding): void {
     const groups = roundable?.get(value);

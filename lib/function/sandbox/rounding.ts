@@ -6,11 +6,11 @@ import { JsonDigits } from "../../data/json_digits.ts";
 import { scaleOf } from "../../data/number_text.ts";
 
 /** Programs multiply by one of these factors, round, and divide again. Each keeps `scale` digits. */
-const steps: readonly (readonly [factor: number, scale: number])[] = [
-  ...Array.from({ length: 16 }, (_, scale) => [10 ** scale, scale] as const),
-  [2, 1],
-  [4, 2],
-  [20, 2],
+const steps = [
+  ...Array.from({ length: 16 }, (_, scale) => ({ factor: 10 ** scale, scale })),
+  { factor: 2, scale: 1 },
+  { factor: 4, scale: 2 },
+  { factor: 20, scale: 2 },
 ];
 
 export function reportRoundings(): void {
@@ -18,7 +18,7 @@ export function reportRoundings(): void {
     const print = Number.prototype[name];
     Number.prototype[name] = function (this: number, digits?: number): string {
       const result = print.call(this, digits);
-      if (JsonDigits.canRound && +result === this) {
+      if (JsonDigits.isRoundable(this) && +result === this) {
         const scale = scaleOf(result);
         JsonDigits.round(this, { scale, result, isDirect: true });
       }
@@ -37,8 +37,13 @@ export function reportRoundings(): void {
 
 function reportWhole(given: number, whole: number): void {
   if (!(Math.abs(given - whole) < 1e-3)) return;
-  const result = `${whole}`;
-  for (const [factor, scale] of steps) {
-    JsonDigits.round(whole / factor, { scale, result, isDirect: factor === 1 });
+  for (const { factor, scale } of steps) {
+    const value = whole / factor;
+    if (!JsonDigits.isRoundable(value)) continue;
+    JsonDigits.round(value, {
+      scale,
+      result: `${whole}`,
+      isDirect: factor === 1,
+    });
   }
 }
