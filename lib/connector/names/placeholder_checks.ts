@@ -155,7 +155,9 @@ function foreignForm(
     }
   }
   const [found, java] =
-    /[$%]?\{\+?((?:yyyy|YYYY)[^{}]*)\}|%Y(?:\W?%[mdH])*/.exec(text) ?? [];
+    /[$%]?\{\+?((?:yyyy|YYYY)[^{}]*)\}|%Y(?![a-zA-Z])(?:\W?%[mdH])*/.exec(
+      text,
+    ) ?? [];
   if (found === undefined || !isKnown("date")) return undefined;
   const meant = foreignUnits.reduce(
     (time, [unit, name]) => time.replace(unit, braced(name)),

@@ -71,7 +71,8 @@ Deno.test("an option without placeholders refuses them", () => {
 Deno.test("braces that are no placeholder stay", () => {
   assertEquals([
     faultsOf("file", {
-      path: "a{b}/50%/${env:DIR:-x}/{{json.${env:F}}}.jsonl",
+      path:
+        "a{b}/50%/5%YoY/100%done/a%2Fb/${env:DIR:-x}/{{json.${env:F}}}.jsonl",
     }),
     faultsOf("redis", { url: "redis://127.0.0.1", stream: "{key}orders" }),
     faultsOf("clickhouse", {
