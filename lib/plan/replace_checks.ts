@@ -10,6 +10,17 @@ export function replacingSinks({ stages }: Plan): readonly PlannedStage[] {
   return stages.filter(({ facts }) => facts.table?.isReplaced);
 }
 
+/** The sources whose records can reach a sink. */
+export function sourcesOf(
+  plan: Plan,
+  sink: PlannedStage,
+): readonly PlannedStage[] {
+  return plan.stages.filter(({ id, config }) =>
+    config.stageType === StageType.Source &&
+    stagesBehind(plan, [id]).includes(sink)
+  );
+}
+
 export function replaceFaults(plan: Plan): readonly FieldViolation[] {
   return replacingSinks(plan).flatMap((sink) => {
     const reason = twinReason(plan, sink) ?? partReason(plan, sink);

@@ -127,11 +127,15 @@ async function surveyOf({ plan, letters }: RunResult) {
   return { reasons, mayStartLate };
 }
 
-function tableText({ stage, table, outcome, rows }: ReplacedTable): string {
+function tableText(
+  { stage, table, outcome, rows, source }: ReplacedTable,
+): string {
   return `Stage ${quote(stage)}: table ${quote(table)} ${
     {
       "replaced": `was replaced. Rows: ${rows}`,
-      "no input": "keeps its old rows, because no record has reached it",
+      "no input": `keeps its old rows, because no record ${
+        source ? `of the source ${quote(source)} ` : ""
+      }has reached it`,
       "failed": "keeps its old rows, because the run has failed",
       "unknown": "has either all old or all new rows. Run the pipeline again",
     }[outcome]

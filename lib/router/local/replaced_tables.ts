@@ -4,7 +4,7 @@ import { Code, ConveyorError, hasCode, quote } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import type { Draft } from "../../connector/contract.ts";
 import type { Plan } from "../../plan/plan.ts";
-import { replacingSinks } from "../../plan/replace_checks.ts";
+import { replacingSinks, sourcesOf } from "../../plan/replace_checks.ts";
 import type { HostedSink } from "../hosted/hosted_sink.ts";
 import { lastingTroubleMs } from "../limits.ts";
 import type { StartedRecords } from "../start_records.ts";
@@ -17,6 +17,8 @@ export interface ReplacedTable {
   outcome: "failed" | "no input" | "replaced" | "unknown";
   /** The new rows. */
   rows: number;
+  /** With `no input`: a source that has had no record, while another has had some. */
+  source?: string;
 }
 
 interface Swap {
@@ -44,18 +46,18 @@ export class ReplacedTables {
   /** For a run that has read all its input, and has lost nothing. The tables of one database change together. */
   async replace(records: StartedRecords, options: OnceOptions): Promise<void> {
     const reports = records.flow.report(this.#plan.config.id)?.stages;
+    const countAt = (id: string): number => reports?.get(id)?.processed ?? 0;
     const swaps: Swap[] = [];
-    for (const [n, { id, facts }] of replacingSinks(this.#plan).entries()) {
-      const written = reports?.get(id)?.processed ?? 0;
-      const result = this.results[n]!, sink = records.sink(id);
-      const draft = written > 0 && await sink!.draft(written);
+    for (const [n, stage] of replacingSinks(this.#plan).entries()) {
+      const result = this.results[n]!, written = countAt(stage.id);
+      const { database } = stage.facts.table!, sink = records.sink(stage.id)!;
+      // The rows of the other sources would be a part of the table.
+      const empty = sourcesOf(this.#plan, stage)
+        .find(({ id }) => countAt(id) === 0);
+      if (empty && written > 0) result.source = empty.id;
+      const draft = !empty && written > 0 && await sink.draft(written);
       if (!draft || draft.rows === 0) result.outcome = "no input";
-      else {swaps.push({
-          result,
-          database: facts.table!.database,
-          sink: sink!,
-          draft,
-        });}
+      else swaps.push({ result, database, sink, draft });
     }
     for (const own of Map.groupBy(swaps, (each) => each.database).values()) {
       try {

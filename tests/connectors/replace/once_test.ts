@@ -64,6 +64,18 @@ Deno.test("once replaces a table only by all of its input", async (t) => {
     await assertRows("1", "2", "3");
   });
 
+  await t.step("one source without input leaves the old rows", async () => {
+    folder.write("empty.csv", "n\n").pipeline({
+      some: { connector: { file: { path: "in2.csv" } } },
+      none: { connector: { file: { path: "empty.csv" } } },
+      out,
+    }, { edges: ["some -> out", "none -> out"] });
+    assertObjectMatch(await folder.once(), {
+      replace: [{ outcome: "no input", source: "none" }],
+    });
+    await assertRows("1", "2", "3");
+  });
+
   await t.step("a signal leaves the old rows, and no draft", async () => {
     const generate = { rate: 100, count: 1e6, template: '{"n":{{n}}}' };
     folder.pipeline({ read: { connector: { generate } }, out });

@@ -222,6 +222,39 @@ testOrSkip(
     );
 
     await t.step(
+      "an older snapshot sees all new rows if a column has widened",
+      async () => {
+        const load = (v: unknown) =>
+          replace(db, {
+            wide: Array.from({ length: 3_000 }, (_, n) => ({ n, v, f: 1 / 3 })),
+          }, { create: true });
+        await load(1);
+        await sql.begin("isolation level repeatable read", async (early) => {
+          await early`table other`;
+          await load("a\tb");
+          const found =
+            await early`select v, f::text, count(*)::int from wide group by 1, 2`;
+          assertEquals([...found], [{
+            v: "a\tb",
+            f: `${1 / 3}`,
+            count: 3_000,
+          }]);
+        });
+        await db.run(
+          `create function refuse() returns trigger language plpgsql as $$
+          begin raise 'no'; end $$;
+          create trigger refuse after insert on wide for each row execute function refuse()`,
+        );
+        await assertRejects(
+          () => replace(db, { wide: [{ n: "x" }] }, { create: true }),
+          Error,
+          "refused the new rows",
+        );
+        assertEquals(await db.rows("select count(*) from wide"), ["3000"]);
+      },
+    );
+
+    await t.step(
       "a trigger mends the rows of a partitioned table",
       async () => {
         await db.run(
@@ -247,11 +280,10 @@ testOrSkip(
       await replace(db, { c: [{ n: 1, v: null }] }, { create: true });
       await db.run("create view c_view as table c");
       await replace(db, { c: [{ n: 2, v: 7 }] }, { create: true });
-      await assertRejects(
-        () => replace(db, { c: [{ n: "x" }] }, { create: true }),
-        Error,
-        "A dead letter",
+      const error = await assertRejects(() =>
+        replace(db, { c: [{ n: "x" }] }, { create: true })
       );
+      assertMatch(`${error}`, /A dead letter.* a view of c .* pipeline again$/);
       assertEquals(await db.rows("table c_view"), ["2 7"]);
     });
 

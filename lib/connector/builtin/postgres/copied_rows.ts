@@ -44,12 +44,12 @@ export async function copyRows(
 export async function copyIn(
   sql: Pick<Sql, "unsafe">,
   text: string,
-  pieces: Iterable<Uint8Array>,
+  pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
 ): Promise<void> {
   const stream = await sql.unsafe(text).writable();
   const ended = finished(stream);
   try {
-    for (const piece of pieces) {
+    for await (const piece of pieces) {
       const sent = new Promise((resolve) => stream.write(piece, resolve));
       await Promise.race([sent, ended]);
     }

@@ -163,7 +163,13 @@ class TableWords {
 
   #text(text: string): string {
     const table = (): string => this.#table;
-    return text.replaceAll(this.#draft, table)
-      .replaceAll(this.#bareDraft, table);
+    // The draft has one view in place of the table's views, and `replace` refuses a replay.
+    return text.replaceAll(this.#draft, this.#bareDraft)
+      .replaceAll(
+        `view ${this.#bareDraft}_views`,
+        `a view of ${this.#bareDraft}`,
+      )
+      .replaceAll(this.#bareDraft, table)
+      .replace(/replay the record$/, "run the pipeline again");
   }
 }

@@ -11,7 +11,7 @@ type Rows = readonly Readonly<Record<string, unknown>>[];
 
 export async function swapRows(
   tables: readonly DraftedTable[],
-  run: (sql: string) => Rows | PromiseLike<Rows>,
+  run: (sql: string, input?: string) => Rows | PromiseLike<Rows>,
   override?: string,
 ): Promise<void> {
   const swapped: SwappedTable[] = [];
@@ -26,8 +26,8 @@ export async function swapRows(
     const nullSets = found.map((row) => watched.filter((_, n) => row[`c${n}`]));
     swapped.push({ ...table, nullSets });
   }
-  for (const { sql, refusal } of swapSteps(swapped, override)) {
-    const found = await run(sql);
+  for (const { sql, input, refusal } of swapSteps(swapped, override)) {
+    const found = await run(sql, input);
     if (refusal && found.length > 0) throw refusal;
   }
 }

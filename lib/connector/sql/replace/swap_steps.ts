@@ -24,6 +24,11 @@ export interface DraftedTable {
   /** The statements that give the table the columns of the draft. */
   readonly changes: readonly string[];
   readonly skipsConflicts: boolean;
+  /**
+   * True if `changes` make PostgreSQL rewrite the table, which hides its old rows from older snapshots.
+   * COPY FREEZE then shows them the new rows.
+   */
+  readonly freezes?: boolean;
 }
 
 export interface Reference {
@@ -40,6 +45,8 @@ export interface SwappedTable extends DraftedTable {
 
 export interface Step {
   readonly sql: string;
+  /** Set for a COPY: the query whose rows it takes. */
+  readonly input?: string;
   /** Set for a query. If it finds a row, the swap must fail with this error. */
   readonly refusal?: ConveyorError;
 }
@@ -68,9 +75,7 @@ export function swapSteps(
     ...emptied.map(({ name }) => ({ sql: `delete from ${name}` })),
     ...ordered.flatMap(({ changes }) => changes.map((sql) => ({ sql }))),
     ...removals(false),
-    ...ordered.flatMap((table) =>
-      insertsOf(table, override).map((sql) => ({ sql }))
-    ),
+    ...ordered.flatMap((table) => insertsOf(table, override)),
     ...removals(true),
   ];
 }
@@ -137,7 +142,7 @@ function removalSteps(table: SwappedTable): readonly Step[] {
 }
 
 /** One statement for each set of automatic columns that rows leave out. Rows with own values come first. */
-function insertsOf(table: SwappedTable, override: string): readonly string[] {
+function insertsOf(table: SwappedTable, override: string): readonly Step[] {
   const { name, draft, columns, automatic, nullSets } = table;
   const sets = new Map(nullSets.map((nulls) => {
     const omitted = automatic.filter((column) => nulls.includes(column));
@@ -151,9 +156,16 @@ function insertsOf(table: SwappedTable, override: string): readonly string[] {
       );
       const list = given.map(identifier);
       // Without WHERE, SQLite would read ON CONFLICT as a part of a join.
-      return `insert into ${name} (${list}) ${override} select ${list} from ${draft} where ${
+      const input = `select ${list} from ${draft} where ${
         conditions.join(" and ") || "1 = 1"
-      } ${conflictOf(table, given)}`;
+      }`;
+      if (table.freezes && !isMerged(table)) {
+        return { sql: `copy ${name} (${list}) from stdin (freeze)`, input };
+      }
+      const conflict = conflictOf(table, given);
+      return {
+        sql: `insert into ${name} (${list}) ${override} ${input} ${conflict}`,
+      };
     });
 }
 

@@ -20,6 +20,8 @@ import {
 import { swapRows } from "../../../sql/replace/swap.ts";
 import type { DraftedTable } from "../../../sql/replace/swap_steps.ts";
 import { tableMisfit } from "../../../sql/table.ts";
+import { printSettings } from "../column_types.ts";
+import { copyIn } from "../copied_rows.ts";
 import {
   connect,
   disconnect,
@@ -82,6 +84,8 @@ const swapSql = `savepoint swap;
   set local row_security = off;
   set local synchronize_seqscans = off;
   select set_config('synchronous_commit', 'on', true) where current_setting('synchronous_commit') = 'off'`;
+
+const readSql = [lockSql, swapSql, ...printSettings].join(";");
 
 class PostgresDraft implements OpenDraft {
   readonly name: string;
@@ -169,7 +173,10 @@ class PostgresDraft implements OpenDraft {
       for (const draft of all) tables.push(await this.#lockedTable(draft));
       await swapRows(
         tables,
-        (text) => sql.unsafe(text),
+        (text, input) =>
+          input
+            ? copyIn(sql, text, this.#piecesOf(input)).then(() => [])
+            : sql.unsafe(text),
         "overriding system value",
       );
       await sql.unsafe(
@@ -275,6 +282,26 @@ class PostgresDraft implements OpenDraft {
       await this.#relation(draft.name),
       draft,
     );
+  }
+
+  /** The rows of a query as COPY writes them. The held connection cannot read while it writes. */
+  async *#piecesOf(query: string): AsyncGenerator<Uint8Array> {
+    const sql = connect(this.#options);
+    const answer = <T>(work: Promise<T>): Promise<T> =>
+      answerOf(serverOf(this.#options), draftLockIdleMs, work);
+    try {
+      const held = await answer(sql.reserve());
+      await answer(held.unsafe(readSql).simple());
+      const stream = await answer(
+        held.unsafe(`copy (${query}) to stdout`).readable(),
+      );
+      const rows = stream[Symbol.asyncIterator]();
+      for (let next; !(next = await answer(rows.next())).done;) {
+        yield next.value;
+      }
+    } finally {
+      await disconnect(sql);
+    }
   }
 
   async #relation(name: string): Promise<Relation> {

@@ -58,6 +58,7 @@ export function draftedTable(
     test: (column: RelationColumn) => boolean,
   ) => columns.filter(test).map(({ name }) => name);
   const columns = namesOf(draft, ({ isComputed }) => !isComputed);
+  const changes = draft.columns.flatMap((it) => changesOf(table, it, create));
   return {
     name: table.name,
     draft: draft.name,
@@ -68,9 +69,9 @@ export function draftedTable(
     keys: table.indexes.filter(({ isPlain }) => isPlain)
       .map(({ columns }) => columns),
     references: table.references,
-    changes: draft.columns.flatMap((column) =>
-      changesOf(table, column, create)
-    ),
+    changes,
+    freezes: !table.hidesConflicts &&
+      changes.some((sql) => sql.startsWith(`alter table ${table.name} alter `)),
     skipsConflicts: skipsConflicts && table.hidesConflicts,
   };
 }
