@@ -5,6 +5,7 @@
 import { textIn } from "../../../proto/text_cache.ts";
 import {
   type DataType,
+  isFloat,
   isSameType,
   typeAt,
   unknownType,
@@ -15,7 +16,7 @@ import { numberIn } from "../../table/number_text.ts";
 import { joined } from "../../table/widening.ts";
 import { char } from "./cells.ts";
 import type { Rows } from "./rows.ts";
-import { spellingOf } from "./spelling.ts";
+import { floatSpelling, spellingOf } from "./spelling.ts";
 import type { ChosenType, Column, Table } from "./table.ts";
 import { type FirstType, textType } from "./table_change.ts";
 
@@ -60,20 +61,30 @@ export class ColumnValues {
       sample.add(bytes, start, end, isCell)
     );
     const shown = sample.type, first = this.#columnType(shown);
-    const chosen = this.widerType(first);
-    const isTextToBeExact = chosen.type.kind === "string" &&
+    const type = this.#holding(first);
+    const isTextToBeExact = type.kind === "string" &&
       (first.kind !== "string" || shown.kind === "number");
-    return { ...chosen, isTextToBeExact };
+    const spelling = isFloat(type) ? this.#zeros() : this.#spelling(type);
+    return { type, spelling, isTextToBeExact };
   }
 
-  /** The narrowest type that holds the values of `type` and these. It is `type` itself if they fit. */
-  widerType(type: DataType): ChosenType {
+  /** The type for a column of `stored` values. It is `stored` itself if these values fit. */
+  widerType(stored: DataType): ChosenType {
+    const type = this.#holding(stored);
+    return {
+      type,
+      spelling: type === stored ? undefined : this.#spelling(type),
+    };
+  }
+
+  /** The narrowest type that holds the values of `type` and these. */
+  #holding(type: DataType): DataType {
     for (let wider = type;; type = wider) {
       this.#eachMisfit(type, (bytes, start, end, isCell) => {
         wider = this.#widened(type, bytes, start, end, isCell);
         return true;
       });
-      if (wider === type) return { type, spelling: this.#spelling(type) };
+      if (wider === type) return type;
     }
   }
 
@@ -148,6 +159,18 @@ export class ColumnValues {
       return spelling !== undefined || "form" in type && type.form !== "local";
     });
     return spelling;
+  }
+
+  /** If floats have trailing zeros, their spelling has the digits after the point that all have. */
+  #zeros(): string | undefined {
+    let least = Infinity, isPadded = false;
+    this.#each((bytes, start, end) => {
+      const found = /^"?-?\d*(?:\.(\d+)|\d)"?$/.exec(textIn(bytes, start, end));
+      if (found) least = Math.min(least, found[1]?.length ?? 0);
+      isPadded ||= !!found?.[1]?.endsWith("0");
+      return least === 0;
+    });
+    return isPadded ? floatSpelling(least) : undefined;
   }
 
   /** Visits the values of accepted records, except those that any type of the column would hold. */

@@ -147,7 +147,11 @@ export class Rows<C extends StoredColumn = StoredColumn> {
         : bareKeyRefusal(this.#batch, i, this.table);
     }
     const first = this.cells.firstByte(versionColumn, i);
-    if (first === 0 || first === char.n) return versionRefusal(versionColumn);
+    // An empty cell is the lowest version, as it is in a column of text.
+    const takesNull = versionColumn.chosen && this.#batch.hasCells(i);
+    if (first === 0 || first === char.n && !takesNull) {
+      return versionRefusal(versionColumn);
+    }
   }
 
   /** Reads the members of a value that was just scanned. */

@@ -1,6 +1,6 @@
 /** The changes that a sink makes to its table, and what a database must do for them. */
 import type { Log } from "../../base/log.ts";
-import { type DataType, isSameType } from "../../table/data_type.ts";
+import { type DataType, isFloat, isSameType } from "../../table/data_type.ts";
 import type { NameRules } from "./column_names.ts";
 import type { TableOptions } from "./options.ts";
 import type { Catalog, ChosenType, StoredColumn } from "./table.ts";
@@ -98,12 +98,10 @@ export function reportChange(
     const details = { table, column, type: typeName(type) };
     if (from.type.kind === "null") log.info("Column got its type", details);
     else {
-      log.warn(
-        type.kind === "string"
-          ? "Column became text, to keep its values exact"
-          : "Column was widened, because a value did not fit",
-        { ...details, was: typeName(from.type) },
-      );
+      log.warn(wideningWarning(from.type, type), {
+        ...details,
+        was: typeName(from.type),
+      });
     }
   }
   const versions = [...added, ...widened].find(({ name }) => name === version);
@@ -113,4 +111,13 @@ export function reportChange(
       { table, column: version },
     );
   }
+}
+
+function wideningWarning(from: DataType, to: DataType): string {
+  if (to.kind !== "string") {
+    return "Column was widened, because a value did not fit";
+  }
+  return isFloat(from) || from.kind === "time" && from.form === "instant"
+    ? 'Column became text, because a value did not fit. Its earlier values now all have one spelling. To keep their own zeros and offsets, load a new table with the type text in "types"'
+    : "Column became text, to keep its values exact";
 }

@@ -26,6 +26,8 @@ const histories: readonly (readonly string[])[] = [
   ["9007199254740993", "0.5", "x"],
   ["0.1", "0.30000000000000004", "0.12345678901234567890123", "x"],
   ["7", "1.5", "NaN", "+49 170"],
+  ["19.90", "-5.00", "0.125", "n/a"],
+  ["0.25", "0.5", "7", "n/a"],
   ["false", "1"],
   ["True", "False", "yes"],
   ["2026-01-31", "01/02/2026"],
@@ -55,6 +57,17 @@ export async function typedSteps(
     assertEquals(await rows("select * from histories order by n"), expected);
   });
 
+  await t.step("keeps the zeros of floats beside NaN", async () => {
+    await using sink = await open("floats");
+    await sink.write([cells({ v: "1.50" }), cells({ v: "NaN" })]);
+    await sink.write([cells({ v: "x" })]);
+    assertEquals(await rows("select v from floats order by v"), [
+      "1.50",
+      "NaN",
+      "x",
+    ]);
+  });
+
   await t.step("keeps keys apart that differ only as texts", async () => {
     const options = { key: ["id"], on_conflict: "update" };
     for (const [k, other] of ["01", "1.0", "1e0", ""].entries()) {
@@ -73,8 +86,8 @@ export async function typedSteps(
     const columns = { id: "json.a", v: "json.b" };
     const options = { columns, key: ["id"], on_conflict: "update" };
     await using sink = await open("revisions", { ...options, version: "v" });
-    for (const b of ["9", "10", "9.5"]) {
-      await sink.write([cells({ a: "1", b })]);
+    for (const b of ["", "9", "10", "", "9.5"]) {
+      assertEquals(await sink.write([cells({ a: "1", b })]), ["ok"]);
     }
     assertEquals(await rows("select v from revisions where id = 1"), ["10"]);
   });

@@ -4,6 +4,8 @@ import { nameOfType, typeNamed } from "../../../table/postgres_types.ts";
 import { identifier } from "../../sql/clauses.ts";
 import {
   booleanWords,
+  floatScale,
+  floatSpelling,
   type TimestampSpelling,
   timestampSpelling,
 } from "../../sql/spelling.ts";
@@ -91,7 +93,11 @@ export function conversionOf({ name, from, type }: Widening): string {
   if (was.kind === "list") return `to_jsonb(${value})`;
   // A cast would give a real further digits, and cut those of a double.
   if (was.kind === "float" || was.kind === "double") {
-    return `${value}::text::${nameOfType(type)}`;
+    const zeros = floatSpelling(floatScale(from.spelling));
+    const text = zeros
+      ? `case when ${value}::text ~ '^[-0-9.]+$' then (${value}::text::numeric + ${zeros})::text else ${value}::text end`
+      : `${value}::text`;
+    return `(${text})::${nameOfType(type)}`;
   }
   if (type.kind !== "string") return value;
   if (was.kind === "boolean") {

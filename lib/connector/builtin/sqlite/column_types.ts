@@ -66,7 +66,7 @@ export function markedColumn(
     .find((at) => at >= 0);
   if (!type || before === undefined) return undefined;
   const start = tableSql.indexOf(head, before), from = start + head.length;
-  const [rest, spelling] = /^(?:, like (\w+))? \*\/(?: [A-Z]+\b)?/
+  const [rest, spelling] = /^(?:, like ([\w.]+))? \*\/(?: [A-Z]+\b)?/
     .exec(tableSql.slice(from)) ?? [];
   if (rest === undefined) return undefined;
   return { chosen: { type, spelling }, start, end: from + rest.length };

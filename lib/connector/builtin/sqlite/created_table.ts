@@ -2,7 +2,7 @@
 import { messageOf } from "../../../base/errors.ts";
 import { identifier, namesOf } from "../../sql/clauses.ts";
 import type { NameRules } from "../../sql/column_names.ts";
-import { booleanWords } from "../../sql/spelling.ts";
+import { booleanWords, floatScale } from "../../sql/spelling.ts";
 import type { Catalog } from "../../sql/table.ts";
 import {
   FixedColumn,
@@ -159,7 +159,9 @@ function conversionOf({ name, from, type }: Widening): string {
   return from.type.kind === "boolean"
     ? `case ${value} when 1 then '${yes}' when 0 then '${no}' else ${value} end`
     : `case typeof(${value})
-        when 'real' then ${numberTextFunction}(${value})
+        when 'real' then ${numberTextFunction}(${value}, ${
+      floatScale(from.spelling)
+    })
         when 'blob' then '\\x' || lower(hex(${value}))
         else ${value} end`;
 }

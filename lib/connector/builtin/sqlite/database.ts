@@ -14,6 +14,7 @@ import { pause } from "../../../base/pause.ts";
 import type { StageContext } from "../../contract.ts";
 import { grantedPath } from "../../files/granted_path.ts";
 import { requireDistinct } from "../../sql/lookup_options.ts";
+import { floatText } from "../../sql/spelling.ts";
 import {
   sqliteLockPollMs,
   sqliteLockWaitMs,
@@ -29,7 +30,7 @@ const failedExpression = 1;
 /** A value is too large, breaks a constraint, or is no integer for the row id. */
 const ofRow = [18, 19, 20];
 
-/** In `rebuild`, this SQL function gives the shortest text that has all digits of a REAL. */
+/** In `rebuild`, this SQL function is `floatText`. */
 export const numberTextFunction = "conveyor_number_text";
 
 export class Database {
@@ -101,7 +102,10 @@ export class Database {
    */
   async rebuild<T>(work: () => T): Promise<T> {
     const connection = await this.#whenFree(() => this.#connect(false));
-    connection.function(numberTextFunction, String);
+    connection.function(
+      numberTextFunction,
+      (value, scale) => floatText(Number(value), Number(scale)),
+    );
     connection.exec(
       "pragma foreign_keys = off; pragma legacy_alter_table = on",
     );
