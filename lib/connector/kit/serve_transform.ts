@@ -24,6 +24,7 @@ import {
   requiredObject,
   requiredString,
 } from "../../base/options.ts";
+import { markAfter } from "../../data/cell_marks.ts";
 import {
   type Output,
   outputsOf,
@@ -304,7 +305,10 @@ function errorOf(record: Record, error: unknown): Result {
 
 /** The codec checks the fields of the result. */
 function withOrigin(made: Output, origin: Record): MessageInit<Record> {
-  const { cells } = origin;
+  const { payload } = made;
+  const cells = origin.cells && payload instanceof Uint8Array
+    ? markAfter(origin.cells, origin.payload, payload)
+    : origin.cells;
   const record = (cells ? { cells, ...made } : made) as MessageInit<Record>;
   return record.id?.sourceId ? record : { ...record, id: origin.id };
 }

@@ -2,7 +2,7 @@
 import { quote } from "../../base/errors.ts";
 import { nearest } from "../../base/nearest.ts";
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
-import { isNullIn, noNulls, onlyNulls } from "../../data/cell_marks.ts";
+import { isNullIn, noNulls } from "../../data/cell_marks.ts";
 import {
   JsonFlag,
   type JsonLayout,
@@ -122,9 +122,7 @@ export class RowTyping {
       out.range(view, copied, from);
       copied = to;
       const isNull = to - from === 2 && bytes[from] === 0x22 && cells &&
-        !column.keepsEmpty &&
-        (cells === onlyNulls ||
-          isNullIn(cells, bytes.subarray(start, length), name));
+        !column.keepsEmpty && isNullIn(cells, name);
       try {
         if (isNull) out.text("null");
         else column.write(out, bytes, from, to, !!cells && !isDescribed);

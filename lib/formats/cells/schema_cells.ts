@@ -52,7 +52,7 @@ export class SchemaCells {
       out.range(view, from, start);
       const isCell = payload[start] === quote;
       const isEmpty = isCell && end - start === 2;
-      if (isEmpty && absent && (reader || isNullIn(cells, payload, name))) {
+      if (isEmpty && absent && (reader || isNullIn(cells, name))) {
         if (absent === "null") out.text("null");
         else out.length = before;
       } else if (

@@ -10,6 +10,7 @@ import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { quote } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
+import { markAfter, noNulls } from "../../data/cell_marks.ts";
 import { changeEntry, isNoticePayload } from "../../data/table_change.ts";
 import {
   defineField,
@@ -69,6 +70,7 @@ export class RecordCodec {
   #entryCount = 0;
   #original!: Record & { id: RecordId };
   #givenId!: RecordId;
+  #cells: string | undefined;
   #start = 0;
   /** The number and the end of each serialized field, in turn. */
   readonly #fields: number[] = [];
@@ -109,6 +111,7 @@ export class RecordCodec {
       this.#fields[count++] = reader.pos;
     }
     this.#fieldCount = count;
+    this.#cells = batch.cells(i);
     this.#original = {
       id,
       recordType,
@@ -170,7 +173,21 @@ export class RecordCodec {
       }
       if (!isEnd) to = fields[n + 1]!;
     }
+    if (changed & 1 << 4) this.#markAgain(out, payload);
     closeRecord(out, start);
+  }
+
+  /** Adds a second field `cells` if the first is wrong for the payload. The last one counts. */
+  #markAgain(out: ByteWriter, payload: Payload): void {
+    const mark = this.#cells;
+    if (mark === undefined || mark === noNulls) return;
+    const bytes = payload instanceof ByteWriter
+      ? payload.written
+      : typeof payload === "string"
+      ? new TextEncoder().encode(payload)
+      : payload;
+    const after = markAfter(mark, this.#original.payload, bytes);
+    if (after !== mark) writeValue(out.byte(0xa2), 0x01, after);
   }
 
   /** The entries that a mirror needs, and that an output therefore keeps. */

@@ -31,7 +31,7 @@ testOrSkip(
       rename: {
         function: `export default ({ json: { id, a, b, ...rest } }) => {
           if (${fails}) throw new Error("a bug");
-          return { json: { n: id, first: a, second: b, ...rest } };
+          return { json: { n: id, first: a, second: b, ...rest, added: "" } };
         };`,
       },
       store: table,
@@ -50,6 +50,7 @@ testOrSkip(
       "3,NULL,'',NULL",
       "4,NULL,NULL,NULL",
     ]);
+    assertEquals(rowsIn(folder, "added"), Array(5).fill("''"));
   },
 );
 

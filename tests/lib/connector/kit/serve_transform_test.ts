@@ -93,6 +93,20 @@ Deno.test("serveTransform() gives each output the mark of its record's cells", a
   });
 });
 
+Deno.test("serveTransform() marks no empty text as NULL that the function has added", async () => {
+  const encoder = new TextEncoder();
+  const add = () => ({ payload: encoder.encode('{"a":"","b":""}') });
+  await withTransform(add, async (client) => {
+    const payload = encoder.encode('{"a":""}');
+    const records = [{ ...recordOf(1n), payload, cells: "n" }];
+    const { results } = await client.processBatch({ records });
+    assertEquals(
+      results[0]!.outputRecords[0]!.cells,
+      '[["a",true],["b",false]]',
+    );
+  });
+});
+
 Deno.test("serveTransform() fails a record if the function returns nothing", async () => {
   for (const given of [undefined, [undefined], "text", 0]) {
     const forgetful = (() => given) as unknown as TransformFunction;
