@@ -103,9 +103,9 @@ export class CsvParser implements LineParser {
     const row = this.#row ??= this.#newRow(), text = line.toString();
     if (row.count > 0 && this.#isPlainRow(text)) {
       row.rowLike++;
-      if (row.count === 1 && this.#isUnquotedTsv(row)) {
-        return this.#fail(row, openQuote);
-      }
+      const isNextRow = row.count === 1 && this.#isUnquotedTsv(row) &&
+        startKind(text) === startKind(row.first.toString());
+      if (isNextRow) return this.#fail(row, openQuote);
     } else if (row.count > 0 && text === "") row.blank++;
     if (row.add(line, text)) return this.#endRow(row, line);
     const fieldsMax = (this.#names?.length ?? Infinity) + csvSurplusFieldsMax;
@@ -322,6 +322,12 @@ export class CsvParser implements LineParser {
       columns,
     };
   }
+}
+
+/** The rows of a table begin alike. A line of a cell, such as that of a stack trace, mostly differs. */
+function startKind(line: string): "empty" | "number" | "text" {
+  if (line.startsWith("\t")) return "empty";
+  return /^-?\d/.test(line) ? "number" : "text";
 }
 
 function headerHint(names: readonly string[]): string {

@@ -170,3 +170,15 @@ Deno.test("CsvParser does not follow quotes that each line opens again to the en
     "line 2 has a quote that is not closed",
   ]);
 });
+
+Deno.test("CsvParser keeps a cell whose second line looks like a row", () => {
+  for (const cell of ["Error\n\tat a\n\tat b", "log:\nstep 1\tdone"]) {
+    const text = Buffer.from(`id\tbody\n1\t"${cell}"\n2\tb\n`);
+    assertEquals(rowsOf("tsv", text).map(valuesOf), [["1", cell], ["2", "b"]]);
+  }
+  const unquoted = Buffer.from('id\tname\n1\t"Weird\n2\t12"\n');
+  assertEquals(rowsOf("tsv", unquoted).map(valuesOf), [
+    ["1", '"Weird'],
+    ["2", '12"'],
+  ]);
+});
