@@ -53,7 +53,7 @@ export class CsvParser implements LineParser {
   #row: CsvLines | undefined;
   /** The tries of the present row that have failed. The third try repeats the first, to report its fault. */
   #tries = 0;
-  #hasWarned = false;
+  readonly #warnings = new Set<string>();
 
   constructor(
     format: "csv" | "tsv",
@@ -195,15 +195,25 @@ export class CsvParser implements LineParser {
     }
     const fault = row.fault ?? this.#take(row.fields, last);
     if (fault !== undefined) return this.#fail(row, fault, last);
+    if (this.#tries === 1) {
+      this.#warnOnce(
+        'A row has the quotes of Spark, so other rows may keep doubled backslashes: set "quote_escape: backslash"',
+        { line: row.first.line },
+      );
+    }
     this.#row = undefined;
     this.#tries = 0;
-    if (row.rowLike > csvRowLikeLinesMax && !this.#hasWarned) {
-      this.#hasWarned = true;
-      this.#out.warn?.(
+    if (row.rowLike > csvRowLikeLinesMax) {
+      this.#warnOnce(
         "A quoted cell has many lines that look like rows. If they are rows, remove the two stray quotes",
         { firstLine: row.first.line, lastLine: last.line },
       );
     }
+  }
+
+  #warnOnce(message: string, details: Record<string, number>): void {
+    if (!this.#warnings.has(message)) this.#out.warn?.(message, details);
+    this.#warnings.add(message);
   }
 
   /** `last` is the line that ends the row. Without it, the quote is stray. */

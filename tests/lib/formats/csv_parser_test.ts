@@ -182,3 +182,15 @@ Deno.test("CsvParser keeps a cell whose second line looks like a row", () => {
     ["2", '12"'],
   ]);
 });
+
+Deno.test("CsvParser warns of a late quote of Spark, and its advice works", async () => {
+  const late = '"a\\"b"\n'.repeat(2);
+  const file = zipOf({ "a.csv": `v\n"\\\\"\n${"x\n".repeat(40_000)}${late}` });
+  const guessed = await zipRows(file);
+  assertEquals(guessed.warnings.length, 1);
+  assertMatch(guessed.warnings[0]!, /"quote_escape: backslash" 40003$/);
+  const { texts, warnings } = await zipRows(file, {
+    quote_escape: "backslash",
+  });
+  assertEquals([JSON.parse(texts[0]!), warnings], [{ v: "\\" }, []]);
+});
