@@ -8,11 +8,14 @@ export type Suite = "quick" | "long" | "connectors";
 
 /** The files without a server that are too slow for the quick suite. Each run prints its slowest files. */
 export const slowFiles: readonly string[] = [
+  "connectors/formats/cell_types",
+  "connectors/formats/lake_rules",
   "connectors/hosting/faults",
   "connectors/hosting/hosting",
   "connectors/hosting/large_records",
   "connectors/pipelines/dedupe",
   "connectors/query/sqlite",
+  "connectors/replace/once",
   "contract/connectors/file",
   "integration/certificates",
   "integration/cluster_removal",

@@ -1,58 +1,9 @@
 /** What a sink knows about the cells of CSV at the end of a whole pipeline. */
-import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertMatch } from "@std/assert";
 import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";
 import { zipOf } from "../../fixtures/formats/zips.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
-import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import { natsMissing, NatsServer } from "../servers/nats.ts";
-
-const file = (options: object) => ({ connector: { file: options } });
-const table = {
-  connector: { sqlite: { path: "out.db", table: "t", create: true } },
-};
-
-/** Each row as SQL, which shows the type of each value. */
-function rowsIn({ path }: OnceFolder, columns: string): string[] {
-  using database = new DatabaseSync(`${path}/out.db`);
-  const values = columns.replace(/\w+/g, "quote($&)");
-  return database.prepare(`select ${values} from t order by 1`).all()
-    .map((row) => Object.values(row).join());
-}
-
-testOrSkip(
-  natsMissing,
-  "cells keep their meaning through a buffer, a function that renames them, and a replay",
-  async () => {
-    await using nats = await NatsServer.start();
-    const buffer = { jetstream: { servers: [nats.address], stream: "cells" } };
-    const stages = (fails: string) => ({
-      read: file({ path: "in.*" }),
-      rename: {
-        function: `export default ({ json: { id, a, b, ...rest } }) => {
-          if (${fails}) throw new Error("a bug");
-          return { json: { n: id, first: a, second: b, ...rest, added: "" } };
-        };`,
-      },
-      store: table,
-    });
-    using folder = new OnceFolder().pipeline(stages('id > "2"'), { buffer })
-      .write("in.csv", 'id,a,b\n1,x,y\n2,"",\n3,,""\n4,,\n')
-      .write("in.jsonl", '{"id":0,"a":"","code":"12"}\n');
-    const { stdout, stderr } = await folder.run("once p.yaml");
-    const letters = folder.names().find((name) => name.includes("refused"));
-    assertMatch(stdout + stderr, /3 written/);
-    await folder.pipeline(stages("false")).once(`--replay ${letters}`);
-    assertEquals(rowsIn(folder, "n, first, second, code"), [
-      "0,'',NULL,'12'",
-      "1,'x','y',NULL",
-      "2,'',NULL,NULL",
-      "3,NULL,'',NULL",
-      "4,NULL,NULL,NULL",
-    ]);
-    assertEquals(rowsIn(folder, "added"), Array(5).fill("''"));
-  },
-);
+import { file, rowsIn, table } from "./sqlite_loads.ts";
 
 Deno.test("types give a function real values, and a new table the given types", async () => {
   const types = {

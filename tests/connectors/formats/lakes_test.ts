@@ -1,7 +1,6 @@
 /** Data sets of pyarrow, polars, pandas and DuckDB, with the pipeline of the manual. */
 import { DatabaseSync } from "node:sqlite";
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { parquetOf } from "../../fixtures/formats/parquet_bytes.ts";
+import { assert, assertEquals } from "@std/assert";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { pageExample } from "../recipes/page_example.ts";
@@ -37,51 +36,3 @@ testOrSkip(
     );
   },
 );
-
-Deno.test("once loads a table whose deletes it cannot apply, and fails", async () => {
-  using folder = new OnceFolder();
-  Deno.mkdirSync(`${folder.path}/in/_delta_log`, { recursive: true });
-  Deno.writeFileSync(
-    `${folder.path}/in/a.parquet`,
-    await parquetOf([{ id: 1 }]),
-  );
-  const add = { path: "a.parquet", deletionVector: { cardinality: 1 } };
-  const { code, stderr } = await folder
-    .write(`in/_delta_log/${"0".repeat(20)}.json`, JSON.stringify({ add }))
-    .pipeline({
-      read: { connector: { file: { path: "in/" } } },
-      store: { connector: { file: { path: "out.jsonl" } } },
-    }).run("once p.yaml");
-  assertEquals(code, 78, stderr);
-  assertStringIncludes(stderr, 'deletes and updates in "in/_delta_log"');
-  assertEquals(folder.lines("out.jsonl"), ['{"id":1}']);
-});
-
-Deno.test("a table that refuses further fields still gets the rows of a lake", async () => {
-  using folder = new OnceFolder();
-  Deno.mkdirSync(`${folder.path}/in/year=2026`, { recursive: true });
-  folder.write("in/year=2026/a.csv", "id\n1\n").write(
-    "in/_committed_1",
-    "id\n2\n",
-  );
-  rowsIn(folder, "create table orders (id integer)");
-  const load = (options: object, code = 0) =>
-    folder.pipeline({
-      read: { connector: { file: { path: "in", format: "csv", ...options } } },
-      store: {
-        connector: {
-          sqlite: {
-            path: "shop.db",
-            table: "orders",
-            unknown_fields: "dead_letter",
-          },
-        },
-      },
-    }).once("", code);
-  await load({});
-  await load({ folder_columns: true }, 1);
-  await load({ folder_columns: false, all_files: true });
-  assertEquals(rowsIn(folder, "select id from orders order by 1"), [[1], [1], [
-    2,
-  ]]);
-});

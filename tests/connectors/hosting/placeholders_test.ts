@@ -1,26 +1,12 @@
-/** Goal: each record reaches the table or the file that it names, and no other. Method: the drivers, with odd values. */
+/** Goal: each record reaches the PostgreSQL table that it names, and no other. Method: the drivers, with odd values. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { cpSync, readdirSync } from "node:fs";
-import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
-import { driver as fileDriver } from "../../../lib/connector/builtin/file/sink_driver.ts";
 import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
 import { driver as postgresDriver } from "../../../lib/connector/builtin/postgres/sink_driver.ts";
-import { sqliteSink } from "../../../lib/connector/builtin/sqlite/definition.ts";
-import { driver as sqliteDriver } from "../../../lib/connector/builtin/sqlite/sink_driver.ts";
-import {
-  openSink,
-  optionsOf,
-  stageOf,
-} from "../../fixtures/drivers/direct_stage.ts";
-import { inFolder } from "../../fixtures/process/in_folder.ts";
+import { openSink, optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
-import { SqliteFile } from "../sqlite/file.ts";
-
-const recordsTo = (...values: readonly string[]): string[] =>
-  values.map((to, n) => JSON.stringify({ to, n }));
-const odd = ['a"; drop table t_de; --', "other.t", "$1 {{key}}"];
+import { odd, recordsTo } from "./named_records.ts";
 
 testOrSkip(
   postgresMissing,
@@ -72,71 +58,3 @@ testOrSkip(
     );
   },
 );
-
-Deno.test("sqlite writes each record to its table", async () => {
-  using file = new SqliteFile();
-  const options = { path: file.path, table: "t_{{json.to}}", create: true };
-  await using sink = await openSink(
-    sqliteDriver,
-    optionsOf(sqliteSink, options),
-  );
-  const results = await sink.write(recordsTo("DE", ...odd, "DE", "de"));
-  assertMatch(results.pop()!, /is "DE", found "de"/);
-  assertEquals(new Set(results), new Set(["ok"]));
-  assertEquals(
-    file.values("select name from sqlite_schema").flat(),
-    ["DE", ...odd].map((value) => `t_${value}`),
-  );
-  assertEquals(file.values("select n from t_de"), [[0n], [4n]]);
-});
-
-Deno.test("file writes each record to its file, and never leaves the granted folder", () =>
-  inFolder(async (folder) => {
-    const out = `${folder}/out`;
-    Deno.mkdirSync(out);
-    Deno.symlinkSync(folder, `${out}/link`);
-    await using sink = await openSink(
-      fileDriver,
-      optionsOf(fileSink, {
-        path: `${out}/{{json.to}}/all.csv`,
-        columns: ["n"],
-      }),
-      { ...stageOf(), dirs: [out] },
-    );
-    const results = await sink.write(recordsTo("a", "..", "a", "link"));
-    assertMatch(results.pop()!, /connectors may not use/);
-    assertEquals(results, ["ok", "ok", "ok"]);
-    assertEquals(Array.from(Deno.readDirSync(folder), ({ name }) => name), [
-      "out",
-    ]);
-    assertEquals(
-      ["a", "%2E."].map((name) =>
-        Deno.readTextFileSync(`${out}/${name}/all.csv`)
-      ),
-      ["n\n0\n2\n", "n\n1\n"],
-    );
-  }));
-
-Deno.test("file joins the parts that a crash has left, also if no record names their file again", () =>
-  inFolder(async (folder) => {
-    const open = (root: string) =>
-      openSink(
-        fileDriver,
-        optionsOf(fileSink, {
-          path: `${folder}/${root}/{{json.to}}/x-{{json.to}}.parquet`,
-        }),
-      );
-    {
-      await using sink = await open("live");
-      await sink.write(recordsTo("a", "a"));
-      // The copy has what a crash at this moment would leave.
-      cpSync(`${folder}/live`, `${folder}/crashed`, { recursive: true });
-    }
-    await using sink = await open("crashed");
-    await sink.finish();
-    assertEquals(readdirSync(`${folder}/crashed/a`), ["x-a.parquet"]);
-    const [live, crashed] = ["live", "crashed"].map((root) =>
-      Deno.readFileSync(`${folder}/${root}/a/x-a.parquet`)
-    );
-    assertEquals(crashed, live);
-  }));

@@ -1,6 +1,4 @@
-/** The two databases whose tables `replace` can replace, behind one interface. */
-import { driver as postgresDriver } from "../../../lib/connector/builtin/postgres/sink_driver.ts";
-import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
+/** The interface of a database whose tables `replace` can replace, and SQLite behind it. */
 import { sqliteSink } from "../../../lib/connector/builtin/sqlite/definition.ts";
 import { driver as sqliteDriver } from "../../../lib/connector/builtin/sqlite/sink_driver.ts";
 import type { SinkDriver, Writer } from "../../../lib/connector/contract.ts";
@@ -11,7 +9,6 @@ import {
   optionsOf,
   stageOf,
 } from "../../fixtures/drivers/direct_stage.ts";
-import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { SqliteFile } from "../sqlite/file.ts";
 
 export interface Database extends AsyncDisposable {
@@ -26,33 +23,6 @@ export interface Database extends AsyncDisposable {
   drafts(): Promise<string[]>;
   /** Checks the options as `once` does, and opens a sink with `replace`. */
   open(options: object): Promise<Writer>;
-}
-
-export const databases = [
-  { name: "PostgreSQL", missing: postgresMissing, start: startPostgres },
-  { name: "SQLite", missing: undefined, start: startSqlite },
-] as const;
-
-export async function startPostgres(): Promise<
-  Database & { server: PostgresServer }
-> {
-  const server = await PostgresServer.start(), options = { url: server.url };
-  const rows = async (query: string) =>
-    (await server.sql.unsafe(query).values()).map(rowText);
-  return {
-    server,
-    connector: "postgres",
-    options,
-    idColumn: "id int generated always as identity primary key",
-    run: (statements) => server.sql.unsafe(statements),
-    rows,
-    drafts: () =>
-      rows(
-        "select relname from pg_class where relname ~ '^_conv' and relkind in ('r', 'v')",
-      ),
-    open: (own) => open(postgresSink, postgresDriver, { ...options, ...own }),
-    [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
-  };
 }
 
 export function startSqlite(): Promise<Database> {
@@ -78,11 +48,11 @@ export function startSqlite(): Promise<Database> {
   });
 }
 
-function rowText(values: readonly unknown[]): string {
+export function rowText(values: readonly unknown[]): string {
   return values.map(String).join(" ");
 }
 
-async function open<T>(
+export async function open<T>(
   spec: Spec<T>,
   driver: SinkDriver<T>,
   given: object,

@@ -8,7 +8,8 @@ import { seededRandom } from "../../../lib/base/random.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { type Database, databases } from "./databases.ts";
+import type { Database } from "./databases.ts";
+import { databases } from "./postgres.ts";
 
 const isLong = Deno.args.includes("long");
 const rounds = isLong ? 60 : 3, rowsMin = isLong ? 200_000 : 20_000;

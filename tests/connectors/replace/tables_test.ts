@@ -4,14 +4,8 @@ import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { Pgbouncer, pgbouncerMissing } from "../servers/pgbouncer.ts";
 import { postgresMissing } from "../servers/postgres.ts";
-import {
-  type Database,
-  databases,
-  replace,
-  startPostgres,
-  startSqlite,
-  write,
-} from "./databases.ts";
+import { type Database, replace, write } from "./databases.ts";
+import { databases, startPostgres } from "./postgres.ts";
 
 const situations: Record<string, (database: Database) => Promise<void>> = {
   async "views, indexes and computed columns stay"(db) {
@@ -183,20 +177,6 @@ for (const { name, missing, start } of databases) {
     }
   });
 }
-
-Deno.test("replace in SQLite fires each trigger once, and keeps a table's own rule for conflicts", async () => {
-  await using db = await startSqlite();
-  await db.run(
-    `create table t (n int primary key on conflict ignore) strict, without rowid;
-    create table log (n); insert into t values (1);
-    create trigger t_log after insert on t begin insert into log values (new.n); end`,
-  );
-  await replace(db, { t: [{ n: 2 }, { n: 2 }] });
-  assertEquals(await db.rows("select * from t union all select * from log"), [
-    "2",
-    "2",
-  ]);
-});
 
 testOrSkip(
   postgresMissing,
