@@ -68,15 +68,17 @@ function partBreach(
     : undefined;
 }
 
-/** For an option without placeholders. A schema or a query can have a word between braces for its own reasons. */
+/** For an option without placeholders. A schema, a query or the path of a source can have a word between braces for its own reasons. */
 function strayBreach(
   text: string,
   path: string,
   takers: readonly string[],
 ): Breach | undefined {
   if (path.endsWith("_schema.text")) return undefined;
+  const hasOwnWords = path.endsWith(".query") ||
+    takers.length === 0 && /\.(path|prefix)$/.test(path);
   const stray = templateOf(text).names.find((name) =>
-    path.endsWith(".query") ? recordValue(name) : word.test(name)
+    hasOwnWords ? recordValue(name) : word.test(name)
   );
   const others = takers.length > 0
     ? ` (only ${takers.map(quote).join(" and ")} can have them)`

@@ -65,7 +65,7 @@ export function namesFor(template: string, naming: Naming): NameOf {
         quote(owner![other])
       }, found ${
         quote(values[other])
-      }. Make the two values equal in a function, or make them differ in more`,
+      }. Change one of the two values in a function`,
     );
   };
 

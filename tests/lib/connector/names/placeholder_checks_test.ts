@@ -74,6 +74,7 @@ Deno.test("braces that are no placeholder stay", () => {
       path:
         "a{b}/50%/5%YoY/100%done/a%2Fb/${env:DIR:-x}/{{json.${env:F}}}.jsonl",
     }),
+    faultsOf("file", { path: "{{cookiecutter.name}}/a.csv" }, "source"),
     faultsOf("redis", { url: "redis://127.0.0.1", stream: "{key}orders" }),
     faultsOf("clickhouse", {
       url,
@@ -88,7 +89,7 @@ Deno.test("braces that are no placeholder stay", () => {
     ),
     faultsOf("generate", { template: '{"a":{"b":{{n}}}}' }, "source"),
     faultsOf("file", { path: "{{a}}-%Y.jsonl" }, "sink", new Faults(true)),
-  ], ["", "", "", "", "", ""]);
+  ], ["", "", "", "", "", "", ""]);
 });
 
 Deno.test("file refuses a template that leads upwards, or hides its merges", () => {
