@@ -5,11 +5,22 @@
 import { fieldJson } from "../../data/field.ts";
 import { base64Bytes } from "../../formats/typed_values.ts";
 import { innermost } from "../../table/data_type.ts";
+import { isLikeHex } from "../../table/fitting.ts";
+import { certainHexChars } from "../../table/limits.ts";
 import type { PipelineTypes } from "../contract.ts";
 import { char } from "./cells.ts";
 import { announcedFor } from "./column_types.ts";
 import type { Rows } from "./rows.ts";
 import type { Column, Table } from "./table.ts";
+
+/** A value, which can be an array: its texts that are not empty, and the same value with hex text. */
+interface Base64Value {
+  readonly texts: readonly string[];
+  readonly hex: unknown;
+}
+
+const hexWarning =
+  'Value looks like hex text, so the column gets its characters. To store the bytes, let the text begin with "\\x"';
 
 export class BinaryValues {
   readonly #types: PipelineTypes | undefined;
@@ -23,12 +34,18 @@ export class BinaryValues {
   async convert(rows: Rows): Promise<void> {
     for (const column of rows.table.columns) {
       if (!column.isBytes) continue;
-      const found = convertedIn(rows, column);
+      const found = base64In(rows, column);
       if (found.size === 0 || !await this.#getsBytes(column, rows.table)) {
         continue;
       }
-      for (const [i, json] of found) rows.cells.setJson(column, i, json);
-      rows.doubts.delete(column);
+      const isHex = hexCheck([...found.values()].flatMap(({ texts }) => texts));
+      let records = 0;
+      for (const [i, { texts, hex }] of found) {
+        if (texts.some(isHex)) records++;
+        else rows.cells.setJson(column, i, JSON.stringify(hex));
+      }
+      if (records === 0) rows.doubts.delete(column);
+      else rows.doubts.set(column, { warning: hexWarning, records });
     }
   }
 
@@ -43,12 +60,12 @@ export class BinaryValues {
   }
 }
 
-/** The JSON with hex text, for each row whose value is Base64. */
-function convertedIn(
+/** The values that can be Base64, by their rows. */
+function base64In(
   { cells, accepted }: Rows,
   column: Column,
-): Map<number, string> {
-  const found = new Map<number, string>();
+): Map<number, Base64Value> {
+  const found = new Map<number, Base64Value>();
   for (const i of accepted) {
     const first = cells.firstByte(column, i);
     if (first !== (column.isArray ? char.array : char.quote)) continue;
@@ -60,10 +77,23 @@ function convertedIn(
     if (bytes[start + 1] === backslash && bytes[start + 2] === backslash) {
       continue;
     }
-    const hex = hexOf(fieldJson(source, start, Math.abs(end)));
-    if (hex !== undefined) found.set(i, JSON.stringify(hex));
+    const value = fieldJson(source, start, Math.abs(end)), hex = hexOf(value);
+    if (hex !== undefined) {
+      found.set(i, {
+        texts: [value].flat(Infinity).filter(Boolean) as string[],
+        hex,
+      });
+    }
   }
   return found;
+}
+
+/** A function may have made hex text, which is also valid Base64. Short texts show that only together. */
+function hexCheck(texts: readonly string[]): (text: string) => boolean {
+  const areAllHex = texts.every(isLikeHex) &&
+    [...new Set(texts)].join("").length >= certainHexChars;
+  return (text) =>
+    areAllHex || text.length >= certainHexChars && isLikeHex(text);
 }
 
 /** Undefined unless all texts in the value are Base64. */

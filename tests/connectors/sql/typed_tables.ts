@@ -152,6 +152,27 @@ export async function typedSteps(
     ]);
   });
 
+  await t.step(
+    "never decodes hex text for a user's column of bytes",
+    async () => {
+      const stage = await announcing({ id: { kind: "bytes" } });
+      await using maker = await open("made", {}, stage);
+      await maker.write(['{"id":null}']);
+      await rows(`create table own (id ${(await typesOf("made"))[0]})`);
+      await using sink = await open("own", {}, stage);
+      const long = "00112233445566778899aabbccddeeff";
+      for (const ids of [[long, "aGV5"], ["c0a80001", "c0a80002"], ["dead"]]) {
+        await sink.write(ids.map((id) => JSON.stringify({ id })));
+      }
+      const kept = `'${long}', 'c0a80001', 'c0a80002'`;
+      assertEquals(
+        await rows(`select length(id) from own where id not in (${kept})`),
+        ["3", "3"],
+      );
+      assertMatch(stage.logged.join(), /looks like hex text/);
+    },
+  );
+
   await t.step("makes no typed table beside an earlier router", async () => {
     const memory = {
       load: () => Promise.resolve("3"),
