@@ -14,6 +14,7 @@ import {
   type InputFormat,
   readFormats,
 } from "../../../formats/format.ts";
+import { lineBytesMax } from "../../../formats/limits.ts";
 import type { Breach } from "../../../records/pipeline/faults.ts";
 import { textPattern } from "../../../records/pipeline/text_pattern.ts";
 import { countIn, plural, wordsBy } from "../../cursor/words.ts";
@@ -326,10 +327,15 @@ function filesWords(spans: string, bookmarks: string): string {
     .filter(([, , byte]) => byte !== "0");
   const sum = (at: number, noun: string): string =>
     plural(begun.reduce((sum, parts) => sum + Number(parts[at]), 0), noun);
+  // The position in a zip or a workbook is no number of bytes, and lies far beyond the start of a last line.
+  const hasParts = begun.some((parts) =>
+    Number(parts[2]) - Number(parts[5]) > lineBytesMax
+  );
+  const bytes = hasParts ? "" : ` (${sum(2, "byte")})`;
   const closed = countIn(spans), files = plural(begun.length, "file");
   const parts = [
     closed > 0 && plural(closed, "whole file"),
-    begun.length > 0 && `${sum(3, "line")} (${sum(2, "byte")}) of ${files}`,
+    begun.length > 0 && `${sum(3, "line")}${bytes} of ${files}`,
   ].filter(Boolean).join(", and ");
   return parts ? `after ${parts}` : "at the start of the files";
 }

@@ -15,6 +15,7 @@ Deno.test("wordsOf() says where a connector resumes", () => {
     "file:abc 1-2:0:0:0:0:0:0": "at the start of the files",
     "file:abc;1.0.a.5 1-2:0:30:3:0:0:0 3-4:0:8:1:0:0:0":
       "after 10 whole files, and 4 lines (38 bytes) of 2 files",
+    "file:abc 1-2:0:68719476741:3:0:900:0": "after 3 lines of 1 file",
     "s3:abc;1.0.2.5 1 a-1!,b-2 c-3 100 7":
       "after 3 whole objects, and 7 lines of the next",
     "s3:abc -1 ": "after 0 whole objects",
