@@ -110,6 +110,8 @@ function reasonOf(error: unknown): string {
   // Explains the most common mistake: partition and sequence are uint, but 3 is an int.
   const hint = /\buint\b.*\bint\b|\bint\b.*\buint\b/.test(summary)
     ? " (3u is a uint, 3 an int)"
+    : summary.includes("dyn<null>")
+    ? " (a field is null)"
     : "";
   return summary.replaceAll(replacedPrefix, "") + at + hint;
 }

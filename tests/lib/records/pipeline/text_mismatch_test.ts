@@ -102,6 +102,11 @@ Deno.test("any other Router takes the records for which CEL says true, and count
   }
 });
 
+Deno.test("a Router says that a condition has failed on a null", () => {
+  const router = new Router(fanOut([where("X > 10")]));
+  assertMatch(router.route(0, viewWith(null)).failure!, /a field is null/);
+});
+
 Deno.test("a strict Router does not let `not` or a later rule take what a mismatch has kept from its edge", () => {
   const big = where("X > 10");
   const edges = fanOut([big, { not: { condition: big } }]);
