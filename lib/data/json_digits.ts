@@ -53,12 +53,16 @@ class Marked extends Adopting {
 }
 
 let isWatching = true;
-/** The odd numbers that the function can round now. Undefined if no rounding is reported. */
-let roundable: Map<number, SameDouble[]> | undefined;
+/** The odd numbers of one record, which a rounding can concern. */
+export type Roundable = Map<number, SameDouble[]>;
+
+let latest: Roundable | undefined;
 
 export class JsonDigits {
   /** False until a document has had an odd number. Many functions never see one, and skip this class. */
   static isUsed = false;
+  /** The numbers of the record that the function works on now. Undefined if no rounding is reported. */
+  static roundable = (): Roundable | undefined => latest;
   readonly #groups = new Map<number | string, SameDouble>();
 
   /** `odd` are the numbers below `root` that JavaScript prints differently. */
@@ -82,27 +86,20 @@ export class JsonDigits {
 
   /** From now on, `round` concerns only the documents that are read later. */
   static beginRounding(): void {
-    if (roundable?.size !== 0) roundable = new Map();
+    if (latest?.size !== 0) latest = new Map();
   }
 
   static get canRound(): boolean {
-    return isWatching && roundable !== undefined && roundable.size > 0;
+    return JsonDigits.isUsed && isWatching && !!JsonDigits.roundable()?.size;
   }
 
   static isRoundable(value: number): boolean {
-    return JsonDigits.canRound && roundable!.has(value);
+    return JsonDigits.canRound && JsonDigits.roundable()!.has(value);
   }
 
   /** Notes that the function has rounded `value`, and that the double has stayed the same. */
   static round(value: number, rounding: Rounding): void {
-    const groups = roundable?.get(value);
-    if (!groups) return;
-    // The function most likely works on the last document, so that one goes on counting.
-    const last = groups.at(-1);
-    roundable!.set(
-      value,
-      groups.filter((group) => !group.round(rounding) || group === last),
-    );
+    JsonDigits.roundable()?.get(value)?.forEach((it) => it.round(rounding));
   }
 
   /** True if a watched number was replaced, perhaps by an equal double. */
@@ -170,7 +167,8 @@ class SameDouble {
     const { places } = this;
     for (const { holder, name } of places) holder[name] = this.#value;
     this.#text = sharedText(places);
-    const known = roundable?.get(this.#value);
+    const roundable = JsonDigits.roundable(),
+      known = roundable?.get(this.#value);
     if (known) known.push(this);
     else roundable?.set(this.#value, [this]);
     if (!this.#needsWatch) return;
@@ -194,19 +192,18 @@ class SameDouble {
       this.places.some(({ text }) => significant(text) !== decimal);
   }
 
-  /** Returns false if the rounding removes no digit, or if it may be that of another number. */
-  round(rounding: Rounding): boolean {
+  /** Ignores a rounding that removes no digit, or that may be that of another number. */
+  round(rounding: Rounding): void {
     const { scale, isDirect } = rounding, value = this.#value;
     const isMeant = ({ text }: Place): boolean =>
       this.#reads
         ? this.#reads.size > 0
         : isDirect || isShort(value) && text.length > 16;
     if (!this.places.some((it) => scaleOf(it.text) > scale && isMeant(it))) {
-      return false;
+      return;
     }
     if (!this.#rounded) this.#beginRounded();
     this.#rounded!.add(rounding);
-    return true;
   }
 
   #beginRounded(): void {

@@ -128,3 +128,17 @@ for (const settings of [{}, { network }]) {
     }
   });
 }
+
+Deno.test("a rounding for one record leaves the digits of a concurrent one", async () => {
+  await using it = hosted(
+    `export default async ({ json }) => {
+      await new Promise((resolve) => setTimeout(resolve));
+      return { json: { ...json, label: json.p.toFixed(2) } };
+    }`,
+    { network: { ...network, concurrency: 3 } },
+  );
+  assertEquals(
+    await resultsOf(it, Array(7).fill(`{"p":${noisy}}`)),
+    Array(7).fill(`{"p":${noisy},"label":"19.99"}`),
+  );
+});

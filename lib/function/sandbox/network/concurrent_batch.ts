@@ -3,6 +3,7 @@
  * answer ends before the first record that has no result. Later results are kept for the next call, so
  * their requests are not repeated.
  */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { systemClock } from "../../../base/clock.ts";
 import { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
@@ -11,6 +12,7 @@ import {
   type Exception,
   type Outcome,
 } from "../../../data/function_answer.ts";
+import { JsonDigits, type Roundable } from "../../../data/json_digits.ts";
 import {
   functionBatchBytesMax,
   functionBatchMsMax,
@@ -29,6 +31,9 @@ interface Result {
 
 /** Gives each sequence of bytes a text of its own. */
 const latin1 = new TextDecoder("latin1");
+
+/** A rounding concerns only the record for which the function makes it. */
+const roundables = new AsyncLocalStorage<Roundable>();
 
 export class ConcurrentBatches {
   readonly #transform: LoadedFunction;
@@ -52,6 +57,7 @@ export class ConcurrentBatches {
     this.#requests = requests;
     this.#concurrency = concurrency;
     this.#progress = progress;
+    JsonDigits.roundable = () => roundables.getStore();
   }
 
   async run(request: Uint8Array): Promise<Reply> {
@@ -119,7 +125,10 @@ export class ConcurrentBatches {
     const run = async (i: number): Promise<void> => {
       running++;
       const result = results[i] = this.#takeKept(batch, i) ??
-        await this.#runRecord(batch, i, context);
+        await roundables.run(
+          new Map(),
+          () => this.#runRecord(batch, i, context),
+        );
       running--;
       endMs = Math.min(endMs, systemClock.monotonicMs() + functionBatchMsMax);
       if (isResult(result)) bytes += sizeOf(result);
