@@ -58,7 +58,8 @@ export async function typedSteps(
   });
 
   await t.step("keeps the zeros of floats beside NaN", async () => {
-    await using sink = await open("floats");
+    const stage = stageOf();
+    await using sink = await open("floats", {}, stage);
     await sink.write([cells({ v: "1.50" }), cells({ v: "NaN" })]);
     await sink.write([cells({ v: "x" })]);
     assertEquals(await rows("select v from floats order by v"), [
@@ -66,6 +67,7 @@ export async function typedSteps(
       "NaN",
       "x",
     ]);
+    assertMatch(stage.logged.join(), /now all have one spelling/);
   });
 
   await t.step("keeps keys apart that differ only as texts", async () => {
