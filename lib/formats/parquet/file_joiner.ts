@@ -22,8 +22,9 @@ type Footer = Fields & {
   }[];
 };
 
-/** Its values, its unpacked and packed bytes, its position, and its statistics. */
+/** Its codec, its values, its unpacked and packed bytes, its position, and its statistics. */
 type Column = Fields & {
+  readonly 4: number;
   readonly 5: bigint;
   readonly 6: bigint;
   readonly 7: bigint;
@@ -60,7 +61,9 @@ export async function* joinedFile(
   }
   yield magic;
   for await (const file of files) {
-    group.add(file, last = footerOf(file));
+    last = footerOf(file);
+    if (group.hasOtherCodecThan(last)) yield* endGroup();
+    group.add(file, last);
     if (group.isFull) yield* endGroup();
   }
   if (group.rows > 0n) yield* endGroup();
@@ -105,6 +108,12 @@ class RowGroup {
   get isFull(): boolean {
     return this.#fileBytes >= parquetGroupBytes ||
       this.unpackedBytes >= parquetGroupUnpackedBytes;
+  }
+
+  /** The pages of a column in one row group have one codec. */
+  hasOtherCodecThan({ 4: [first] }: Footer): boolean {
+    const [own] = this.columns;
+    return !!own && !!first && own.column[4] !== first[1][0]![3][4];
   }
 
   add(file: Uint8Array, footer: Footer): void {

@@ -36,6 +36,19 @@ Deno.test("two routers share one Parquet file, and leave nothing beside it", () 
     assertEquals(namesIn(folder), ["out.parquet"]);
   }));
 
+Deno.test("a Parquet file stays readable if a later run has another compression", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/out.parquet`, codecs = ["zstd", "snappy", "gzip"];
+    const rows = codecs.map((codec) => `{"a":"${codec}"}`);
+    for (const [n, compression] of codecs.entries()) {
+      const options = optionsOf(fileSink, { path, compression });
+      await using sink = await openSink(driver, options);
+      await sink.write([rows[n]!]);
+      await sink.finish();
+    }
+    assertEquals(await rowsIn(path), rows);
+  }));
+
 Deno.test("a link to a Parquet file stays a link", () =>
   inFolder(async (folder) => {
     Deno.symlinkSync("real.parquet", `${folder}/link.parquet`);
