@@ -19,6 +19,7 @@ import {
   type NumberText,
   textIn,
 } from "./number_text.ts";
+import { otherForms } from "./postgres_types.ts";
 import { timeIn } from "./time_text.ts";
 
 const quote = 0x22;
@@ -54,7 +55,8 @@ export function fits(
         (end - start - 2 <= (type.length ?? Infinity) ||
           [...stringIn(bytes, start, end)].length <= type.length!);
     case "other":
-      return isString;
+      return isString &&
+        (otherForms.get(type.name)?.test(textIn(bytes, start, end)) ?? true);
     case "enum":
       return isString && type.labels.includes(stringIn(bytes, start, end));
     case "uuid":

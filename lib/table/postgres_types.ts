@@ -121,12 +121,29 @@ const newNames: ByType<string> = {
   map: "jsonb",
 };
 
+const address = /^"(\d+(\.\d+){3}|[\da-f]*(:[\da-f.]*){2,7})(\/\d+)?"$/;
+const range = /^"(empty|[[(][^,]*,[^,]*[\])])"$/;
+
+/** The types of the kind "other" that a new column keeps, each with the form of its values as JSON. */
+export const otherForms: ReadonlyMap<string, RegExp> = new Map([
+  [
+    "interval",
+    /^"(P(?!")(-?\d+[YMD])*(T(-?\d+(\.\d{1,6})?[HMS])+)?|-?infinity)"$/,
+  ],
+  ["inet", address],
+  ["cidr", address],
+  ["macaddr", /^"[\da-f]{2}(:[\da-f]{2}){5}"$/],
+  ...["int4", "int8", "num", "date", "ts", "tstz"]
+    .map((item) => [`${item}range`, range] as const),
+]);
+
 /** The type of a new column. A list of plain values is an array. A time keeps only microseconds. */
 export function nameOfType(type: DataType): string {
   if (type.kind === "number") return type.isInteger ? "bigint" : "numeric";
   if (type.kind === "decimal" && fitsDigits(type, numericPrecisionMax)) {
     return `numeric(${type.digits + type.scale},${type.scale})`;
   }
+  if (type.kind === "other" && otherForms.has(type.name)) return type.name;
   if (type.kind !== "list") return entryFor(newNames, type) ?? "text";
   return /^(null|mixed|json|object|map|list|bytes)$/.test(type.item.kind)
     ? "jsonb"

@@ -2,6 +2,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
 import { type DataType, decimalType } from "../../../lib/table/data_type.ts";
+import { typeNamed } from "../../../lib/table/postgres_types.ts";
 import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
@@ -69,6 +70,9 @@ testOrSkip(postgresMissing, "create in postgres", async (t) => {
           [0.5],
           "jsonb",
         ],
+        [typeNamed("interval"), "P1DT-2.5S", "interval", "3 days", "text"],
+        [typeNamed("inet"), "10.0.0.1", "inet", "10.0.x.x", "text"],
+        [typeNamed("int4range"), "[1,5)", "int4range", "1 to 4", "text"],
         [{ kind: "map", item: { kind: "int" } }, { a: 1 }, "jsonb", 5, "jsonb"],
       ];
       const part = <K extends number>(k: K) => columns.map((each) => each[k]);

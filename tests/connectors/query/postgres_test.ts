@@ -5,6 +5,7 @@ import { Code } from "../../../lib/base/errors.ts";
 import { typeAt } from "../../../lib/table/data_type.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { Pgbouncer, pgbouncerMissing } from "../servers/pgbouncer.ts";
@@ -54,7 +55,7 @@ const situations: Record<string, Situation> = {
       String
         .raw`{"long":9223372036854775807,"price":1.10,"double":0.30000000000000004,"nan":"NaN","yes":true,` +
       String
-        .raw`"bytes":"\\x00ff","json":{"a": 1.0},"text":"é\"\t","list":"{1,NULL}","span":"P1DT2S",` +
+        .raw`"bytes":"\\x00ff","json":{"a": 1.0},"text":"é\"\t","list":[1,null],"span":"P1DT2S",` +
       '"day":"2020-01-02","uuid":null,"at":"2020-01-31T23:00:00.000001Z","there":"2020-02-01",' +
       '"local":"2020-01-31T08:00:00","never":"infinity","ides":"0044-03-15T12:00:00Z BC"}',
     ]);
@@ -66,6 +67,44 @@ const situations: Record<string, Situation> = {
         { kind: "uuid" },
         { kind: "time", form: "instant", digits: 6 },
       ],
+    );
+  },
+
+  async "a new table keeps arrays, intervals and addresses"(server, place) {
+    await place.run(String.raw`create domain amount as bigint;
+      create table typed as select '{9223372036854775807,null}'::bigint[] as longs, '{1}'::amount[] as amounts,
+        array['a,"b\', 'NULL', '', '2020-01-31'] as texts, '{1.10}'::numeric(4, 2)[] as prices, '{0.1,NaN}'::float8[] as doubles,
+        array[now()] as times, '{}'::uuid[] as ids, '{{1},{2}}'::int[] as grid, '[0:0]={1}'::int[] as shifted,
+        interval '-1 year 3 days 0.5 s' as span, '::ffff:1.2.3.4/120'::inet as host, '10/8'::cidr as net,
+        '08:00:2b:01:02:03'::macaddr as mac, tstzrange(now(), null) as since`);
+    using folder = new OnceFolder();
+    const { url } = server;
+    await folder.pipeline({
+      read: { connector: { postgres: { url, query: "select * from typed" } } },
+      copy: { connector: { postgres: { url, table: "copy", create: true } } },
+    }).once();
+    const [row] = await server.sql`select
+      (select to_jsonb(typed) || '{"shifted":"[0:0]={1}"}' from typed) = (select to_jsonb(copy) from copy) as "isSame",
+      string_agg(format_type(atttypid, atttypmod), ', ' order by attnum) as types
+      from pg_attribute where attrelid = 'copy'::regclass and attnum > 0`;
+    assertEquals({ ...row }, {
+      isSame: true,
+      types:
+        "bigint[], bigint[], text[], numeric(4,2)[], double precision[], timestamp with time zone[], uuid[], " +
+        "jsonb, text, interval, inet, cidr, macaddr, tstzrange",
+    });
+  },
+
+  async "a null of JSON is reported, and the advice keeps it"(_, place) {
+    const from = "from (values ('null'::jsonb), (null), ('null')) as v (doc)";
+    await using runs = new Runs(place, { query: `select doc ${from}` });
+    await runs.run();
+    assertEquals(runs.stage.logged.length, 1);
+    const [advice] = /select \S+::text/.exec(runs.stage.logged[0]!)!;
+    await using advised = new Runs(place, { query: `${advice} ${from}` });
+    assertEquals(
+      (await advised.run()).map((row) => JSON.parse(row).doc),
+      ["null", null, "null"],
     );
   },
 

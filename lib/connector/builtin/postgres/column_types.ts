@@ -81,6 +81,7 @@ export function chosenIn(
 /** With these, the server prints values in full and as ISO 8601, whatever its own settings are. */
 export const printSettings: readonly string[] = [
   "set local datestyle = iso",
+  "set local intervalstyle = iso_8601",
   "set local timezone = 'UTC'",
   "set local extra_float_digits = 3",
   "set local bytea_output = hex",
@@ -100,6 +101,8 @@ export function conversionOf({ name, from, type }: Widening): string {
     return `(${text})::${nameOfType(type)}`;
   }
   if (type.kind !== "string") return value;
+  // A cast would add "/32" to an address.
+  if (was.kind === "other") return `nullif(concat(${value}), '')`;
   if (was.kind === "boolean") {
     const [no, yes] = booleanWords(from.spelling);
     return `case when ${value} then '${yes}' when not ${value} then '${no}' end`;

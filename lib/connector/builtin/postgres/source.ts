@@ -86,7 +86,9 @@ const replication = {
 
 export const driver: SourceDriver<SourceOptions> = {
   check: async (options, stage) => {
-    if (hasQuery(options)) return checkQuery(postgresDialect(options), options);
+    if (hasQuery(options)) {
+      return checkQuery(postgresDialect(options, stage.log), options);
+    }
     const warnings = await withDatabase(
       options,
       (sql) => checkSource(sql, options, stage),
@@ -96,7 +98,7 @@ export const driver: SourceDriver<SourceOptions> = {
   },
   open: (options, stage) =>
     hasQuery(options)
-      ? new QueryReader(postgresDialect(options), options, stage)
+      ? new QueryReader(postgresDialect(options, stage.log), options, stage)
       : new SlotReader(options, stage),
   update: publishNewTables,
   kept: awaitKept,

@@ -3,10 +3,11 @@
  * with that transaction. So it works on a standby, and through a pooler.
  */
 import postgres from "postgres";
-import { Code, ConveyorError } from "../../../../base/errors.ts";
+import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
+import type { Log } from "../../../../base/log.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type { DataType } from "../../../../table/data_type.ts";
-import { typeWithId } from "../../../../table/postgres_types.ts";
+import { typeNamed } from "../../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { subquery } from "../../../sql/lookup_query.ts";
 import type {
@@ -19,22 +20,36 @@ import type {
 import type { QueryOptions } from "../../../sql/query/options.ts";
 import { serverFault, serverOf } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import { type Column, constant, sqlNull, type Tuple } from "../pgoutput.ts";
-import { utcTimestamp, writeCell, writeRow } from "../row_json.ts";
+import { sqlNull } from "../pgoutput.ts";
+import { writeCell } from "../row_json.ts";
+import { readRow, ResultRows, typeNamesOf } from "./result_rows.ts";
 import { type ResultColumn, ResultStream } from "./result_stream.ts";
 import { watch } from "./watch.ts";
 
 type Options = ServerOptions & QueryOptions;
 
-export function postgresDialect(options: Options): Dialect {
-  return { server: serverOf(options), open: () => new Session(options) };
+export function postgresDialect(options: Options, log: Log): Dialect {
+  const warned = new Set<string>();
+  const onNull = (name: string): void => {
+    if (warned.has(name)) return;
+    warned.add(name);
+    log.warn(
+      `The column ${
+        quote(name)
+      } has a null of JSON, which a sink stores as NULL. To keep them apart, select ${
+        identifier(name)
+      }::text`,
+    );
+  };
+  const open = () => new Session(options, onNull);
+  return { server: serverOf(options), open };
 }
 
-const timestamptz = 1184;
-const timeTypes = new Map([[1082, "date"], [1114, "timestamp"], [
-  timestamptz,
-  "timestamptz",
-]]);
+const timeTypes = new Map([
+  [1082, "date"],
+  [1114, "timestamp"],
+  [1184, "timestamptz"],
+]);
 
 /** TimeZone and the order of DateStyle stay, because they decide what the user's query means. */
 const settings = {
@@ -68,15 +83,17 @@ const decoder = new TextDecoder();
 
 class Session implements QuerySession {
   readonly #options: Options;
+  readonly #onNull: (column: string) => void;
   readonly #from: string;
   readonly #stream: ResultStream;
   #columns: readonly ResultColumn[] = [];
   /** The server's process, as soon as it is known. */
   #pid = "0";
-  #shape: Shape | undefined;
+  #rows: ResultRows | undefined;
 
-  constructor(options: Options) {
+  constructor(options: Options, onNull: (column: string) => void) {
     this.#options = options;
+    this.#onNull = onNull;
     this.#from = `from ${subquery(options.query, (n) => `$${n}`)} as q`;
     this.#stream = new ResultStream(options);
     void watch(options, this.#stream, () => this.#pid);
@@ -129,31 +146,23 @@ class Session implements QuerySession {
 
   async select(clauses: string): Promise<DataType> {
     const columns = this.#columns;
-    const values = columns.map(({ name, type }) =>
-      type === timestamptz
-        ? `${this.column(name)} at time zone 'UTC'`
-        : this.column(name)
-    );
-    this.#shape ??= shapeOf(columns, this.#options);
+    if (!this.#rows) {
+      const [names] = await this.#row(typeNamesOf(columns));
+      const types = (JSON.parse(names!) as string[]).map(typeNamed);
+      this.#rows = new ResultRows(columns, types, this.#options, this.#onNull);
+    }
+    const values = this.#rows.selected((name) => this.column(name));
     await this.#orFault(
       this.#stream.send(`select ${values} ${this.#from} ${clauses}`),
     );
-    const fields = columns.map(({ name, type, modifier }) =>
-      [name, typeWithId(type, modifier)] as const
-    );
-    return { kind: "object", name: "query", fields };
+    return this.#rows.type;
   }
 
   fetch(out: RowWriter): Promise<boolean> {
-    const { all, key, cursor, tuple } = this.#shape!;
-    const { batch, cursors } = out;
-    return this.#orFault(this.#stream.read((view, at) => {
-      readRow(view, at, tuple);
-      writeRow(batch.payload, view, all, tuple);
-      if (key) writeRow(batch.key, view, key, tuple);
-      if (cursor) writeCell(cursors, cursor.type, view, tuple[cursor.index]!);
-      out.end();
-    }));
+    const rows = this.#rows!;
+    return this.#orFault(
+      this.#stream.read((view, at) => rows.write(out, view, at)),
+    );
   }
 
   async value(expression: string, clauses = ""): Promise<string | undefined> {
@@ -228,44 +237,6 @@ class Session implements QuerySession {
   #orFault<T>(work: Promise<T>): Promise<T> {
     return work.catch((error) => Promise.reject(faultOf(this.#options, error)));
   }
-}
-
-/** The columns that each part of a record gets. */
-interface Shape {
-  readonly all: readonly Column[];
-  readonly key: readonly Column[] | undefined;
-  readonly cursor: Column | undefined;
-  readonly tuple: Tuple;
-}
-
-function shapeOf(
-  columns: readonly ResultColumn[],
-  { key, cursor }: QueryOptions,
-): Shape {
-  const all = columns.map(({ name, type, modifier }, index) => ({
-    index,
-    name,
-    label: constant(`,${JSON.stringify(name)}:`),
-    type: type === timestamptz ? utcTimestamp : type,
-    modifier,
-    inIdentity: false,
-  }));
-  const named = (name?: string) => all.find((each) => each.name === name);
-  return {
-    all,
-    key: key?.map((name) => named(name)!),
-    cursor: named(cursor),
-    tuple: new Int32Array(all.length),
-  };
-}
-
-function readRow(view: DataView, start: number, tuple: Tuple): Tuple {
-  for (let n = 0, at = start + 2; n < tuple.length; n++) {
-    const size = view.getInt32(at);
-    tuple[n] = size < 0 ? sqlNull : at;
-    at += size < 0 ? 4 : 4 + size;
-  }
-  return tuple;
 }
 
 function quoted(text: string): string {
