@@ -15,7 +15,7 @@ import {
 import type { DataType } from "../../table/data_type.ts";
 import { TypeSample } from "../../table/inference.ts";
 import { writeTyped } from "../../table/typed_json.ts";
-import { folderColumnsName } from "../sink/folder_fallback.ts";
+import { folderColumnsName } from "../sink/folder_fields.ts";
 import { folderColumnsMax } from "./limits.ts";
 
 /** The name and the value of each folder, decoded. */

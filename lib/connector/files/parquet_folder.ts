@@ -5,6 +5,7 @@ import { givenEncoder } from "../../formats/parquet/file_encoder.ts";
 import type { DataType } from "../../table/data_type.ts";
 import type { StageContext } from "../contract.ts";
 import { withCellsRead } from "../schemas/cell_rows.ts";
+import { folderFieldsIn, without } from "../sink/folder_fields.ts";
 import { FileMerger } from "./file_merger.ts";
 import { partitionFault, partitionsIn } from "./folder_form.ts";
 import { FolderRewrite } from "./folder_rewrite.ts";
@@ -71,9 +72,10 @@ export class ParquetFolder implements SinkFiles {
     const { form, infers } = schema;
     const encoder = given ? givenEncoder(given) : schema.encoder(atSource);
     const partitions = partitionsIn(form, settings.partitions);
+    const own = given ? batch : this.#inOwnForm(batch);
     let accepted: Promise<void> | undefined;
     const files: BatchFiles = {
-      row: (batch, i, out) => encoder.row(batch, i, out),
+      row: (each, i, out) => encoder.row(each === batch ? own : each, i, out),
       foldersOf: (batch, i) =>
         foldersOf(partitions, batch, i, infers ? encoder.type : undefined),
       async file(rows) {
@@ -101,6 +103,22 @@ export class ParquetFolder implements SinkFiles {
 
   async close(): Promise<void> {
     await Promise.all([this.#merger?.close(), this.#upkeep.close()]);
+  }
+
+  /** The folders of a source add no column to files that must stay as they are. */
+  #inOwnForm(batch: BatchView): BatchView {
+    const { form, rewrites, type } = this.#schema;
+    const columns = "fields" in type ? type.fields.map(([name]) => name) : [];
+    if (form.isNew || rewrites || columns.length === 0) return batch;
+    const lacked = [...folderFieldsIn(batch).difference(new Set(columns))];
+    for (const field of lacked.filter((each) => !this.#warned.has(each))) {
+      this.#warned.add(field);
+      this.#stage.log.warn(
+        'Field of a folder is not stored, because the earlier files lack it. To store it, set "rewrite: true"',
+        { field },
+      );
+    }
+    return lacked.length > 0 ? without(lacked, batch) : batch;
   }
 
   /** Another router can have widened the schema after this router's last batch began. */

@@ -2,18 +2,11 @@
  * Sources of files add the columns of folders without being asked. A target that was made for the rows alone
  * can refuse these fields. So the host writes a refused record once more, without them.
  */
-import { FieldReader } from "../../../proto/field_reader.ts";
 import { Code, hasCode, messageOf } from "../../base/errors.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
-import { fieldJson } from "../../data/field.ts";
-import { JsonFlag, JsonParts, scanJson } from "../../data/json_scan.ts";
 import type { Failure, StageContext, WriteCall, Writer } from "../contract.ts";
-
-/** The metadata with the names of these fields, as a JSON array. */
-export const folderColumnsName = "folder_columns";
-
-const tags = { record: 0x12, payload: 0x22 };
+import { copyWithout, folderFieldsOf } from "./folder_fields.ts";
 
 export class FolderFallback {
   readonly #stage: StageContext;
@@ -59,13 +52,17 @@ export class FolderFallback {
       if (!hasCode(error, Code.InvalidArgument)) left.push(failure);
       else {
         for (let i = from; i < to; i++) {
-          const isTried = copyWithoutColumns(batch, i, out);
+          const names = folderFieldsOf(batch, i), message = messageOf(error);
+          // A function may have set one of the fields, so only the named ones go, if the target names any.
+          const named = names.filter((name) => message.includes(name));
+          const isTried = copyWithout(named, batch, i, out) ||
+            copyWithout(names, batch, i, out);
           (isTried ? tried : left).push({ from: i, to: i + 1, error: error! });
         }
       }
     }
     if (tried.length === 0 || call.signal.aborted) return failures;
-    const again = await writer.write(new BatchView(out.written), call)
+    const again = await this.write(writer, new BatchView(out.written), call)
       .catch((error) => {
         if (hasCode(error, Code.InvalidArgument)) return undefined;
         return [{ from: 0, to: tried.length, error }];
@@ -97,41 +94,4 @@ export class FolderFallback {
       { error: messageOf(written[0]!.error) },
     );
   }
-}
-
-/** Appends record `i` without the columns of its folders. Returns false if it has none. */
-function copyWithoutColumns(
-  batch: BatchView,
-  i: number,
-  out: ByteWriter,
-): boolean {
-  const names = batch.metadata(i)[folderColumnsName];
-  if (names === undefined) return false;
-  const { view, payloads, records } = batch, parts = new JsonParts();
-  const flags = scanJson(view, payloads.starts[i]!, payloads.ends[i]!, parts);
-  if (!(flags & JsonFlag.Object)) return false;
-  const kept = parts.nameStarts.slice(0, parts.count).flatMap((start, k) => {
-    const name = fieldJson(batch, start - 1, parts.nameEnds[k]! + 1);
-    return names.includes(JSON.stringify(name)) ? [] : [k];
-  });
-  if (kept.length === parts.count) return false;
-  const record = out.open(tags.record), reader = new FieldReader(batch.bytes);
-  reader.pos = records.starts[i]!;
-  for (reader.end = records.ends[i]!; reader.pos < reader.end;) {
-    const start = reader.pos, tag = reader.field();
-    reader.skipValue(tag);
-    if (tag !== tags.payload) {
-      out.range(view, start, reader.pos);
-      continue;
-    }
-    const payload = out.open(tags.payload);
-    out.byte(0x7b);
-    for (const k of kept) {
-      if (k !== kept[0]) out.byte(0x2c);
-      out.range(view, parts.nameStarts[k]! - 1, parts.valueEnds[k]!);
-    }
-    out.byte(0x7d).close(payload);
-  }
-  out.close(record);
-  return true;
 }

@@ -8,6 +8,7 @@ import { isTombstone } from "../../data/tombstone.ts";
 import { unknownType } from "../../table/data_type.ts";
 import type { SessionCall } from "../connection/session_writer.ts";
 import type { StageContext } from "../contract.ts";
+import { folderFieldsIn } from "../sink/folder_fields.ts";
 import { hasRouterBelow } from "../sink/router_level.ts";
 import { BinaryValues } from "./binary_values.ts";
 import { aliasesOf, canName, newColumnName } from "./column_names.ts";
@@ -91,7 +92,7 @@ export class TableKeeper<C extends StoredColumn> {
   /** The rows for the table of the last batch. Undefined if there is none, or if it must change. */
   async rowsAsBefore(batch: BatchView): Promise<Rows<C> | undefined> {
     const rows = this.#table && new Rows(batch, this.#table);
-    if (!rows || this.#newNames(rows).size > 0 || this.#widening(rows)) {
+    if (!rows || this.#newNames(rows, batch).size > 0 || this.#widening(rows)) {
       return undefined;
     }
     await this.#binaries.convert(rows);
@@ -140,7 +141,7 @@ export class TableKeeper<C extends StoredColumn> {
       } else if (names.size === 0) {
         rows = new Rows(batch, this.#table = this.#tableOf(catalog));
         refuseMisfits(rows, fixed, this.#values);
-        names = this.#newNames(rows);
+        names = this.#newNames(rows, batch);
         if (names.size === 0 && !this.#widening(rows)) {
           await this.#binaries.convert(rows);
           return rows;
@@ -197,8 +198,13 @@ export class TableKeeper<C extends StoredColumn> {
     return added;
   }
 
-  #newNames({ unknownFields, table }: Rows): NewNames {
-    const fields = this.#options.create ? unknownFields.keys() : [];
+  /** The folders of a source add columns only to a typed table. Another table keeps its form. */
+  #newNames({ unknownFields, table }: Rows, batch: BatchView): NewNames {
+    let fields = this.#options.create ? [...unknownFields.keys()] : [];
+    if (fields.length > 0 && !table.isTyped) {
+      const ofFolders = folderFieldsIn(batch);
+      fields = fields.filter((name) => !ofFolders.has(name));
+    }
     return furtherNames(fields, table, this.#store.names);
   }
 

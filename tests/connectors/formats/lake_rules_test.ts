@@ -1,6 +1,7 @@
 /** Lakes that need a decision: a table with deletes, and a sink that refuses the fields of folders. */
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { Follower } from "../../fixtures/drivers/file_follower.ts";
 import { parquetOf } from "../../fixtures/formats/parquet_bytes.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 
@@ -55,4 +56,35 @@ Deno.test("a table that refuses further fields still gets the rows of a lake", a
   assertEquals(rowsIn(folder, "select id from orders order by 1"), [[1], [1], [
     2,
   ]]);
+});
+
+Deno.test("folders add no column to an earlier table or Parquet folder, unless asked", async () => {
+  using folder = new OnceFolder();
+  const out = `${folder.path}/out`;
+  Deno.mkdirSync(`${folder.path}/in/year=2026`, { recursive: true });
+  Deno.mkdirSync(out);
+  Deno.writeFileSync(
+    `${out}/20201226T195643431Z-ab65c3ac76e7.parquet`,
+    await parquetOf([{ id: "0" }]),
+  );
+  using database = new DatabaseSync(`${folder.path}/shop.db`);
+  database.exec("create table orders (id integer)");
+  const sqlite = { path: "shop.db", table: "orders", create: true };
+  const load = async (id: number, source: object) => {
+    await folder.write("in/year=2026/a.csv", `id\n${id}\n`).pipeline({
+      read: { connector: { file: { path: "in/", ...source } } },
+      store: { connector: { sqlite } },
+      write: {
+        connector: { file: { folder: "out", format: "parquet" } },
+      },
+    }, { edges: ["read -> store", "read -> write"] }).once();
+    using files = new Follower(`${out}/*`);
+    const row = database.prepare("select * from orders order by id desc").get();
+    return [{ ...row }, (await files.read()).sort().at(-1)];
+  };
+  assertEquals(await load(1, {}), [{ id: 1 }, '{"id":"1"}']);
+  assertEquals(await load(2, { folder_columns: true }), [
+    { id: 2, year: 2026 },
+    '{"id":"2","year":2026}',
+  ]);
 });

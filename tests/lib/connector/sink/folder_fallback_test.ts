@@ -65,3 +65,21 @@ Deno.test("FolderFallback changes a whole batch only after one record has needed
   await assertRejects(() => write(first, '{"bad":1,"year":1}'));
   assertEquals(stored, ['{"n":1}', '{"n":1}', '{"n":2}']);
 });
+
+Deno.test("FolderFallback leaves out only the columns that the target names", async () => {
+  const stored: string[] = [];
+  const writer: Writer = {
+    write(batch) {
+      const text = textOf(batch.payload(0)), name = /month|day/.exec(text);
+      if (name) throw new ConveyorError(Code.InvalidArgument, `No ${name}`);
+      stored.push(text);
+      return Promise.resolve([]);
+    },
+  };
+  const batch = batchOf([{
+    payload: bytesOf('{"n":1,"year":1,"month":2,"day":3}'),
+    metadata: { folder_columns: '["year","month","day"]' },
+  }]);
+  await new FolderFallback(stageOf()).write(writer, batch, call);
+  assertEquals(stored, ['{"n":1,"year":1}']);
+});
