@@ -57,6 +57,7 @@ interface Group {
   /** By path. */
   readonly checksums: Map<string, number>;
   readonly cancelTimer: () => void;
+  onMerged?: (() => void) | undefined;
   bytes: number;
   largestBytes: number;
   footerBytes: number;
@@ -68,8 +69,6 @@ type Plan = readonly [string, ...string[]];
 const extension = ".parquet";
 
 export class FileMerger {
-  /** Is called after each merge. */
-  onMerged: (() => void) | undefined;
   readonly #store: MergeStore;
   readonly #options: MergeOptions;
   readonly #stage: StageContext;
@@ -107,7 +106,12 @@ export class FileMerger {
   }
 
   /** Notes a file that the sink has just created. `prefix` is the start of its path that describes its rows. */
-  add(path: string, file: Uint8Array, prefix: string): void {
+  add(
+    path: string,
+    file: Uint8Array,
+    prefix: string,
+    onMerged?: () => void,
+  ): void {
     if (this.#closing.signal.aborted) return;
     if (this.#collectedFiles >= mergeCollectedFilesMax) {
       this.#end(this.#open.keys().next().value!);
@@ -120,6 +124,7 @@ export class FileMerger {
     const group = this.#open.get(prefix) ?? this.#begin(prefix, schema);
     if (group.checksums.has(path)) return;
     this.#collectedFiles++;
+    group.onMerged = onMerged;
     group.checksums.set(path, crc32(file));
     group.bytes += file.length;
     group.largestBytes = Math.max(group.largestBytes, file.length);
@@ -249,7 +254,7 @@ export class FileMerger {
       }
       throw error;
     }
-    this.onMerged?.();
+    group.onMerged?.();
     await store.remove(paths);
     await store.remove([this.#planPath]);
   }

@@ -18,6 +18,8 @@ import { Upkeep } from "./upkeep.ts";
 
 export interface ParquetSettings extends FolderSettings {
   readonly merge: MergeOptions | undefined;
+  /** The merger of several folders, which its owner closes. Without it, the folder has its own. */
+  readonly merger?: FileMerger | undefined;
   /** Gives the schema for the next batch, if the user has chosen one. */
   readonly nextSchema: (() => Promise<Schema>) | undefined;
   /** Replaces the rewrite of earlier files, and runs after each write. */
@@ -57,8 +59,8 @@ export class ParquetFolder implements SinkFiles {
       this.#upkeep.signal,
     );
     this.#rewrite = new FolderRewrite(store, this.#schema, settings, stage);
-    this.#merger = merge && new FileMerger(store, merge, stage);
-    if (this.#merger) this.#merger.onMerged = () => this.#upkeep.request();
+    this.#merger = settings.merger ??
+      (merge && new FileMerger(store, merge, stage));
     this.#upkeep.request();
   }
 
@@ -83,7 +85,7 @@ export class ParquetFolder implements SinkFiles {
         return await encoder.file(rows, schema.styleOf(encoder.type));
       },
       stored: (path, bytes, prefix) => {
-        this.#merger?.add(path, bytes, prefix);
+        this.#merger?.add(path, bytes, prefix, () => this.#upkeep.request());
         schema.noteFile(encoder.type);
         this.#upkeep.request();
         this.#checkPartitions(encoder.type, prefix);
@@ -102,7 +104,8 @@ export class ParquetFolder implements SinkFiles {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#merger?.close(), this.#upkeep.close()]);
+    const own = this.#settings.merger ? undefined : this.#merger;
+    await Promise.all([own?.close(), this.#upkeep.close()]);
   }
 
   /** The folders of a source add no column to files that must stay as they are. */

@@ -35,7 +35,8 @@ export interface BinaryOptions extends
   readonly partition_by: readonly Partition[] | undefined;
 }
 
-export interface FilePlace extends Pick<ParquetSettings, "place" | "upkeep"> {
+export interface FilePlace
+  extends Pick<ParquetSettings, "place" | "upkeep" | "merger"> {
   readonly store: FolderStore;
 }
 

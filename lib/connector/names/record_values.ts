@@ -48,6 +48,11 @@ export function isRecordTime(name: string): name is Unit {
   return Object.hasOwn(units, name);
 }
 
+/** Also true for a time in the record: `date(json.at)`. */
+export function isTimePlaceholder(name: string): boolean {
+  return isRecordTime(name.replace(/\(.+\)$/, ""));
+}
+
 const hourMs = 3_600_000;
 
 function recordTime(unit: Unit): RecordValue {

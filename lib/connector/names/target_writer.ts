@@ -124,7 +124,10 @@ export function withTargets<Options>(
 /** The server works, but one target does not. Its records become dead letters, so that the others need not wait. */
 class TargetRefusal extends ConveyorError {}
 
-function targetWrite(nameOf: NameOf, writers: OpenTargets): Writer["write"] {
+export function targetWrite(
+  nameOf: NameOf,
+  writers: OpenTargets,
+): Writer["write"] {
   return async (batch, call) => {
     const failures: Failure[] = [];
     const groups = new Map<string, number[]>();

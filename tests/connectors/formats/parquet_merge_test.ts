@@ -101,8 +101,10 @@ testOrSkip(
     );
     const store = objectStore(client, options(""));
     const large = noise(1.5 * uploadPartBytesMin);
+    const listed = async () =>
+      (await Array.fromAsync(store.list(1, signal))).flat();
     const rows = async () => {
-      const files = (await Array.fromAsync(store.list(1, signal))).flat();
+      const files = await listed();
       const all = await Promise.all(
         files.map(async ({ path }) =>
           await binaryRowsOf("parquet", (await store.read(path))!)
@@ -128,7 +130,7 @@ testOrSkip(
       '{"other":1}',
     ]);
 
-    const [file] = (await Array.fromAsync(store.list(1, signal))).flat();
+    const [file] = await listed();
     async function* chunks() {
       await store.remove([file!.path]);
       yield bytesOf("new");
@@ -138,6 +140,31 @@ testOrSkip(
         FileChanged,
     );
     assertEquals((await rows()).length, 3);
+
+    // Each value of a placeholder is a table, and a time is no name of another table.
+    await store.remove((await listed()).map(({ path }) => path));
+    await night("clicks/", '{"click":1}');
+    await night("{{date}}/", '{"day":1}');
+    {
+      const prefix = "{{json.t}}-{{year(json.at)}}/";
+      const own = { ...bucket, prefix, format: "parquet", merge: {} };
+      await using sink = await openSink(s3Driver, optionsOf(s3Sink, own));
+      const [a, b] = ['"t":"a","at":"2025-01-01"', '"t":"b","at":"2025-01-01"'];
+      await sink.write([`{${a},"id":1}`, `{${b},"id":"x"}`]);
+      await sink.write([`{${a},"id":2}`, `{${b},"id":"y"}`]);
+      await sink.write(['{"t":"a","at":"2026-01-01","new":true}']);
+      await sink.finish();
+    }
+    assertEquals(await rows(), [
+      '{"click":1}',
+      '{"day":1}',
+      '{"t":"a","at":"2025-01-01","id":1,"new":null}',
+      '{"t":"a","at":"2025-01-01","id":2,"new":null}',
+      '{"t":"a","at":"2026-01-01","id":null,"new":true}',
+      '{"t":"b","at":"2025-01-01","id":"x"}',
+      '{"t":"b","at":"2025-01-01","id":"y"}',
+    ]);
+    assertEquals((await listed()).length, 5);
   },
 );
 

@@ -11,7 +11,7 @@ import {
 import { type Answer, answerError, textOf } from "../../http/http_answer.ts";
 import type { HttpRequest } from "../../http/http_client.ts";
 import { element, xmlText } from "../../login/aws_xml.ts";
-import { fixedStart, templateOf } from "../../names/template.ts";
+import { fixedStart } from "../../names/template.ts";
 import { isOutage } from "../../sink/unknown_fault.ts";
 import { type Bucket, errorName, s3Error } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
@@ -21,6 +21,7 @@ import {
   mergePartBytes,
   uploadPartBytesMax,
 } from "./limits.ts";
+import { keysOf, tableOf } from "./prefix_tables.ts";
 import { abortUploads, upload, withRight } from "./upload.ts";
 
 /** The metadata of an object: the number of its records, and their digest. */
@@ -32,9 +33,11 @@ export function rootOf({ prefix }: S3SinkOptions): string {
   return fixedStart(prefix).replace(/[^/]*$/, "");
 }
 
+/** The store lists only the objects of `table`. */
 export function objectStore(
   bucket: Bucket,
   options: S3SinkOptions,
+  table: string = tableOf(options.prefix),
 ): FolderStore {
   const root = rootOf(options);
   return {
@@ -58,7 +61,7 @@ export function objectStore(
     },
     discard: (path) => abortUploads(bucket, root + path, {}),
     remove: (paths) => removeAll(bucket, paths.map((path) => root + path)),
-    list: (levels, signal) => listed(bucket, options, levels, signal),
+    list: (levels, signal) => listed(bucket, root, table, levels, signal),
     open: (file, signal) => ({
       size: file.size,
       readAt: async (byte, length) => {
@@ -102,20 +105,20 @@ export function objectStore(
 /** Without a slash at its end, a prefix can be the start of another sink's prefix. */
 async function* listed(
   bucket: Bucket,
-  options: S3SinkOptions,
+  root: string,
+  table: string,
   levels: number,
   signal: AbortSignal,
 ): AsyncGenerator<readonly StoredFile[]> {
-  const { prefix } = options, root = rootOf(options);
-  const start = templateOf(prefix).texts.map((text) => RegExp.escape(text));
-  const name = levels > 0 || /(^|\/)$/.test(prefix)
+  const { start, pattern } = keysOf(table);
+  const name = levels > 0 || /(^|\/)$/.test(table)
     ? "[^/]+"
     : "[\\da-f]{32}(?:-[\\da-f]+)*\\.parquet";
   const layout = new RegExp(
-    `^${start.join("[^/]+?")}((?:[^/]+/){${levels}})(${name})$`,
+    `^${pattern}((?:[^/]+/){${levels}})(${name})$`,
   );
   try {
-    for await (const objects of bucket.list(fixedStart(prefix), signal)) {
+    for await (const objects of bucket.list(start, signal)) {
       yield objects.flatMap(({ key, etag, size, modifiedMs }) => {
         const [, below = "", name = ""] = layout.exec(key) ?? [];
         const path = key.slice(root.length);
@@ -128,7 +131,7 @@ async function* listed(
   } catch (error) {
     if (signal.aborted) throw error;
     // A wrong key or a missing bucket can be mended, and then the listing works.
-    const answer = await bucket.probe(fixedStart(prefix));
+    const answer = await bucket.probe(start);
     const isDenied = errorName(answer) === "AccessDenied" ||
       [405, 501].includes(answer.status) || answer.ok && !isOutage(error);
     throw isDenied

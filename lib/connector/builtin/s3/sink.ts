@@ -18,8 +18,10 @@ import type {
   StageContext,
   StageName,
   WriteCall,
+  Writer,
 } from "../../contract.ts";
 import { digest } from "../../digest.ts";
+import type { FileMerger } from "../../files/file_merger.ts";
 import { fileCompression } from "../../files/format_options.ts";
 import { pathNaming } from "../../files/path_names.ts";
 import {
@@ -30,7 +32,14 @@ import {
 } from "../../files/sink_files.ts";
 import { isTemporary } from "../../http/http_answer.ts";
 import { AwsCredentials } from "../../login/aws_credentials.ts";
-import { namesFor, type Naming } from "../../names/record_names.ts";
+import { sharingTargetsMax } from "../../names/limits.ts";
+import { OpenTargets } from "../../names/open_targets.ts";
+import {
+  type NameOf,
+  namesFor,
+  type Naming,
+} from "../../names/record_names.ts";
+import { targetWrite } from "../../names/target_writer.ts";
 import { fixedStart } from "../../names/template.ts";
 import { fileSchemas } from "../../schemas/file_schemas.ts";
 import { repeatingBeforeHalving } from "../../sink/unknown_fault.ts";
@@ -50,6 +59,7 @@ import {
   objectStore,
   rootOf,
 } from "./object_store.ts";
+import { tableNames } from "./prefix_tables.ts";
 import { upload } from "./upload.ts";
 
 interface Entry {
@@ -68,6 +78,12 @@ interface Target {
   readonly stage: StageName;
   readonly files: BatchFiles;
   readonly call: WriteCall;
+}
+
+/** One of several tables of a prefix. */
+interface Table {
+  readonly name: string;
+  readonly merger: FileMerger | undefined;
 }
 
 const prefixNaming: Naming = {
@@ -97,48 +113,94 @@ export const driver: SinkDriver<S3SinkOptions> = {
   },
   async open(options, stage) {
     const bucket = new Bucket(options, new AwsCredentials(options, stage));
-    const files = await objectFiles(bucket, options, stage).catch((error) => {
+    try {
+      const { prefix, format } = options;
+      const tables = format === "parquet" && tableNames(prefix);
+      const writer = tables
+        ? await tablesWriter(bucket, options, stage, tables)
+        : await objectWriter(bucket, options, stage);
+      return {
+        ...writer,
+        async close() {
+          await writer.close?.();
+          bucket.close();
+        },
+      };
+    } catch (error) {
       bucket.close();
       throw error;
-    });
-    const named = namesFor(options.prefix, prefixNaming);
-    return {
-      write: repeatingBeforeHalving(async (batch, call) => {
-        const made = await abortable(
-          Promise.resolve(files.forBatch(batch)),
-          call.signal,
-        );
-        const target = { bucket, options, stage, files: made, call };
-        const prefixes: string[] = [];
-        const encode: Encode = (batch, i, out) => {
-          prefixes[i] = named(batch, i) + made.foldersOf(batch, i);
-          made.row(batch, i, out);
-        };
-        return writeEncoded(
-          batch,
-          encode,
-          (rows) =>
-            storeByPrefix(target, entriesOf(batch, rows, prefixes, options)),
-        );
-      }),
-      finish: (waitMs) => files.finish?.(waitMs),
-      async close() {
-        await files.close?.();
-        bucket.close();
-      },
-    };
+    }
   },
 };
+
+/** The tables share one merger. So a start finishes the merge that a crash has cut, whatever its table. */
+async function tablesWriter(
+  bucket: Bucket,
+  options: S3SinkOptions,
+  stage: StageContext,
+  tables: NameOf,
+): Promise<Writer> {
+  const { FileMerger } = await import("../../files/file_merger.ts");
+  const merger = options.merge &&
+    new FileMerger(objectStore(bucket, options), options.merge, stage);
+  const writers = new OpenTargets(
+    (name) => objectWriter(bucket, options, stage, { name, merger }),
+    sharingTargetsMax,
+  );
+  return {
+    write: targetWrite(tables, writers),
+    async finish(waitMs) {
+      await merger?.finish(waitMs);
+      await writers.finish(waitMs);
+    },
+    close: async () =>
+      void await Promise.all([merger?.close(), writers.close()]),
+  };
+}
+
+async function objectWriter(
+  bucket: Bucket,
+  options: S3SinkOptions,
+  stage: StageContext,
+  table?: Table,
+): Promise<Writer> {
+  const files = await objectFiles(bucket, options, stage, table);
+  const named = namesFor(options.prefix, prefixNaming);
+  return {
+    write: repeatingBeforeHalving(async (batch, call) => {
+      const made = await abortable(
+        Promise.resolve(files.forBatch(batch)),
+        call.signal,
+      );
+      const target = { bucket, options, stage, files: made, call };
+      const prefixes: string[] = [];
+      const encode: Encode = (batch, i, out) => {
+        prefixes[i] = named(batch, i) + made.foldersOf(batch, i);
+        made.row(batch, i, out);
+      };
+      return writeEncoded(
+        batch,
+        encode,
+        (rows) =>
+          storeByPrefix(target, entriesOf(batch, rows, prefixes, options)),
+      );
+    }),
+    finish: (waitMs) => files.finish?.(waitMs),
+    close: () => files.close?.(),
+  };
+}
 
 async function objectFiles(
   bucket: Bucket,
   options: S3SinkOptions,
   stage: StageContext,
+  table: Table | undefined,
 ): Promise<SinkFiles> {
   if (isBinary(options.format)) {
     return await binaryFiles(options.format, options, stage, {
-      store: objectStore(bucket, options),
-      place: `${options.bucket}/${options.prefix}`,
+      store: objectStore(bucket, options, table?.name),
+      place: `${options.bucket}/${table?.name ?? options.prefix}`,
+      merger: table?.merger,
     });
   }
   const compression = fileCompression(options);
