@@ -39,8 +39,8 @@ export function formOfFiles(
   };
 }
 
-/** pyarrow reads such a name of a folder as a number. */
-const paddedNumber = /^-?0\d+$/;
+/** pyarrow reads such a name of a folder as a number, and spells it in another way: `007`, `-0`, `0x10`. */
+const paddedNumber = /^(-?0\d+|-0|0x[\da-f]{1,16})$/i;
 
 /** The form of a new folder, by its first batch. A folder is renamed if readers would not get its field back. */
 export function formOfBatch(

@@ -5,6 +5,7 @@
  */
 import { Code, hasCode, messageOf } from "../../base/errors.ts";
 import { DamagedFile } from "../../formats/format.ts";
+import { partsNote } from "../../formats/parquet/file_facts.ts";
 import { joinedFile } from "../../formats/parquet/file_joiner.ts";
 import { TooNarrow, widenedFiles } from "../../formats/parquet/file_widener.ts";
 import type { DataType } from "../../table/data_type.ts";
@@ -68,8 +69,8 @@ export class FolderRewrite {
       if (rewrites && schema.grow(file.type)) hasGrown = true;
       const lacked = schema.columnsLackedBy(file);
       if (lacked.length === 0) continue;
-      if (!file.isOwn) {
-        const reason = "another program has written it";
+      if (!file.isOwn || file.notes.has(partsNote)) {
+        const reason = "another program or sink has written it";
         this.#warn(warnings.stuck, lacked, { file: file.path, reason });
       } else {
         const { path, folders, size, modifiedMs, version } = file;

@@ -41,6 +41,8 @@ import type { Partition } from "./partitions.ts";
 export interface FolderSettings {
   /** The folder, or the bucket and the prefix. */
   readonly place: string;
+  /** True if the place is one file. A user deletes it to begin again. */
+  readonly isOneFile?: boolean;
   readonly partitions: readonly Partition[];
   readonly compression: PageCompression;
   readonly infer_types: boolean;
@@ -78,6 +80,8 @@ export class FolderSchema {
   #stored = unknownType;
   /** The type that this router has last seen in the cluster, or has saved there. */
   #shared: DataType | undefined;
+  /** The note that the cluster had at the start, if its file was deleted. */
+  #staleNote: string | undefined;
 
   constructor(
     store: FolderStore,
@@ -123,7 +127,10 @@ export class FolderSchema {
         throw error;
       }),
     ]);
-    const note: Note | undefined = text && JSON.parse(text);
+    this.#staleNote ??= this.#settings.isOneFile && !this.#form && text || "";
+    const note: Note | undefined = text && text !== this.#staleNote
+      ? JSON.parse(text)
+      : undefined;
     const isOwn = note?.table === this.#table;
     if (isOwn) this.#form ??= note.form;
     if (known?.earlier.kind === "object") {

@@ -36,7 +36,7 @@ export interface BinaryOptions extends
 }
 
 export interface FilePlace
-  extends Pick<ParquetSettings, "place" | "upkeep" | "merger"> {
+  extends Pick<ParquetSettings, "place" | "isOneFile" | "upkeep" | "merger"> {
   readonly store: FolderStore;
 }
 

@@ -5,6 +5,7 @@ import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
 import { driver } from "../../../lib/connector/builtin/file/sink_driver.ts";
 import { openTargetsMax } from "../../../lib/connector/names/limits.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import {
   openSink,
   optionsOf,
@@ -47,6 +48,19 @@ Deno.test("a Parquet file stays readable if a later run has another compression"
       await sink.finish();
     }
     assertEquals(await rowsIn(path), rows);
+  }));
+
+Deno.test("a deleted Parquet file begins again without its old columns", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/out.parquet`, cluster = new ClusterTypes();
+    const options = optionsOf(fileSink, { path });
+    for (const row of ['{"a":"x","b":1}', '{"a":1}']) {
+      await using sink = await openSink(driver, options, cluster.stage("out"));
+      await sink.write([row]);
+      await sink.finish();
+      assertEquals(await rowsIn(path), [row]);
+      Deno.removeSync(path);
+    }
   }));
 
 Deno.test("a link to a Parquet file stays a link", () =>

@@ -117,6 +117,22 @@ Deno.test("a rewrite does not bring back a file that is deleted meanwhile", () =
     assertEquals(namesIn(folder), []);
   }));
 
+Deno.test("a folder does not rewrite the file of a sink with a path", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/sums.parquet`;
+    await run({ path }, ['{"sum":1}']);
+    assertMatch(await run({ folder }, ['{"a":1}']), /cannot rewrite.*sums/s);
+    assertEquals(await rowsIn(path), ['{"sum":1}']);
+  }));
+
+Deno.test("a partition that pyarrow would read as a hex number keeps its field", () =>
+  inFolder(async (folder) => {
+    const row = '{"chain":"0x10","n":1}';
+    await run({ folder, partition_by: ["json.chain"] }, [row]);
+    assertEquals(namesIn(folder), ["by_chain=0x10"]);
+    assertEquals(await allRows(folder), [row]);
+  }));
+
 Deno.test("a damaged file stays as it is, and the others are rewritten", () =>
   inFolder(async (folder) => {
     await run({ folder }, ['{"a":1}'], ['{"a":2}']);

@@ -4,7 +4,7 @@
  * Its footer names these parts, so no row comes twice if a crash keeps them from being deleted.
  */
 import { basename } from "node:path";
-import { factsOf } from "../../../formats/parquet/file_facts.ts";
+import { factsOf, partsNote } from "../../../formats/parquet/file_facts.ts";
 import {
   groupFiles,
   joinedFile,
@@ -24,8 +24,6 @@ import { withLock } from "./file_lock.ts";
 import { joinedPartsMax } from "./limits.ts";
 import { SinkFolder } from "./sink_folder.ts";
 
-/** The note with the names of the parts that the file has got last, as JSON. */
-const partsNote = "conveyor.parts";
 /** A glob for `*.parquet` must not find the parts. */
 const extension = ".part";
 

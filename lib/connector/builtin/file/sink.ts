@@ -120,7 +120,7 @@ async function binaryWriter(
   const files = await binaryFiles(format, options, stage, {
     store,
     place,
-    ...upkeep && { upkeep },
+    ...upkeep && { upkeep, isOneFile: true },
   });
   return wholeFiles(files, store, { ...options, format });
 }
