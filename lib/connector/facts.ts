@@ -43,6 +43,8 @@ interface SourceFacts {
   readonly endless?: string | undefined;
   /** How a run without state reads only a part of its data: `has "start: end"`. `replace` is then refused. */
   readonly readsPart?: string | undefined;
+  /** True if it sends a row again when that row, or a row near it, has changed. */
+  readonly sendsRowsAgain?: boolean;
   /** True if each record has the metadata `file` and `line`. */
   readonly readsFiles?: boolean;
   /** The option that makes the source remove the files that it has read. */
@@ -82,6 +84,8 @@ interface SinkFacts {
   readonly keyScope?: string | undefined;
   /** What harm an old record can do there. The text follows the name of the stage. */
   readonly overwrites?: string | undefined;
+  /** True for a table that takes each record as a new row. */
+  readonly onlyInserts?: boolean;
   /** With `schemaFields`: the name of its default subjects, without `-key` and `-value`. */
   readonly subjectStart?: string;
   /**

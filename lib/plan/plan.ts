@@ -12,6 +12,7 @@ import { bufferFaults } from "./buffer_checks.ts";
 import { compileWithFacts } from "./compile.ts";
 import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
 import { lookupWarnings } from "./lookup_checks.ts";
+import { repeatWarnings } from "./repeat_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
 import { pipelineLevel } from "./pipeline_level.ts";
 import { type PlannedStage, type Reading, readingOf } from "./reading.ts";
@@ -101,6 +102,7 @@ export class Plan {
     return [
       ...edgeWarnings(this),
       ...lookupWarnings(this),
+      ...repeatWarnings(this),
       ...secretWarnings(this),
     ];
   }

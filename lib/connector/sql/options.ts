@@ -95,6 +95,7 @@ export function tableFacts(
   return {
     needsJson: readsJson(columns),
     keyScope: hasIdempotencyKey(columns) ? table : undefined,
+    onlyInserts: on_conflict === "error",
     overwrites: on_conflict === "update" && !version
       ? 'has on_conflict: update without "version", so a replayed record may overwrite a newer row'
       : undefined,

@@ -23,6 +23,7 @@ import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
 import {
   queryConflict,
+  queryFacts,
   queryFields,
   type QueryOptions,
   queryWords,
@@ -206,7 +207,7 @@ export const postgresSource: Spec<SourceOptions> = {
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options, stage) =>
-    hasQuery(options) ? { uses: uses(options), gives: "data" } : ({
+    hasQuery(options) ? { uses: uses(options), ...queryFacts(options) } : ({
       uses: uses(options),
       creates: `replication slot "${slotOf(options, stage)}"`,
       reads: {

@@ -16,6 +16,7 @@ import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
 import {
   queryConflict,
+  queryFacts,
   queryFields,
   queryWords,
   selectOption,
@@ -63,7 +64,7 @@ export const sqliteSource: Spec<SourceOptions> = {
   options: since(4, sourceOptions),
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  facts: (options) => ({ uses: uses(options), gives: "data" }),
+  facts: (options) => ({ uses: uses(options), ...queryFacts(options) }),
   words: queryWords,
 };
 

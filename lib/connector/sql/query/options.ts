@@ -1,6 +1,7 @@
 /** The options of a source that reads the result of a query, and the rules between them. */
 import { Faults } from "../../../records/pipeline/faults.ts";
 import { plural, wordsBy } from "../../cursor/words.ts";
+import type { Facts } from "../../facts.ts";
 import {
   duration,
   type Field,
@@ -105,6 +106,10 @@ export function queryConflict(
     : overlap && !cursor
     ? 'has "overlap", which needs "cursor"'
     : undefined;
+}
+
+export function queryFacts({ cursor, every }: GivenOptions): Facts {
+  return { gives: "data", sendsRowsAgain: (cursor ?? every) !== undefined };
 }
 
 const rowsOf = (count: string): string => plural(Number(count), "row");
