@@ -63,7 +63,12 @@ export class ReplicationSocket {
     const stream = this.#secure ?? this.#plain!;
     this.#receiver = receiver;
     if (stream.destroyed) return receiver.end();
-    stream.removeAllListeners("data").on("data", receiver.data)
+    const take = (bytes: Uint8Array<ArrayBuffer>): void => {
+      receiver.data(bytes);
+      // TLS allocates each piece. A collection would come only after tens of MiB.
+      if (bytes.length === bytes.buffer.byteLength) bytes.buffer.transfer(0);
+    };
+    stream.removeAllListeners("data").on("data", take)
       .on("error", receiver.end).on("close", () => receiver.end()).resume();
   }
 
