@@ -11,6 +11,7 @@ import type { QueryOptions } from "../../../sql/query/options.ts";
 import { Database, resultColumns } from "../database.ts";
 import { exactNumber } from "../numbers.ts";
 import {
+  cellOf,
   chain,
   jsonOf,
   numberFunction,
@@ -136,8 +137,13 @@ export class Result {
     const database = this.#database, { key, cursor } = this.#setup;
     const names = this.#columns.map(({ name }) => name);
     const copyOf = (name: string) => `c${names.indexOf(name)}`;
+    const cells = new Map(
+      this.#columns.map((
+        { name, declared },
+      ) => [name, cellOf(copyOf(name), declared)]),
+    );
     const object = (names: readonly string[]) =>
-      objectOf(names.map((name) => [name, copyOf(name)]));
+      objectOf(names.map((name) => [name, cells.get(name)!]));
     const line = [
       object(names),
       key ? object(key) : "''",

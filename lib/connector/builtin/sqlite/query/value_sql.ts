@@ -31,12 +31,26 @@ export function jsonOf(value: string): string {
     else json_quote(${value}) end`;
 }
 
+/** SQLite has no class for booleans, so a column that declares them has 1 and 0. */
+function hasBooleans(declared: string): boolean {
+  return /^bool/i.test(declared);
+}
+
+/** Like `jsonOf`, for a column with this declared type. */
+export function cellOf(value: string, declared: string): string {
+  return hasBooleans(declared)
+    ? `case ${value} when 1 then 'true' when 0 then 'false' else ${
+      jsonOf(value)
+    } end`
+    : jsonOf(value);
+}
+
 /** The text of a JSON object with these names and values. */
 export function objectOf(
-  members: readonly (readonly [name: string, value: string])[],
+  members: readonly (readonly [name: string, json: string])[],
 ): string {
-  const parts = members.map(([name, value], n) =>
-    `${quoted(`${n ? "," : "{"}${JSON.stringify(name)}:`)} || ${jsonOf(value)}`
+  const parts = members.map(([name, json], n) =>
+    `${quoted(`${n ? "," : "{"}${JSON.stringify(name)}:`)} || ${json}`
   );
   return chain([...parts, "'}'"], "||");
 }
@@ -72,8 +86,11 @@ const affinities: readonly (readonly [RegExp, string])[] = [
 
 /** The type of a column by the storage classes of its values. Without values, the declared type counts. */
 export function typeOf(declared: string, found: readonly string[]): DataType {
-  // SQLite has no class for times. The sinks find their form in the texts.
-  if (/date|time/i.test(declared) && found.includes("text")) return unknownType;
+  if (hasBooleans(declared)) return { kind: "boolean" };
+  // SQLite has no class for times. The sinks find their form in the texts, also of an expression.
+  if (/^$|date|time/i.test(declared) && found.includes("text")) {
+    return unknownType;
+  }
   const types = found.flatMap((name) => classes[name] ?? []);
   if (types.length > 0) return types.reduce((all, each) => joined(all, each));
   const name = affinities.find(([form]) => form.test(declared))?.[1];
