@@ -105,6 +105,8 @@ export const numberFormatCharsMax = 255;
 /** Rows and columns of a sheet. A sheet with more is damaged. Stored cursors count with the rows, so that number must never change. */
 export const sheetRowsMax = 2 ** 24;
 export const sheetColumnsMax = 16_384;
+/** Characters in the cells of a sheet. A sheet whose shared texts make more is unreadable. */
+export const sheetTextCharsMax = 2 ** 31;
 /** Ranges of merged cells that can be part of a header. Lower ones do not count. */
 export const sheetMergesMax = 2_000;
 

@@ -27,6 +27,8 @@ export interface SheetRow {
 export class SheetRows implements XmlHandler {
   /** The rows that are complete. The caller removes them. */
   readonly rows: SheetRow[] = [];
+  /** The characters of all cells so far. */
+  chars = 0;
   readonly #book: Book;
   readonly #inline = new RichText();
   #row: SheetRow = { number: 0, cells: [] };
@@ -128,6 +130,7 @@ export class SheetRows implements XmlHandler {
   /** A sheet shows an empty text like an empty cell, and formulas use it for "no value". */
   #add(json: string, isText: boolean): void {
     if (json === '""') return;
+    this.chars += json.length;
     if ((this.#rowChars += json.length) > lineBytesMax) {
       this.#row.fault ??= `has more than ${lineBytesMax} characters`;
     } else this.#row.cells.push({ column: this.#column, json, isText });

@@ -7,7 +7,12 @@ import { quote } from "../../base/errors.ts";
 import { textPattern } from "../../records/pipeline/text_pattern.ts";
 import type { BinaryReading } from "../binary_format.ts";
 import { DamagedFile } from "../format.ts";
-import { sheetColumnsMax, sheetMergesMax, sheetRowsMax } from "../limits.ts";
+import {
+  sheetColumnsMax,
+  sheetMergesMax,
+  sheetRowsMax,
+  sheetTextCharsMax,
+} from "../limits.ts";
 import type { Part, PartOutput } from "../row.ts";
 import { Archive } from "../zip/archive.ts";
 import { type Book, readBook, type Sheet } from "./book.ts";
@@ -32,6 +37,7 @@ export async function* readWorkbook(
   for (const sheet of chosen) {
     const offset = book.sheets.indexOf(sheet) * sheetRowsMax;
     if (skipped >= offset + sheetRowsMax) continue;
+    await requireUsualTexts(archive, book, sheet);
     out.enter({ ...part, offset: part.offset + offset, sheet: sheet.name });
     const merges: Merge[] = [], rows = new SheetRows(book);
     const from = Math.max(0, skipped - offset);
@@ -80,6 +86,27 @@ async function hasData(
     if (rows.rows.length > 0) return true;
   }
   return false;
+}
+
+/** A cell of a few bytes can stand for a long shared text, so a small file can have huge rows. */
+async function requireUsualTexts(
+  archive: Archive,
+  book: Book,
+  { name, member }: Sheet,
+): Promise<void> {
+  const longest = book.texts.reduce((a, { length }) => Math.max(a, length), 0);
+  const cellsMax = member.uncompressedSize / '<c t="s"><v>0</v></c>'.length;
+  if (longest * cellsMax <= sheetTextCharsMax) return;
+  const rows = new SheetRows(book);
+  for await (const _ of readXml(member.name, archive.chunks(member), rows)) {
+    rows.rows.length = 0;
+    if (rows.chars <= sheetTextCharsMax) continue;
+    throw new DamagedFile(
+      `the cells of sheet ${
+        quote(name)
+      } have more than ${sheetTextCharsMax} characters; if that is right, save the sheet as CSV`,
+    );
+  }
 }
 
 /** Excel does not tell the case of names apart. */

@@ -105,6 +105,13 @@ Deno.test("a workbook beyond its limits is refused", async () => {
     ],
     [
       workbookOf(
+        { a: rowsXml(["a"], ...Array(3_000).fill([cell(0, 't="s"')])) },
+        { texts: `<si><t>${"x".repeat(1e6)}</t></si>` },
+      ),
+      /^the cells of sheet "a" have more than 2147483648 characters[^{]*$/,
+    ],
+    [
+      workbookOf(
         Object.fromEntries(Array.from({ length: 4_001 }, (_, n) => [n, ""])),
       ),
       /more than 4000 sheets/,
