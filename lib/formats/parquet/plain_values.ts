@@ -42,8 +42,13 @@ export function fitsColumn(
   return isStored && type.kind === "bytes" ||
     textTakesAll && type.kind === "string" ||
     fits(type, bytes, start, end, isCell) ||
-    isCountedTime(type, bytes, start, end);
+    isCountedTime(type, bytes, start, end) ||
+    type.kind === "time" && type.form === "clock" &&
+      shortClock.test(textIn(bytes, start, end));
 }
+
+/** Such a text makes no new column a time, because it can also mean minutes and seconds. */
+const shortClock = /^"([01]\d|2[0-3]):[0-5]\d"$/;
 
 /** True for the times that sources give and ISO 8601 lacks: `infinity`, the year 0, and counts beyond 9999. */
 export function isCountedTime(

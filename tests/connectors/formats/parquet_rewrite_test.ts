@@ -6,6 +6,7 @@ import { driver } from "../../../lib/connector/builtin/file/sink.ts";
 import { SinkFolder } from "../../../lib/connector/builtin/file/sink_folder.ts";
 import { FileChanged } from "../../../lib/connector/files/folder_store.ts";
 import { rewrittenBytesMax } from "../../../lib/connector/files/limits.ts";
+import type { DataType } from "../../../lib/table/data_type.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import {
   bytesOf,
@@ -199,6 +200,24 @@ Deno.test("files keep the field of a partition in a folder that exists, and with
       row,
     ]);
     assertEquals(await allRows(folder), [row, row, row]);
+  }));
+
+Deno.test("the columns that d4ace07 has stored in the cluster take what they took before", () =>
+  inFolder(async (folder) => {
+    const earlier: DataType = {
+      kind: "object",
+      fields: [
+        ["at", { kind: "time", form: "clock", digits: 3 }],
+        ["day", { kind: "string" }],
+      ],
+    };
+    const stage = new ClusterTypes().stage("out");
+    stage.types.load = () => Promise.resolve({ earlier, atSource: earlier });
+    await using sink = await open({ folder }, stage);
+    await sink.write(['{"at":"10:30","day":"2026-01-31"}']);
+    assertEquals(await allRows(folder), [
+      '{"at":"10:30:00.000","day":"2026-01-31"}',
+    ]);
   }));
 
 Deno.test("a later partition with leading zeros causes a warning", () =>
