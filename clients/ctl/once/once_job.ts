@@ -122,7 +122,7 @@ export async function runOnce(call: Call): Promise<void> {
   });
 }
 
-/** Replays the dead letters that were loaded from `sinceMs` on. The report lists those that stay. */
+/** Replays the dead letters that were loaded from `sinceMs` on. The report lists the letters that stay. */
 async function replay(
   { flags }: Call,
   { transport, records }: LocalRouter,

@@ -173,7 +173,7 @@ export class ColumnValues {
     return isPadded ? floatSpelling(least) : undefined;
   }
 
-  /** Visits the values of accepted records, except those that any type of the column would hold. */
+  /** Visits the values of accepted records, unless any type of the column would hold them. */
   #each(visit: Visitor): void {
     const { cells, accepted } = this.#rows, column = this.#column;
     const { ranges, batch, made, deletes } = cells;

@@ -167,7 +167,7 @@ Deno.test("files beyond the limit, and files with rewrite: false, stay until rew
     ]);
   }));
 
-Deno.test("a given schema that grows reaches the earlier files, and one that shrinks causes a warning", () =>
+Deno.test("a given schema that grows reaches the earlier files, and a smaller schema causes a warning", () =>
   inFolder(async (folder) => {
     const given = (types: object) => (
       { folder, value_schema: { text: JSON.stringify(record("Row", types)) } }

@@ -36,7 +36,7 @@ export class KnownRows {
     }
   }
 
-  /** Sorts `count` rows, of which the first has the number `first`. Without `mayWait`, all are decided. */
+  /** Sorts `count` rows, numbered from `first`. Without `mayWait`, all are decided. */
   sort(
     hashes: RowHashes,
     first: number,

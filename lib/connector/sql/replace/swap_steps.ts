@@ -98,7 +98,7 @@ function parentsFirst(tables: readonly SwappedTable[]): SwappedTable[] {
   return ordered;
 }
 
-/** The key by which an old and a new row are the same. A key that others refer to comes first. */
+/** The key that matches an old row with a new one. A key that others refer to comes first. */
 function mergeKey(table: SwappedTable): readonly string[] {
   const { name, keys, references, nullSets } = table;
   const nulls = nullSets.flat();
