@@ -233,22 +233,6 @@ const situations: Record<string, Situation> = {
     await place.run("alter role reader reset all");
   },
 
-  async "a query that is held back gives way to a migration, and repeats no row"(
-    _,
-    place,
-  ) {
-    await place.run(wideRows);
-    await using runs = new Runs(place, { query: "select id, note from t" });
-    const migrate = () => place.run("alter table t add if not exists more int");
-    const { message } = await rejection(
-      runs.run(Infinity, migrate),
-      Code.Unavailable,
-    );
-    assertMatch(message, /a lock .* waited for it/);
-    const count = runs.records.length;
-    assertEquals(await runs.ids(), range(count + 1, 4_000));
-  },
-
   async "a standby waits for the primary's writers, and goes on after a conflict with recovery"(
     server,
     place,
@@ -309,8 +293,25 @@ const situations: Record<string, Situation> = {
     assertEquals({ ...row }, { style: "postgres", readOnly: "off" });
   },
 
-  // The source notices this only after half a minute.
+  // The source notices these only after a wait.
   ...Deno.args.includes("long") && {
+    async "a query that is held back gives way to a migration, and repeats no row"(
+      _,
+      place,
+    ) {
+      await place.run(wideRows);
+      await using runs = new Runs(place, { query: "select id, note from t" });
+      const migrate = () =>
+        place.run("alter table t add if not exists more int");
+      const { message } = await rejection(
+        runs.run(Infinity, migrate),
+        Code.Unavailable,
+      );
+      assertMatch(message, /a lock .* waited for it/);
+      const count = runs.records.length;
+      assertEquals(await runs.ids(), range(count + 1, 4_000));
+    },
+
     async "a silent query is awaited, and a silent connection is replaced"(
       server,
       place,

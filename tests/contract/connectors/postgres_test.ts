@@ -204,22 +204,25 @@ accept({
   missing: postgres18Missing,
   start: () => start(18),
 });
-accept({
-  connector: "postgres",
-  variant: "query",
-  missing: postgresMissing,
-  start,
-  source: {
-    exempt: queryExemptions,
-    async open({ name }, server) {
-      await server.sql.unsafe(
-        `create table ${name} (${columns}, primary key (n))`,
-      );
-      return {
-        ...placeOf(server, queryOptions(name)),
-        put: inserter(server, name),
-        lag: queryLag(() => server.count(name)),
-      };
+// This variant needs the arguments `long source`.
+if (Deno.args.includes("long")) {
+  accept({
+    connector: "postgres",
+    variant: "query",
+    missing: postgresMissing,
+    start,
+    source: {
+      exempt: queryExemptions,
+      async open({ name }, server) {
+        await server.sql.unsafe(
+          `create table ${name} (${columns}, primary key (n))`,
+        );
+        return {
+          ...placeOf(server, queryOptions(name)),
+          put: inserter(server, name),
+          lag: queryLag(() => server.count(name)),
+        };
+      },
     },
-  },
-});
+  });
+}
