@@ -107,7 +107,7 @@ export class MirrorEngine {
       await copy.loss(changes);
     if (loss) {
       this.#copies.delete(id);
-      return void await history.requireAccepted(table, loss);
+      return void await history.requireAccepted(table, changes.position, loss);
     }
     await requireOwnable(this.session, copy);
     this.#copies.set(id, { text, copy });

@@ -34,6 +34,8 @@ export class History {
   #saved = "";
   #sent = "";
   #saving: Promise<void> | undefined;
+  /** The last accepted gap, with the start of the first copy after it once that is known. */
+  #accepted: { readonly origin: string; copyStart?: string } | undefined;
 
   constructor(stage: StageContext) {
     this.#stage = stage;
@@ -78,15 +80,25 @@ export class History {
 
   beganCopy(position: string): Promise<void> {
     this.#raise("since", position);
+    if (this.#accepted) this.#accepted.copyStart ??= position;
     return this.#save();
   }
 
   /**
    * Reports the loss of rows as a gap, and throws unless an operator has accepted it, which asks for a new
    * copy of all tables. The acceptance holds for each table until a copy begins, so a later loss is a new gap.
+   * A batch can fail after the start of that copy. Its earlier records then come again, and are no new gap.
    */
-  async requireAccepted(source: TableName, what: string): Promise<void> {
-    const { gaps, pipelineId } = this.#stage;
+  async requireAccepted(
+    source: TableName,
+    position: string,
+    what: string,
+  ): Promise<void> {
+    const { gaps, pipelineId } = this.#stage, accepted = this.#accepted;
+    if (
+      accepted?.origin === this.#written.origin &&
+      position < (accepted.copyStart ?? "")
+    ) return;
     if (gaps) {
       await this.load(this.#written.origin);
       const { origin, since } = this.#written, waiting = new AbortController();
@@ -94,7 +106,7 @@ export class History {
       const passing = gaps.pass(waiting.signal).then(() => true);
       if (
         await inTime(mirrorGapWaitMs, passing).finally(() => waiting.abort())
-      ) return;
+      ) return void (this.#accepted = { origin });
     }
     throw mirrorStop(
       `The mirror stops at table ${

@@ -81,7 +81,11 @@ class Journal implements MirrorTarget {
 /** With `accepts`, an operator has asked for a new copy. */
 function trial({ accepts = false, replace_rows = false } = {}) {
   const target = new Journal();
-  const gaps = { keep: () => Promise.resolve(), pass: () => Promise.resolve() };
+  const gapIds = new Set<string>();
+  const gaps = {
+    keep: ({ id }: { id: string }) => Promise.resolve(void gapIds.add(id)),
+    pass: () => Promise.resolve(),
+  };
   const memory = {
     loads: 0,
     load: () => Promise.resolve(void memory.loads++),
@@ -94,7 +98,7 @@ function trial({ accepts = false, replace_rows = false } = {}) {
     await engine.write(batchOf(records), 1_000);
     return target.lines.splice(0);
   };
-  return { target, memory, write };
+  return { target, memory, gapIds, write };
 }
 
 Deno.test("MirrorEngine writes the rows before a notice, a new description or a new origin", async () => {
@@ -169,4 +173,17 @@ Deno.test("MirrorEngine replaces foreign rows if it may, but never the copy of a
   const notice = new Changes("full").announce();
   await assertRejects(() => careful.write(notice), Error, "It has rows");
   assertEquals(await replacing.write(notice), ["fit full", "commit first"]);
+});
+
+Deno.test("MirrorEngine finds no second gap if a batch comes again after its new copy has begun", async () => {
+  const { target, gapIds, write } = trial({ accepts: true });
+  const a = new Changes("a"), b = new Changes("b");
+  target.faults.set("b", { loss: () => "It is gone" });
+  const batch = [b.put({ id: 1 }), a.put({ id: 2 }), ...a.start()];
+  await write(...batch);
+  await write(...batch);
+  assertEquals(gapIds.size, 1);
+  for (const id of [3, 4, 5]) b.put({ id });
+  await write(b.put({ id: 6 }));
+  assertEquals(gapIds.size, 2, "a loss after the start of the copy is new");
 });
