@@ -57,6 +57,10 @@ interface Note {
   readonly type: DataType;
 }
 
+const widened = "Parquet column widened";
+const respelled =
+  `${widened} to text. Its earlier values now all have one spelling. To keep their own zeros and offsets, load a new folder with the type text in "types"`;
+
 const keepFirst: OnConflict = (first) => first;
 /** In a folder whose files stay, the quotes of JSON would change the texts of a column. */
 const textIfFlat: OnConflict = (first, wide) =>
@@ -178,7 +182,8 @@ export class FolderSchema {
     if (this.grow(type)) {
       for (const change of changedColumns(before, this.type)) {
         if (!change.from) continue;
-        this.#stage.log.warn("Parquet column widened", { ...change });
+        const mayRespell = change.to === "text" && this.rewrites;
+        this.#stage.log.warn(mayRespell ? respelled : widened, { ...change });
       }
     }
     if (isGiven) {

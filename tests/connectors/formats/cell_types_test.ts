@@ -98,3 +98,22 @@ Deno.test("a given schema reads cells, in files and in messages", async () => {
     "0102000000000000e03f0200",
   ]);
 });
+
+Deno.test("a Parquet column that becomes text warns of its spelling, and the advised type keeps it", async () => {
+  const load = async (read: object): Promise<[string, string[]]> => {
+    using folder = new OnceFolder().pipeline({
+      read: file({ path: "in.csv", ...read }),
+      store: file({ path: "out.parquet" }),
+    });
+    await folder.write("in.csv", "code\n1.50\n").once("");
+    const { stderr } = await folder.write("in.csv", "code\nx\n")
+      .run("once p.yaml");
+    const bytes = Deno.readFileSync(`${folder.path}/out.parquet`);
+    return [stderr, (await binaryRowsOf("parquet", bytes)).flat()];
+  };
+  assertMatch((await load({}))[0], /one spelling.*type text in "types"/);
+  assertEquals((await load({ types: { code: "text" } }))[1], [
+    '{"code":"1.50"}',
+    '{"code":"x"}',
+  ]);
+});
