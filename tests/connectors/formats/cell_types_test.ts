@@ -100,7 +100,7 @@ Deno.test("a given schema reads cells, in files and in messages", async () => {
 });
 
 Deno.test("a Parquet column that becomes text warns of its spelling, and the advised type keeps it", async () => {
-  const load = async (read: object): Promise<[string, string[]]> => {
+  const load = async (read: object): Promise<[string, unknown[]]> => {
     using folder = new OnceFolder().pipeline({
       read: file({ path: "in.csv", ...read }),
       store: file({ path: "out.parquet" }),
