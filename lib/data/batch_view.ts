@@ -66,6 +66,12 @@ export class BatchView {
     );
   }
 
+  /** The records from `from` to before `to`, without a copy. There must be at least one. */
+  slice(from: number, to: number): BatchView {
+    const { ends } = this.records, last = Math.min(to, this.count) - 1;
+    return new BatchView(this.bytes.subarray(ends[from - 1] ?? 0, ends[last]));
+  }
+
   /** The payload of record `i`. Like all bytes of a record, it is not copied. */
   payload(i: number): Uint8Array {
     return this.bytes.subarray(this.payloads.starts[i], this.payloads.ends[i]);

@@ -82,6 +82,13 @@ testOrSkip(postgresMissing, "large batches for postgres", async (t) => {
     assertEquals(await commands("partly"), [`inse|${many.length}`, "mine|1"]);
   });
 
+  await t.step("names the record of a late slice that is no row", async () => {
+    await using sink = await prepare("late");
+    const outcomes = await sink.write([...many, "no JSON", ...many]);
+    assertEquals(outcomes.findIndex((each) => each !== "ok"), many.length);
+    assertEquals(await commands("late"), [`copy|${2 * many.length}`]);
+  });
+
   await t.step("obeys a rule that is new", async () => {
     await using sink = await prepare("ruled");
     await sql`create rule small as on insert to ruled where new.n > 2 do instead nothing`;

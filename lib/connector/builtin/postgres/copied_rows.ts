@@ -1,6 +1,7 @@
-/** Writes new rows with COPY. It costs the server less than INSERT, and the server works while the rows are encoded. */
+/** Writes new rows with COPY. It costs the server less than INSERT, and the server works while the rows are read. */
 import { finished } from "node:stream/promises";
 import { Code, ConveyorError } from "../../../base/errors.ts";
+import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter, copyRange } from "../../../data/byte_writer.ts";
 import { fieldJson } from "../../../data/field.ts";
 import { JsonFlag } from "../../../data/json_scan.ts";
@@ -11,6 +12,7 @@ import type { Sql } from "./database.ts";
 import {
   postgresCopyPieceBytes,
   postgresCopyRowsMin,
+  postgresCopySliceRows as sliceRows,
   postgresSinkCopyBytesMin,
   postgresSinkCopyRowsMin,
 } from "./limits.ts";
@@ -18,26 +20,101 @@ import type { Column, Rows } from "./table.ts";
 
 const tab = 9, lineFeed = 10;
 
-/** True if the rows are many, and one COPY stores them as a plain INSERT does. */
-export function canCopy({ accepted, cells, table }: Rows): boolean {
-  const isLarge = accepted.length >= postgresSinkCopyRowsMin ||
-    accepted.length >= postgresCopyRowsMin &&
-      cells.batch.bytes.length >= postgresSinkCopyBytesMin;
-  return isLarge &&
-    cells.given(table.columns, accepted)
-      .every(({ takesCopy, input }) => takesCopy && input !== "member") &&
-    cells.runs(accepted, false).length === 1;
+/** True if a batch is worth the further round trips of COPY. */
+export function isLarge({ count, bytes }: BatchView): boolean {
+  return count >= postgresSinkCopyRowsMin ||
+    count >= postgresCopyRowsMin && bytes.length >= postgresSinkCopyBytesMin;
 }
 
-/** Resolves with the number of rows that were sent. */
-export async function copyRows(
-  sql: Pick<Sql, "unsafe">,
+/** The rows of a part of a batch. Undefined if the table must change for them. */
+type RowsOf = (slice: BatchView) => Promise<Rows | undefined>;
+
+/** One COPY of a batch. The server stores a slice while the sink reads the next one. */
+export class BatchCopy {
+  /** The rows of each slice that has been read. */
+  readonly slices: Rows[];
+  readonly #batch: BatchView;
+  readonly #rowsOf: RowsOf;
+  readonly #columns: readonly Column[];
+
+  private constructor(
+    batch: BatchView,
+    rowsOf: RowsOf,
+    first: Rows,
+    columns: readonly Column[],
+  ) {
+    this.slices = [first];
+    this.#batch = batch;
+    this.#rowsOf = rowsOf;
+    this.#columns = columns;
+  }
+
+  /** Undefined if the first slice shows that COPY cannot store the batch. */
+  static async of(
+    batch: BatchView,
+    rowsOf: RowsOf,
+  ): Promise<BatchCopy | undefined> {
+    const first = await rowsOf(batch.slice(0, sliceRows));
+    const columns = first && copiedColumns(first);
+    return columns && new BatchCopy(batch, rowsOf, first, columns);
+  }
+
+  /** The indexes of the records that are rows. */
+  get accepted(): number[] {
+    const indexes: number[] = [];
+    for (const [n, { accepted }] of this.slices.entries()) {
+      for (const i of accepted) indexes.push(n * sliceRows + i);
+    }
+    return indexes;
+  }
+
+  get refusals(): (readonly [number, Error])[] {
+    return this.slices.flatMap(({ refusals }, n) =>
+      Array.from(refusals, ([i, why]) => [n * sliceRows + i, why] as const)
+    );
+  }
+
+  /** Throws if a later slice needs other columns. */
+  run(sql: Pick<Sql, "unsafe">): Promise<void> {
+    const { name } = this.slices[0]!.table;
+    const text = `copy ${name} (${namesOf(this.#columns)}) from stdin`;
+    return copyIn(sql, text, this.#pieces());
+  }
+
+  async *#pieces(): AsyncGenerator<Uint8Array> {
+    const batch = this.#batch, columns = this.#columns;
+    const out = new ByteWriter(new Uint8Array(2 * postgresCopyPieceBytes));
+    yield* piecesOf(out, this.slices[0]!, columns);
+    for (let from = sliceRows; from < batch.count; from += sliceRows) {
+      const rows = await this.#rowsOf(batch.slice(from, from + sliceRows));
+      const own = rows && copiedColumns(rows);
+      if (
+        !rows || own?.length !== columns.length ||
+        own.some((each, n) => each !== columns[n])
+      ) {
+        throw new ConveyorError(Code.Aborted, "The rows need other columns");
+      }
+      this.slices.push(rows);
+      yield* piecesOf(out, rows, columns);
+    }
+  }
+}
+
+/**
+ * The columns of a COPY that stores the rows as a plain INSERT does, if there is one. A column without a default
+ * is among them in any case, so that slices with other fields can share the COPY.
+ */
+function copiedColumns(
   { accepted, cells, table }: Rows,
-): Promise<number> {
-  const given = cells.given(table.columns, accepted);
-  const text = `copy ${table.name} (${namesOf(given)}) from stdin`;
-  await copyIn(sql, text, piecesOf(cells, given, accepted));
-  return accepted.length;
+): readonly Column[] | undefined {
+  const given = new Set(cells.given(table.columns, accepted));
+  const takesCopy = (it: Column) => it.takesCopy && it.input !== "member";
+  if (
+    !given.values().every(takesCopy) || cells.runs(accepted, false).length !== 1
+  ) return undefined;
+  return table.columns.filter((it) =>
+    given.has(it) || !it.hasDefault && it.mayCopy && takesCopy(it)
+  );
 }
 
 /** Runs a COPY FROM STDIN. A piece need only be valid until the next is taken. */
@@ -61,11 +138,10 @@ export async function copyIn(
 }
 
 function* piecesOf(
-  cells: Cells,
+  out: ByteWriter,
+  { cells, accepted: indexes }: Rows,
   columns: readonly Column[],
-  indexes: readonly number[],
 ): Generator<Uint8Array> {
-  const out = new ByteWriter(new Uint8Array(2 * postgresCopyPieceBytes));
   for (let k = 0; k < indexes.length; out.length = 0) {
     while (k < indexes.length && out.length < postgresCopyPieceBytes) {
       writeLine(out, cells, columns, indexes[k++]!);

@@ -4,6 +4,8 @@
 export const postgresCopyRowsMin = 200;
 /** The data of COPY is sent in pieces of this size, so the server works while the next is encoded. */
 export const postgresCopyPieceBytes = 64 * 1024;
+/** Records that a sink reads at a time for COPY. The server stores them while the sink reads the next ones. */
+export const postgresCopySliceRows = 1_000;
 /** Batches that are inserted after a COPY has failed, as for an existing row. Then COPY is tried again. */
 export const postgresCopyPauseBatches = 32;
 /** Time for PostgreSQL to accept a connection. Then it counts as unavailable. */

@@ -15,7 +15,7 @@ import type { SinkDriver, StageContext } from "../../contract.ts";
 import { FieldWarnings } from "../../sql/field_warnings.ts";
 import { keyWarnings } from "../../sql/table.ts";
 import { TableChanged, TableKeeper } from "../../sql/table_keeper.ts";
-import { canCopy, copyRows } from "./copied_rows.ts";
+import { BatchCopy, isLarge } from "./copied_rows.ts";
 import { requireCreate, tableStore } from "./created_table.ts";
 import {
   connect,
@@ -88,12 +88,6 @@ const openingSql = `
     case current_setting('synchronous_commit')
       when 'off' then set_config('synchronous_commit', 'on', true) end`;
 
-/** Faster ways to write a batch, which fail if a row has a conflict or a fault. */
-interface Shortcuts {
-  readonly allRowsAreNew?: boolean;
-  readonly copies?: boolean;
-}
-
 /** The memory for the parameters of each connection, which can serve many tables. */
 const parameterBytes = new WeakMap<Sql, ByteWriter>();
 
@@ -128,6 +122,7 @@ export class TableSession implements Session {
     this.#oneRowEach = false;
     this.#searchEndMs = systemClock.monotonicMs() + call.timeoutMs / 2;
     try {
+      if (await this.#copy(batch, call)) return;
       let rows = await this.#keeper.rowsAsBefore(batch);
       if (!rows || !await this.#writeAsBefore(rows, call)) {
         rows = await this.#keeper.write(
@@ -146,29 +141,58 @@ export class TableSession implements Session {
     return disconnect(this.#sql);
   }
 
-  /**
-   * Guesses that the table is unchanged, and returns false if nothing was written. ON CONFLICT DO
-   * NOTHING is a third of the server's work, so the clause is omitted while no row needs it.
-   */
-  async #writeAsBefore(rows: Rows, call: SessionCall): Promise<boolean> {
-    const { accepted, table: { onConflict } } = rows;
-    const allRowsAreNew = onConflict === "nothing" &&
-      this.#newRows >= this.#newRowsMin &&
-      accepted.length >= postgresPlainInsertRowsMin;
-    const copies = (allRowsAreNew || onConflict === "error") &&
-      this.#copyPause-- <= 0 && canCopy(rows);
+  /** ON CONFLICT DO NOTHING is a third of the server's work, so the clause is omitted while no row needs it. */
+  get #expectsNewRows(): boolean {
+    return this.#options.on_conflict === "nothing" &&
+      this.#newRows >= this.#newRowsMin;
+  }
+
+  /** Guesses that COPY can store a large batch, and returns false if nothing was written. */
+  async #copy(batch: BatchView, call: SessionCall): Promise<boolean> {
+    const allRowsAreNew = this.#expectsNewRows;
+    const mayCopy = (allRowsAreNew || this.#options.on_conflict === "error") &&
+      this.#copyPause-- <= 0 && isLarge(batch);
+    const copy = mayCopy &&
+      await BatchCopy.of(batch, (slice) => this.#keeper.rowsAsBefore(slice));
+    if (!copy) return false;
     try {
-      await this.#commit(rows, accepted, call, { allRowsAreNew, copies });
+      // The server reads the texts of COPY by the types that the columns have, so it needs no lock first.
+      await this.#transaction(copy.slices[0]!, call, () => [], copy);
     } catch (error) {
-      if (error instanceof TableChanged) return false;
-      if (serverFault(this.#options, error).code === Code.Unavailable) {
-        throw error;
+      if (this.#blamesGuess(error, allRowsAreNew)) {
+        this.#copyPause = postgresCopyPauseBatches;
       }
-      if (allRowsAreNew) this.#newRowsMin *= 2;
-      if (copies) this.#copyPause = postgresCopyPauseBatches;
+      return false;
+    }
+    const { accepted } = copy;
+    call.written(accepted);
+    this.#newRows += accepted.length;
+    for (const [i, refusal] of copy.refusals) call.refuse(i, refusal);
+    for (const rows of copy.slices) this.#warnings.add(rows);
+    return true;
+  }
+
+  /** Guesses that the table is unchanged, and returns false if nothing was written. */
+  async #writeAsBefore(rows: Rows, call: SessionCall): Promise<boolean> {
+    const allRowsAreNew = this.#expectsNewRows &&
+      rows.accepted.length >= postgresPlainInsertRowsMin;
+    try {
+      await this.#insert(rows, rows.accepted, call, allRowsAreNew);
+    } catch (error) {
+      this.#blamesGuess(error, allRowsAreNew);
       return false;
     }
     for (const [i, refusal] of rows.refusals) call.refuse(i, refusal);
+    return true;
+  }
+
+  /** Learns from a guess that has failed. Returns false if the table has changed, and throws if the server is away. */
+  #blamesGuess(error: unknown, allRowsAreNew: boolean): boolean {
+    if (error instanceof TableChanged) return false;
+    if (serverFault(this.#options, error).code === Code.Unavailable) {
+      throw error;
+    }
+    if (allRowsAreNew) this.#newRowsMin *= 2;
     return true;
   }
 
@@ -178,7 +202,7 @@ export class TableSession implements Session {
     call: SessionCall,
   ): Promise<void> {
     try {
-      await this.#commit(rows, indexes, call);
+      await this.#insert(rows, indexes, call);
     } catch (error) {
       if (error instanceof TableChanged) throw error;
       if (isRepeatedKey(error) && !this.#oneRowEach) {
@@ -205,46 +229,58 @@ export class TableSession implements Session {
     }
   }
 
-  /**
-   * COMMIT has its own round trip, so a write that has timed out cannot commit after its retry. Throws
-   * `TableChanged` if the rows were made for another version of the table.
-   */
-  async #commit(
+  async #insert(
     rows: Rows,
     indexes: readonly number[],
-    { timeoutMs, written }: SessionCall,
-    { allRowsAreNew, copies }: Shortcuts = {},
+    call: SessionCall,
+    allRowsAreNew = false,
   ): Promise<void> {
     const { table } = rows;
     const onConflict = allRowsAreNew ? "error" : table.onConflict;
+    const inserts = () =>
+      this.#queries(rows, indexes, (each) => insertOf(each, table, onConflict));
+    const added = await this.#transaction(rows, call, inserts).catch((error) =>
+      Promise.reject(
+        error instanceof TableChanged ? new TableChanged(indexes[0]) : error,
+      )
+    );
+    call.written(indexes);
+    this.#newRows = added === indexes.length ? this.#newRows + added : 0;
+  }
+
+  /**
+   * Resolves with the number of inserted rows. COMMIT has its own round trip, so a write that has timed out
+   * cannot commit after its retry. Throws `TableChanged` if the rows were made for another version of the table.
+   */
+  async #transaction(
+    { table }: Rows,
+    { timeoutMs }: SessionCall,
+    inserts: () => ReturnType<Sql["unsafe"]>[],
+    copy?: BatchCopy,
+  ): Promise<number> {
     // A client that is not reserved could reconnect, and then commit nothing without an error.
     using sql = await this.#sql.reserve();
-    let added = 0;
+    let added: number;
     try {
-      const textOf = (each: readonly Parameter[]) =>
-        insertOf(each, table, onConflict);
       // After an INSERT the transaction has the table's lock, so no change can follow the version.
-      // COPY needs no such order, because the server reads its texts by the types that the columns have.
       const [, , ...results] = await sql.batch([
         sql`begin`,
         sql.unsafe(openingSql, [textParameter(sql, `${timeoutMs}`)]),
-        ...copies ? [] : this.#queries(rows, indexes, textOf),
+        ...inserts(),
         this.#version(sql),
       ]);
       if (results.pop()![0]!.version !== table.version) {
-        throw new TableChanged(indexes[0]);
+        throw new TableChanged();
       }
-      added = copies
-        ? await copyRows(sql, rows)
-        : results.reduce((sum, { count }) => sum + count, 0);
+      added = results.reduce((sum, { count }) => sum + count, 0);
+      await copy?.run(sql);
     } catch (error) {
       // If the connection is closed, the first error has the reason.
       await sql`rollback`.catch(() => {});
       throw error;
     }
     await sql`commit`;
-    written(indexes);
-    this.#newRows = added === indexes.length ? this.#newRows + added : 0;
+    return added;
   }
 
   #version(sql: Pick<Sql, "unsafe" | "typed">): ReturnType<Sql["unsafe"]> {
