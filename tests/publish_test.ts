@@ -109,6 +109,8 @@ Deno.test("publish: users get the dependencies of package.json, and a connector'
     ...exported,
     "lib/connector/host/thread_parent.ts",
     "lib/connector/host/worker.ts",
+    // The name of a file chooses this format, so no option could ask for its small libraries.
+    "lib/formats/zip/format.ts",
   ]);
   const imported = [...always.values()]
     .flatMap(({ dependencies = [] }) => dependencies)
