@@ -268,7 +268,7 @@ testOrSkip(
     });
 
     await t.step(
-      "a user who is not the owner is told each right that it lacks",
+      "the check names each right that a user without ownership lacks",
       async () => {
         await db.run(
           `create schema s; create table s.d (${db.idColumn}, u uuid not null default gen_random_uuid(), n int);
