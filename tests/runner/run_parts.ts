@@ -37,8 +37,8 @@ export async function runAll(
   for (const [file, seconds] of slowestIn(output).slice(0, 15)) {
     console.log(`${seconds.toFixed().padStart(5)} s ${file}`);
   }
-  for (const { name } of outcomes.filter(({ code }) => code !== 0)) {
-    console.log(`Failed: ${name}`);
+  for (const { name, output } of outcomes.filter(({ code }) => code !== 0)) {
+    console.log([`Failed: ${name}`, ...errorsIn(output)].join("\n"));
   }
 
   let passed = 0, failed = 0;
@@ -72,6 +72,13 @@ async function run({ name, args, env = {} }: Run): Promise<Outcome> {
     code,
     output: stripVTControlCharacters(new TextDecoder().decode(stdout)),
   };
+}
+
+/** The first lines of a run's errors. They are printed again, because a log of CI may keep only its end. */
+function errorsIn(output: string): string[] {
+  const [, errors = ""] = output.split(/^ ERRORS $/m);
+  return errors.split("\n").filter((line) => line !== "").slice(0, 12)
+    .map((line) => `  ${line.slice(0, 200)}`);
 }
 
 /** Adds up the seconds that `deno test` has printed for the tests of each file. */

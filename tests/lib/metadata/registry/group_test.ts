@@ -5,6 +5,7 @@ import {
 } from "../../../../lib/metadata/registry/group.ts";
 import type { GroupMember } from "../../../../proto/messages/state.ts";
 import { seededRandom } from "../../../../lib/base/random.ts";
+import { testSeed as seed } from "../../../fixtures/test_seed.ts";
 
 function member(
   serviceId: string,
@@ -77,7 +78,6 @@ Deno.test("assignPartitions() drops partitions above the number of partitions", 
 });
 
 Deno.test("assignPartitions() assigns every partition evenly with the fewest moves, for random members", () => {
-  const seed = Math.floor(performance.timeOrigin) >>> 0;
   const random = seededRandom(seed);
   const below = (n: number) => Math.floor(random() * n);
   let members: GroupMember[] = [];

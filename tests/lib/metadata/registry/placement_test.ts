@@ -10,6 +10,7 @@ import {
 } from "../../../../lib/metadata/registry/placement.ts";
 import { hashText } from "../../../../lib/metadata/registry/rendezvous.ts";
 import type { PipelineAssignment } from "../../../../proto/messages/sidecar.ts";
+import { testSeed as seed } from "../../../fixtures/test_seed.ts";
 
 /** source -> enrich -> (archive, alert) */
 const pipeline: PlaceablePipeline = {
@@ -160,7 +161,6 @@ const shapes: readonly (readonly PlaceableStage[])[] = [
 ];
 
 Deno.test("Placement from changed sidecars only has the same result as a new placement", () => {
-  const seed = Math.floor(Math.random() * 2 ** 32);
   const random = seededRandom(seed);
   const below = (count: number) => Math.floor(random() * count);
   const pipelines = shapes.flatMap((stages, shape) =>

@@ -3,6 +3,7 @@ import { seededRandom } from "../../../../lib/base/random.ts";
 import { groupPartitions } from "../../../../lib/metadata/limits.ts";
 import { LeaseKind } from "../../../../proto/messages/state.ts";
 import { Machine, serviceNamed } from "../../../fixtures/state/machine.ts";
+import { testSeed as seed } from "../../../fixtures/test_seed.ts";
 
 const all = Array.from({ length: groupPartitions }, (_, at) => at);
 
@@ -64,7 +65,6 @@ Deno.test("a group without hand-over moves partitions at once", () => {
 });
 
 Deno.test("a group with hand-over never assigns a partition twice, and finally assigns each once", () => {
-  const seed = Math.floor(performance.timeOrigin) >>> 0;
   const random = seededRandom(seed);
   const machine = new Machine();
   const ids = ["a", "b", "c", "d", "e"];

@@ -8,6 +8,7 @@ import {
 import { codecOf } from "../../../../proto/codec.ts";
 import type { SnapshotEntry } from "../../../../proto/messages/state.ts";
 import { schema } from "../../../../proto/schema.ts";
+import { testSeed as seed } from "../../../fixtures/test_seed.ts";
 
 const codec = codecOf<SnapshotEntry>(
   schema.lookupType("conveyor.state.SnapshotEntry"),
@@ -48,7 +49,6 @@ Deno.test("OffsetTables.withPrefix() returns the keys with this prefix", () => {
 });
 
 Deno.test("offsetEntries() are valid for the codec and for load()", () => {
-  const seed = Math.floor(performance.timeOrigin) >>> 0;
   const random = seededRandom(seed);
   const tables = new OffsetTables();
   for (let i = 0; i < 3 * snapshotPartitions + 5; i++) {

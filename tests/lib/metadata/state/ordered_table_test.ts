@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { seededRandom } from "../../../../lib/base/random.ts";
 import { OrderedTable } from "../../../../lib/metadata/state/ordered_table.ts";
+import { testSeed as seed } from "../../../fixtures/test_seed.ts";
 
 Deno.test("OrderedTable keeps UTF-16 order, and the last value of each key", () => {
   const table = new OrderedTable<number>();
@@ -22,7 +23,6 @@ Deno.test("OrderedTable keeps UTF-16 order, and the last value of each key", () 
 });
 
 Deno.test("OrderedTable.fork() and its original do not change each other", () => {
-  const seed = Math.floor(performance.timeOrigin) >>> 0;
   const random = seededRandom(seed);
   const table = new OrderedTable<number>();
   const model = new Map<string, number>();

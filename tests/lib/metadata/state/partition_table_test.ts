@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../../../../lib/base/random.ts";
 import { PartitionTable } from "../../../../lib/metadata/state/partition_table.ts";
+import { testSeed as seed } from "../../../fixtures/test_seed.ts";
 
 function contents(table: PartitionTable): [number, number, number][] {
   const words = new Uint32Array(2);
@@ -31,7 +32,6 @@ Deno.test("PartitionTable returns all values in order of their partitions", () =
 
 for (const range of [300, 5_000, 2 ** 32]) {
   Deno.test(`PartitionTable behaves like a map over ${range} partitions, and its forks do not change`, () => {
-    const seed = Math.floor(performance.timeOrigin) >>> 0;
     const random = seededRandom(seed);
     const model = new Map<number, number>();
     let table = new PartitionTable(2, 0);

@@ -13,6 +13,7 @@ import type { StateEvent } from "../../../../lib/metadata/state/types.ts";
 import { bytesOf } from "../../../fixtures/state/machine.ts";
 import { randomCommand } from "../../../fixtures/state/random_commands.ts";
 import { restore } from "../../../fixtures/state/restore.ts";
+import { testSeed } from "../../../fixtures/test_seed.ts";
 
 const commands = 3_000;
 
@@ -52,7 +53,7 @@ Deno.test("State is the same on replicas that were restored from a snapshot mean
   // Some kinds of events are rare, so there are more rounds until all have occurred.
   for (let round = 0; round < 3 || missing().length > 0; round++) {
     assert(round < 20, `no ${missing()} in ${round} rounds`);
-    const seed = (performance.timeOrigin * 3 + round) >>> 0;
+    const seed = testSeed + round;
     try {
       runReplicas(seed, seen);
     } catch (error) {

@@ -5,6 +5,7 @@ import { sendParts } from "../../../../lib/router/handlers/restore_parts.ts";
 import { restorePartsInFlightMax } from "../../../../lib/router/limits.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { inPieces } from "../../../fixtures/store/backups.ts";
+import { testSeed as seed } from "../../../fixtures/test_seed.ts";
 
 /** Parts of one byte each, which is their number. */
 function numbered(count: number): AsyncIterable<Uint8Array> {
@@ -54,7 +55,6 @@ Deno.test("sendParts() sends several parts at once, up to the maximum", async ()
 });
 
 Deno.test("sendParts() delivers all parts in order, also if some overtake others", async () => {
-  const seed = Math.floor(Math.random() * 2 ** 32);
   const random = seededRandom(seed);
   for (let round = 0; round < 20; round++) {
     const taker = new Taker(() => random() < 0.2 ? 4 : 1);
