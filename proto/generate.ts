@@ -29,6 +29,7 @@ const addedInputs: ReadonlySet<string> = new Set([
   ".conveyor.router.FunctionConfig.concurrency",
   ".conveyor.router.FunctionConfig.rate",
   ".conveyor.router.FunctionConfig.secrets",
+  ".conveyor.router.Stage.routers",
 ]);
 
 /** The modules of proto/messages by name, one for each `.proto` of `root`. */

@@ -16,6 +16,8 @@ import type { PlannedStage } from "./reading.ts";
 const laterStagesLevel = 3;
 /** The level from which routers know the defaults of references, and references in numbers. */
 const laterReferencesLevel = 3;
+/** The level from which routers know the `routers` of a stage, and run stages for each other. */
+export const placementLevel = 4;
 
 export function pipelineLevel({ running }: Plan): number {
   return highest(running.stages.map(stageLevel));
@@ -27,6 +29,7 @@ function stageLevel({ config: stage, spec }: PlannedStage): number {
     Object.keys(secrets).length > 0;
   return Math.max(
     isLater ? laterStagesLevel : isHosted(stage) ? hostedLevel : 0,
+    stage.routers?.length ? placementLevel : 0,
     valueLevel(optionsIn(stage), spec?.options.type),
   );
 }

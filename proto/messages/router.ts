@@ -178,6 +178,11 @@ export interface Stage {
    */
   ownKeys?: boolean | undefined;
   /**
+   * Node ids of the routers that run its connector or function. Empty: all
+   * routers, or for a stage with local files the routers that have them.
+   */
+  routers?: number[] | undefined;
+  /**
    * A connector that the router hosts. It is a source if no edge leads to it.
    * Otherwise it is a lookup if the stage has `lookup`, and else a sink.
    */
@@ -640,6 +645,26 @@ export interface PipelineStatus {
   lagWarnings: string[];
   /** Number of dead letters that the answering router stores, by stage id. */
   deadLetters: { [key: string]: bigint };
+  /**
+   * The live routers that do not run one of its stages. All routers have the
+   * same.
+   */
+  excludedRouters: ExcludedRouter[];
+}
+
+/** A router that does not run a stage. */
+export interface ExcludedRouter {
+  /** Id of the node. */
+  nodeId: bigint;
+  /** Id of the stage. */
+  stageId: string;
+  /** The reason, for people. */
+  reason: string;
+  /**
+   * True if the router lacks something. False if the stage belongs on other
+   * routers.
+   */
+  isLack: boolean;
 }
 
 /**

@@ -55,6 +55,8 @@ export interface Command {
   registerNode?: RegisterNode | undefined;
   /** Deregisters a router. */
   deregisterNode?: DeregisterNode | undefined;
+  /** Stores the stages that a router does not run. */
+  reportExclusions?: ReportExclusions | undefined;
   /** Starts to restore a snapshot. Cancels a running restore. */
   beginRestore?: BeginRestore | undefined;
   /** Adds the next part of the snapshot. */
@@ -126,6 +128,8 @@ export interface CreatePipeline {
    * it.
    */
   leastLevel: number;
+  /** Where the files of its stages are. From level 4 on. */
+  homes?: FileHomes | undefined;
 }
 
 /** Replaces a pipeline. */
@@ -152,6 +156,22 @@ export interface UpdatePipeline {
    * it.
    */
   leastLevel: number;
+  /** Where the files of its stages are. From level 4 on. */
+  homes?: FileHomes | undefined;
+}
+
+/** The routers on which the local files of a pipeline were found. */
+export interface FileHomes {
+  /** One entry for each stage that has local files and names no routers. */
+  stages: FileHome[];
+}
+
+/** The routers that share the folder of a stage. */
+export interface FileHome {
+  /** Id of the stage. */
+  stageId: string;
+  /** Their node ids, ascending. */
+  nodeIds: number[];
 }
 
 /** Deletes a pipeline. */
@@ -587,6 +607,51 @@ export interface RouterNode {
   leaseTtlMs: number;
   /** Whether its lease has expired: it then pulls nothing. */
   expired: boolean;
+  /** The stages that it does not run. Only ReportExclusions sets them. */
+  exclusions?: Exclusions | undefined;
+}
+
+/**
+ * Stores the stages that a router does not run. Partitions move to routers that
+ * run more stages.
+ */
+export interface ReportExclusions {
+  /** Id of the node. It must be registered. */
+  nodeId: number;
+  /**
+   * Each entry replaces the previous one of its pipeline. An entry without
+   * stages deletes it.
+   */
+  pipelines: PipelineExclusions[];
+}
+
+/** The stages that a router does not run. */
+export interface Exclusions {
+  /** Sorted by the id of the pipeline. */
+  pipelines: PipelineExclusions[];
+}
+
+/** The stages of one pipeline that a router does not run. */
+export interface PipelineExclusions {
+  /** Id of the pipeline. */
+  pipelineId: string;
+  /** The stages. */
+  stages: Exclusion[];
+  /** Ids of all sources of the pipeline. */
+  sourceIds: string[];
+}
+
+/** A stage that a router does not run. */
+export interface Exclusion {
+  /** Id of the stage. */
+  stageId: string;
+  /** The reason, for people. */
+  reason: string;
+  /**
+   * True if the router lacks something. False if the stage belongs on other
+   * routers.
+   */
+  isLack: boolean;
 }
 
 /** Deregisters a router. */
@@ -702,6 +767,8 @@ export interface Pipeline {
   createdAtMs: number;
   /** When it was last changed. */
   updatedAtMs: number;
+  /** Where the files of its stages are; absent: unknown. */
+  homes?: FileHomes | undefined;
 }
 
 /** A change in the history of a pipeline. */

@@ -71,6 +71,7 @@ const reducers: {
   tellSidecar: ({ sidecars }, command) => sidecars.tell(command),
   registerNode: ({ nodes }, command, at) => nodes.register(command, at),
   deregisterNode: ({ nodes }, command, at) => nodes.deregister(command, at),
+  reportExclusions: ({ nodes }, command, at) => nodes.exclude(command, at),
   beginRestore: ({ restoreParts }, command) => restoreParts.begin(command),
   restorePart: ({ restoreParts }, command) => restoreParts.part(command),
   finishRestore: ({ restoreParts }, command) => restoreParts.finish(command),

@@ -49,13 +49,16 @@ const introduced: Levels = {
   "beginRestore.level": 1,
   "commitOffsets.holds": 1,
   "createPipeline.author": 3,
+  "createPipeline.homes": 4,
   "deletePipeline.author": 3,
   "joinGroup.handsOver": 1,
   releasePartitions: 1,
+  reportExclusions: 4,
   resetOffsets: 1,
   "setPipelineEnabled.author": 3,
   skipRefused: 1,
   "updatePipeline.author": 3,
+  "updatePipeline.homes": 4,
 };
 
 /** The level from which routers act on a label of a service. */

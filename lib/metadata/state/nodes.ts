@@ -17,9 +17,11 @@ import {
   LeaseKind,
   type LeaseRef,
   type RegisterNode,
+  type ReportExclusions,
   type RouterNode,
   type SnapshotEntry,
 } from "../../../proto/messages/state.ts";
+import { fittest, withExclusions } from "./exclusions.ts";
 import { badId, done, noRoomFor, notFound, refuse } from "./rules.ts";
 import { badLease } from "./service_rules.ts";
 import type {
@@ -54,7 +56,7 @@ export class Nodes implements Aggregate, NodesView {
    * one.
    */
   #nodes: readonly Readonly<RouterNode>[] = [];
-  #live: readonly { readonly nodeId: number; readonly hash: number }[] = [];
+  #live: readonly Readonly<RouterNode & { hash: number }>[] = [];
   #generation = 0;
 
   get generation(): number {
@@ -67,7 +69,7 @@ export class Nodes implements Aggregate, NodesView {
 
   pullOwner(sourceId: string, partition: number): PullOwner | undefined {
     const key = hashPair(hashText(sourceId), partition);
-    const owner = chooseByRendezvous(key, this.#live);
+    const owner = chooseByRendezvous(key, fittest(this.#live, sourceId));
     return owner && { nodeId: owner.nodeId, generation: this.#generation };
   }
 
@@ -99,7 +101,12 @@ export class Nodes implements Aggregate, NodesView {
     if (!known && this.#nodes.length >= routerNodesMax) {
       return noRoomFor("node_id", "nodes", routerNodesMax);
     }
-    const entered = { ...node!, expired: false };
+    const { exclusions } = known ?? {};
+    const entered = {
+      ...node!,
+      expired: false,
+      ...exclusions && { exclusions },
+    };
     return done([
       this.#set([...this.#without(nodeId), entered], index),
       { kind: "leaseStarted", lease: leaseOf(entered), ttlMs },
@@ -121,6 +128,14 @@ export class Nodes implements Aggregate, NodesView {
       );
     }
     return done(this.#remove(node, at));
+  }
+
+  /** Stores the stages that a node does not run. */
+  exclude({ nodeId, pipelines }: ReportExclusions, at: AppliedAt): Outcome {
+    const node = this.#get(nodeId);
+    if (!node) return notFound("node_id", "registered node", `${nodeId}`);
+    const nodes = [...this.#without(nodeId), withExclusions(node, pipelines)];
+    return done([this.#set(nodes, at.index)]);
   }
 
   /** Marks a node as expired when its lease runs out. It no longer pulls. */
@@ -188,7 +203,7 @@ export class Nodes implements Aggregate, NodesView {
   #set(nodes: readonly Readonly<RouterNode>[], generation: number): StateEvent {
     this.#nodes = nodes.toSorted((a, b) => a.nodeId - b.nodeId);
     this.#live = this.#nodes.filter(({ expired }) => !expired)
-      .map(({ nodeId }) => ({ nodeId, hash: hashText(`${nodeId}`) }));
+      .map((node) => ({ ...node, hash: hashText(`${node.nodeId}`) }));
     this.#generation = generation;
     return { kind: "pullOwnersChanged", generation };
   }

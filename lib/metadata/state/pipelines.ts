@@ -81,7 +81,7 @@ export class Pipelines implements Aggregate, PipelinesView {
   }
 
   create(command: CreatePipeline, { atMs }: AppliedAt): Outcome {
-    const { pipelineId, config, enabled } = command;
+    const { pipelineId, config, enabled, homes } = command;
     const bad = badId("pipeline_id", pipelineId) ?? badConfig(config);
     if (bad) return bad;
     if (this.#table.has(pipelineId)) {
@@ -103,11 +103,12 @@ export class Pipelines implements Aggregate, PipelinesView {
       version: 1,
       createdAtMs: atMs,
       updatedAtMs: atMs,
+      ...homes && { homes },
     });
   }
 
   update(command: UpdatePipeline, { atMs }: AppliedAt): Outcome {
-    const { pipelineId, config, enabled, expectedVersion } = command;
+    const { pipelineId, config, enabled, expectedVersion, homes } = command;
     const before = this.#table.get(pipelineId);
     if (!before) return notFound("pipeline_id", "pipeline", pipelineId);
     const bad = badConfig(config);
@@ -120,8 +121,10 @@ export class Pipelines implements Aggregate, PipelinesView {
         expectedVersion,
       );
     }
+    const { homes: _, ...kept } = before;
     return this.#put("updated", {
-      ...before,
+      ...kept,
+      ...homes && { homes },
       config: config.slice(),
       enabled,
       version: before.version + 1,
