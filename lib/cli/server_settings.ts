@@ -17,7 +17,11 @@ import {
 } from "../records/limits.ts";
 import { drainTimeoutMs, messageBytesMax } from "../net/limits.ts";
 import { electionTimeoutMs, heartbeatIntervalMs } from "../metadata/limits.ts";
-import { routerMessageBytesMin } from "../router/limits.ts";
+import {
+  functionsMax,
+  hostedStagesMax,
+  routerMessageBytesMin,
+} from "../router/limits.ts";
 import { timeoutMsMax } from "../base/limits.ts";
 import type { RouterServerOptions } from "../router/router_options.ts";
 import type { Configuration } from "./configuration.ts";
@@ -190,6 +194,22 @@ export const serverSettings: readonly Setting[] = [
     rule: text,
     help: "file or folder with pipelines to apply at the start and on SIGHUP",
   },
+  {
+    key: "pipelines.max_hosted_stages",
+    flag: "max-hosted-stages",
+    option: "settings.hostedStagesMax",
+    rule: integer(0, 1_000_000),
+    fallback: hostedStagesMax,
+    help: "connectors and functions in all pipelines",
+  },
+  {
+    key: "pipelines.max_functions",
+    flag: "max-functions",
+    option: "settings.functionsMax",
+    rule: integer(0, 1_000_000),
+    fallback: functionsMax,
+    help: "functions in all pipelines; each is a process",
+  },
   ...connectorSettings,
   ...logSettings,
 ];
@@ -227,6 +247,8 @@ export async function toRouterOptions(
       }),
       dialTls,
       connectors: grantsOf(config),
+      hostedStagesMax: config.number("pipelines.max_hosted_stages"),
+      functionsMax: config.number("pipelines.max_functions"),
       access: await accessOf(config, read),
       drainTimeoutMs: config.number("grpc.drain_timeout_ms"),
     }),

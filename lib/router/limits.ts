@@ -73,11 +73,10 @@ export const waitingWordMs = 10_000;
 /** Time between checks for waiting stages to log. */
 export const troubleLogMs = 2_000;
 
-/**
- * Connectors and functions in all pipelines. Each can be a thread or a process on every router. A
- * pipeline that would exceed the number is refused.
- */
-export const hostedStagesMax = 256;
+/** Connectors and functions in all pipelines. A pipeline that would exceed the number is refused. */
+export const hostedStagesMax = 4_096;
+/** The same for functions alone. Each can be a process on every router. */
+export const functionsMax = 256;
 /** Longest pause before a crashed connector restarts. If it runs this long, pauses start short again. */
 export const connectorBackoffMsMax = 30_000;
 /** Time for a connector to check its options or to remove what it created. After it the operator gets a warning. */

@@ -44,6 +44,7 @@ import {
   membersOf,
 } from "./first_members.ts";
 import { type ConnectorGrants, Grants } from "./hosted/grants.ts";
+import { defaultBounds, type HostedBounds } from "./hosted/hosted_bounds.ts";
 import { routerMessageBytesMin } from "./limits.ts";
 
 /** Options of a `RouterServer`. */
@@ -103,6 +104,10 @@ export interface RouterSettings {
   readonly access?: AccessOptions;
   /** What the connectors of pipelines may use. @default everything on loopback, else nothing */
   readonly connectors?: ConnectorGrants;
+  /** Connectors and functions in all pipelines. This router refuses a pipeline that adds more. @default 4096 */
+  readonly hostedStagesMax?: number;
+  /** The same for functions alone. Each function is a process. @default 256 */
+  readonly functionsMax?: number;
   /** Time for records in flight to settle when the router closes, in ms. @default 10000 */
   readonly drainTimeoutMs?: number;
 }
@@ -124,6 +129,7 @@ export interface ResolvedRouterOptions {
   readonly guard: Guard;
   readonly access: Access;
   readonly grants: Grants;
+  readonly bounds: HostedBounds;
   /** Options to reach services and other nodes. */
   readonly dial:
     & Dial
@@ -156,6 +162,7 @@ export function resolveRouterOptions(
     nodeId,
     ...addresses,
     grants: new Grants(isLocal, settings.connectors),
+    bounds: boundsOf(settings),
     members,
     join,
     dataDir: requiredString("dataDir", options.dataDir ?? "./data"),
@@ -173,6 +180,15 @@ export function resolveRouterOptions(
       settings.drainTimeoutMs,
       drainTimeoutMs,
     ),
+  };
+}
+
+function boundsOf(settings: RouterSettings): HostedBounds {
+  const bound = (name: keyof HostedBounds): number =>
+    integerOption(`settings.${name}`, settings[name], defaultBounds[name], 0);
+  return {
+    hostedStagesMax: bound("hostedStagesMax"),
+    functionsMax: bound("functionsMax"),
   };
 }
 

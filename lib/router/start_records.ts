@@ -167,7 +167,7 @@ export async function startRecords(
 
 /** Opens the places to which the flow sends records: services, consumers, hosted stages and dead letters. */
 async function openTargets(
-  { nodeId, dataDir, dial, grants, local }: ResolvedRouterOptions,
+  { nodeId, dataDir, dial, grants, local, bounds }: ResolvedRouterOptions,
   { replicated, store: { identity } }: StartedNode,
   started: StartedParts,
   pullsChanged: () => void,
@@ -211,7 +211,7 @@ async function openTargets(
   const letters = started.add(
     await openKvDeadLetters({ directory: dataDir, identity, sinks }),
   );
-  const lifecycle = new HostedLifecycle(host);
+  const lifecycle = new HostedLifecycle(host, bounds);
   return {
     channels,
     outlets,

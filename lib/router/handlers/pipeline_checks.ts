@@ -8,17 +8,14 @@ import {
   invalidArgument,
 } from "../../base/errors.ts";
 import { pipelineBytesMax } from "../../metadata/limits.ts";
-import {
-  hostedCount,
-  hostedCountIn,
-} from "../../metadata/state/pipeline_outline.ts";
+import { hostedCount } from "../../metadata/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import { keyWarnings, withOwnKeys } from "../../plan/key_collisions.ts";
 import { type Plan, planOf } from "../../plan/plan.ts";
 import { hostedPlans, storedPlan } from "../../plan/stored_plan.ts";
 import { nameWarnings } from "../../records/pipeline/name_warnings.ts";
+import { requireRoom } from "../hosted/hosted_bounds.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
-import { hostedStagesMax } from "../limits.ts";
 
 /** The plan of a configuration without faults. */
 export function checkedPlan(written: PipelineConfig | undefined): Plan {
@@ -39,7 +36,7 @@ export function checkedPlan(written: PipelineConfig | undefined): Plan {
 export async function checkHosted(
   plan: Plan,
   pipelines: PipelinesView,
-  hosted: Pick<HostedLifecycle, "check">,
+  hosted: Pick<HostedLifecycle, "bounds" | "check">,
 ): Promise<
   {
     readonly bytes: Uint8Array;
@@ -48,20 +45,14 @@ export async function checkHosted(
   }
 > {
   const { config } = plan;
-  const own = hostedCount(config);
-  const total = own &&
-    pipelines.list().filter(({ pipelineId }) => pipelineId !== config.id)
-      .reduce((sum, other) => sum + hostedCountIn(other.config), own);
-  if (total > hostedStagesMax) {
-    const rule =
-      `must have at most ${hostedStagesMax} connectors and functions with all other pipelines`;
-    throw invalidArgument("stages", rule, total);
-  }
+  const storedNow = (): readonly Plan[] =>
+    hostedCount(config) > 0 ? hostedPlans(pipelines.list()) : [];
+  requireRoom(plan, storedNow(), hosted.bounds);
   const present = pipelines.get(config.id);
   const before = present && storedPlan(present);
   const { faults, warnings } = await hosted.check(plan, before);
   refuse(config, faults);
-  const stored = own > 0 ? hostedPlans(pipelines.list()) : [];
+  const stored = storedNow();
   const keyed = withOwnKeys(plan, before, stored);
   return {
     bytes: configCodec.encode(keyed.config),

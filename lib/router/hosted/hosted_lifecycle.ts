@@ -43,6 +43,7 @@ import type { Plan } from "../../plan/plan.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
 import { applyStepMs, keptWaitMs, verifyRunsMax } from "../limits.ts";
+import { defaultBounds, type HostedBounds } from "./hosted_bounds.ts";
 import { runStep } from "./hosted_connector.ts";
 import { acceptGaps, recopy } from "./mirror_copies.ts";
 import type { OpenGaps } from "./open_gaps.ts";
@@ -65,10 +66,12 @@ const refusals: ReadonlySet<Code> = new Set([
 
 export class HostedLifecycle {
   readonly gaps: ConnectorHost["gaps"];
+  readonly bounds: HostedBounds;
   readonly #host: ConnectorHost;
   #verifyRuns = 0;
 
-  constructor(host: ConnectorHost) {
+  constructor(host: ConnectorHost, bounds: HostedBounds = defaultBounds) {
+    this.bounds = bounds;
     this.gaps = host.gaps;
     this.#host = host;
   }
