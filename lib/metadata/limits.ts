@@ -76,6 +76,13 @@ export const commandBytesMax = 2 * 1024 * 1024;
 
 /** Size of the log after which a snapshot is created. */
 export const snapshotLogBytes = 32 * 1024 * 1024;
+/**
+ * After this time a smaller log gets a snapshot too. The log must have grown by these bytes, and by this
+ * share of the last snapshot.
+ */
+export const slowLogMs = 300_000;
+export const slowLogBytes = 128 * 1024;
+export const slowLogSnapshotShare = 1 / 8;
 /** Entries kept before a snapshot, so that a node slightly behind needs no snapshot. */
 export const logTailEntries = 10_000;
 /** Size of a chunk from the state machine, and the largest that can be read. */

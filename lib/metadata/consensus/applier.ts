@@ -8,14 +8,17 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import { applySliceAnswers, applySliceMs } from "../limits.ts";
 import type { RaftNode } from "../raft/node.ts";
 import type { ConfState, Entry, Snapshot } from "../raft/types.ts";
+import { decodeManifest } from "../store/manifest.ts";
 import { StorageError } from "../store/storage_error.ts";
 import type { RaftStore } from "../store/store.ts";
 import type { Proposals } from "./proposals.ts";
 import type { Replicated } from "./replicated.ts";
 import type { ConsensusSettings } from "./settings.ts";
+import { isSnapshotDue } from "./snapshot_due.ts";
 
 /** The parts of the driver that an applier uses. */
 export interface ApplierParts<Event> {
+  readonly clock: Clock;
   readonly store: RaftStore;
   readonly replicated: Replicated<Event>;
   readonly settings: ConsensusSettings;
@@ -49,6 +52,7 @@ export class Applier<Event> {
    * one.
    */
   #logBytesKept = 0;
+  #savedAtMs: number;
 
   constructor(
     node: RaftNode,
@@ -61,6 +65,7 @@ export class Applier<Event> {
     const { applied, confState } = parts.store.view.initialState();
     this.#applied = applied;
     this.#confState = confState;
+    this.#savedAtMs = parts.clock.monotonicMs();
   }
 
   /** Index of the last entry in the state. */
@@ -73,7 +78,8 @@ export class Applier<Event> {
   }
 
   /** Applies entries for a short time. Returns true if more are left. */
-  slice(clock: Clock): boolean {
+  slice(): boolean {
+    const { clock } = this.#parts;
     const untilMs = clock.monotonicMs() + applySliceMs;
     const before = this.#applied;
     const waiting = this.#proposals.size;
@@ -104,13 +110,16 @@ export class Applier<Event> {
 
   /** Writes a snapshot in the background if the log is long enough. */
   saveSnapshot(fail: (error: unknown) => void): void {
-    const { store, settings, replicated } = this.#parts;
+    const { clock, store, settings, replicated } = this.#parts;
     const { view } = store;
-    const added = store.logBytes - this.#logBytesKept;
-    if (
-      this.#saving || added < settings.snapshotLogBytes ||
-      this.#applied <= (view.snapshot()?.index ?? 0)
-    ) return;
+    const last = view.snapshot();
+    if (this.#saving || this.#applied <= (last?.index ?? 0)) return;
+    const growth = {
+      addedBytes: store.logBytes - this.#logBytesKept,
+      elapsedMs: clock.monotonicMs() - this.#savedAtMs,
+      snapshotBytes: () => last?.index ? decodeManifest(last.data).bytes : 0,
+    };
+    if (!isSnapshotDue(growth, settings.snapshotLogBytes)) return;
     this.#saving = true;
     const index = this.#applied;
     store.saveSnapshot(
@@ -124,6 +133,7 @@ export class Applier<Event> {
       if (!overtaken) throw error;
     }).then(() => {
       this.#logBytesKept = store.logBytes;
+      this.#savedAtMs = clock.monotonicMs();
       this.#saving = false;
     }).catch(fail);
   }

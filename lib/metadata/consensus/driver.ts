@@ -227,7 +227,7 @@ export class Driver<Event> implements TransportEvents {
       this.requests.step();
       this.#stepTick();
       this.#processReady();
-      if (this.#applier.slice(this.#parts.clock)) this.#wake();
+      if (this.#applier.slice()) this.#wake();
       this.requests.applied(this.#applier.applied);
       this.#processReady();
       this.#applier.saveSnapshot((error) => this.fail(error));

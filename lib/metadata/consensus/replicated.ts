@@ -142,7 +142,9 @@ export class Replicated<Event> {
       this.#level = level;
       this.#members = new Members(members);
       this.#requests = new RequestTable();
-      for (const [key, answer] of requests) this.#requests.set(key, answer);
+      for (const [key, answer] of requests) {
+        this.#requests.set(key, Uint8Array.fromHex(answer));
+      }
     };
   }
 

@@ -10,13 +10,16 @@ import { WireWriter } from "../../../proto/wire_writer.ts";
 import type { Member } from "./members.ts";
 import { damaged } from "./snapshot_frames.ts";
 
+/** Both texts are hexadecimal. */
+type KeptRequest = readonly [key: string, answer: string];
+
 /** The decoded head. */
 export interface ReplicatedHead {
   readonly atMs: number;
   /** The highest level of an applied command. */
   readonly level: number;
   readonly members: readonly Member[];
-  readonly requests: readonly (readonly [key: string, answer: Uint8Array])[];
+  readonly requests: readonly KeptRequest[];
 }
 
 /**
@@ -42,7 +45,7 @@ export function* encodeHead(
   for (const group of groups) {
     const writer = new WireWriter();
     for (const [key, answer] of group) {
-      writer.bytes(Uint8Array.fromHex(key)).bytes(answer);
+      writer.bytes(Uint8Array.fromHex(key)).bytes(Uint8Array.fromHex(answer));
     }
     yield writer.finish();
   }
@@ -68,11 +71,11 @@ export async function decodeHead(
       address: reader.string(),
       removed: reader.bool(),
     }));
-    const requests: (readonly [string, Uint8Array])[] = [];
+    const requests: KeptRequest[] = [];
     for (let group = 0; group < groups; group++) {
       const reader = new WireReader(await next(chunks));
       while (reader.pos < reader.end) {
-        requests.push([reader.bytes().toHex(), reader.bytes().slice()]);
+        requests.push([reader.bytes().toHex(), reader.bytes().toHex()]);
       }
     }
     return { atMs, level, members, requests };
@@ -84,11 +87,11 @@ export async function decodeHead(
 
 function grouped(
   requests: ReplicatedHead["requests"],
-): (readonly [string, Uint8Array])[][] {
-  const groups: (readonly [string, Uint8Array])[][] = [];
+): KeptRequest[][] {
+  const groups: KeptRequest[][] = [];
   let bytes = Infinity;
   for (const request of requests) {
-    const size = request[0].length + request[1].length;
+    const size = request[0].length + request[1].length / 2;
     if (bytes + size > snapshotChunkBytesMax) {
       groups.push([]);
       bytes = 0;

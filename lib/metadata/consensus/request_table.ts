@@ -5,9 +5,12 @@
  */
 import { requestsKeptBytesMax, requestsKeptMax } from "../limits.ts";
 
-/** Answers by request, oldest first. */
+/**
+ * Answers by request, oldest first. An answer is kept as hexadecimal text, which is the smallest copy. Its
+ * bytes are part of a block that many messages share, and would keep that whole block in memory.
+ */
 export class RequestTable {
-  readonly #answers = new Map<string, Uint8Array>();
+  readonly #answers = new Map<string, string>();
   /**
    * The iterator is never restarted. Deleted entries leave gaps in the map, and a new iterator
    * would cross tens of thousands of them at every request.
@@ -22,24 +25,25 @@ export class RequestTable {
 
   /** The answer of a request. Undefined if it was not applied, or long ago. */
   get(key: string): Uint8Array | undefined {
-    return this.#answers.get(key);
+    const answer = this.#answers.get(key);
+    return answer === undefined ? undefined : Uint8Array.fromHex(answer);
   }
 
   /** Stores an answer, and drops the oldest ones above the limits. */
   set(key: string, answer: Uint8Array): void {
-    this.#answers.set(key, answer);
+    this.#answers.set(key, answer.toHex());
     this.#bytes += answer.length;
     while (
       this.#answers.size > requestsKeptMax || this.#bytes > requestsKeptBytesMax
     ) {
       const [oldest, dropped] = this.#oldest.next().value!;
       this.#answers.delete(oldest);
-      this.#bytes -= dropped.length;
+      this.#bytes -= dropped.length / 2;
     }
   }
 
-  /** All requests and answers at this moment, oldest first. */
-  entries(): readonly (readonly [string, Uint8Array])[] {
+  /** All requests and their hexadecimal answers at this moment, oldest first. */
+  entries(): readonly (readonly [string, string])[] {
     return [...this.#answers];
   }
 }

@@ -21,7 +21,10 @@ export interface ConsensusOptions {
    * @default 1000
    */
   readonly electionTimeoutMs?: number;
-  /** Bytes of log after which the state is written as a snapshot. @default 33554432 (32 MiB) */
+  /**
+   * Bytes of log after which the state is written as a snapshot. A log that grows slowly gets one earlier.
+   * @default 33554432 (32 MiB)
+   */
   readonly snapshotLogBytes?: number;
   /**
    * Entries kept behind a snapshot, so that a node that is slightly behind needs no snapshot.

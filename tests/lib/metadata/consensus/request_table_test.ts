@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { RequestTable } from "../../../../lib/metadata/consensus/request_table.ts";
 import {
   requestsKeptBytesMax,
@@ -42,4 +42,34 @@ Deno.test("RequestTable keeps dropping the oldest answers, also after it was emp
   assertEquals(keys.length, requestsKeptMax);
   assertEquals(keys[0], `${count - requestsKeptMax}`);
   assertEquals(keys.at(-1), `${count - 1}`);
+});
+
+/** If each answer kept its block, the table would take up to 512 MiB. */
+Deno.test("RequestTable takes under 16 MiB when it is full of answers that share their blocks with other messages", async () => {
+  const script = `
+    import { RequestTable } from "${
+    import.meta.resolve("../../../../lib/metadata/consensus/request_table.ts")
+  }";
+    import { WireWriter } from "${
+    import.meta.resolve("../../../../proto/wire_writer.ts")
+  }";
+    const used = () => {
+      gc();
+      gc();
+      const { heapUsed, external } = Deno.memoryUsage();
+      return heapUsed + external;
+    };
+    const before = used();
+    const table = new RequestTable();
+    for (let i = 0; i < ${requestsKeptMax}; i++) {
+      for (let other = 0; other < 7; other++) new WireWriter();
+      const answer = new WireWriter().double(i).double(i).finish();
+      table.set(answer.toHex(), answer);
+    }
+    console.log((used() - before) / table.size);`;
+  const { stdout } = await new Deno.Command(Deno.execPath(), {
+    args: ["eval", "--v8-flags=--expose-gc", script],
+  }).output();
+  const bytes = Number(new TextDecoder().decode(stdout));
+  assert(bytes > 0 && bytes < 256, `${bytes} bytes for each request`);
 });
