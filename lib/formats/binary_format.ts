@@ -130,6 +130,7 @@ export function textFormat(
   { format }: { readonly format?: string | undefined },
   fileName: string,
 ): InputFormat {
+  if (format === "csv") return inputFormat(format, fileName);
   return readFormats.find((each) => each === format) ??
     inputFormat(formatOfName(fileName), fileName);
 }

@@ -31,6 +31,10 @@ export class CsvFields {
   junk: string | undefined;
   /** True if a backslash stands before a quote, so the other escape gives other fields. */
   hasEscapedQuote = false;
+  /** True if a backslash was read as an escape. */
+  hasEscape = false;
+  /** True if a quoted field has `""`, or a backslash that is no escape. */
+  isUnlikeSpark = false;
   readonly #dialect: Dialect;
   readonly #stops: RegExp;
   #state: State = "start";
@@ -94,6 +98,8 @@ export class CsvFields {
       }
       case "escaped": {
         const isEscape = text[at] === '"' || text[at] === "\\";
+        if (isEscape) this.hasEscape = true;
+        else this.isUnlikeSpark = true;
         this.#append(isEscape ? text[at]! : "\\", "quoted");
         return isEscape ? at + 1 : at;
       }
@@ -102,6 +108,7 @@ export class CsvFields {
           this.#state = "after";
           return at;
         }
+        this.isUnlikeSpark = true;
         this.#append('"', "quoted");
         return at + 1;
       default:

@@ -53,13 +53,15 @@ export class CsvParser implements LineParser {
   #row: CsvLines | undefined;
   /** The tries of the present row that have failed. The third try repeats the first, to report its fault. */
   #tries = 0;
+  /** True in a file from Spark whose start does not show its escape, until a row has caused the warning. */
+  #doubtsBackslashes: boolean;
   readonly #warnings = new Set<string>();
 
   constructor(
     format: "csv" | "tsv",
     out: RowOutput,
     refuse: Refuse,
-    { delimiter, columns, quote_escape }: ReadOptions,
+    { delimiter, columns, quote_escape, isOfSpark = false }: ReadOptions,
     from: Position,
   ) {
     this.#out = out;
@@ -71,6 +73,7 @@ export class CsvParser implements LineParser {
       isSpaced: false,
     };
     this.#escape = quote_escape ?? (this.#isTsv ? "quote" : undefined);
+    this.#doubtsBackslashes = isOfSpark && quote_escape === undefined;
     if (columns) this.#setNames(columns);
   }
 
@@ -96,6 +99,7 @@ export class CsvParser implements LineParser {
   }
 
   add(line: Line): Position | void {
+    if (this.#doubtsBackslashes) this.#checkBackslashes(line);
     if (!this.#row && (this.#skips(line) || this.#addUsual(line))) return;
     if (this.#headerFault !== undefined) {
       return this.#refuseLine(line, this.#headerFault);
@@ -121,6 +125,16 @@ export class CsvParser implements LineParser {
     const row = this.#row;
     if (!row?.count) return;
     return this.#fail(row, openQuote, row.looksStray ? undefined : row.last);
+  }
+
+  #checkBackslashes(line: Line): void {
+    if (!bytesIn(line.text).includes(0x5c)) return;
+    if (!/".*\\\\/.test(line.toString())) return;
+    this.#doubtsBackslashes = false;
+    this.#warnOnce(
+      'A cell keeps its doubled backslashes. If Spark has doubled them, set "quote_escape: backslash"',
+      { line: line.line },
+    );
   }
 
   #newRow(): CsvLines {

@@ -18,6 +18,8 @@ export interface ReadOptions {
   readonly delimiter?: string | undefined;
   /** For CSV. @default by the rows */
   readonly quote_escape?: QuoteEscape | undefined;
+  /** True if the name of a CSV file is that of a part that Spark has written. It is no option of users. */
+  readonly isOfSpark?: boolean;
   /** For CSV without a header. */
   readonly columns?: readonly string[] | undefined;
   /** For JSON: the names that lead to the array of records, with dots between them. */
@@ -82,19 +84,24 @@ export function formatOfName(name: string): ReadFormat {
   return readFormats.find((format) => format === extension) ?? "text";
 }
 
-/** The names `.json`, `.tsv` and `.txt` each stand for two formats. The first bytes of the file decide. */
+/** The names `.json`, `.tsv`, `.txt` and those of Spark's CSV files each stand for two formats. The first bytes of the file decide. */
 export type InputFormat =
   | ReadFormat
   | "json or jsonl"
   | "tsv or csv"
+  | "csv of spark"
   | "text or tsv";
 
 /** The format for an input whose options set none. */
 export function inputFormat(named: ReadFormat, name: string): InputFormat {
   if (named === "text" && /\.txt$/i.test(name)) return "text or tsv";
+  if (named === "csv" && sparkPart.test(name)) return "csv of spark";
   if (named === "tsv") return "tsv or csv";
   return named === "json" ? "json or jsonl" : named;
 }
+
+/** Such as `part-00000-3f2b9c1e-7d4a-4c55-9a61-0e8f5b7c2d10-c000.csv`. */
+const sparkPart = /(^|\/)part-\d+-(tid-\d+-)?[\da-f]{8}-[\da-f-]{27}[^/]*$/;
 
 /** True for the formats whose rows have columns. */
 export function isTable(format: string): boolean {

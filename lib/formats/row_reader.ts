@@ -57,10 +57,11 @@ export class RowReader {
     } else if (format === "tsv or csv") {
       this.#rows = lines("tsv");
       this.#probe = (start) => hasCsv(start, options) && lines("csv");
-    } else if (format === "csv") {
+    } else if (format === "csv" || format === "csv of spark") {
+      const given = { ...options, isOfSpark: format !== "csv" };
       this.#rows = lines("csv");
       this.#probe = (start) =>
-        new LineRows("csv", csvOptions(start, options), out, from);
+        new LineRows("csv", csvOptions(start, given), out, from);
     } else this.#rows = lines(format);
   }
 

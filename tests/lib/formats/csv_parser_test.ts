@@ -194,3 +194,23 @@ Deno.test("CsvParser warns of a late quote of Spark, and its advice works", asyn
   });
   assertEquals([JSON.parse(texts[0]!), warnings], [{ v: "\\" }, []]);
 });
+
+Deno.test("CsvParser halves doubled backslashes only in a file with a name from Spark", async () => {
+  const spark = "out/part-00000-3f2b9c1e-7d4a-4c55-9a61-0e8f5b7c2d10-c000.csv";
+  const cell = String.raw`"C:\\a, b"`, padding = "x\n".repeat(40_000);
+  const lastOf = async (name: string, rows: string, options = {}) => {
+    const file = zipOf({ [name]: `v\n${rows}${cell}\n` });
+    const { texts, warnings } = await zipRows(file, options);
+    return [JSON.parse(texts.at(-1)!).v, warnings.length];
+  };
+  const halved = String.raw`C:\a, b`, kept = String.raw`C:\\a, b`;
+  assertEquals(await lastOf(spark, '""\n'), [halved, 0]);
+  assertEquals(await lastOf("paths.csv", ""), [kept, 0]);
+  for (const rows of ['"5"" disk"\n', String.raw`"C:\a,"` + "\n", padding]) {
+    assertEquals(await lastOf(spark, rows), [kept, 1]);
+  }
+  const given = (quote_escape: string) =>
+    lastOf(spark, padding, { quote_escape });
+  assertEquals(await given("backslash"), [halved, 0]);
+  assertEquals(await given("quote"), [kept, 0]);
+});
