@@ -38,24 +38,19 @@ export class BatchView {
   readonly #type: RepeatedText = new RepeatedText();
   readonly #reader: FieldReader;
 
-  constructor(bytes: Uint8Array) {
+  /** A `part` of another view of these bytes shares its positions. */
+  constructor(bytes: Uint8Array, part?: readonly Column[]) {
     const reader = this.#reader = new FieldReader(bytes);
+    const columns = part ?? emptyColumns(reader);
     this.bytes = bytes;
     this.view = reader.view;
-    let count = 0;
-    for (; reader.next(0x12); reader.pos = reader.valueEnd) count++;
-    this.count = count;
-    const positions = new Int32Array(10 * count);
-    const column = (at: number): Column => ({
-      starts: positions.subarray(at * count, (at + 1) * count),
-      ends: positions.subarray((at + 1) * count, (at + 2) * count),
-    });
-    this.records = column(0);
-    this.keys = column(2);
-    this.payloads = column(4);
-    this.#types = column(6);
-    this.#cells = column(8);
-    this.#index();
+    this.records = columns[0]!;
+    this.keys = columns[1]!;
+    this.payloads = columns[2]!;
+    this.#types = columns[3]!;
+    this.#cells = columns[4]!;
+    this.count = this.records.starts.length;
+    if (!part) this.#index();
   }
 
   /** The batch in a serialized WriteBatchRequest or ProcessBatchRequest of this router. */
@@ -66,10 +61,15 @@ export class BatchView {
     );
   }
 
-  /** The records from `from` to before `to`, without a copy. There must be at least one. */
+  /** The records from `from` to before `to`. Their `bytes` are those of the whole batch. */
   slice(from: number, to: number): BatchView {
-    const { ends } = this.records, last = Math.min(to, this.count) - 1;
-    return new BatchView(this.bytes.subarray(ends[from - 1] ?? 0, ends[last]));
+    const { records, keys, payloads } = this;
+    const part = [records, keys, payloads, this.#types, this.#cells]
+      .map(({ starts, ends }) => ({
+        starts: starts.subarray(from, to),
+        ends: ends.subarray(from, to),
+      }));
+    return new BatchView(this.bytes, part);
   }
 
   /** The payload of record `i`. Like all bytes of a record, it is not copied. */
@@ -247,6 +247,17 @@ export class BatchView {
     reader.end = this.records.ends[i]!;
     return reader;
   }
+}
+
+/** Five columns, with a place for each record. */
+function emptyColumns(reader: FieldReader): Column[] {
+  let count = 0;
+  for (; reader.next(0x12); reader.pos = reader.valueEnd) count++;
+  const positions = new Int32Array(10 * count);
+  return [0, 2, 4, 6, 8].map((at) => ({
+    starts: positions.subarray(at * count, (at + 1) * count),
+    ends: positions.subarray((at + 1) * count, (at + 2) * count),
+  }));
 }
 
 function note({ starts, ends }: Column, i: number, reader: FieldReader): void {

@@ -17,12 +17,10 @@ export function usefulBytes({ stages }: CompiledPipeline): number {
   return bytes;
 }
 
-/** Two batches of a stage that waits for its records, if the usual window is smaller. Otherwise zero. */
+/** Two of the largest batches, if the usual window is smaller. Otherwise zero. */
 export function usefulRecords({ stages }: CompiledPipeline): number {
   const sizes = stages.map(({ batch }) =>
-    batch.lingerMs > 0 && 2 * batch.recordsDue > creditWindowRecords
-      ? batch.recordsDue
-      : 0
+    2 * batch.recordsDue > creditWindowRecords ? batch.recordsDue : 0
   );
   return 2 * Math.max(...sizes);
 }

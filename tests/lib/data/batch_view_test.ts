@@ -40,3 +40,9 @@ Deno.test("BatchView.metadata() keeps the name __proto__ as data", () => {
     ["__proto__", "a"],
   ]);
 });
+
+Deno.test("BatchView.slice() has a part of the records, and ends with the batch", () => {
+  const part = batchOf(records).slice(50, 1_000);
+  assertEquals(recordsIn(part), records.slice(50));
+  assertEquals(recordsIn(part.slice(3, 5)), records.slice(53, 55));
+});

@@ -166,7 +166,7 @@ function writeLine(
     const first = end === 0 ? char.n : view.getUint8(start);
     const isJson = column.input === "json";
     const quotes = first === char.quote ? 1 : 0;
-    if (first === char.n) out.byte(char.backslash).byte(0x4e);
+    if (first === char.n) out.byte(char.backslash).byte(0x4e).byte(tab);
     else if (
       isJson || first === char.object || first === char.array ||
       hasEscapes && hasEscape(view, start, end)
@@ -174,18 +174,16 @@ function writeLine(
       const source = signedEnd < 0 ? made : batch;
       if (quotes && !isJson) requireUnicode(fieldJson(source, start, end));
       writeCopyValue(out, source, start, end, isJson);
+      out.byte(tab);
     } else {
-      out.reserve(end - start);
-      out.length = copyRange(
-        out.view,
-        out.length,
-        view,
-        start + quotes,
-        end - quotes,
-      );
+      out.reserve(end - start + 1);
+      const from = start + quotes, target = out.view;
+      const at = copyRange(target, out.length, view, from, end - quotes);
+      target.setUint8(at, tab);
+      out.length = at + 1;
     }
-    out.byte(n + 1 < columns.length ? tab : lineFeed);
   }
+  out.bytes[out.length - 1] = lineFeed;
 }
 
 /** UTF-8 would replace half of a surrogate pair. The INSERT that follows refuses the row. */

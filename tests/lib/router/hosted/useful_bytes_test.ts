@@ -28,10 +28,10 @@ Deno.test("usefulBytes() counts two batches for each lane, unless a stage can ke
   assertEquals(mibFor("sink: archive"), Infinity);
 });
 
-Deno.test("usefulRecords() widens a window that could not fill a batch before its linger", () => {
+Deno.test("usefulRecords() widens a window that has no room for two batches", () => {
   const records = (count: number) =>
     usefulRecords(pipelineWith(
-      `connector: log, batch: { max_records: ${count}, linger: 10s }`,
+      `connector: log, batch: { max_records: ${count} }`,
     ));
   assertEquals([records(10_000), records(20_000)], [0, 40_000]);
 });
