@@ -43,6 +43,7 @@ import {
   joinUrls,
   membersOf,
 } from "./first_members.ts";
+import type { ConnectorWorkers } from "./hosted/connector_workers.ts";
 import { type ConnectorGrants, Grants } from "./hosted/grants.ts";
 import { defaultBounds, type HostedBounds } from "./hosted/hosted_bounds.ts";
 import { routerMessageBytesMin } from "./limits.ts";
@@ -139,6 +140,8 @@ export interface ResolvedRouterOptions {
   readonly local?: {
     readonly server: ServiceHost;
     readonly reads: string | undefined;
+    /** They have started before the router. */
+    readonly workers: ConnectorWorkers;
   };
 }
 

@@ -3,7 +3,6 @@ import { systemClock } from "../base/clock.ts";
 import { systemRandom } from "../base/random.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import type { StageName } from "../connector/contract.ts";
-import { busyWorkerYoungMib } from "../connector/host/limits.ts";
 import type { State } from "../metadata/state/state.ts";
 import { ProcessMetrics } from "../monitor/process_metrics.ts";
 import { ChannelPool } from "../net/channel_pool.ts";
@@ -180,7 +179,7 @@ async function openTargets(
   );
   const outlets = await PulledStages.open(nodeId, dataDir);
   const workers = started.add(
-    new ConnectorWorkers(grants, local && busyWorkerYoungMib),
+    local?.workers ?? new ConnectorWorkers(grants),
   );
   const values = new ValueCounts();
   const host = {

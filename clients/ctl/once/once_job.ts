@@ -72,6 +72,7 @@ export async function runOnce(call: Call): Promise<void> {
       dataDir: dataDir ?? await temporaryFolder(stack, borrowed),
       creates: true,
       reads: replayed === undefined ? config.id : undefined,
+      expects: written.pipeline,
     }),
   );
   if (isBorrowing) {

@@ -32,7 +32,14 @@ import type { Secrets } from "../references/secret_references.ts";
 export interface WorkerCalls {
   /** Answers `DriverCalls` on this port. */
   addStage(port: MessagePort): void;
+  /** Imports the driver of a stage that comes later. That stage reports a failure. */
+  preload(connector: ConnectorRole): void;
   ping(): true;
+}
+
+export interface ConnectorRole {
+  readonly name: string;
+  readonly role: Role;
 }
 
 /** The methods of the router for a Worker. */

@@ -11,6 +11,7 @@ import { inTime } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
 import { secretHider } from "../../base/secret_hider.ts";
+import { specOf } from "../../connector/builtin/connectors.ts";
 import type { Spec } from "../../connector/definition.ts";
 import { Link } from "../../connector/host/link.ts";
 import {
@@ -20,6 +21,7 @@ import {
   type ThreadSetup,
 } from "../../connector/host/thread.ts";
 import type {
+  ConnectorRole,
   CrashCalls,
   WorkerCalls,
 } from "../../connector/host/worker_calls.ts";
@@ -45,6 +47,11 @@ export interface Tenant {
 
 type WorkerNeeds = Pick<Spec<unknown>, "oneWorker" | "startsProcesses">;
 
+/** The group of a stage, until a crash gives it another one. */
+export function groupOf({ name, role }: ConnectorRole): string {
+  return `${name} ${role}`;
+}
+
 export class ConnectorWorkers {
   readonly #hosts: Grants["workerHosts"];
   readonly #workers: Set<ConnectorWorker> = new Set();
@@ -55,7 +62,7 @@ export class ConnectorWorkers {
   );
   readonly #youngMib: number | undefined;
 
-  constructor(grants: Grants, youngMib?: number) {
+  constructor(grants: Pick<Grants, "workerHosts">, youngMib?: number) {
     this.#youngMib = youngMib;
     this.#hosts = grants.workerHosts;
     if (this.#hosts) requireWorkerPermissions();
@@ -78,6 +85,13 @@ export class ConnectorWorkers {
     );
     this.#workers.add(worker);
     return worker;
+  }
+
+  /** Starts the Worker for a stage that comes later, so that it loads the driver meanwhile. */
+  prepare({ name, role }: ConnectorRole): void {
+    const connector = { name, role };
+    if (missingCode().length > 0) return;
+    this.choose(groupOf(connector), specOf(connector)!).preload(connector);
   }
 
   /** Ends each Worker as soon as it has no stage. */
@@ -115,6 +129,10 @@ export class ConnectorWorker {
 
   get size(): number {
     return this.#tenants.size;
+  }
+
+  preload(connector: ConnectorRole): void {
+    this.#link.notify("preload", connector);
   }
 
   /** Returns the port for the link of the stage. */
@@ -181,13 +199,17 @@ export class ConnectorWorker {
 }
 
 /** A Worker loads its modules with the permissions of the process. */
-function requireOwnCode(): void {
-  if (!import.meta.url.startsWith("file:") || Deno.build.standalone) return;
-  const missing = ["clients", "lib", "proto"]
+function missingCode(): readonly string[] {
+  if (!import.meta.url.startsWith("file:") || Deno.build.standalone) return [];
+  return ["clients", "lib", "proto"]
     .map((folder) =>
       fileURLToPath(new URL(`../../../${folder}`, import.meta.url))
     )
     .filter((path) => !processPermits.query({ name: "read", path }));
+}
+
+function requireOwnCode(): void {
+  const missing = missingCode();
   if (missing.length === 0) return;
   throw new ConveyorError(
     Code.PermissionDenied,

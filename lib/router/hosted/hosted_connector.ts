@@ -12,7 +12,7 @@ import type { DriverCalls } from "../../connector/host/worker_calls.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { LocalSource } from "../../records/pull/local_source.ts";
 import { connectorBackoffMsMax, connectorStepMs } from "../limits.ts";
-import type { Crash } from "./connector_workers.ts";
+import { type Crash, groupOf } from "./connector_workers.ts";
 import {
   type ConnectorHost,
   type ConnectorStage,
@@ -25,7 +25,8 @@ const policy = resolveRetryPolicy({ maxBackoffMs: connectorBackoffMsMax });
 export class HostedConnector {
   readonly #stage: ConnectorStage;
   readonly #host: ConnectorHost;
-  #driver: Promise<RemoteDriver> | undefined;
+  /** A promise while the driver starts. */
+  #driver: RemoteDriver | Promise<RemoteDriver> | undefined;
   /** Calls fail with this error until that time. */
   #down:
     | { readonly error: ConveyorError; readonly untilMs: number }
@@ -37,7 +38,7 @@ export class HostedConnector {
   constructor(stage: ConnectorStage, host: ConnectorHost) {
     this.#stage = stage;
     this.#host = host;
-    this.#group = `${stage.name} ${stage.role}`;
+    this.#group = groupOf(stage);
   }
 
   async call<Name extends keyof DriverCalls>(
@@ -48,7 +49,9 @@ export class HostedConnector {
       readonly signal?: AbortSignal;
     },
   ): Promise<Awaited<ReturnType<DriverCalls[Name]>>> {
-    const driver = await this.#started();
+    const started = this.#started();
+    // After an `await`, the router would take in new records first, while the driver has no work.
+    const driver = started instanceof Promise ? await started : started;
     const call = new AbortController();
     const abort = (): void => call.abort();
     const cancel = timeoutMs &&
@@ -91,10 +94,10 @@ export class HostedConnector {
       "The connector was stopped",
     );
     this.#down = { error, untilMs: Infinity };
-    await this.#driver?.then((driver) => driver.close(), () => {});
+    await Promise.resolve(this.#driver).then((it) => it?.close(), () => {});
   }
 
-  #started(): Promise<RemoteDriver> {
+  #started(): RemoteDriver | Promise<RemoteDriver> {
     if (this.#down && systemClock.monotonicMs() < this.#down.untilMs) {
       return Promise.reject(this.#down.error);
     }
@@ -104,7 +107,7 @@ export class HostedConnector {
   async #start(): Promise<RemoteDriver> {
     try {
       const { stage, secrets } = await this.#resolved();
-      return new RemoteDriver(
+      return this.#driver = new RemoteDriver(
         stage,
         secrets,
         this.#host,
@@ -139,14 +142,12 @@ export class HostedConnector {
   /** If a call failed and a secret has changed, the next call gets a driver with the new secret. */
   async #followSecrets(driver: RemoteDriver, error: unknown): Promise<void> {
     if (asConveyorError(error).code === Code.Canceled) return;
-    const started = this.#driver;
     const { secrets: now } = await this.#resolved().catch(() => driver);
     if ([...now].every(([name, value]) => driver.secrets.get(name) === value)) {
       return;
     }
     await driver.close();
-    const isCurrent = await started?.catch(() => {}) === driver;
-    if (isCurrent && this.#driver === started) this.#driver = undefined;
+    if (this.#driver === driver) this.#driver = undefined;
   }
 }
 

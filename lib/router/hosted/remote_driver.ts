@@ -32,11 +32,12 @@ import type {
   SettledRanges,
 } from "../../records/pull/local_source.ts";
 import { connectorCloseMs } from "../limits.ts";
-import type {
-  ConnectorWorker,
-  ConnectorWorkers,
-  Crash,
-  Tenant,
+import {
+  type ConnectorWorker,
+  type ConnectorWorkers,
+  type Crash,
+  groupOf,
+  type Tenant,
 } from "./connector_workers.ts";
 import type { Grants } from "./grants.ts";
 import { nameMissingLibrary } from "./missing_library.ts";
@@ -65,6 +66,7 @@ export class RemoteDriver implements Tenant {
   readonly #link: Link<RouterCalls, DriverCalls>;
   readonly #explain: (message: string) => string;
   readonly #loaded: Promise<void>;
+  #isLoaded = false;
   readonly crashed: (crash: Crash) => void;
   /** The receivers of the open reads, by their numbers. */
   readonly #reads: Map<number, (batch: SentBatch) => Promise<void>> = new Map();
@@ -105,7 +107,7 @@ export class RemoteDriver implements Tenant {
     // After a crash `group` splits the stages, which these must not be.
     const spec = specOf(stage)!;
     this.#worker = workers.choose(
-      spec.oneWorker ? `${stage.name} ${stage.role}` : group,
+      spec.oneWorker ? groupOf(stage) : group,
       spec,
     );
     const memory = memoryOf(stage);
@@ -144,7 +146,9 @@ export class RemoteDriver implements Tenant {
     });
     const { dirs } = grants;
     this.#loaded = this.#link.call("load", { ...stage, nodeId, secrets, dirs })
-      .then(() => void (this.#worker.hasLoaded = true), nameMissingLibrary)
+      .then(() => {
+        this.#isLoaded = this.#worker.hasLoaded = true;
+      }, nameMissingLibrary)
       .catch((error) => {
         // A Worker remembers a failed import, so only a new one can try again.
         this.#worker.retire();
@@ -160,7 +164,9 @@ export class RemoteDriver implements Tenant {
     signal,
   ): Promise<never> => {
     try {
-      await (signal ? abortable(this.#loaded, signal) : this.#loaded);
+      if (!this.#isLoaded || signal?.aborted) {
+        await (signal ? abortable(this.#loaded, signal) : this.#loaded);
+      }
       return await this.#link.call(name, request, signal) as never;
     } catch (error) {
       throw this.#hidden(error);

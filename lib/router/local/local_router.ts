@@ -4,13 +4,15 @@
  */
 import { existsSync } from "node:fs";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
+import { busyWorkerYoungMib } from "../../connector/host/limits.ts";
 import { LockedError } from "../../metadata/store/file_lock.ts";
 import { StorageError } from "../../metadata/store/storage_error.ts";
 import { storeFile } from "../../metadata/store/store_file.ts";
 import { Loopback } from "../../net/rpc/loopback.ts";
 import type { Transport } from "../../net/transport.ts";
-import { resolveRouterOptions } from "../router_options.ts";
-import { RunningRouter } from "../running_router.ts";
+import type { CompiledPipeline } from "../../records/pipeline/types.ts";
+import { ConnectorWorkers } from "../hosted/connector_workers.ts";
+import type { RunningRouter } from "../running_router.ts";
 import type { StartedRecords } from "../start_records.ts";
 
 /** Cursors say where a run goes on. No client asks for offsets, so their commits would only take time. */
@@ -24,6 +26,8 @@ export interface LocalRouterOptions {
   readonly creates?: boolean;
   /** The id of the pipeline whose sources it opens. @default none */
   readonly reads?: string | undefined;
+  /** The pipeline that it will run. Its Workers start while the router does. @default none */
+  readonly expects?: CompiledPipeline | undefined;
 }
 
 export class LocalRouter implements AsyncDisposable {
@@ -49,7 +53,7 @@ export class LocalRouter implements AsyncDisposable {
 
   /** Rejects with Unavailable if another process uses the directory. */
   static async start(
-    { dataDir, creates = false, reads }: LocalRouterOptions,
+    { dataDir, creates = false, reads, expects }: LocalRouterOptions,
   ): Promise<LocalRouter> {
     if (!creates && !existsSync(`${dataDir}/${storeFile(dataDir).file}`)) {
       const rule = 'must be the data directory of "once" or of a router';
@@ -58,17 +62,30 @@ export class LocalRouter implements AsyncDisposable {
     const server = new Loopback(), failed = new AbortController();
     // With this address, connectors may use all that the user may. Nothing listens on it.
     const addresses = { grpcAddr: "127.0.0.1:0", httpAddr: "" };
+    const workers = new ConnectorWorkers(
+      { workerHosts: undefined },
+      busyWorkerYoungMib,
+    );
     try {
+      for (const { selector: { hosted } } of expects?.stages ?? []) {
+        if (hosted?.kind === "connector") workers.prepare(hosted);
+      }
+      // These modules take as long to load as those of a Worker.
+      const [{ RunningRouter }, { resolveRouterOptions }] = await Promise.all([
+        import("../running_router.ts"),
+        import("../router_options.ts"),
+      ]);
       const running = await RunningRouter.start(
         {
           ...resolveRouterOptions({ ...addresses, dataDir, settings }),
-          local: { server, reads },
+          local: { server, reads, workers },
         },
         (reason) => failed.abort(forExit(reason)),
         failed.signal,
       );
       return new LocalRouter(running, server, failed.signal);
     } catch (error) {
+      workers.close();
       throw failed.signal.reason ?? forExit(error);
     }
   }
