@@ -97,6 +97,7 @@ export type {
 export { ClusterClient } from "./clients/cluster_client.ts";
 export { RouterServer } from "./lib/router/router_server.ts";
 export type {
+  OnLateWrite,
   RouterServerOptions,
   RouterSettings,
 } from "./lib/router/router_options.ts";

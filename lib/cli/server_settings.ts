@@ -16,14 +16,24 @@ import {
   sourceRecordsMax,
 } from "../records/limits.ts";
 import { drainTimeoutMs, messageBytesMax } from "../net/limits.ts";
-import { electionTimeoutMs, heartbeatIntervalMs } from "../metadata/limits.ts";
+import {
+  electionTimeoutMs,
+  heartbeatIntervalMs,
+  leaseTtlMsMin,
+  nodeLeaseMs,
+  nodeLeaseMsMax,
+} from "../metadata/limits.ts";
 import {
   functionsMax,
   hostedStagesMax,
   routerMessageBytesMin,
 } from "../router/limits.ts";
 import { timeoutMsMax } from "../base/limits.ts";
-import type { RouterServerOptions } from "../router/router_options.ts";
+import {
+  type OnLateWrite,
+  onLateWrites,
+  type RouterServerOptions,
+} from "../router/router_options.ts";
 import type { Configuration } from "./configuration.ts";
 import { connectorSettings, grantsOf } from "./connector_settings.ts";
 import { omitUndefined } from "./omit_undefined.ts";
@@ -136,6 +146,23 @@ export const serverSettings: readonly Setting[] = [
     rule: integer(10, 600_000, "ms"),
     fallback: electionTimeoutMs,
     help: "time without a leader before a node starts an election",
+  },
+  {
+    key: "cluster.lease_ms",
+    flag: "lease-ms",
+    option: "settings.leaseMs",
+    rule: integer(leaseTtlMsMin, nodeLeaseMsMax, "ms"),
+    fallback: nodeLeaseMs,
+    help: "time without contact before other nodes take this node's partitions",
+  },
+  {
+    key: "cluster.on_late_write",
+    flag: "on-late-write",
+    option: "settings.onLateWrite",
+    rule: { kind: "choice", choices: onLateWrites },
+    fallback: "reread",
+    help:
+      "what follows a write that may have arrived after its partition moved",
   },
   {
     key: "buffer.source_records",
@@ -251,6 +278,10 @@ export async function toRouterOptions(
       functionsMax: config.number("pipelines.max_functions"),
       access: await accessOf(config, read),
       drainTimeoutMs: config.number("grpc.drain_timeout_ms"),
+      leaseMs: config.number("cluster.lease_ms"),
+      onLateWrite: config.text("cluster.on_late_write") as
+        | OnLateWrite
+        | undefined,
     }),
   });
 }

@@ -227,6 +227,12 @@ export interface WriteCall {
    */
   readonly timeoutMs: number;
   readonly deadlineMs: number;
+  /**
+   * Defined if another router can take the records over. Rejects with Unavailable if the lease of this router has
+   * ended. The host awaits it before `write`. A driver awaits it after each of its own waits, just before it sends
+   * or commits records.
+   */
+  readonly checkLease?: (() => Promise<void>) | undefined;
 }
 
 /** The records from index `from` to before `to` were not written. */

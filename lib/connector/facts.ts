@@ -84,6 +84,8 @@ interface SinkFacts {
   readonly keyScope?: string | undefined;
   /** What harm an old record can do there. The text follows the name of the stage. */
   readonly overwrites?: string | undefined;
+  /** True if a write of a router that has lost its lease cannot end up behind those of the next owner. */
+  readonly stopsLateWrites?: boolean;
   /** True for a table that takes each record as a new row. */
   readonly onlyInserts?: boolean;
   /** With `schemaFields`: the name of its default subjects, without `-key` and `-value`. */

@@ -202,7 +202,12 @@ export const sidecarServicesMax = 256;
 /** Registered routers. One more is ResourceExhausted. */
 export const routerNodesMax = 1_000;
 
-/** Time without contact after which a node stops pulling and others take over. */
+/** Default time without contact after which a node stops writing and others take over. */
 export const nodeLeaseMs = 3_000;
+export const nodeLeaseMsMax = 600_000;
+/** Renewals in the time of a node's lease. A node keeps its lease through a stall of all but one of these intervals. */
+export const nodeRenewalsPerLease = 10;
+/** For this time after it has lost its lease, a node asks for one of twice the length. */
+export const longNodeLeaseForMs = 300_000;
 /** Time that a leaving node waits until the others know. */
 export const nodeLeaveMs = 1_000;

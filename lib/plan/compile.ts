@@ -7,6 +7,7 @@ import {
   type PipelineResult,
   withStages,
 } from "../records/pipeline/pipeline.ts";
+import type { CompiledStage } from "../records/pipeline/types.ts";
 import { mirrorStages } from "./mirror_paths.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
@@ -21,9 +22,10 @@ export function compileWithFacts(
   const result = compilePipeline(batched, isStored);
   if (result.kind === "invalid") return result;
   const pipeline = withStages(result.pipeline, (stage) => {
-    const { facts } = stages[stage.index]!;
+    const planned = stages[stage.index]!, { facts } = planned;
     return {
       ...stage,
+      ...fearsLateWrites(stage, planned) && { fearsLateWrites: true },
       ...facts.keysFrom && { keysByContent: true },
       ...facts.overwrites && { overwrites: true },
       ...facts.worksBetweenWrites && { worksBetweenWrites: true },
@@ -44,9 +46,22 @@ export function runnable({ running }: Plan): PipelineResult {
   const pipeline = withStages(
     compiled.pipeline,
     (stage) =>
-      stopping.has(stage.id) ? { ...stage, stopsAtFailure: true } : stage,
+      stopping.has(stage.id)
+        ? { ...stage, stopsAtFailure: true, fearsLateWrites: false }
+        : stage,
   );
   return { kind: "valid", pipeline };
+}
+
+/** A mirror orders its rows by their versions, and consumers that pull drop repeats. */
+function fearsLateWrites(
+  stage: CompiledStage,
+  { options, facts }: PlannedStage,
+): boolean {
+  const { hosted } = stage.selector;
+  if (hosted?.kind === "function") return hosted.network !== undefined;
+  return stage.kind === "sink" && stage.delivery !== "pull" &&
+    !isMirror(options) && !facts.stopsLateWrites;
 }
 
 /** A stage that sets only the size of its batches keeps the linger of its connector. */

@@ -36,6 +36,20 @@ export const pullWatermarkTimeoutMs = 5_000;
 export const relayLookMs = 1_000;
 /** Watermarks in one answer. More are refused, as clients accept no larger message. */
 export const watermarksAtOnceMax = 50_000;
+/** Time for records in flight to settle when their partition goes to another router. Then they are withdrawn. */
+export const handoverMs = 2_000;
+/** Time between two checks of a tenure that waits for the earlier holder, or for its own calls. */
+export const tenureLookMs = 50;
+/** Time for the cluster to store the holder of a partition. Then the router tries again. */
+export const tenureWriteMs = 3_000;
+/** Time between two checks of all tenures for records to read again. */
+export const tenuresLookMs = 250;
+/** A call that fails after this share of its timeout counts as timed out. Its target may still apply it. */
+export const timedOutShare = 0.5;
+/** Time that a target gets to apply a write without an answer, once it takes records again. Then they are read again. */
+export const unansweredWriteMs = 3_000;
+/** Earlier holders of a partition that the cluster remembers. A late write of another one becomes a gap. */
+export const rereadsMax = 4;
 /** Time to collect changes before a node checks again what to pull. */
 export const pullLookMs = 20;
 /** Time for records of an ended pull to settle. Later they are not acknowledged. */

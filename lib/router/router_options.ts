@@ -20,6 +20,11 @@ import {
   type ConsensusSettings,
   resolveConsensusOptions,
 } from "../metadata/consensus/settings.ts";
+import {
+  leaseTtlMsMin,
+  nodeLeaseMs,
+  nodeLeaseMsMax,
+} from "../metadata/limits.ts";
 import type { Access, AccessOptions } from "../net/access/access.ts";
 import { Guard } from "../net/access/guard.ts";
 import type {
@@ -47,6 +52,10 @@ import type { ConnectorWorkers } from "./hosted/connector_workers.ts";
 import { type ConnectorGrants, Grants } from "./hosted/grants.ts";
 import { defaultBounds, type HostedBounds } from "./hosted/hosted_bounds.ts";
 import { routerMessageBytesMin } from "./limits.ts";
+
+/** `reread` reads the records again, or stores a gap if the source cannot. `log` only logs a warning. */
+export type OnLateWrite = "reread" | "log";
+export const onLateWrites: readonly OnLateWrite[] = ["reread", "log"];
 
 /** Options of a `RouterServer`. */
 export interface RouterServerOptions {
@@ -111,6 +120,10 @@ export interface RouterSettings {
   readonly functionsMax?: number;
   /** Time for records in flight to settle when the router closes, in ms. @default 10000 */
   readonly drainTimeoutMs?: number;
+  /** Time without contact to the cluster after which other routers take this one's partitions, in ms. @default 3000 */
+  readonly leaseMs?: number;
+  /** What follows a write that may have arrived after its partition had moved. @default "reread" */
+  readonly onLateWrite?: OnLateWrite;
 }
 
 /** Options with defaults filled in. */
@@ -136,6 +149,8 @@ export interface ResolvedRouterOptions {
     & Dial
     & Required<Pick<ConnectOptions, "messageBytesMax">>;
   readonly drainTimeoutMs: number;
+  readonly leaseMs: number;
+  readonly onLateWrite: OnLateWrite;
   /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
   readonly local?: {
     readonly server: ServiceHost;
@@ -183,7 +198,21 @@ export function resolveRouterOptions(
       settings.drainTimeoutMs,
       drainTimeoutMs,
     ),
+    leaseMs: integerOption(
+      "settings.leaseMs",
+      settings.leaseMs,
+      nodeLeaseMs,
+      leaseTtlMsMin,
+      nodeLeaseMsMax,
+    ),
+    onLateWrite: checkedOnLateWrite(settings.onLateWrite),
   };
+}
+
+function checkedOnLateWrite(found: OnLateWrite = "reread"): OnLateWrite {
+  if (onLateWrites.includes(found)) return found;
+  const rule = `must be one of ${onLateWrites.join(", ")}`;
+  throw invalidArgument("settings.onLateWrite", rule, found);
 }
 
 function boundsOf(settings: RouterSettings): HostedBounds {

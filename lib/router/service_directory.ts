@@ -28,7 +28,7 @@ import {
 import { CallsInFlight } from "./calls_in_flight.ts";
 
 /** Capability of a sink that drops records whose idempotency_key it already has. */
-const exactlyOnce = "exactly_once";
+export const exactlyOnce = "exactly_once";
 
 /** Service id of a stage whose records consumers pull. */
 const pulledId = "consumers";

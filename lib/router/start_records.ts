@@ -27,6 +27,7 @@ import { DedupeFiles } from "./hosted/dedupe_files.ts";
 import { logOpenGaps } from "./hosted/gap_log.ts";
 import { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
 import { HostedStages } from "./hosted/hosted_stages.ts";
+import { ReplicatedLateWrites } from "./hosted/late_writes.ts";
 import { gapMetric } from "./hosted/open_gaps.ts";
 import type { ConnectorHost } from "./hosted/remote_driver.ts";
 import { replicatedCursors } from "./hosted/replicated_cursors.ts";
@@ -79,7 +80,7 @@ export async function startRecords(
     options,
     node,
     started,
-    () => pulls.changed(),
+    () => pulls,
   );
   const { channels, directory, letters } = targets;
   const producers = new DistantProducers(node, channels, dial);
@@ -112,6 +113,14 @@ export async function startRecords(
       clusterId: identity.clusterId,
       flow: options.flow,
       intake: flow,
+      leaseMs: options.leaseMs,
+      lateWrites: new ReplicatedLateWrites({
+        ...targets.host,
+        replicated,
+        hosted: targets.hosted,
+        flow,
+        onLateWrite: options.onLateWrite,
+      }),
       localSources: () => targets.hosted.sources(),
       channels,
     }),
@@ -169,7 +178,7 @@ async function openTargets(
   { nodeId, dataDir, dial, grants, local, bounds }: ResolvedRouterOptions,
   { replicated, store: { identity } }: StartedNode,
   started: StartedParts,
-  pullsChanged: () => void,
+  pulls: () => PullSupervisor,
 ) {
   const channels = started.add(
     ChannelPool.forServices({
@@ -190,6 +199,7 @@ async function openTargets(
     readSecrets: (written: Readonly<Record<string, string>>) =>
       functionSecrets(written, grants),
     workers,
+    leaseLeftMs: (id: string) => pulls().leaseLeftMs(id),
     cursors: replicatedCursors(replicated),
     gaps: new ReplicatedGaps(replicated),
     memoryOf: (stage: StageName) =>
@@ -197,7 +207,11 @@ async function openTargets(
   };
   const { messageBytesMax } = dial;
   const hosted = started.add(
-    new HostedStages({ ...host, messageBytesMax, pullsChanged }),
+    new HostedStages({
+      ...host,
+      messageBytesMax,
+      pullsChanged: () => pulls().changed(),
+    }),
   );
   const directory = new StateDirectory(
     replicated.state,

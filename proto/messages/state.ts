@@ -495,6 +495,11 @@ export interface SaveCheckpoint {
   data: Uint8Array;
   /** Source positions that belong to the state, by source_id. */
   sourceOffsets: { [key: string]: PartitionOffsets };
+  /**
+   * If set, the command is refused unless the present checkpoint has this name.
+   * "-" stands for none. From level 4 on.
+   */
+  replaces: string;
 }
 
 /** The saved checkpoint. */

@@ -3,7 +3,7 @@ import { abortable } from "../../base/abortable.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import type { BatchView } from "../../data/batch_view.ts";
-import type { Failure, Writer } from "../contract.ts";
+import type { Failure, WriteCall, Writer } from "../contract.ts";
 import { failureAt } from "../sink/write_encoded.ts";
 import { Sessions } from "./sessions.ts";
 
@@ -17,7 +17,7 @@ export interface Session {
   close(): void | Promise<void>;
 }
 
-export interface SessionCall {
+export interface SessionCall extends Pick<WriteCall, "checkLease"> {
   /** The session is closed if the write takes longer. */
   readonly timeoutMs: number;
   /** Reports that these records are durable already. The list must not change afterwards. */
@@ -48,11 +48,12 @@ export function sessionWrite(
   sessions: Pick<Sessions<Session>, "use">,
   lateCode: Code = Code.Unavailable,
 ): Writer["write"] {
-  return async (batch, { timeoutMs, signal }) => {
+  return async (batch, { timeoutMs, signal, checkLease }) => {
     const settled: (readonly number[])[] = [];
     const refusals: Failure[] = [];
     const call: SessionCall = {
       timeoutMs,
+      checkLease,
       written: (indexes) => void settled.push(indexes),
       refuse: (i, refusal) => {
         settled.push([i]);

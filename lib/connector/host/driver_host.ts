@@ -34,6 +34,7 @@ import type { Inspector } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
 import { FolderFallback } from "../sink/folder_fallback.ts";
 import type { SourceGaps } from "./gap_gate.ts";
+import { KnownLease } from "./known_lease.ts";
 import { movedBytesMin, writeTimeoutShare } from "./limits.ts";
 import { Link, type LinkPort } from "./link.ts";
 import { portWarnings } from "./listen_port.ts";
@@ -69,6 +70,9 @@ interface Loaded {
 
 export class DriverHost implements DriverCalls {
   readonly #router: Router;
+  readonly #lease = new KnownLease((id) =>
+    this.#router.call("leaseLeftMs", id)
+  );
   #loaded!: Loaded;
   #opening: Promise<Opened> | undefined;
   #reads: SourceReads | undefined;
@@ -193,9 +197,11 @@ export class DriverHost implements DriverCalls {
   ): Promise<WriteAnswer> {
     const writer = await this.#opened() as Writer;
     const batch = BatchView.ofRequest(request.bytes);
+    const checkLease = this.#lease.checkOf(request.leaseId);
+    if (checkLease) await checkLease();
     // The retry of a call that has timed out may have been written already.
     signal.throwIfAborted();
-    const call = callOf(request, signal);
+    const call = { ...callOf(request, signal), checkLease };
     const failures = await this.#fallback!.write(writer, batch, call).catch(
       (thrown) => {
         if (thrown instanceof ConveyorError) throw thrown;

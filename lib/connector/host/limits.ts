@@ -26,3 +26,5 @@ export const busyDeliveryRecords = 16;
 export const busyDeliveryMs = 1;
 /** Bytes of the JSON that describes the records of a source. Sinks do not learn of further fields. */
 export const sourceTypeBytesMax = 256 * 1024;
+/** A Worker asks its router for the lease again after this time, even if more of the lease was left. */
+export const knownLeaseMsMax = 2_000;

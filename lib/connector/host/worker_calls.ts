@@ -77,6 +77,8 @@ export interface WriteRequest {
   /** A serialized WriteBatchRequest, or BatchLookupRequest. */
   readonly bytes: Uint8Array;
   readonly timeoutMs: number;
+  /** The lease of the router, if another router can take the records over. */
+  readonly leaseId?: string | undefined;
 }
 
 export interface LagRequest {
@@ -153,6 +155,8 @@ export interface RouterCalls {
   countValues(values: { kind: ValueWarningKind; count: number }): void;
   /** Resolves when the batch is in the flow, or its read has ended. */
   admit(batch: OfRead<SentBatch>): Promise<void> | undefined;
+  /** 0 or less if the lease has ended. */
+  leaseLeftMs(id: string): number;
   loadCursor(partition: number): Promise<SavedCursor | undefined>;
   epoch(partition: number): Promise<number>;
   saveCursor(

@@ -24,6 +24,8 @@ export interface HttpRequest {
   readonly signal?: AbortSignal;
   /** On the monotonic clock. @default 30 s from now */
   readonly deadlineMs?: number;
+  /** As in WriteCall. */
+  readonly checkLease?: (() => Promise<void>) | undefined;
 }
 
 export class HttpClient implements Disposable {
@@ -58,6 +60,7 @@ export class HttpClient implements Disposable {
       const body = await compressed(request.body, coding);
       request = { ...request, headers, body };
     }
+    if (request.checkLease) await request.checkLease();
     const answer = await this.#exchange(url, request);
     if (isTemporary(answer.status)) {
       const asked = answer.headers.get("retry-after");

@@ -1,7 +1,8 @@
 /**
  * Keeps this node on the list of live nodes, as only those pull from sources. The node registers,
  * renews its lease with the leader, and registers again if the lease was lost. If no renewal has
- * succeeded for the time of a lease, the node stops pulling: the others may take over from then on.
+ * succeeded for the time of a lease, the node stops writing: the others may take over from then on.
+ * A node that has lost its lease takes a longer one for a while, so that a busy machine keeps its partitions.
  */
 import { pause } from "../../base/pause.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -9,7 +10,12 @@ import type { LeaseKeeper } from "./lease_keeper.ts";
 import type { ReplicatedState } from "./replicated_state.ts";
 import { abortable } from "../../base/abortable.ts";
 import { messageOf } from "../../base/errors.ts";
-import { leaseTtlPerHeartbeat, nodeLeaseMs, nodeLeaveMs } from "../limits.ts";
+import {
+  longNodeLeaseForMs,
+  nodeLeaseMs,
+  nodeLeaveMs,
+  nodeRenewalsPerLease,
+} from "../limits.ts";
 import { log } from "../../base/log.ts";
 import { LeaseKind } from "../../../proto/messages/state.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
@@ -20,18 +26,59 @@ export interface NodeLeaseParts {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly nodeId: number;
+  /** @default 3000 */
+  readonly leaseMs?: number;
   /** Address of its services. It may change when other nodes join. */
   readonly address: () => string;
   /** Called when `held` has changed. */
   readonly changed: () => void;
 }
 
+/** The time in which no other node takes over from this one. A lease that has ended never goes on. */
+export interface Lease {
+  /** The id of the node's registration. */
+  readonly id: string;
+  /** By the monotonic clock. Infinity while the node is alone, and below 0 after the end. */
+  leftMs(): number;
+}
+
+/** True if the cluster has no other member, so that nobody can take over. */
+export function isAlone({ metadata }: ReplicatedState): boolean {
+  return metadata.members.length <= 1;
+}
+
+class Term implements Lease {
+  readonly id: string = crypto.randomUUID();
+  untilMs = -Infinity;
+  address = "";
+  ttlMs = 0;
+  #hasEnded = false;
+  readonly #parts: NodeLeaseParts;
+
+  constructor(parts: NodeLeaseParts) {
+    this.#parts = parts;
+  }
+
+  leftMs(): number {
+    if (!this.#hasEnded && isAlone(this.#parts.replicated)) return Infinity;
+    const leftMs = this.untilMs - this.#parts.clock.monotonicMs();
+    this.#hasEnded ||= leftMs <= 0;
+    return leftMs;
+  }
+
+  end(): void {
+    this.untilMs = Math.min(this.untilMs, this.#parts.clock.monotonicMs());
+    this.#hasEnded = true;
+  }
+}
+
 export class NodeLease {
   readonly #parts: NodeLeaseParts;
   readonly #closing = new AbortController();
-  #registrationId = "";
-  #registeredAddress = "";
-  #heldUntilMs = -Infinity;
+  /** Of the latest registration. */
+  #term: Term | undefined;
+  /** Until this time the node asks for a longer lease, as it has lost one. */
+  #isBusyUntilMs = -Infinity;
   #cancelEnd = (): void => {};
   #running: Promise<void> | undefined;
 
@@ -41,7 +88,11 @@ export class NodeLease {
 
   /** True if the other nodes count this one as live. */
   get held(): boolean {
-    return this.#parts.clock.monotonicMs() < this.#heldUntilMs;
+    return this.current !== undefined;
+  }
+
+  get current(): Lease | undefined {
+    return this.#term && this.#term.leftMs() > 0 ? this.#term : undefined;
   }
 
   /** Registers, and renews the lease from then on. */
@@ -54,9 +105,9 @@ export class NodeLease {
     if (this.#closing.signal.aborted) return;
     this.#closing.abort();
     await this.#running;
-    const registrationId = this.#registrationId;
+    const registrationId = this.#term?.id;
     this.#end();
-    if (registrationId === "") return;
+    if (registrationId === undefined) return;
     const { replicated, nodeId, scheduler } = this.#parts;
     const late = new AbortController();
     const cancel = scheduler.after(nodeLeaveMs, () => late.abort());
@@ -75,67 +126,108 @@ export class NodeLease {
 
   async #run(): Promise<void> {
     const { signal } = this.#closing;
+    const { leaseMs = nodeLeaseMs, replicated, scheduler } = this.#parts;
     while (!signal.aborted) {
-      const sentMs = this.#parts.clock.monotonicMs();
+      const attempt = new AbortController();
+      const abort = (): void => attempt.abort();
+      // A lost request must leave time for another one.
+      const cancel = isAlone(replicated) ? undefined : scheduler.after(
+        this.held ? this.#term!.ttlMs / 2 : 2 * leaseMs,
+        abort,
+      );
+      signal.addEventListener("abort", abort);
       try {
-        if (await this.#renew(signal)) this.#extend(sentMs + nodeLeaseMs);
+        await this.#renew(leaseMs, attempt.signal);
       } catch (error) {
         if (signal.aborted) return;
         log.debug("Cannot renew the lease of this node, trying again", {
           reason: messageOf(error),
         });
+      } finally {
+        cancel?.();
+        signal.removeEventListener("abort", abort);
       }
-      const ms = nodeLeaseMs / leaseTtlPerHeartbeat;
-      await pause(ms, signal, this.#parts.scheduler);
+      await pause(leaseMs / nodeRenewalsPerLease, signal, scheduler);
     }
   }
 
-  /** Registers or renews. Resolves with true if the lease is renewed. */
-  async #renew(signal: AbortSignal): Promise<boolean> {
-    const { replicated, leases, nodeId } = this.#parts;
-    const address = this.#parts.address();
-    if (this.#registrationId === "" || address !== this.#registeredAddress) {
-      const registrationId = crypto.randomUUID();
-      const node = { nodeId, address, registrationId, leaseTtlMs: nodeLeaseMs };
-      await replicated.change(
-        "register its lease",
-        { registerNode: { node } },
-        signal,
-      );
-      this.#registrationId = registrationId;
-      this.#registeredAddress = address;
-      return true;
+  async #renew(leaseMs: number, signal: AbortSignal): Promise<void> {
+    const { replicated, leases, nodeId, clock } = this.#parts;
+    const term = this.#term, sentMs = clock.monotonicMs();
+    const ttlMs = sentMs < this.#isBusyUntilMs ? 2 * leaseMs : leaseMs;
+    if (term === undefined || !this.held) {
+      return await this.#register(new Term(this.#parts), ttlMs, signal);
     }
-    const id = `${nodeId}`;
+    if (term.address !== this.#parts.address() || term.ttlMs !== ttlMs) {
+      return await this.#register(term, ttlMs, signal);
+    }
+    // A leader that is cut off still renews leases for a moment, and the next leader would not know of that.
+    if (!isAlone(replicated)) await replicated.upToDate(signal);
     const lease = {
       kind: LeaseKind.Node,
-      id,
-      registrationId: this.#registrationId,
+      id: `${nodeId}`,
+      registrationId: term.id,
     };
-    const renewal = Promise.resolve(leases.renew(lease));
-    const { kind } = await abortable(renewal, signal);
-    if (kind === "renewed") return true;
-    // The lease expired, or a backup was restored: the node registers again at once.
-    this.#registrationId = "";
-    this.#end();
-    return await this.#renew(signal);
+    const { kind } = await abortable(
+      Promise.resolve(leases.renew(lease)),
+      signal,
+    );
+    if (kind === "renewed" && this.held) return this.#extend(term, sentMs);
+    // The lease has ended meanwhile, or a backup was restored.
+    if (kind !== "renewed") this.#end();
   }
 
-  #extend(untilMs: number): void {
-    const { clock, scheduler, changed } = this.#parts;
-    const before = this.held;
-    this.#heldUntilMs = untilMs;
+  async #register(
+    term: Term,
+    ttlMs: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { replicated, nodeId, clock, changed } = this.#parts;
+    const address = this.#parts.address(), sentMs = clock.monotonicMs();
+    // The leader may count with the new length before its answer arrives.
+    term.address = "";
+    term.untilMs = Math.min(term.untilMs, sentMs + ttlMs);
+    const node = {
+      nodeId,
+      address,
+      registrationId: term.id,
+      leaseTtlMs: ttlMs,
+    };
+    await replicated.change(
+      "register its lease",
+      { registerNode: { node } },
+      signal,
+    );
+    const isNew = term !== this.#term;
+    if (!isNew && !this.held) return;
+    this.#term = Object.assign(term, { address, ttlMs });
+    this.#extend(term, sentMs);
+    if (isNew) changed();
+  }
+
+  #extend(term: Term, sentMs: number): void {
+    const { clock, scheduler } = this.#parts;
+    term.untilMs = sentMs + term.ttlMs;
     this.#cancelEnd();
     this.#cancelEnd = scheduler.after(
-      Math.max(0, untilMs - clock.monotonicMs()),
-      () => this.#end(),
+      Math.max(0, term.untilMs - clock.monotonicMs()),
+      () => this.#ranOut(term),
     );
-    if (this.held !== before) changed();
+  }
+
+  #ranOut({ ttlMs }: Term): void {
+    if (isAlone(this.#parts.replicated)) return;
+    log.warn(
+      "Lease ended: this router writes no pulled records until it reaches the cluster",
+      { leaseMs: ttlMs },
+    );
+    this.#isBusyUntilMs = this.#parts.clock.monotonicMs() + longNodeLeaseForMs;
+    this.#end();
   }
 
   #end(): void {
     this.#cancelEnd();
-    this.#heldUntilMs = -Infinity;
+    this.#term?.end();
     this.#parts.changed();
   }
 }

@@ -28,6 +28,9 @@ import type {
   SnapshotEntries,
 } from "./types.ts";
 
+/** The value of `replaces` for a service that has no checkpoint yet. */
+export const noCheckpoint = "-";
+
 /** Read access to the checkpoints. */
 export interface CheckpointsView {
   readonly size: number;
@@ -78,6 +81,11 @@ export class Checkpoints implements Aggregate, CheckpointsView {
       badId("checkpoint_id", checkpointId) ?? badData(data) ??
       badSourceOffsets(command.sourceOffsets);
     if (bad) return bad;
+    const { replaces } = command;
+    if (replaces && replaces !== (before?.checkpointId ?? noCheckpoint)) {
+      const rule = "must name the present checkpoint";
+      return refuse(Code.Aborted, "replaces", rule, replaces);
+    }
     if (this.#bytes - bytesOf(before) + data.length > checkpointBytesTotalMax) {
       return noRoomFor("data", "bytes in all", checkpointBytesTotalMax);
     }

@@ -55,6 +55,7 @@ const introduced: Levels = {
   releasePartitions: 1,
   reportExclusions: 4,
   resetOffsets: 1,
+  "saveCheckpoint.replaces": 4,
   "setPipelineEnabled.author": 3,
   skipRefused: 1,
   "updatePipeline.author": 3,

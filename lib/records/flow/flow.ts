@@ -10,7 +10,6 @@ import { Budget, pressureLevel } from "./acks/budget.ts";
 import { CallLedger } from "./call_ledger.ts";
 import type { InboundBatch } from "./acks/inbound_batch.ts";
 import { housekeepingMs } from "../limits.ts";
-import type { BackpressureLevel } from "../../../proto/messages/source.ts";
 import type { CompiledPipeline } from "../pipeline/types.ts";
 import { log } from "../../base/log.ts";
 import { DeadLetterLog } from "./dead_letter_log.ts";
@@ -25,6 +24,7 @@ import { type FlowOptions, resolveFlowOptions } from "./flow_options.ts";
 import { type PipelineReport, reportOf } from "./flow_report.ts";
 import { OffsetCommitter } from "./acks/offset_committer.ts";
 import { Pipelines } from "./pipelines/pipelines.ts";
+import type { CreditAnswer } from "./admission/credits.ts";
 import { heldPartitions } from "./admission/held_partitions.ts";
 import { type Handover, Receiver } from "./admission/receiver.ts";
 import {
@@ -46,15 +46,6 @@ import type { RecordName } from "./tracing/sighting.ts";
 import { Tracer } from "./tracing/tracer.ts";
 
 const sequenceMax = 2n ** 64n - 1n;
-
-/** The answer to a request for credit. */
-export interface CreditAnswer {
-  readonly granted: number;
-  /** Number of records that the router can still accept from the source. */
-  readonly available: number;
-  readonly expiresInMs: number;
-  readonly level: BackpressureLevel;
-}
 
 /** Options of a source's stream. */
 export interface SourceOpening {
@@ -217,6 +208,12 @@ export class Flow implements AsyncDisposable {
   /** Rejects the records in a pipeline. Their sources still have them. */
   giveUpPipeline(pipelineId: string): void {
     this.#pipelines.abandonAll(pipelineId);
+    this.#flushAcks();
+  }
+
+  /** Takes the records of closed fences out of all queues and retries. */
+  withdraw(): void {
+    this.#pipelines.withdraw();
     this.#flushAcks();
   }
 

@@ -6,6 +6,7 @@
  * Requests and answers are serialized messages, so that no record is decoded. The port owns a request. The caller
  * owns the answer of a transform, lookup or sink. The owner can free it after use.
  */
+import type { Lease } from "../../metadata/consensus/node_lease.ts";
 import type { KeyLimits, KeyTable } from "../dedupe/key_table.ts";
 import type { ServiceSelection } from "../pipeline/types.ts";
 
@@ -16,6 +17,8 @@ export interface CallLimits {
   readonly records: number;
   /** Aborted when the answer is no longer needed. */
   readonly signal: AbortSignal;
+  /** No write of the call may start after this lease has ended. Undefined if no other router can take the records over. */
+  readonly lease?: Lease;
 }
 
 /**

@@ -43,6 +43,8 @@ export interface StageSettings {
   readonly stopsAtFailure?: boolean;
   /** True for a sink that replaces rows by a field. A late record could overwrite a newer one there. */
   readonly overwrites?: boolean;
+  /** True if a call that arrives late can leave an old record as the last one at the target. */
+  readonly fearsLateWrites?: boolean;
   /** True for a sink that each router opens without waiting for a record. */
   readonly worksBetweenWrites?: boolean;
   readonly routes: StageRoutes;

@@ -76,7 +76,12 @@ export class LocalAttempt implements Attempt, SourceListener {
       },
     };
     this.#session = intake.openSource(this, {
-      pulled: { sourceId, batchRecords: 1, window },
+      pulled: {
+        sourceId,
+        batchRecords: 1,
+        window,
+        fence: target.tenure?.fence,
+      },
     });
   }
 

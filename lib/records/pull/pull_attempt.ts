@@ -65,7 +65,11 @@ export class PullAttempt implements Attempt, SourceListener {
     });
     const { sourceId } = target;
     this.#session = ports.intake.openSource(this, {
-      pulled: { sourceId, batchRecords: this.#batchRecords },
+      pulled: {
+        sourceId,
+        batchRecords: this.#batchRecords,
+        fence: target.tenure?.fence,
+      },
     });
   }
 

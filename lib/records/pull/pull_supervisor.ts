@@ -1,11 +1,11 @@
 /**
  * Pulls from the sources that pipelines name and that this node owns. It checks this again when pipelines, services
  * or live nodes have changed. Offsets are committed with the generation of the ownership, so a node that has lost a
- * source cannot change its offsets.
+ * source cannot change its offsets. A `Tenure` keeps the writes of two owners apart.
  */
 import type { Clock } from "../../base/clock.ts";
 import type { LeaseKeeper } from "../../metadata/consensus/lease_keeper.ts";
-import { NodeLease } from "../../metadata/consensus/node_lease.ts";
+import { type Lease, NodeLease } from "../../metadata/consensus/node_lease.ts";
 import { commitOffsets } from "../../metadata/consensus/offset_changes.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import {
@@ -26,12 +26,17 @@ import type { LocalSource } from "./local_source.ts";
 import { pullMetrics } from "./pull_metrics.ts";
 import { replicatedProgress } from "./replicated_progress.ts";
 import { type PullPorts, type PullTarget, SourcePull } from "./source_pull.ts";
+import type { TenureParts } from "./tenure.ts";
+import { Tenures } from "./tenures.ts";
 
 export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   readonly replicated: ReplicatedState;
   readonly nodeId: number;
   readonly clusterId: string;
   readonly leases: Pick<LeaseKeeper, "renew">;
+  readonly leaseMs?: number;
+  readonly intake: PullPorts["intake"] & TenureParts["intake"];
+  readonly lateWrites: TenureParts["lateWrites"];
   readonly clock: Clock;
   /** Limits of the node. */
   readonly flow: FlowOptions;
@@ -53,6 +58,7 @@ export class PullSupervisor {
   #unfenced: ReadonlySet<string> = new Set();
   /** Largest number of records in flight per source on this node. */
   readonly #windowRecords: number;
+  readonly #tenures: Tenures;
   #lease: NodeLease | undefined;
   #cancelLook: (() => void) | undefined;
   #leaving = false;
@@ -61,6 +67,11 @@ export class PullSupervisor {
     this.#parts = parts;
     this.#ports = { ...parts, progress: replicatedProgress(parts.replicated) };
     this.#windowRecords = resolveFlowOptions(parts.flow).creditWindowRecords;
+    this.#tenures = new Tenures({
+      ...parts,
+      owns: (share) => this.#owns(share),
+      changed: () => this.changed(),
+    });
   }
 
   /** Starts pulling. `address` is where other nodes reach this one. */
@@ -80,6 +91,12 @@ export class PullSupervisor {
       this.#cancelLook = undefined;
       this.#look();
     });
+  }
+
+  /** The time that is left of a lease of this node. */
+  leaseLeftMs(id: string): number {
+    const lease = this.#lease?.current;
+    return lease?.id === id ? lease.leftMs() : 0;
   }
 
   /** Commits offsets. Those of partitions that this node no longer owns are left to the owner. */
@@ -117,7 +134,7 @@ export class PullSupervisor {
   async close(): Promise<void> {
     const left = this.leave();
     for (const pull of this.#stopping) void pull.close();
-    await left;
+    await Promise.all([left, this.#tenures.close()]);
     await this.#lease?.close();
   }
 
@@ -144,6 +161,8 @@ export class PullSupervisor {
 
   #look(): void {
     const { replicated: { state }, nodeId } = this.#parts;
+    this.#tenures.look();
+    const lease = this.#lease?.current;
     const sources = state.pulledSources();
     const locals = [...this.#parts.localSources()];
     this.#pulledAnywhere = new Set([
@@ -156,28 +175,26 @@ export class PullSupervisor {
       if (this.#pulledAnywhere.has(id) || state.services.get(id)) continue;
       this.#pulledHere.delete(id);
     }
-    const reachable = this.#lease?.held
-      ? sources.filter(({ endpoint }) => endpoint)
-      : [];
+    const reachable = lease ? sources.filter(({ endpoint }) => endpoint) : [];
     const shares = ownedShares(reachable, state.nodes, nodeId);
     this.#unfenced = new Set(
       shares.filter(isUnfenced).map(({ sourceId }) => sourceId),
     );
     const wanted = new Map([
       ...shares.map((share) =>
-        [keyOf(share), () => this.#pullService(share)] as const
+        [keyOf(share), () => this.#pullService(share, lease!)] as const
       ),
       ...locals.flatMap((source) =>
         this.partitionsOf(source).map((partition) =>
           [
             `${source.key}/${partition}`,
-            () => this.#pullLocal(source, partition),
+            () => this.#pullLocal(source, partition, lease),
           ] as const
         )
       ),
     ]);
     for (const [key, pull] of this.#pulls) {
-      if (!wanted.has(key)) this.#end(key, pull);
+      if (!wanted.has(key) || pull.isEnding) this.#end(key, pull);
     }
     for (const [key, begin] of wanted) {
       if (!this.#pulls.has(key)) this.#pulls.set(key, begin());
@@ -194,7 +211,10 @@ export class PullSupervisor {
       .filter((partition) => this.#owns({ sourceId, partition }));
   }
 
-  #pullService({ sourceId, source, partition, of }: PullShare): SourcePull {
+  #pullService(
+    { sourceId, source, partition, of }: PullShare,
+    lease: Lease,
+  ): SourcePull {
     const renumbers = source.identity.capabilities.includes(cursorsCapability);
     const target = {
       sourceId,
@@ -203,10 +223,14 @@ export class PullSupervisor {
       renumbers,
       waitsAtLargeRecord: renumbers,
     };
-    return this.#begin(target, of);
+    return this.#begin(target, of, lease);
   }
 
-  #pullLocal(source: LocalSource, partition: number): SourcePull {
+  #pullLocal(
+    source: LocalSource,
+    partition: number,
+    lease: Lease | undefined,
+  ): SourcePull {
     const { sourceId, url } = source;
     const { replicated, flow } = this.#parts;
     const local = {
@@ -216,14 +240,18 @@ export class PullSupervisor {
         (await replicated.upToDate(signal)).position(sourceId, partition)
           ?.offset,
     };
-    const pull = this.#begin({
-      sourceId,
-      partition,
-      url,
-      renumbers: true,
-      waitsAtLargeRecord: true,
-      local,
-    }, 1);
+    const pull = this.#begin(
+      {
+        sourceId,
+        partition,
+        url,
+        renumbers: true,
+        waitsAtLargeRecord: true,
+        local,
+      },
+      1,
+      source.partitions === "local" ? undefined : lease,
+    );
     source.keepUntil(pull.ended);
     return pull;
   }
@@ -231,6 +259,7 @@ export class PullSupervisor {
   #begin(
     target: Omit<PullTarget, "consumerId" | "inFlightMax">,
     shares: number,
+    lease: Lease | undefined,
   ): SourcePull {
     const { sourceId, partition } = target;
     this.#pulledHere.add(sourceId);
@@ -239,9 +268,12 @@ export class PullSupervisor {
     const earlier = [...target.renumbers ? this.#stopping : []].filter((
       { target: other },
     ) => other.sourceId === sourceId && other.partition === partition);
-    return new SourcePull(
+    const tenure = lease &&
+      this.#tenures.of({ sourceId, partition: partition ?? 0 }, lease);
+    const pull = new SourcePull(
       {
         ...target,
+        tenure,
         consumerId: partition === undefined
           ? consumer
           : `${consumer}/${partition}`,
@@ -250,6 +282,8 @@ export class PullSupervisor {
       this.#ports,
       earlier,
     );
+    tenure?.add(pull);
+    return pull;
   }
 
   #end(key: string, pull: SourcePull): void {

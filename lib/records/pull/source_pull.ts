@@ -4,6 +4,7 @@
  * pull restarts after the committed offset. Records that are still in flight then share the ack of their first copy.
  * Records that were settled since are acked as duplicates.
  */
+import { abortable } from "../../base/abortable.ts";
 import { pause } from "../../base/pause.ts";
 import { backoffMs, resolveRetryPolicy } from "../../base/retry.ts";
 import {
@@ -11,6 +12,7 @@ import {
   Code,
   type ConveyorError,
 } from "../../base/errors.ts";
+import type { Fence } from "../flow/acks/fence.ts";
 import type { Flow } from "../flow/flow.ts";
 import { pullBackoffMs, pullBackoffMsMax, pullBeginMs } from "../limits.ts";
 import { log } from "../../base/log.ts";
@@ -42,6 +44,10 @@ export interface PullTarget {
   readonly waitsAtLargeRecord?: boolean;
   /** Defined for a source inside the router. Then `inFlightMax` is for all its partitions together. */
   readonly local?: LocalPull;
+  /** Defined if another router can take the share over. The pull reads nothing until it is `ready`. */
+  readonly tenure?:
+    | { readonly fence: Fence; readonly ready: Promise<void> }
+    | undefined;
 }
 
 /** One stream of a pull. */
@@ -98,6 +104,11 @@ export class SourcePull {
     return this.#running;
   }
 
+  /** True once the pull reads no further records. */
+  get isEnding(): boolean {
+    return this.#draining.signal.aborted;
+  }
+
   /** The reason why no records arrive. Undefined while the pull works. */
   get trouble(): ConveyorError | undefined {
     return this.#current?.hasReceived ? undefined : this.#trouble;
@@ -109,7 +120,7 @@ export class SourcePull {
     return this.#running;
   }
 
-  /** Stops at once. Records in flight are still processed, but not acked. Idempotent. */
+  /** Stops at once. Records in flight get no ack. Idempotent. */
   close(): Promise<void> {
     this.#draining.abort();
     this.#closing.abort();
@@ -119,6 +130,8 @@ export class SourcePull {
   async #begin(earlier: readonly Promise<void>[]): Promise<void> {
     for (const ended of earlier) await ended;
     const { signal } = this.#draining;
+    const { tenure } = this.target;
+    if (tenure) await abortable(tenure.ready, signal).catch(() => {});
     await pause(pullBeginMs, signal, this.#ports.scheduler);
     // The pull of the first share reads the watermarks of all partitions.
     const asks = !this.target.partition && !this.target.local;

@@ -39,6 +39,7 @@ import { resetRefusal } from "../../plan/replay_checks.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import type { Flow } from "../../records/flow/flow.ts";
+import { shareKeysPrefix } from "../../records/pull/stored_share.ts";
 import { gapKeysPrefix } from "../hosted/gap_checkpoints.ts";
 import { audit } from "./audit.ts";
 import { GlobalWatermark } from "./global_watermark.ts";
@@ -232,8 +233,9 @@ export class CheckpointHandler implements CheckpointHandlers {
     context,
   ) => {
     requiredString("service_id", serviceId);
-    if (serviceId.startsWith(gapKeysPrefix)) {
-      const rule = `must not begin with "${gapKeysPrefix}", which routers use`;
+    for (const prefix of [gapKeysPrefix, shareKeysPrefix]) {
+      if (!serviceId.startsWith(prefix)) continue;
+      const rule = `must not begin with "${prefix}", which routers use`;
       throw invalidArgument("service_id", rule, serviceId);
     }
     if (data.length > checkpointBytesMax) {

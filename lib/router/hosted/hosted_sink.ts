@@ -40,6 +40,7 @@ export class HostedSink {
       const request = {
         bytes,
         timeoutMs: limits.timeoutMs ?? attemptTimeoutMs,
+        leaseId: limits.lease?.id,
       };
       if (this.#isLookup) {
         return await this.#connector.call("lookUp", request, limits);

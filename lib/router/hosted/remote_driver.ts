@@ -54,6 +54,8 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly memoryOf: (stage: StageName) => StageMemory;
   readonly workers: ConnectorWorkers;
   readonly values: ValueCounts;
+  /** The time that is left of a lease of this router. */
+  readonly leaseLeftMs?: (id: string) => number;
   /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
   readonly local?: { readonly reads: string | undefined } | undefined;
 }
@@ -122,6 +124,7 @@ export class RemoteDriver implements Tenant {
           })
         ),
       countValues: ({ kind, count }) => values.add(stage, kind, count),
+      leaseLeftMs: (id) => host.leaseLeftMs?.(id) ?? 0,
       loadCursor: (partition) => cursors.load(name, partition),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),

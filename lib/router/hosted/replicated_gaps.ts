@@ -43,9 +43,10 @@ export class ReplicatedGaps {
   async keep(
     { pipelineId, stageId }: StageName,
     partition: number,
-    { id, isLikeRemoval, ...gap }:
+    { id, isLikeRemoval, sparesMirrors, ...gap }:
       & Omit<StoredGap, "foundAtMs">
-      & Pick<ReadGap, "id" | "isLikeRemoval">,
+      & Pick<ReadGap, "id" | "isLikeRemoval">
+      & { readonly sparesMirrors?: boolean },
   ): Promise<void> {
     const signal = AbortSignal.timeout(cursorTimeoutMs);
     const { pipelines, checkpoints } = await this.#replicated.upToDate(signal);
@@ -56,7 +57,8 @@ export class ReplicatedGaps {
     if (isLikeRemoval && cursor && cursor.createdAtMs < createdAtMs) return;
     const key = gapKey({ pipelineId, stageId }, partition);
     // A mirror that went on would look healthy and be wrong.
-    const ofMirror = mirrorStages(storedPlan(pipeline)).has(stageId) && {
+    const ofMirror = !sparesMirrors &&
+      mirrorStages(storedPlan(pipeline)).has(stageId) && {
       onGap: "stop" as const,
       wayOut: recopyWayOut(pipelineId),
     };

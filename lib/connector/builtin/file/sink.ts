@@ -97,7 +97,7 @@ export const driver: SinkDriver<FileSinkOptions> = {
           batch,
           row,
           ({ bytes }) =>
-            queue.run(call.signal, async () => {
+            queue.run(call, async () => {
               await writing(options, () => write(bytes, call));
             }),
         ),
@@ -184,7 +184,7 @@ function wholeFiles(
             ? new Map([["", rows]])
             : Map.groupBy(rows, (_, n) => folders[indexes[n]!]!);
           const stored = new Set<string>();
-          await queue.run(call.signal, async () => {
+          await queue.run(call, async () => {
             try {
               for (const [below, own] of groups) {
                 if (

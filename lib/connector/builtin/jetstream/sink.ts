@@ -82,7 +82,7 @@ function findStream(options: BufferOptions, stage: StageName) {
 /** One call of `write`. */
 interface Writing {
   readonly batch: BatchView;
-  readonly signal: AbortSignal;
+  readonly call: WriteCall;
   /** 1 for each record that is written or refused. */
   readonly settled: Uint8Array;
   readonly refusals: Failure[];
@@ -106,7 +106,7 @@ class BufferWriter implements Writer {
     this.#connection = natsConnection(options);
   }
 
-  write(batch: BatchView, { signal }: WriteCall): Promise<readonly Failure[]> {
+  write(batch: BatchView, call: WriteCall): Promise<readonly Failure[]> {
     return this.#connection.use(async (nats) => {
       const { stream, partitions, drain } = this.#options;
       if (drain) {
@@ -123,7 +123,7 @@ class BufferWriter implements Writer {
         );
       }
       const settled = new Uint8Array(batch.count);
-      const writing: Writing = { batch, signal, settled, refusals: [] };
+      const writing: Writing = { batch, call, settled, refusals: [] };
       const outcomes = await Promise.allSettled(
         sharesOf(batch, partitions).map((share, partition) => {
           if (share.length === 0) return;
@@ -152,7 +152,7 @@ class BufferWriter implements Writer {
     { client, payloadBytesMax }: Nats,
     subject: string,
     share: readonly number[],
-    { batch, signal, settled, refusals }: Writing,
+    { batch, call, settled, refusals }: Writing,
   ): Promise<void> {
     const bytesMax = Math.min(
       payloadBytesMax,
@@ -160,7 +160,8 @@ class BufferWriter implements Writer {
       bufferMessageBytes,
     );
     for (const { indexes, bytes } of pack(batch, share, bytesMax)) {
-      signal.throwIfAborted();
+      await call.checkLease?.();
+      call.signal.throwIfAborted();
       const refusal =
         tooLarge(bytes, '"max_payload" of the NATS server', payloadBytesMax) ??
           tooLarge(

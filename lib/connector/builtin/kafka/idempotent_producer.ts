@@ -123,6 +123,7 @@ export class IdempotentProducer implements Session {
           ? new ConveyorError(Code.DeadlineExceeded, fault.message)
           : fault;
       }
+      await call.checkLease?.();
       await this.#beforeRetry(backlogs);
     }
     const size = this.#buffers.reduce(
@@ -200,6 +201,7 @@ export class IdempotentProducer implements Session {
     try {
       if (!address) throw new ProtocolError("LEADER_NOT_AVAILABLE");
       const connection = await this.#client.connectionTo(address);
+      if (call.checkLease) await call.checkLease();
       isSent = true;
       answers = await produce(connection, request, out);
     } catch (error) {

@@ -67,7 +67,7 @@ export const driver: SinkDriver<NatsSinkOptions> = {
       log.warn(text, { header });
     };
     return {
-      write: async (batch) => {
+      write: async (batch, { checkLease }) => {
         const messages: Message[] = [];
         const refusals: Failure[] = [];
         for (let i = 0; i < batch.count; i++) {
@@ -79,9 +79,10 @@ export const driver: SinkDriver<NatsSinkOptions> = {
         }
         if (messages.length === 0) return refusals;
         return refusals.concat(
-          await connection.use((nats) =>
-            publishAll(nats, messages, options, log)
-          ),
+          await connection.use(async (nats) => {
+            await checkLease?.();
+            return await publishAll(nats, messages, options, log);
+          }),
         );
       },
       close: () => connection.close(),

@@ -35,9 +35,10 @@ export async function grpcExporter(
         }
       }
     },
-    send(signal, request, call) {
+    async send(signal, request, call) {
+      await call.checkLease?.();
       const leftMs = call.deadlineMs - systemClock.monotonicMs();
-      return channel.unary(
+      return await channel.unary(
         exportMethod(signal),
         request,
         { signal: call.signal, timeoutMs: Math.max(1, Math.ceil(leftMs)) },

@@ -187,6 +187,7 @@ export const postgresSink: Spec<SinkOptions> = {
     return {
       ...tableFacts(options, `the table "${table.replace(/^public\./, "")}"`),
       ...replaceFacts(options, url),
+      stopsLateWrites: true,
       uses: uses(options),
       ...!mirror && {
         batch: {

@@ -101,3 +101,5 @@ export const inspectionLockMs = 60_000;
 /** Time for which a run with `replace` may be silent, and the pause between its signs of life. Then the server frees its lock, and the run fails. */
 export const draftLockIdleMs = 60_000;
 export const draftLockBeatMs = 2_000;
+/** In a cluster, the server ends a sink's transaction after this idle time. The next owner of a paused router's records waits no longer. */
+export const postgresSharedIdleMs = 5_000;

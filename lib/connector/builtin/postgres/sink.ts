@@ -41,6 +41,7 @@ import {
   postgresKeptBytesMax,
   postgresNewRowsMin,
   postgresPlainInsertRowsMin,
+  postgresSharedIdleMs,
 } from "./limits.ts";
 import { parametersOf } from "./parameters.ts";
 import { rightsWarnings } from "./rights.ts";
@@ -84,7 +85,7 @@ function keeperOf(
 /** The timeouts make the server release the locks of a sink that has lost its connection. */
 const openingSql = `
   select set_config('statement_timeout', $1, true),
-    set_config('idle_in_transaction_session_timeout', $1, true),
+    set_config('idle_in_transaction_session_timeout', $2, true),
     case current_setting('synchronous_commit')
       when 'off' then set_config('synchronous_commit', 'on', true) end`;
 
@@ -254,18 +255,25 @@ export class TableSession implements Session {
    */
   async #transaction(
     { table }: Rows,
-    { timeoutMs }: SessionCall,
+    { timeoutMs, checkLease }: SessionCall,
     inserts: () => ReturnType<Sql["unsafe"]>[],
     copy?: BatchCopy,
   ): Promise<number> {
     // A client that is not reserved could reconnect, and then commit nothing without an error.
     using sql = await this.#sql.reserve();
+    const idleMs = Math.min(
+      timeoutMs,
+      checkLease ? postgresSharedIdleMs : Infinity,
+    );
     let added: number;
     try {
       // After an INSERT the transaction has the table's lock, so no change can follow the version.
       const [, , ...results] = await sql.batch([
         sql`begin`,
-        sql.unsafe(openingSql, [textParameter(sql, `${timeoutMs}`)]),
+        sql.unsafe(
+          openingSql,
+          [timeoutMs, idleMs].map((ms) => textParameter(sql, `${ms}`)),
+        ),
         ...inserts(),
         this.#version(sql),
       ]);
@@ -274,6 +282,8 @@ export class TableSession implements Session {
       }
       added = results.reduce((sum, { count }) => sum + count, 0);
       await copy?.run(sql);
+      // The rows are locked by now. If the lease ends before the commit, the next owner waits for it.
+      if (checkLease) await checkLease();
     } catch (error) {
       // If the connection is closed, the first error has the reason.
       await sql`rollback`.catch(() => {});

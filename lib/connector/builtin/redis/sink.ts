@@ -104,7 +104,7 @@ export const driver: SinkDriver<RedisSinkOptions> = {
     let bytesMax: number | undefined;
     let isFirst = true;
     return {
-      write: (batch) =>
+      write: (batch, { checkLease }) =>
         writeEncoded(batch, encode, async ({ bytes, indexes }) => {
           for (const [field, read] of isFirst && options.fields || []) {
             if (indexes.some((i) => fieldText(read(batch, i)) !== undefined)) {
@@ -127,6 +127,7 @@ export const driver: SinkDriver<RedisSinkOptions> = {
             isCluster ??= (await serverInfo(redis))("cluster_enabled") === "1";
             const replicas = options.replicas ??
               (isCluster ? await replicasOnline(redis) : 0);
+            await checkLease?.();
             const answer = await redis.call("EVAL", [...args, replicas])
               .catch(async (error) => {
                 throw await faultOf(connection, stream, error, records.length);

@@ -78,6 +78,7 @@ export const sqliteSink: Spec<SinkOptions> = {
       `the table "${options.table}" of "${normalize(options.path)}"`,
     ),
     ...replaceFacts(options, resolve(options.path)),
+    stopsLateWrites: true,
     uses: uses(options),
     batch: { maxRecords: sqliteBatchRecords, maxBytes: sqliteBatchBytes },
   }),

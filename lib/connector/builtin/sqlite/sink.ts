@@ -110,7 +110,12 @@ export class TableSession implements Session {
     if (!this.#database.exists) return false;
     try {
       const { accepted } = rows;
-      await this.#commit(rows, accepted, (inserts) => inserts.run(accepted));
+      await this.#commit(
+        rows,
+        accepted,
+        call,
+        (inserts) => inserts.run(accepted),
+      );
     } catch (error) {
       if (error instanceof TableChanged || refusalOf(error)) return false;
       throw this.#writeFault(error);
@@ -125,7 +130,12 @@ export class TableSession implements Session {
     call: SessionCall,
   ): Promise<void> {
     try {
-      await this.#commit(rows, indexes, (inserts) => inserts.run(indexes));
+      await this.#commit(
+        rows,
+        indexes,
+        call,
+        (inserts) => inserts.run(indexes),
+      );
     } catch (error) {
       if (!refusalOf(error)) throw this.#writeFault(error);
       await this.#writeEach(rows, indexes, call);
@@ -136,10 +146,13 @@ export class TableSession implements Session {
   #commit<T>(
     rows: Rows<SqliteColumn>,
     indexes: readonly number[],
+    { checkLease }: SessionCall,
     work: (inserts: Inserts) => T,
   ): Promise<T> {
     const database = this.#database;
-    return database.write(() => {
+    return database.write(async () => {
+      // The file is locked by now. If the lease ends before the commit, the next owner waits for it.
+      if (checkLease) await checkLease();
       if (database.version() !== rows.table.version) {
         throw new TableChanged(indexes[0]);
       }
@@ -157,6 +170,7 @@ export class TableSession implements Session {
       const refusals = await this.#commit(
         rows,
         indexes,
+        call,
         (inserts) => indexes.map((i) => this.#insertAlone(inserts, i)),
       );
       refusals.forEach((refusal, at) => {

@@ -30,11 +30,11 @@ export const driver: SinkDriver<StdoutOptions> = {
       isFirst = false;
     };
     return {
-      write: (batch, { signal }) =>
+      write: (batch, call) =>
         writeEncoded(
           batch,
           row,
-          ({ bytes }) => queue.run(signal, () => write(bytes)),
+          ({ bytes }) => queue.run(call, () => write(bytes)),
         ),
     };
   },

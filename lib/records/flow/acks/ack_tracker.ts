@@ -8,6 +8,7 @@ import { grown } from "../../../../proto/record_ids.ts";
 import { slotsAtFirst } from "../../limits.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { Budget } from "./budget.ts";
+import type { Fence } from "./fence.ts";
 import { type InboundBatch, Outcome } from "./inbound_batch.ts";
 import type { EntryOwner, PartitionWindow } from "./partition_window.ts";
 import { Rejection } from "./rejection.ts";
@@ -24,6 +25,8 @@ export interface Origin {
 /** The marks of a record. A marked record takes the slow path when it ends. */
 const removedMark = 1;
 const watchedMark = 2;
+
+const noFences: readonly Fence[] = [];
 
 /** Slot 0 is never used. */
 export class AckTracker implements EntryOwner {
@@ -48,6 +51,8 @@ export class AckTracker implements EntryOwner {
   readonly #freeNumbers: number[] = [];
   #queued: InboundBatch[] = [];
   #opened = 0;
+  /** Number of open batches that have a fence. */
+  #fenced = 0;
   /** Offsets that other routers committed while earlier records were in flight here. */
   readonly #elsewhere: Map<PartitionWindow, bigint> = new Map();
 
@@ -66,6 +71,7 @@ export class AckTracker implements EntryOwner {
     batch.number = this.#freeNumbers.pop() ?? this.#batches.length;
     batch.order = this.#opened++;
     this.#batches[batch.number] = batch;
+    if (batch.sender.fence) this.#fenced++;
   }
 
   /** The slot that `take` or `join` uses next. */
@@ -165,6 +171,36 @@ export class AckTracker implements EntryOwner {
     this.settle(slot);
   }
 
+  /** The fences of the records in these positions of `slots`. */
+  fencesOf(slots: Uint32Array, positions: Uint32Array): readonly Fence[] {
+    if (this.#fenced === 0) return noFences;
+    const fences = new Set<Fence>();
+    for (let n = 0, last = -1; n < positions.length; n++) {
+      const number = this.#batchOf[slots[positions[n]!]!]!;
+      if (number === last) continue;
+      const { fence } = this.#batches[last = number]!.sender;
+      if (fence) fences.add(fence);
+    }
+    return [...fences];
+  }
+
+  /** The slots of the records whose fence has closed. They are rejected when their last branch ends. */
+  withdrawn(): ReadonlySet<number> {
+    const isClosed = this.#batches.map((each) => each?.sender.fence?.isClosed);
+    const slots = new Set<number>(), windows = new Set<PartitionWindow>();
+    for (let slot = 1; slot < this.#branches.length; slot++) {
+      if (this.#branches[slot] === 0 || !isClosed[this.#batchOf[slot]!]) {
+        continue;
+      }
+      this.#marks[slot]! |= removedMark;
+      slots.add(slot);
+      windows.add(this.#windowOf[slot]!);
+    }
+    // If the partition comes back, a settled record must follow the withdrawn ones again.
+    for (const window of windows) window.resumeAt((window.offset ?? -1n) + 1n);
+    return slots;
+  }
+
   /** Notes that another router committed this offset. Records up to it may be in flight here. */
   committedElsewhere(window: PartitionWindow, offset: bigint): void {
     if (!window.inFlight().next().done) this.#elsewhere.set(window, offset);
@@ -227,6 +263,7 @@ export class AckTracker implements EntryOwner {
       batch.freshCount = 0;
       if (batch.open > 0) continue;
       this.#batches[batch.number] = undefined;
+      if (batch.sender.fence) this.#fenced--;
       this.#freeNumbers.push(batch.number);
       batch.close();
     }

@@ -10,6 +10,7 @@ import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 import type { Histogram } from "../../../monitor/histogram.ts";
 import type { Budget, SourceAccount } from "./budget.ts";
+import type { Fence } from "./fence.ts";
 import { sourceLineage } from "../lineage.ts";
 import { RecordBuffer } from "../record_buffer.ts";
 import { Rejection } from "./rejection.ts";
@@ -25,6 +26,8 @@ export enum Outcome {
 export interface BatchSender {
   /** True if the sender no longer gets acks. */
   readonly closed: boolean;
+  /** Defined if another router can take the records over. */
+  readonly fence?: Fence | undefined;
   /** Reports the outcome of the records in `batch.fresh`, up to `freshCount`. */
   onAcked(batch: InboundBatch): void;
 }

@@ -3,6 +3,7 @@
  * The credit of a source, in records. Routers count granted credit, and sources count received credit. Grants expire,
  * so that a disconnected source does not block others. The grant that expires first is used first.
  */
+import type { BackpressureLevel } from "../../../../proto/messages/source.ts";
 import { grantsKeptMax } from "../../limits.ts";
 
 interface Grant {
@@ -94,4 +95,13 @@ export function grantNow(
   const grantable = Math.min(window - inFlight, room) - available;
   const isWorthIt = grantable >= Math.max(1, Math.min(window, room) / 4);
   return isWorthIt || available === 0 ? Math.max(0, grantable) : 0;
+}
+
+/** The answer to a request for credit. */
+export interface CreditAnswer {
+  readonly granted: number;
+  /** Number of records that the router can still accept from the source. */
+  readonly available: number;
+  readonly expiresInMs: number;
+  readonly level: BackpressureLevel;
 }

@@ -8,6 +8,7 @@ import {
   Outcome,
 } from "../acks/inbound_batch.ts";
 import { pauses, pressureLevel } from "../acks/budget.ts";
+import type { Fence } from "../acks/fence.ts";
 import { isLasting, rejectionMessage } from "../acks/rejection.ts";
 import {
   refusedBatchesMax,
@@ -39,6 +40,8 @@ export interface PulledSource {
   readonly batchRecords: number;
   /** The limit for the records in flight of all streams of the source together. */
   readonly window?: { readonly records: number; readonly bytes: number };
+  /** Defined if another router can take the source over. */
+  readonly fence?: Fence | undefined;
 }
 
 /** The parts of the flow that a session uses. */
@@ -58,6 +61,7 @@ export interface SessionHost {
 export class SourceSession implements BatchSender, Producer {
   /** Name of the client. Empty if it gave none. */
   producerId = "";
+  readonly fence: Fence | undefined;
   readonly #host: SessionHost;
   readonly #listener: SourceListener;
   readonly #pulledFrom: string | undefined;
@@ -100,6 +104,7 @@ export class SourceSession implements BatchSender, Producer {
     this.#batches = new WaitingBatches(host, this, pulled !== undefined);
     this.#pulledFrom = pulled?.sourceId;
     this.#window = pulled?.window;
+    this.fence = pulled?.fence;
     if (pulled) {
       this.#source = host.sources.get(pulled.sourceId, host.pipelineId);
       this.#largestRecords = pulled.batchRecords;
@@ -181,6 +186,7 @@ export class SourceSession implements BatchSender, Producer {
     setIngestionTime(view, context.ports.clock.nowMs(), badTexts);
     const batch = new InboundBatch(this, view, context);
     tracker.register(batch);
+    if (this.fence) this.fence.records += batch.count;
     const slots = new Uint32Array(batch.count);
     this.#takesStale = this.#order?.isStale(batch.ids) === true;
     const admitted = admit(
@@ -230,9 +236,10 @@ export class SourceSession implements BatchSender, Producer {
 
   onAcked(batch: InboundBatch): void {
     this.#inFlight -= batch.freshCount;
+    if (this.fence) this.fence.records -= batch.freshCount;
     this.#host.context.tracer?.acked(batch);
     const areRefused = this.#count(batch);
-    if (this.closed) return;
+    if (this.closed || this.fence?.isClosed) return;
     const isHeld = !areRefused || this.#order !== undefined ||
       this.#pulledFrom !== undefined ||
       this.#host.sources.areHeld(batch.ids, this.#host.pipelineId);

@@ -159,6 +159,15 @@ export class Pipelines {
     }
   }
 
+  /** Takes the records of closed fences out of all queues and retries. */
+  withdraw(): void {
+    const slots = this.#context.tracker.withdrawn();
+    if (slots.size === 0) return;
+    for (const { stages } of this.#all()) {
+      for (const stage of stages) stage.withdraw(slots);
+    }
+  }
+
   /** Notes that no more records arrive. */
   endIntake(): void {
     for (const run of this.#all()) run.endIntake();

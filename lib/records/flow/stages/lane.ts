@@ -3,6 +3,7 @@
  * dead-letters the records. One call is in flight at a time. Retries go first, so that records reach the service in
  * the order of the queue.
  */
+import type { Fence } from "../acks/fence.ts";
 import { CallQueue } from "./call_queue.ts";
 import {
   firstPositions,
@@ -12,14 +13,8 @@ import {
 import { LaneQueue } from "./lane_queue.ts";
 import { RecordBuffer, type Records } from "../record_buffer.ts";
 import type { ServedKind } from "../ports.ts";
-import type { DeadLetterQueue } from "./dead_letter_queue.ts";
-import {
-  LaneRetries,
-  type NextStep,
-  type Pause,
-  type RetryingStage,
-} from "./lane_retries.ts";
-import type { SinkFlusher } from "./sink_flusher.ts";
+import { LaneRetries, type NextStep, type Pause } from "./lane_retries.ts";
+import type { LaneStage } from "./lane_stage.ts";
 import type {
   CallResult,
   MadeRecords,
@@ -29,27 +24,7 @@ import type {
 } from "../calls/stage_call.ts";
 import type { Choice, EndedCall, StageService } from "./stage_service.ts";
 
-/** The parts of a stage that its lanes use. */
-export interface LaneStage extends RetryingStage {
-  readonly deadLetters: DeadLetterQueue;
-  /** Defined for a sink stage. */
-  readonly flusher: SinkFlusher | undefined;
-  /** Returns how many of `count` queued records the lane can take now. 0 if it must wait. */
-  takeable(count: number): number;
-  /**
-   * As `takeable`, but for a batch that needs more records to find out which ones fail. It has `rest` records behind
-   * the failed ones.
-   */
-  takeableInDoubt(count: number, rest: number): number;
-  /** False while the next stages have no room for the rest of a batch. */
-  mayContinue(): boolean;
-  /** Notes that records were taken from a queue. */
-  taken(count: number): void;
-  /** Settles records that were taken from a queue and need no call. */
-  skipped(slots: Uint32Array): void;
-  /** Notes that a batch is finished. */
-  finished(count: number): void;
-}
+const isClosed = ({ isClosed }: Fence): boolean => isClosed;
 
 enum State {
   Idle,
@@ -182,6 +157,9 @@ export class Lane<Kind extends ServedKind> {
 
   #send(): void {
     const { positions, grouped } = this.#calls.next;
+    const { tracker } = this.#stage.run.context;
+    const fences = tracker.fencesOf(this.batch.slots, positions);
+    if (fences.some(isClosed)) return this.#stage.withdraw();
     const { loadBalance } = this.#stage.settings.selector;
     const isByKey = loadBalance === "consistent_hash";
     if (isByKey && !grouped) {
@@ -205,11 +183,16 @@ export class Lane<Kind extends ServedKind> {
       const known = { instance, startMs, lastPass: undefined };
       return this.#pause(this.#answered(undefined, call, known));
     }
-    this.#service.call(instance, request, length, (answer, ended) => {
+    this.#service.call(instance, request, length, fences, (answer, ended) => {
       if (!this.#closed) this.#ended(this.#answered(answer, call, ended));
     }, (error, ended, mayBeOthers) => {
       call.failed?.(error);
       if (this.#closed) return;
+      if (fences.some(isClosed)) {
+        // The fence may be the cause, so the failure says nothing about the service or a record.
+        this.#service.forgetFailures();
+        return this.#ended(undefined);
+      }
       const step = this.#failures.failed(error, ended, mayBeOthers);
       this.#ended(this.#follow(step));
     });

@@ -19,7 +19,8 @@ import type { CompiledStage } from "../../pipeline/types.ts";
 import type { StageCounters } from "../counters.ts";
 import { DeadLetterQueue } from "./dead_letter_queue.ts";
 import { DedupeRun } from "./dedupe_run.ts";
-import { Lane, type LaneStage } from "./lane.ts";
+import { Lane } from "./lane.ts";
+import type { LaneStage } from "./lane_stage.ts";
 import { everySlot, oldestMsIn } from "./oldest_record.ts";
 import { LookupCall } from "../calls/lookup_call.ts";
 import { RelayCall } from "../calls/relay_call.ts";
@@ -42,7 +43,10 @@ type AnyLane =
 
 /** The parts of a stage that depend on its kind. */
 interface Workers {
-  readonly service?: Pick<StageService<ServedKind>, "trouble" | "lookAgain">;
+  readonly service?: Pick<
+    StageService<ServedKind>,
+    "trouble" | "lookAgain" | "forgetFailures"
+  >;
   readonly flusher?: SinkFlusher;
   readonly dedupe?: DedupeRun;
   readonly makeLane?: () => AnyLane;
@@ -206,6 +210,15 @@ export class StageRun implements LaneStage, FlushedStage {
     // The records of a running call would overtake the skipped ones.
     if (this.settings.stopsAtFailure) return;
     for (const lane of this.#lanes) lane.skip(slots);
+  }
+
+  /** Ends the records in these slots, except those in a running call. Their failures end with them. */
+  withdraw(slots = this.run.context.tracker.withdrawn()): void {
+    const { unfinished } = this;
+    for (const lane of this.#lanes) lane.skip(slots);
+    if (unfinished > 0 && this.unfinished === 0) {
+      this.#service?.forgetFailures();
+    }
   }
 
   skipped(slots: Uint32Array): void {

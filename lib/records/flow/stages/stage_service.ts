@@ -5,6 +5,8 @@
  */
 import { Breaker } from "./breaker.ts";
 import type { Failure } from "../failure.ts";
+import type { Fence } from "../acks/fence.ts";
+import { fencedCall } from "./fenced_call.ts";
 import type { Pass } from "./inquiry.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { ServedKind, ServiceInstance } from "../ports.ts";
@@ -157,6 +159,15 @@ export class StageService<Kind extends ServedKind> {
     this.#outageUntilMs = 0;
   }
 
+  /** Starts again without failures, as the records that had them are withdrawn. */
+  forgetFailures(): void {
+    this.#breakers.clear();
+    this.#failing.clear();
+    this.#outages = this.#failures = 0;
+    this.#trouble = undefined;
+    this.#stage.wake(true);
+  }
+
   /** A name for the next request, which operators can find in the logs of a service. */
   nextBatchId(): string {
     const { run, settings } = this.#stage;
@@ -171,6 +182,7 @@ export class StageService<Kind extends ServedKind> {
     instance: ServiceInstance<Kind>,
     request: Uint8Array,
     records: number,
+    fences: readonly Fence[],
     answered: (answer: Uint8Array, call: EndedCall<Kind>) => void,
     failed: (
       error: ConveyorError,
@@ -186,11 +198,11 @@ export class StageService<Kind extends ServedKind> {
     const lastPass = this.#passes.get(id);
     const call = { instance, startMs: clock.monotonicMs(), lastPass };
     const number = calls.begin(id);
-    instance.port.call(request, {
+    fencedCall(this.#stage, instance, request, {
       records,
       timeoutMs: hasTimeout ? settings.retry.attemptTimeoutMs : undefined,
       signal: run.signalFor(hasTimeout),
-    }).then((answer) => {
+    }, fences).then((answer) => {
       calls.end(id);
       answered(answer, call);
     }, (thrown) => {

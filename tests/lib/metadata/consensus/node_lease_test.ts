@@ -3,7 +3,11 @@ import {
   NodeLease,
   type NodeLeaseParts,
 } from "../../../../lib/metadata/consensus/node_lease.ts";
-import { leaseSweepMs, nodeLeaseMs } from "../../../../lib/metadata/limits.ts";
+import {
+  leaseSweepMs,
+  nodeLeaseMs,
+  nodeRenewalsPerLease,
+} from "../../../../lib/metadata/limits.ts";
 import {
   steadyLead,
   until,
@@ -42,14 +46,6 @@ function liveOn(cluster: StateCluster, id: number): number[] {
     .filter(({ expired }) => !expired).map(({ nodeId }) => nodeId);
 }
 
-/** Advances time until this holds. A sweep that came too early is repeated by the next one. */
-async function passUntil(
-  cluster: StateCluster,
-  holds: () => boolean,
-): Promise<void> {
-  while (!holds()) await cluster.pass(leaseSweepMs);
-}
-
 Deno.test("NodeLease holds while it is renewed, and close() ends it at once", async () => {
   await using cluster = await StateCluster.start(1);
   const { lease, changes } = leaseOf(cluster, 1);
@@ -79,39 +75,48 @@ Deno.test("NodeLease ends without contact to the cluster, before other nodes cou
     await cluster.pass(leaseSweepMs);
   }
   assertEquals(leaving.changes, [true, false]);
-  await passUntil(cluster, () => !liveOn(cluster, leader).includes(away));
+  await cluster.passUntil(() => !liveOn(cluster, leader).includes(away));
   assert(staying.lease.held);
   cluster.raft.heal();
-  await passUntil(
-    cluster,
+  await cluster.passUntil(
     () => leaving.lease.held && liveOn(cluster, leader).length === 2,
   );
   await leaving.lease.close();
   await staying.lease.close();
 });
 
-Deno.test("NodeLease starts at the time of its request, not of the answer", async () => {
-  await using cluster = await StateCluster.start(1);
-  const { time } = cluster;
+Deno.test("NodeLease counts from its request, never revives an ended lease, and then takes a longer one", async () => {
+  await using cluster = await StateCluster.start(3, steadyLead);
+  const { time } = cluster, leader = await cluster.raft.leader();
   const answers: (() => void)[] = [];
-  const { lease } = leaseOf(cluster, 1, {
+  const { lease } = leaseOf(cluster, leader, {
     renew: () =>
       new Promise((resolve) =>
         answers.push(() => resolve({ kind: "renewed", lastsMs: nodeLeaseMs }))
       ),
   });
-  await until(() => lease.held);
-  await time.advance(nodeLeaseMs / 3);
+  const first = await until(() => lease.current);
+  await time.advance(nodeLeaseMs / nodeRenewalsPerLease);
   await until(() => answers.length === 1);
-  const askedMs = time.monotonicMs();
   await time.advance(nodeLeaseMs / 3);
   answers[0]!();
-  await time.advance(nodeLeaseMs / 3);
-  assert(lease.held);
-  await time.advance(askedMs + nodeLeaseMs - time.monotonicMs() - 1);
-  assert(lease.held);
-  await time.advance(1);
-  assertFalse(lease.held);
+  await until(() => first.leftMs() === nodeLeaseMs * 2 / 3);
+  await cluster.passUntil(() => first.leftMs() <= 0);
+  for (const answer of answers) answer();
+  await cluster.passUntil(() => lease.held);
+  assert(first.leftMs() <= 0);
+  const [node] = cluster.node(leader).replicated.state.nodes.list();
+  assertEquals(node!.registrationId, lease.current!.id);
+  assertEquals(node!.leaseTtlMs, 2 * nodeLeaseMs);
+  await lease.close();
+});
+
+Deno.test("NodeLease of a router without others does not end", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { lease } = leaseOf(cluster, 1, { renew: () => new Promise(() => {}) });
+  const first = await until(() => lease.current);
+  await cluster.time.advance(10 * nodeLeaseMs);
+  assertEquals(first.leftMs(), Infinity);
   await lease.close();
 });
 
@@ -130,8 +135,7 @@ Deno.test("NodeLease registers its node again if the registration was replaced, 
       },
     },
   });
-  await passUntil(
-    cluster,
+  await cluster.passUntil(
     () => replicated.state.nodes.list()[0]?.registrationId !== "other",
   );
   await until(() => lease.held);

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { leaseSweepMs, nodeLeaseMs } from "../../../../lib/metadata/limits.ts";
+import { nodeLeaseMs } from "../../../../lib/metadata/limits.ts";
 import { ChannelPool } from "../../../../lib/net/channel_pool.ts";
 import { RpcServer } from "../../../../lib/net/rpc/server.ts";
 import { PullSupervisor } from "../../../../lib/records/pull/pull_supervisor.ts";
@@ -43,7 +43,15 @@ async function pulling(
     scheduler: time,
     flow: {},
     channels,
+    lateWrites: {
+      placeOf: () => ({ epoch: 0 }),
+      waitAfterLoss: () => undefined,
+      rereads: () => false,
+      rewind: () => Promise.resolve(),
+      report: () => Promise.resolve(),
+    },
     intake: {
+      withdraw: () => {},
       numbers: () => ({}),
       openSource: () => {
         throw new ConveyorError(Code.Unavailable, "nothing is taken");
@@ -70,7 +78,7 @@ async function pulling(
   });
   supervisor.start(() => "http://node");
   await until(() => replicated.state.nodes.list().length === 1);
-  while (pulls() !== 1) await cluster.pass(leaseSweepMs);
+  await cluster.passUntil(() => pulls() === 1);
   await work(supervisor, pulls);
   await supervisor.close();
 }
@@ -85,7 +93,7 @@ Deno.test("PullSupervisor stops all pulls once other nodes may consider this nod
     assertEquals(state.nodes.pullOwner("ticks", 0)?.nodeId, nodeId);
     assertEquals(pulls(), 0);
     cluster.raft.heal();
-    while (pulls() !== 1) await cluster.pass(leaseSweepMs);
+    await cluster.passUntil(() => pulls() === 1);
   });
 });
 

@@ -1,0 +1,308 @@
+/**
+ * The time in which this router holds one share of a source, under one lease. It claims the share when the earlier
+ * holder has released it or has lost its lease. It releases the share when its records are settled or withdrawn, and
+ * their calls have ended. A router without others stores nothing and withdraws nothing.
+ */
+import type { Clock } from "../../base/clock.ts";
+import { messageOf } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { pause } from "../../base/pause.ts";
+import type { Scheduler } from "../../base/scheduler.ts";
+import { isAlone, type Lease } from "../../metadata/consensus/node_lease.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { Fence } from "../flow/acks/fence.ts";
+import type { Flow } from "../flow/flow.ts";
+import {
+  handoverMs,
+  pullBeginMs,
+  tenureLookMs,
+  tenureWriteMs,
+  unansweredWriteMs,
+} from "../limits.ts";
+import {
+  claimed,
+  type Doubt,
+  type Place,
+  released,
+  reread,
+} from "./share_record.ts";
+import type { SourcePull } from "./source_pull.ts";
+import { type Share, StoredShare } from "./stored_share.ts";
+
+/** What the router does about writes that may have arrived late. */
+export interface LateWrites {
+  /** The stored cursor, as this router knows it. */
+  placeOf(share: Share): Place;
+  /** The time after which to read again if a holder has vanished. Undefined if there is no need. */
+  waitAfterLoss(share: Share): number | undefined;
+  /** True if a late write is mended by reading again. */
+  rereads(share: Share): boolean;
+  /** Sets the cursor back. No pull of the share runs. */
+  rewind(share: Share, place: Place): Promise<void>;
+  /** Reports a late write that no reread mends. */
+  report(share: Share, leaseId: string): Promise<void>;
+}
+
+export interface TenureParts {
+  readonly replicated: ReplicatedState;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly intake: Pick<Flow, "withdraw">;
+  readonly lateWrites: LateWrites;
+  readonly owns: (share: Share) => boolean;
+  /** Called when the pulls of a share must start again. */
+  readonly changed: () => void;
+  /** Aborts when the router stops, so that no tenure waits for records or calls. */
+  readonly stopping: AbortSignal;
+  /** Aborts when the router no longer waits for the cluster. */
+  readonly stopped: AbortSignal;
+}
+
+export class Tenure {
+  readonly fence: Fence;
+  /** Resolves when a pull may read. */
+  ready: Promise<void>;
+  /** Resolves when the share is released. */
+  readonly ended: Promise<void>;
+  isOver = false;
+  readonly #share: Share;
+  readonly #parts: TenureParts;
+  readonly #stored: StoredShare;
+  readonly #pulls: Set<SourcePull> = new Set();
+  readonly #over = Promise.withResolvers<void>();
+  /** True from the first attempt to claim the share, as an attempt can succeed without an answer. */
+  #mayHold = false;
+  /** True while `ready` is pending. */
+  #isBusy = false;
+  /** When to read again, by the lease id and the wait of a doubt. */
+  readonly #dueMs: Map<string, number> = new Map();
+
+  /** `earlier` is the last tenure of the share on this router. */
+  constructor(
+    share: Share,
+    lease: Lease,
+    parts: TenureParts,
+    earlier?: Tenure,
+  ) {
+    this.#share = share;
+    this.#parts = parts;
+    this.#stored = new StoredShare(parts.replicated, share);
+    this.fence = new Fence(lease);
+    this.ready = this.#busy(this.#begin(earlier?.ended));
+    this.ended = this.#over.promise.then(() => this.#end());
+  }
+
+  add(pull: SourcePull): void {
+    this.#pulls.add(pull);
+    void pull.ended.then(() => this.#pulls.delete(pull));
+  }
+
+  /** Ends the tenure if it has lost its reason, and reads again if that is due. Called periodically. */
+  look(): void {
+    if (this.isOver) return;
+    const { replicated, owns, stopping } = this.#parts;
+    const alone = isAlone(replicated);
+    const isUsed = this.#pulls.size > 0 || this.fence.records > 0;
+    const isOwn = alone || owns(this.#share);
+    if (!isUsed || !isOwn || this.fence.isClosed || stopping.aborted) {
+      this.isOver = true;
+      this.#restartPulls();
+      return this.#over.resolve();
+    }
+    if (this.#isBusy) return;
+    // The router was alone at the start.
+    if (!alone && !this.#holds) return void this.#busy(this.#claim());
+    const due = this.#dueDoubt();
+    if (due) this.ready = this.#busy(this.#reread(due));
+  }
+
+  get #holds(): boolean {
+    return this.#stored.record?.holder === this.fence.lease.id;
+  }
+
+  async #busy(work: Promise<unknown>): Promise<void> {
+    this.#isBusy = true;
+    await work;
+    this.#isBusy = false;
+  }
+
+  async #begin(earlier: Promise<void> | undefined): Promise<void> {
+    const { replicated, scheduler, stopping } = this.#parts;
+    await earlier;
+    if (isAlone(replicated)) return;
+    // A router that was alone until now must be the first to claim the shares that it pulls.
+    if (!this.#stored.record) await pause(pullBeginMs, stopping, scheduler);
+    while (!this.isOver && !this.#holds) {
+      await this.#claim();
+      if (!this.#holds) await this.#pause();
+    }
+  }
+
+  /** Does nothing while another live router holds the share. */
+  async #claim(): Promise<void> {
+    const { replicated, lateWrites } = this.#parts, share = this.#share;
+    const isHeld = (holder: string | undefined): boolean =>
+      replicated.state.nodes.list().some(({ registrationId, expired }) =>
+        registrationId === holder && !expired
+      );
+    if (isHeld(this.#stored.record?.holder) || this.fence.isClosed) return;
+    this.#mayHold = true;
+    let lost: string | undefined;
+    const isDone = await this.#tried((signal) =>
+      this.#stored.update((record) => {
+        const keeps = isHeld(record.holder) || this.fence.isClosed;
+        lost = keeps ? undefined : record.holder;
+        return keeps ? record : claimed(record, this.fence.lease.id, {
+          from: lateWrites.placeOf(share),
+          waitMs: lateWrites.waitAfterLoss(share),
+        });
+      }, signal)
+    );
+    if (!isDone || lost === undefined) return;
+    log.info(
+      "Partition taken over from a router that lost its lease",
+      this.#fields,
+    );
+  }
+
+  async #end(): Promise<void> {
+    const { replicated, clock, intake, stopping } = this.#parts;
+    const { fence } = this;
+    // The next owner does not wait for a share that nobody holds.
+    const wasAlone = !this.#mayHold && fence.records > 0;
+    if (wasAlone && !isAlone(replicated)) await this.#claim();
+    const untilMs = clock.monotonicMs() + handoverMs;
+    while (
+      (this.#pulls.size > 0 || fence.records > 0) && !fence.isClosed &&
+      clock.monotonicMs() < untilMs && !stopping.aborted
+    ) await this.#pause();
+    fence.close();
+    for (const pull of this.#pulls) void pull.close();
+    if (fence.records > 0 && !stopping.aborted) {
+      log.info(
+        "Records withdrawn: this router no longer holds their partition",
+        {
+          ...this.#fields,
+          records: fence.records,
+        },
+      );
+    }
+    const withdrawWhile = async (holds: () => boolean): Promise<void> => {
+      while (holds() && !stopping.aborted) {
+        intake.withdraw();
+        if (holds()) await this.#pause();
+      }
+    };
+    await withdrawWhile(() => fence.hasOpenCalls);
+    // A record can also wait behind those of other partitions. Only the next tenure here must wait for it.
+    await Promise.all([
+      withdrawWhile(() => fence.records > 0),
+      this.#release(),
+    ]);
+  }
+
+  async #release(): Promise<void> {
+    await this.ready;
+    if (!this.#mayHold) return;
+    const { stopped, scheduler } = this.#parts;
+    while (
+      !await this.#tried((signal) => this.#storeRelease(signal)) &&
+      !stopped.aborted
+    ) {
+      await pause(tenureLookMs, stopped, scheduler);
+    }
+  }
+
+  async #storeRelease(signal: AbortSignal): Promise<void> {
+    const { replicated, lateWrites, owns, stopping } = this.#parts;
+    const share = this.#share,
+      { lateWrite, lease: { id: leaseId } } = this.fence;
+    await replicated.upToDate(signal);
+    // No other router has written yet if this one still holds the share.
+    const isLate = this.#holds
+      ? lateWrite === "unanswered" && (stopping.aborted || !owns(share))
+      : lateWrite !== undefined;
+    const waitMs = lateWrite === "unanswered" ? unansweredWriteMs : 0;
+    const rereads = isLate && lateWrites.rereads(share);
+    if (isLate && !rereads) await lateWrites.report(share, leaseId);
+    const held = this.#holds;
+    let isForgotten = false;
+    await this.#stored.update((record) => {
+      if (held && record.holder !== leaseId) {
+        throw new Error("The share has a new holder");
+      }
+      const from = lateWrites.placeOf(share);
+      const next = released(record, {
+        leaseId,
+        from,
+        ...rereads && { waitMs },
+      });
+      isForgotten = next === undefined;
+      return next ?? record;
+    }, signal);
+    if (isForgotten) await lateWrites.report(share, leaseId);
+  }
+
+  /** The wait begins when the target takes records again. A target that hangs has not applied the late write either. */
+  #dueDoubt(): Doubt | undefined {
+    const { clock, lateWrites } = this.#parts;
+    return this.#stored.record?.doubts.find(({ leaseId, from, waitMs }) => {
+      if (waitMs === undefined) return false;
+      const key = `${leaseId} ${waitMs}`, nowMs = clock.monotonicMs();
+      const isStuck = this.fence.records > 0 &&
+        lateWrites.placeOf(this.#share).cursor === from.cursor;
+      if (isStuck || !this.#dueMs.has(key)) {
+        this.#dueMs.set(key, nowMs + waitMs);
+      }
+      return !isStuck && nowMs >= this.#dueMs.get(key)!;
+    });
+  }
+
+  async #reread(doubt: Doubt): Promise<void> {
+    const { lateWrites } = this.#parts;
+    const ended = Array.from(this.#pulls, ({ ended }) => ended);
+    this.#restartPulls();
+    await Promise.all(ended);
+    if (this.isOver || this.fence.isClosed) return;
+    await this.#tried(async (signal) => {
+      await lateWrites.rewind(this.#share, doubt.from);
+      await this.#stored.update((record) => reread(record, doubt), signal);
+      this.#dueMs.delete(`${doubt.leaseId} ${doubt.waitMs}`);
+    });
+  }
+
+  #restartPulls(): void {
+    for (const pull of this.#pulls) void pull.drain();
+    this.#parts.changed();
+  }
+
+  /** False if the write has failed, as it does while the cluster has no majority. */
+  async #tried(
+    write: (signal: AbortSignal) => Promise<void>,
+  ): Promise<boolean> {
+    const { scheduler, stopped } = this.#parts;
+    const late = new AbortController();
+    const cancel = scheduler.after(tenureWriteMs, () => late.abort());
+    try {
+      await write(AbortSignal.any([late.signal, stopped]));
+      return true;
+    } catch (error) {
+      const reason = messageOf(error);
+      log.debug("Cannot store the holder of a partition", {
+        ...this.#fields,
+        reason,
+      });
+      return false;
+    } finally {
+      cancel();
+    }
+  }
+
+  #pause(): Promise<void> {
+    return pause(tenureLookMs, this.#parts.stopping, this.#parts.scheduler);
+  }
+
+  get #fields(): { source: string; partition: number } {
+    return { source: this.#share.sourceId, partition: this.#share.partition };
+  }
+}

@@ -1,0 +1,152 @@
+import { assert, assertEquals, assertFalse } from "@std/assert";
+import { Code } from "../../../../../lib/base/errors.ts";
+import { Fence } from "../../../../../lib/records/flow/acks/fence.ts";
+import { pullBeginMs } from "../../../../../lib/records/limits.ts";
+import { withStages } from "../../../../../lib/records/pipeline/pipeline.ts";
+import type { CompiledPipeline } from "../../../../../lib/records/pipeline/types.ts";
+import {
+  batches,
+  straight,
+  through,
+} from "../../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../../fixtures/flow/flow_world.ts";
+import {
+  passesOn,
+  type Service,
+  writesAll,
+} from "../../../../fixtures/flow/world_services.ts";
+import { orders } from "../../../../fixtures/flow/world_source.ts";
+
+/** A stream whose lease ends after `leaseMs`. */
+function fenced(world: FlowWorld, leaseMs = Infinity) {
+  const untilMs = world.time.monotonicMs() + leaseMs;
+  const fence = new Fence({
+    id: "a",
+    leftMs: () => untilMs - world.time.monotonicMs(),
+  });
+  return {
+    fence,
+    source: world.source({ sourceId: "orders", batchRecords: 100, fence }),
+  };
+}
+
+function fearing(pipeline: CompiledPipeline): CompiledPipeline {
+  return withStages(
+    pipeline,
+    (stage) => ({ ...stage, fearsLateWrites: stage.kind === "sink" }),
+  );
+}
+
+Deno.test("Flow withdraws the records of a closed fence from queues, calls and retries, and keeps all others", async () => {
+  const world = new FlowWorld();
+  let isDown = true;
+  world.serve(
+    "enrich",
+    (records) => ({ ...passesOn(records), afterMs: 1_000 }),
+  );
+  world.serve(
+    "archive",
+    (records) =>
+      isDown
+        ? { error: Code.Unavailable, noAnswer: "unsent" }
+        : writesAll(records),
+  );
+  world.flow.setPipeline(through("transform", batches(3), batches(3)));
+  const moved = fenced(world), kept = fenced(world);
+  for (const n of [1, 3, 5, 7]) {
+    moved.source.push(orders(n, n + 1));
+    kept.source.push(orders(100 + n, 100 + n, { partition: 1 }));
+  }
+  world.time.pass(2_500);
+  moved.fence.close();
+  world.flow.withdraw();
+  assert(moved.fence.hasOpenCalls);
+  assertEquals(moved.fence.records, 2);
+  const before = world.callsOf("archive").length;
+  isDown = false;
+  world.time.pass(60_000);
+  assertEquals(world.sequencesOf("archive").slice(before).flat(), [
+    101,
+    103,
+    105,
+    107,
+  ]);
+  assertEquals(kept.source.outcomes(), Array(4).fill("Accepted"));
+  assertEquals([moved.source.acks, moved.fence.records, world.letters], [
+    [],
+    0,
+    [],
+  ]);
+  assertEquals([...world.committed], [["orders/1", 107n]]);
+  assertEquals(world.flow.inFlight.bytes, 0);
+  await world.flow.close();
+});
+
+Deno.test("Flow makes no call after the end of a lease, although nothing has told it", async () => {
+  const world = new FlowWorld();
+  world.serve(
+    "archive",
+    (records) => ({ ...writesAll(records), afterMs: 100 }),
+  );
+  world.flow.setPipeline(straight(batches(1)));
+  const { fence, source } = fenced(world, 250);
+  source.push(orders(1, 10));
+  world.time.pass(5_000);
+  assertEquals(world.sequencesOf("archive").flat(), [1, 2, 3]);
+  assertEquals([source.acks.length, fence.records], [2, 0]);
+  await world.flow.close();
+});
+
+Deno.test("Flow takes the records of a partition that comes back in their order, and has no old trouble", async () => {
+  const world = new FlowWorld();
+  world.flow.setPipeline(straight());
+  const first = fenced(world);
+  first.source.push(orders(1, 5));
+  world.time.pass(5_000);
+  assertEquals(world.flow.troubledIds, ["orders"]);
+  first.fence.close();
+  world.flow.withdraw();
+  assertEquals(world.flow.troubledIds, []);
+  world.serve("archive", writesAll);
+  fenced(world).source.push(orders(1, 8));
+  world.time.pass(5_000);
+  assertEquals(world.sequencesOf("archive").flat(), [1, 2, 3, 4, 5, 6, 7, 8]);
+  assertEquals([...world.committed], [["orders/0", 8n]]);
+  await world.flow.close();
+});
+
+Deno.test("Fence knows whether a write may be late", async () => {
+  const lateWrite = async (
+    service: Service,
+    leaseMs: number,
+    exactlyOnce = false,
+  ) => {
+    const world = new FlowWorld();
+    world.serve("archive", service, { exactlyOnce });
+    world.flow.setPipeline(fearing(straight()));
+    const { fence, source } = fenced(world, leaseMs);
+    source.push(orders(1, 1));
+    world.time.pass(100);
+    fence.close();
+    world.time.pass(60_000);
+    assertFalse(fence.hasOpenCalls);
+    assertEquals(world.letters, []);
+    await world.flow.close();
+    return fence.lateWrite;
+  };
+  const slow: Service = (records) => ({
+    ...writesAll(records),
+    afterMs: 1_000,
+  });
+  assertEquals(await lateWrite(slow, Infinity), undefined);
+  assertEquals(await lateWrite(slow, 1_100 - pullBeginMs), undefined);
+  assertEquals(await lateWrite(slow, 500), "answered");
+  assertEquals(await lateWrite(slow, 500, true), undefined);
+  const fails = (afterMs: number): Service => () => ({
+    error: Code.Internal,
+    afterMs,
+  });
+  assertEquals(await lateWrite(fails(1_000), Infinity), undefined);
+  assertEquals(await lateWrite(fails(1_000), 500), "unanswered");
+  assertEquals(await lateWrite(fails(30_000), Infinity), "unanswered");
+});
