@@ -46,6 +46,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       drop: run("tests/integration/drop_kills.ts"),
       flow: run("tests/integration/flow_kills.ts"),
       mirror: run("tests/connectors/mirror/kills.ts"),
+      moves: run("tests/connectors/moves/kills.ts"),
       once: run("tests/integration/once_kills.ts"),
       pods: run("tests/integration/sidecar_kills.ts"),
       raft: run("tests/integration/raft_kills.ts"),
