@@ -18,8 +18,14 @@ export class FunctionConsole {
     this.#name = name;
   }
 
-  /** Logs the lines of `stream` until it ends. Resolves with true if V8 reported a full heap. */
-  async forward(stream: ReadableStream<Uint8Array>): Promise<boolean> {
+  /**
+   * Logs the lines of `stream` until it ends. Resolves with true if V8 reported a full heap. `hide` takes
+   * secrets out of the lines that a function writes past its `console`.
+   */
+  async forward(
+    stream: ReadableStream<Uint8Array>,
+    hide: (line: string) => string = String,
+  ): Promise<boolean> {
     const decoder = new TextDecoder();
     let isHeapFull = false;
     let rest = "";
@@ -30,16 +36,16 @@ export class FunctionConsole {
       rest = lines.pop()!.slice(0, functionLineCharsMax);
       for (const line of lines) {
         isHeapFull ||= fullHeap.test(line);
-        if (!isHeapFull) this.#print(line);
+        if (!isHeapFull) this.#print(line, hide);
       }
       // A function that prints without end waits for its pipe, and does not keep the router busy.
       if (this.#lines > functionLinesPerSecondMax) await pause(10);
     }
-    this.#print(rest + decoder.decode());
+    this.#print(rest + decoder.decode(), hide);
     return isHeapFull;
   }
 
-  #print(line: string): void {
+  #print(line: string, hide: (line: string) => string): void {
     if (line === "") return;
     const nowMs = systemClock.monotonicMs();
     if (nowMs - this.#secondStartMs >= 1000) {
@@ -47,7 +53,7 @@ export class FunctionConsole {
       this.#lines = 0;
     }
     if (++this.#lines <= functionLinesPerSecondMax) {
-      const text = line.slice(0, functionLineCharsMax);
+      const text = hide(line).slice(0, functionLineCharsMax);
       this.#log.info("Function printed", { function: this.#name, text });
     } else if (this.#lines === functionLinesPerSecondMax + 1) {
       this.#log.warn(

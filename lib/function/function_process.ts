@@ -5,6 +5,7 @@
 import process from "node:process";
 import { Code, ConveyorError, messageOf } from "../base/errors.ts";
 import { processPermits } from "../base/permissions.ts";
+import { secretHider } from "../base/secret_hider.ts";
 import type { FunctionSettings } from "../records/pipeline/types.ts";
 import {
   functionLoadTimeoutMs,
@@ -68,7 +69,10 @@ export class FunctionProcess {
     this.#child = spawn(settings, kind);
     this.#input = this.#child.stdin.getWriter();
     this.#output = this.#child.stdout.getReader({ mode: "byob" });
-    this.#printed = output.forward(this.#child.stderr);
+    this.#printed = output.forward(
+      this.#child.stderr,
+      secretHider(settings.hidden ?? []),
+    );
   }
 
   get isClosed(): boolean {

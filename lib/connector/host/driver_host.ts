@@ -148,8 +148,8 @@ export class DriverHost implements DriverCalls {
   }
 
   async recopy(wanted: Recopy): Promise<readonly string[]> {
-    const { driver, options, stage } = this.#loaded;
-    return await driver.recopy?.(options, stage, wanted) ?? [];
+    const { driver, options, stage, hide } = this.#loaded;
+    return (await driver.recopy?.(options, stage, wanted) ?? []).map(hide);
   }
 
   async inspect({ name, request }: InspectRequest): Promise<unknown> {
@@ -254,7 +254,10 @@ export class DriverHost implements DriverCalls {
     signal: AbortSignal,
   ): Promise<Lag | undefined> {
     const { lag } = await this.#opened() as SourceReads;
-    return await lag.measure(request, signal);
+    const found = await lag.measure(request, signal);
+    return found?.ended
+      ? { ...found, ended: this.#loaded.hide(found.ended) }
+      : found;
   }
 
   skipped(): string | undefined {

@@ -72,9 +72,11 @@ export function answerError(
     : words;
   const line = reason.slice(0, httpErrorCharsMax).toWellFormed()
     .replace(/[\s\p{Cc}]+/gu, " ").trim();
+  // The mark also lets the router find a secret that was cut.
+  const mark = reason.length > httpErrorCharsMax ? "…" : "";
   return new ConveyorError(
     code,
-    `${origin} answered ${status}${line && `: ${line}`}`,
+    `${origin} answered ${status}${line && `: ${line}${mark}`}`,
   );
 }
 

@@ -6,6 +6,7 @@ import { Buffer } from "node:buffer";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { retryAfterMs } from "../../base/retry_after.ts";
+import { secretHider } from "../../base/secret_hider.ts";
 import { compressed } from "../../formats/compression.ts";
 import type { Compression } from "../../formats/format.ts";
 import { joined } from "../connection/node_buffer.ts";
@@ -118,7 +119,8 @@ export class HttpClient implements Disposable {
           throw error;
         },
       );
-      return { origin, ok, status, headers, body: bytes };
+      const shown = ok ? bytes : withoutTokens(bytes, request);
+      return { origin, ok, status, headers, body: shown };
     } catch (error) {
       // A half-open HTTP/2 connection would stay in the pool.
       if (client === this.#pool) this.close();
@@ -143,6 +145,18 @@ export function urlBelow(base: string, path: string): URL {
   const url = new URL(base);
   url.pathname = `${url.pathname.replace(/\/$/, "")}/${path}`;
   return url;
+}
+
+/** An error can quote a token that an issuer gave. No reference names it, so the router cannot hide it. */
+function withoutTokens(body: Uint8Array, { headers }: HttpRequest): Uint8Array {
+  const sent = new Headers(headers);
+  const tokens = [
+    /^Bearer (.+)/.exec(sent.get("authorization") ?? "")?.[1] ?? "",
+    sent.get("x-amz-security-token") ?? "",
+  ];
+  const text = new TextDecoder().decode(body);
+  const hidden = secretHider(tokens.map((token) => ["…", token]))(text);
+  return hidden === text ? body : Buffer.from(hidden);
 }
 
 function newPool(tls: Deno.CreateHttpClientOptions): Deno.HttpClient {

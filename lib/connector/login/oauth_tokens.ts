@@ -6,6 +6,7 @@ import { Buffer } from "node:buffer";
 import { type Clock, systemClock } from "../../base/clock.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
+import { secretHider } from "../../base/secret_hider.ts";
 import {
   type Answer,
   answerError,
@@ -126,14 +127,8 @@ export class OAuthTokens implements AsyncDisposable {
   }
 
   #failure({ code, message, retryDelayMs }: ConveyorError): ConveyorError {
-    const secret = this.#options.client_secret;
     // Some servers repeat the request in their error.
-    const words = [
-      basicLogin(this.#options),
-      new URLSearchParams({ "": secret }).toString().slice(1),
-      encodeURIComponent(secret),
-      secret,
-    ].reduce((words, each) => words.replaceAll(each, "…"), message);
+    const words = secretHider([["…", this.#options.client_secret]])(message);
     return new ConveyorError(
       code === Code.FailedPrecondition ? code : Code.Unavailable,
       `Cannot get an OAuth token: ${words}`,

@@ -1,5 +1,11 @@
 /** Sends serialized exports to an OTLP receiver, over HTTP or gRPC. */
-import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  messageOf,
+} from "../../base/errors.ts";
+import { secretHider } from "../../base/secret_hider.ts";
 import { Channel } from "../../net/channel.ts";
 import { rawCodec } from "../../../proto/service.ts";
 import type { ExportSettings } from "./export_settings.ts";
@@ -25,11 +31,18 @@ export function endpointOf(settings: ExportSettings): OtlpEndpoint {
 }
 
 function overGrpc({ url, headers: metadata }: ExportSettings): OtlpEndpoint {
+  const hide = secretHider(
+    Object.entries(metadata).map(([name, value]) => [`(${name})`, value]),
+  );
   let opened: Channel | undefined;
   return {
     send: async (request, signal) => {
       opened ??= await Channel.open(url);
-      await opened.unary(exportMethod, request, { metadata, signal });
+      await opened.unary(exportMethod, request, { metadata, signal })
+        .catch((error) => {
+          const { code, message } = asConveyorError(error);
+          throw new ConveyorError(code, hide(message));
+        });
     },
     close: async () => await opened?.close(),
   };

@@ -4,6 +4,7 @@
  */
 import { globSync, readFileSync, statSync } from "node:fs";
 import { assert, assertEquals } from "@std/assert";
+import { QuotingServer, shows } from "../../fixtures/mocks/quoting_server.ts";
 import type { Place } from "./subject.ts";
 import type { Trial } from "./trial.ts";
 
@@ -51,10 +52,7 @@ export async function assertSecretsHidden(
     ...Object.keys(await admin.metrics()),
     ...router.process.lines.slice(logStart),
   );
-  assertEquals(
-    shown.filter((text) => secrets.some((secret) => text.includes(secret))),
-    [],
-  );
+  assertHidden(shown, secrets);
   const holding = (text: string): string[] =>
     stored().filter((path) => readFileSync(path).includes(text));
   assert(
@@ -63,4 +61,58 @@ export async function assertSecretsHidden(
   );
   // Other situations have stored `options` as they are.
   if (login?.options) assertEquals(holding(login.password), []);
+}
+
+/**
+ * If the options have the URL of a web server, puts a server in its place that quotes each request.
+ * Each text with a secret is one reference as a whole, so the server quotes only parts of it.
+ * `provoke` makes the stage send a request.
+ */
+export async function assertQuotesHidden(
+  trial: Trial,
+  { options, login }: Place,
+  provoke: () => unknown = () => {},
+): Promise<void> {
+  const { router, admin, id } = trial;
+  const all = JSON.stringify({ ...options, ...login?.options });
+  if (!all.includes('"http://')) return;
+  const pathKey = "k3y-0f-the-path";
+  const secrets = [pathKey, ...login ? [login.password] : []];
+  await using server = new QuotingServer();
+  let files = 0;
+  const withReferences = (base: string): object =>
+    JSON.parse(all, (_name, value) => {
+      if (typeof value !== "string") return value;
+      const text = value.replace(/^http:\/\/[^/]+/, base);
+      if (!secrets.some((secret) => text.includes(secret))) return text;
+      const path = `${router.folder}/quoted-${id}-${++files}`;
+      Deno.writeTextFileSync(path, text);
+      return `\${file:${path}}`;
+    });
+
+  const shown: string[] = [];
+  const logStart = router.process.lines.length;
+  await admin.deletePipeline(id, true);
+  // The URL of a gRPC server must have no path.
+  for (const base of [`${server.origin}/${pathKey}`, server.origin]) {
+    shown.push(await trial.apply(withReferences(base)).then(String, String));
+    if (await admin.getPipeline(id)) {
+      provoke();
+      shown.push(await trial.reported());
+      await admin.deletePipeline(id, true);
+    }
+    if (server.requests > 0) break;
+  }
+  assert(server.requests > 0, `the server got no request: ${shown}`);
+  assertHidden([...shown, ...router.process.lines.slice(logStart)], secrets);
+}
+
+function assertHidden(
+  shown: readonly string[],
+  secrets: readonly string[],
+): void {
+  assertEquals(
+    shown.filter((text) => secrets.some((secret) => shows(text, secret))),
+    [],
+  );
 }

@@ -6,7 +6,7 @@ import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { assertRows, awkwardRows, numberOf, oddRows, rowsTo } from "./rows.ts";
-import { assertSecretsHidden } from "./secrets.ts";
+import { assertQuotesHidden, assertSecretsHidden } from "./secrets.ts";
 import { needed, type Target } from "./subject.ts";
 import type { Trial } from "./trial.ts";
 
@@ -223,6 +223,9 @@ export const sinkSituations = {
       await trial.until(isAcked);
       return trouble;
     });
+    // The record is rejected when the pipeline is deleted.
+    const push = () => trial.begin(trial.push([first!]).catch(() => {}));
+    await assertQuotesHidden(trial, target, push);
   },
 } satisfies { readonly [name: string]: Situation };
 

@@ -14,7 +14,7 @@ import { assertEnds } from "./end_of_input.ts";
 import { assertGapsReported } from "./gaps.ts";
 import { assertLag, lagRows } from "./lag.ts";
 import { assertRows, chunksOf, rowsTo } from "./rows.ts";
-import { assertSecretsHidden } from "./secrets.ts";
+import { assertQuotesHidden, assertSecretsHidden } from "./secrets.ts";
 import { needed, type Origin, type Plan } from "./subject.ts";
 import type { Trial } from "./trial.ts";
 
@@ -217,6 +217,7 @@ export const sourceSituations = {
         ? await trial.during(origin.outage, () => trial.reported())
         : "";
     });
+    await assertQuotesHidden(trial, origin);
   },
 } satisfies { readonly [name: string]: Situation };
 

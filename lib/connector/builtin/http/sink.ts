@@ -1,5 +1,4 @@
 /** Sends each record, or each batch, as one request. */
-import { Buffer } from "node:buffer";
 import { systemClock } from "../../../base/clock.ts";
 import { Code } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
@@ -12,7 +11,6 @@ import {
   type Answer,
   answerError,
   codeOfAnswer,
-  textOf,
 } from "../../http/http_answer.ts";
 import { HttpClient } from "../../http/http_client.ts";
 import { sendEach } from "../../http/send_each.ts";
@@ -87,11 +85,8 @@ function loggedIn(post: Post, tokens: OAuthTokens): Post {
       const leftMs = call.deadlineMs - systemClock.monotonicMs();
       const token = await tokens.get(leftMs / 2);
       const answer = await post(body, key, call, token.value);
-      if (answer.ok) return answer;
       if (answer.status === 401 && isFirst && tokens.refused(token)) continue;
-      // The words of the server reach the log and the dead letters.
-      const words = textOf(answer).replaceAll(token.value, "…");
-      return { ...answer, body: Buffer.from(words) };
+      return answer;
     }
   };
 }
