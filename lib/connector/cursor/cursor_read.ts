@@ -41,18 +41,22 @@ export class CursorRead {
   /** Aborts when no more records come, so that a save need not wait for its turn. */
   readonly #finishing = new AbortController();
   #saved: SavedCursor;
-  /** The end of the numbers that earlier reads had reserved when this one started. */
-  readonly #reservedBefore: bigint;
+  /** What earlier reads had stored when this one started. */
+  readonly #before: SavedCursor | undefined;
   #isReserved = false;
   #saving: Promise<void> | undefined;
   #wake: () => void = () => {};
 
-  private constructor(parts: CursorReadParts, saved: SavedCursor) {
+  private constructor(
+    parts: CursorReadParts,
+    saved: SavedCursor,
+    before: SavedCursor | undefined,
+  ) {
     const { position } = parts;
     const first = saved.reserved > position ? saved.reserved : position;
     this.#parts = parts;
     this.#ending.signal.onabort = () => this.#finishing.abort();
-    this.#reservedBefore = saved.reserved;
+    this.#before = before;
     this.ledger = new CursorLedger(saved.cursor, first);
     this.#saved = { ...saved, reserved: first + cursorNumbers };
   }
@@ -64,7 +68,7 @@ export class CursorRead {
     const epoch = await store.epoch(sourceId, partition);
     const cursor = latest?.epoch === epoch ? latest.cursor : undefined;
     const reserved = latest?.reserved ?? firstNumber;
-    return new CursorRead(parts, { cursor, reserved, epoch });
+    return new CursorRead(parts, { cursor, reserved, epoch }, latest);
   }
 
   /** True if an operator has ever reset the partition. */
@@ -147,9 +151,13 @@ export class CursorRead {
   async #reserve(): Promise<void> {
     const { store, sourceId, partition } = this.#parts;
     // The source can be idle for days before its first record.
-    const { reserved = firstNumber } = await store.load(sourceId, partition) ??
-      {};
-    if (reserved !== this.#reservedBefore) return this.#ending.abort();
+    const latest = await store.load(sourceId, partition), before = this.#before;
+    // A cursor must not go back: the source may have deleted what the later one covers.
+    if (
+      latest?.reserved !== before?.reserved || latest?.cursor !== before?.cursor
+    ) {
+      return this.#ending.abort();
+    }
     await store.save(sourceId, partition, this.#saved);
     this.#isReserved = true;
   }

@@ -162,6 +162,21 @@ Deno.test("CursorPulls ends a read that was idle while another replica read the 
   assertEquals(store.saved?.cursor, "b");
 });
 
+Deno.test("CursorPulls does not set back the cursor that the previous read stores while a read starts", async () => {
+  const store = new MemoryCursors();
+  const earlier = await replica(store);
+  const later = await replica(store, {
+    async *read(start) {
+      yield [];
+      yield* letters.read(start);
+    },
+  });
+  await earlier.finish({}, {});
+  assertEquals((await later.pull.next()).done, true);
+  assertEquals(store.saved?.cursor, "b");
+  assertEquals((await replica(store)).sent, ["1000000001 s/0/c"]);
+});
+
 Deno.test("CursorPulls ends a read to repeat a record, even if the source ignores its signal", async () => {
   const { pull, finish } = await replica(new MemoryCursors(), {
     async *read() {
