@@ -80,10 +80,15 @@ export function answerError(
   );
 }
 
+export function isWebPage(answer: Answer): boolean {
+  if (answer.body.length === 0) return false;
+  const start = textOf({ ...answer, body: answer.body.subarray(0, 256) });
+  return /^\s*<(!doctype )?html/i.test(start);
+}
+
 /** Throws if a web page has come as a success, as from the port of a console or a proxy's login. */
 export function refuseWebPage(answer: Answer, option: string): Answer {
-  const start = textOf({ ...answer, body: answer.body.subarray(0, 256) });
-  if (!answer.ok || !/^\s*<(!doctype )?html/i.test(start)) return answer;
+  if (!answer.ok || !isWebPage(answer)) return answer;
   throw answerError(
     answer,
     Code.FailedPrecondition,

@@ -39,10 +39,7 @@ export class HttpClient implements Disposable {
   constructor(options: Partial<ClientOptions>, compression?: Compression) {
     this.#compression = compression;
     const { tls, headers, username, password = "" } = options;
-    this.#tls = {
-      ...tls?.ca && { caCerts: [tls.ca] },
-      ...tls?.cert && { cert: tls.cert, key: tls.key },
-    };
+    this.#tls = tlsOptions(tls);
     this.#headers = new Map(headers);
     if (username === undefined) return;
     const login = Buffer.from(`${username}:${password}`).toString("base64");
@@ -157,6 +154,16 @@ function withoutTokens(body: Uint8Array, { headers }: HttpRequest): Uint8Array {
   const text = new TextDecoder().decode(body);
   const hidden = secretHider(tokens.map((token) => ["…", token]))(text);
   return hidden === text ? body : Buffer.from(hidden);
+}
+
+/** The option `tls`, as the runtime takes it. */
+export function tlsOptions(
+  tls: ClientOptions["tls"],
+): { caCerts?: string[]; cert?: string; key?: string } {
+  return {
+    ...tls?.ca && { caCerts: [tls.ca] },
+    ...tls?.cert && { cert: tls.cert, key: tls.key! },
+  };
 }
 
 function newPool(tls: Deno.CreateHttpClientOptions): Deno.HttpClient {

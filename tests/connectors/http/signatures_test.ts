@@ -61,9 +61,9 @@ const signers: readonly (readonly [string, Signer])[] = [
   })],
 ];
 
-async function sourceOf(signature: object) {
+async function sourceOf(signature: object, given = {}) {
   const listen = `127.0.0.1:${freePort()}`;
-  const options = optionsOf(httpSource, { listen, signature });
+  const options = optionsOf(httpSource, { listen, signature, ...given });
   const source = await sourceDriver.open(options, stageOf()) as Listener;
   const records: { key: string; payload: string }[] = [];
   await source.listen((more) => {
@@ -112,6 +112,30 @@ Deno.test("http source takes what the vendors sign with either key, and gives a 
     assert(first!.key);
     assertEquals(source.records, [{ ...first!, payload: event }, first!]);
   }
+});
+
+Deno.test("http source knows a retry of a signed event whose body has changed", async () => {
+  const keyCount = async (
+    scheme: string,
+    sign: Signer,
+    id: string,
+    given = {},
+  ) => {
+    await using source = await sourceOf({ scheme, secret }, given);
+    for (const pending_webhooks of [2, 1]) {
+      const body = JSON.stringify({ id, event_id: id, pending_webhooks });
+      await source.post(body, await sign(secret, body, seconds()));
+    }
+    return new Set(source.records.map(({ key }) => key)).size;
+  };
+  for (const [scheme, sign] of signers) {
+    assertEquals(await keyCount(scheme, sign, "evt_1"), 1);
+    assertEquals(
+      await keyCount(scheme, sign, "evt_1", { id_with_body: true }),
+      2,
+    );
+  }
+  assertEquals(await keyCount(...signers.at(-1)!, "order_1"), 2);
 });
 
 Deno.test("http source answers only a signed challenge of Slack, and makes no record of it", async () => {

@@ -22,6 +22,7 @@ import {
 import { oauthField, oauthHosts } from "../../login/oauth_option.ts";
 import {
   choice,
+  flag,
   group,
   hostOf,
   integer,
@@ -53,8 +54,16 @@ const sourceOptions = group({
   signature: sourceSignature,
   id_header: optional(
     headerName,
-    "Requests with the same value of this header, path and body get the same idempotency keys.",
+    "Requests with the same value of this header and the same path get the same idempotency keys.",
     { default: "Idempotency-Key" },
+  ),
+  id_with_body: optional(
+    flag,
+    "A request with a known id is a repeat only if its body is the same too.",
+    {
+      unset: "`false` for the id of a [signed event](#signatures), else `true`",
+      since: 4,
+    },
   ),
   keep_headers: optional(
     list(headerName),

@@ -23,6 +23,7 @@ import { RefusedRequest } from "../../http/refused_request.ts";
 import { recordsAtOnceMax } from "../../kit/limits.ts";
 import type { HttpSourceOptions } from "./definition.ts";
 import { formJson, queryMetadata } from "./form_fields.ts";
+import type { SignedId } from "./signatures.ts";
 
 /** `body` is not compressed. */
 export function recordsOfRequest(
@@ -31,7 +32,7 @@ export function recordsOfRequest(
   query: string,
   body: Uint8Array,
   options: HttpSourceOptions,
-  signedId?: string,
+  signedId?: SignedId,
 ): readonly MessageInit<Record>[] {
   const { keep_headers: kept, record_type: recordType } = options;
   const metadata = kept.length === 0 ? { path } : Object.fromEntries([
@@ -42,9 +43,10 @@ export function recordsOfRequest(
   if (query !== "") {
     Object.assign(metadata, queryMetadata(query, options.keep_query));
   }
-  const id = signedId ?? headers.get(options.id_header);
+  const id = signedId?.text ?? headers.get(options.id_header);
   // A sender that reuses an id for another body must not lose that body.
-  const key = id && digest([id, path, body]);
+  const withBody = options.id_with_body ?? !signedId?.isUnique;
+  const key = id && digest(withBody ? [id, path, body] : [id, path]);
   const contentType = headers.get("content-type") ?? "";
   const { rows, error } = checkedRows(body, contentType, options);
   return rows.map(({ payload, cells }, at) => ({

@@ -89,10 +89,16 @@ function hmacIn(name: string): Scheme {
   };
 }
 
+/** The id of a message, if the scheme signs one. */
+export interface SignedId {
+  readonly text: string;
+  /** True if no other message has this id. A retry can have another body, as with Stripe's `pending_webhooks`. */
+  readonly isUnique: boolean;
+}
+
 export type Verdict =
   | { readonly kind: "refused"; readonly reason: string }
-  /** `id` is the signed id of the message, if the scheme has one. */
-  | { readonly kind: "valid"; readonly id: string | undefined }
+  | { readonly kind: "valid"; readonly id: SignedId | undefined }
   /** Slack tests the URL, and wants this text back. */
   | { readonly kind: "challenge"; readonly challenge: string };
 
@@ -162,12 +168,16 @@ export class Signatures {
       } s: check the clocks`;
       return { kind: "refused", reason };
     }
-    if (scheme === stripe) return valid(membersOf({ body }).id);
-    if (scheme !== slack) return valid(id);
+    if (scheme === stripe) {
+      // Other senders use this scheme for bodies whose `id` names an order, say, and not the message.
+      const { id } = membersOf({ body });
+      return valid(id, typeof id === "string" && id.startsWith("evt_"));
+    }
+    if (scheme !== slack) return valid(id, true);
     const { type, challenge, event_id: eventId } = membersOf({ body });
     return type === "url_verification" && typeof challenge === "string"
       ? { kind: "challenge", challenge }
-      : valid(eventId);
+      : valid(eventId, true);
   }
 
   #hmacs(id: string, time: string, body: Uint8Array): Buffer[] {
@@ -179,8 +189,9 @@ export class Signatures {
   }
 }
 
-function valid(id: unknown): Verdict {
-  return { kind: "valid", id: typeof id === "string" && id || undefined };
+function valid(text: unknown, isUnique: boolean): Verdict {
+  const hasId = typeof text === "string" && text !== "";
+  return { kind: "valid", id: hasId ? { text, isUnique } : undefined };
 }
 
 function valuesAfter(start: string, parts: readonly string[]): string[] {

@@ -14,17 +14,21 @@ import {
 } from "../../http/http_answer.ts";
 import { HttpClient } from "../../http/http_client.ts";
 import { sendEach } from "../../http/send_each.ts";
+import { tryConnection } from "../../http/trial_connection.ts";
 import { OAuthTokens } from "../../login/oauth_tokens.ts";
 import { hasSchema } from "../../schemas/options.ts";
 import { repeatingBeforeHalving } from "../../sink/unknown_fault.ts";
 import { type Encoded, writeEncoded } from "../../sink/write_encoded.ts";
 import type { HttpSinkOptions } from "./definition.ts";
+import { doubtOf } from "./doubtful_answer.ts";
 import { Signatures } from "./signatures.ts";
 
 export const driver: SinkDriver<HttpSinkOptions> = {
-  async check({ oauth }) {
-    await using tokens = oauth && new OAuthTokens(oauth);
+  async check(options) {
+    await using tokens = options.oauth && new OAuthTokens(options.oauth);
     await tokens?.get();
+    // Any request could have an effect.
+    await tryConnection(options);
     return [];
   },
   open(options, { log }) {
@@ -97,6 +101,7 @@ function writer(
   log: Log,
 ): Writer["write"] {
   const { format, concurrency } = options;
+  let hasWarned = false;
   const send = async (
     body: Uint8Array,
     keys: readonly Uint8Array[],
@@ -107,6 +112,13 @@ function writer(
       throw answerError(answer, Code.InvalidArgument);
     }
     if (!answer.ok) throw answerError(answer, codeOfAnswer(answer));
+    const found = hasWarned ? undefined : doubtOf(answer);
+    if (found === undefined) return;
+    hasWarned = true;
+    log.warn(
+      "Records settled by the status of an answer that may report a failure. Check that the server has them",
+      { server: answer.origin, found },
+    );
   };
   if (format === "raw") {
     return (batch, call) =>

@@ -69,7 +69,8 @@ Deno.test("Signatures finds the id of a message, and Slack's challenge", () => {
   const verdictOf = (scheme: string, text: string) => {
     const source = signaturesOf({ scheme, secret: "AAAB" });
     const headers = new Headers(source.sign("msg", bytesOf(text), nowMs));
-    return Object.values(source.check(headers, bytesOf(text), nowMs)).join();
+    return Object.values(source.check(headers, bytesOf(text), nowMs))
+      .map((value) => Object(value).text ?? value).join();
   };
   const challenge = '{"type":"url_verification","challenge":"c"}';
   assertEquals([
