@@ -83,11 +83,26 @@ export function awsLoginConflict(
   return extra && `has "${extra}", which needs "access_key_id"`;
 }
 
+/** The regions outside amazonaws.com, by the start of their names. */
+const domains = [
+  ["cn-", "amazonaws.com.cn"],
+  ["eusc-", "amazonaws.eu"],
+  ["us-iso-", "c2s.ic.gov"],
+  ["us-isob-", "sc2s.sgov.gov"],
+  ["us-isof-", "csp.hci.ic.gov"],
+  ["eu-isoe-", "cloud.adc-e.uk"],
+] as const;
+
+export function awsHost(service: string, region: string): string {
+  const found = domains.find(([start]) => region.startsWith(start));
+  return `${service}.${region}.${found?.[1] ?? "amazonaws.com"}`;
+}
+
 /** The URL that gives the credentials of the role. Undefined for keys. */
 export function roleUrl(login: AwsLogin): string | undefined {
   const { web_identity: identity, container_credentials, region } = login;
   return identity
-    ? identity.sts_url ?? `https://sts.${region}.amazonaws.com`
+    ? identity.sts_url ?? `https://${awsHost("sts", region)}`
     : container_credentials?.url;
 }
 

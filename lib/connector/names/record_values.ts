@@ -48,6 +48,11 @@ export function isRecordTime(name: string): name is Unit {
   return Object.hasOwn(units, name);
 }
 
+/** The value of a placeholder such as `date` at this time. */
+export function timeText(unit: Unit, ms: number): string {
+  return new Date(ms).toJSON().slice(...units[unit]);
+}
+
 /** Also true for a time in the record: `date(json.at)`. */
 export function isTimePlaceholder(name: string): boolean {
   return isRecordTime(name.replace(/\(.+\)$/, ""));

@@ -55,7 +55,7 @@ testOrSkip(pythonMissing, "s3", async ({ step }) => {
     body: Uint8Array,
     headers = {},
   ): Promise<void> => {
-    const answer = await bucket.send(key, { method: "PUT", body, headers });
+    const answer = await bucket.put(key, { body, headers });
     assert(answer.ok, textOf(answer.body));
   };
   const contents = async (prefix: string): Promise<string[]> => {

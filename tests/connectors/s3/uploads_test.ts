@@ -12,6 +12,7 @@ import { driver as sourceDriver } from "../../../lib/connector/builtin/s3/source
 import { upload } from "../../../lib/connector/builtin/s3/upload.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
+import { element } from "../../../lib/connector/login/aws_xml.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,
@@ -50,6 +51,47 @@ testOrSkip(minioMissing, "s3 with MinIO", async ({ step }) => {
   const keysIn = async (bucket: string): Promise<string[]> =>
     (await minio.ask("GET", `${bucket}?list-type=2`))
       .match(/(?<=<Key>)[^<]*/g) ?? [];
+
+  await step(
+    "check refuses a login that may only read, and leaves no object",
+    async () => {
+      const shop = await place("checked");
+      const Policy = JSON.stringify({
+        Version: "2012-10-17",
+        Statement: [{
+          Effect: "Allow",
+          Action: ["s3:ListBucket", "s3:GetObject"],
+          Resource: ["arn:aws:s3:::*"],
+        }],
+      });
+      const query = { Action: "AssumeRole", Version: "2011-06-15", Policy };
+      const xml = await minio.ask(
+        "POST",
+        "",
+        `${new URLSearchParams(query)}`,
+        "sts",
+      );
+      const check = (login: object) =>
+        sinkDriver.check!(optionsOf(s3Sink, { ...shop, ...login }), stageOf());
+      const refused = check({
+        access_key_id: element(xml, "AccessKeyId"),
+        secret_access_key: element(xml, "SecretAccessKey"),
+        session_token: element(xml, "SessionToken"),
+      });
+      const { message } = await rejection(refused, Code.FailedPrecondition);
+      assertMatch(message, /grant s3:PutObject/);
+      await minio.ask(
+        "PUT",
+        "checked?versioning",
+        "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>",
+      );
+      for (const given of [{}, { encryption: "s3" }, { customer_key }]) {
+        assertEquals(await check({ ...minio.keys, ...given }), []);
+      }
+      const versions = await minio.ask("GET", "checked?versions");
+      assertEquals(element(versions, "Key"), "");
+    },
+  );
 
   await step("a role waits for its endpoint, and replaces keys", async () => {
     const shop = await place("roles");

@@ -1,4 +1,10 @@
-"""Serves moto's S3 with the bucket "shop". It checks signatures by the keys in keys.json."""
+"""Serves moto's S3 with the bucket "shop". It checks signatures by the keys in keys.json.
+
+Like a bucket of Amazon with Object Lock, it takes only uploads with a right Content-MD5.
+"""
+import base64
+import hashlib
+import io
 import json
 import os
 import sys
@@ -23,4 +29,19 @@ key = iam.create_access_key("ada")
 with open("keys.json", "w") as file:
     json.dump({"access_key_id": key.access_key_id, "secret_access_key": key.secret_access_key}, file)
 s3_backends[DEFAULT_ACCOUNT_ID]["aws"].create_bucket("shop", "us-east-1")
-run_simple("127.0.0.1", int(sys.argv[1]), create_backend_app("s3"), threaded=True)
+moto = create_backend_app("s3")
+
+
+def strict(request, respond):
+    if request["REQUEST_METHOD"] != "PUT" or request["PATH_INFO"].count("/") < 2:
+        return moto(request, respond)
+    body = request["wsgi.input"].read(int(request.get("CONTENT_LENGTH") or 0))
+    given = request.get("HTTP_CONTENT_MD5")
+    if given == base64.b64encode(hashlib.md5(body).digest()).decode():
+        return moto({**request, "wsgi.input": io.BytesIO(body)}, respond)
+    code = "BadDigest" if given else "InvalidRequest"
+    respond("400 Bad Request", [])
+    return [f"<Error><Code>{code}</Code><Message>The upload needs its Content-MD5</Message></Error>".encode()]
+
+
+run_simple("127.0.0.1", int(sys.argv[1]), strict, threaded=True)

@@ -1,7 +1,7 @@
-/** Sends signed requests to one bucket. */
+/** Sends signed requests to one bucket, and learns from the answers what its server needs. */
 import { createHash } from "node:crypto";
 import { AwsV4Signer } from "aws4fetch";
-import { Code, type ConveyorError } from "../../../base/errors.ts";
+import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import {
   type Answer,
   answerError,
@@ -10,6 +10,7 @@ import {
   textOf,
 } from "../../http/http_answer.ts";
 import { HttpClient, type HttpRequest } from "../../http/http_client.ts";
+import { httpErrorCharsMax } from "../../http/limits.ts";
 import type { AwsCredentials } from "../../login/aws_credentials.ts";
 import { escaped } from "../../login/aws_options.ts";
 import { element } from "../../login/aws_xml.ts";
@@ -33,10 +34,24 @@ const aboutOldKeys = new Set([
   "TokenRefreshRequired",
 ]);
 
+const aboutRegion = new Set([
+  "AuthorizationHeaderMalformed",
+  "IllegalLocationConstraintException",
+]);
+
+/** The server sends other bytes of an object than a request names. */
+export class WrongRange extends ConveyorError {}
+
 export class Bucket implements Disposable {
+  /** False once the server has refused `If-None-Match`, as Backblaze B2 does. */
+  hasConditions = true;
   readonly #options: BucketOptions;
   readonly #credentials: AwsCredentials;
   readonly #client: HttpClient;
+  /** A bucket with Object Lock needs `Content-MD5`. Other buckets are spared its time. */
+  #needsMd5 = false;
+  /** The last object that the server has unpacked for a request without `Accept-Encoding: gzip`. */
+  #packedKey: string | undefined;
 
   constructor(options: BucketOptions, credentials: AwsCredentials) {
     this.#options = options;
@@ -54,6 +69,60 @@ export class Bucket implements Disposable {
       ...request,
       headers: { ...request.headers, ...own },
     });
+  }
+
+  /** Uploads an object or a part. */
+  async put(
+    key: string,
+    request: HttpRequest & { readonly body: Uint8Array },
+    query: Query = {},
+  ): Promise<Answer> {
+    const hasMd5 = this.#needsMd5;
+    const headers = {
+      ...hasMd5 && md5Header(request.body),
+      ...request.headers,
+    };
+    const put = { ...request, method: "PUT", headers };
+    const answer = await this.send(key, put, query).catch((error) => {
+      // A server that refuses a large body can close the connection before its answer is read.
+      this.#needsMd5 = true;
+      throw error;
+    });
+    if (hasMd5 || !isAboutChecksum(answer)) return answer;
+    this.#needsMd5 = true;
+    return await this.put(key, request, query);
+  }
+
+  /** Reads bytes as they are stored. The range must lie in the object. A success has exactly these bytes. */
+  async range(
+    key: string,
+    byte: number,
+    length: number,
+    request: HttpRequest,
+  ): Promise<Answer> {
+    const range = `bytes=${byte}-${byte + length - 1}`;
+    const isPacked = key === this.#packedKey;
+    const answer = await this.send(key, {
+      ...request,
+      headers: {
+        ...request.headers,
+        range,
+        ...isPacked && { "accept-encoding": "gzip" },
+      },
+      answerBytesMax: Math.max(length + 1, httpErrorCharsMax),
+    });
+    if (!answer.ok || answer.body.length === length) return answer;
+    if (isPacked) {
+      const { code, message } = answerError(
+        answer,
+        Code.FailedPrecondition,
+        `other bytes than the range ${range}`,
+      );
+      throw new WrongRange(code, message);
+    }
+    // Google Cloud Storage unpacks an object with "Content-Encoding: gzip", and then ignores the range.
+    this.#packedKey = key;
+    return await this.range(key, byte, length, request);
   }
 
   /** Sends a request about the bucket. */
@@ -121,14 +190,17 @@ export class Bucket implements Disposable {
     const options = this.#options;
     // With this hash the server refuses a body that was damaged on its way.
     const hash = createHash("sha256").update(request.body ?? "").digest("hex");
+    // Google changes this header before it checks the signature.
+    const { "accept-encoding": coding, ...signed } = request.headers ?? {};
     const { url, headers } = await new AwsV4Signer({
       url: bucketUrl(options) + target,
       method: request.method ?? "GET",
-      headers: { ...request.headers, "x-amz-content-sha256": hash },
+      headers: { ...signed, "x-amz-content-sha256": hash },
       service: "s3",
       region: options.region,
       ...await this.#credentials.get(),
     }).sign();
+    if (coding) headers.set("accept-encoding", coding);
     return this.#client.send(url, {
       ...request,
       headers: Object.fromEntries(headers),
@@ -141,16 +213,40 @@ export function errorName(answer: Answer): string {
   return answer.ok ? "" : element(textOf(answer), "Code");
 }
 
+/** True if the server lacks a request or a header. Google Cloud Storage says so with status 400. */
+export function isNotImplemented(answer: Answer): boolean {
+  return answer.status === 501 || errorName(answer) === "NotImplemented";
+}
+
+/** True if the server misses a checksum, or has found a wrong one. */
+export function isAboutChecksum(answer: Answer): boolean {
+  return answer.status === 400 && /md5|checksum|digest/i.test(textOf(answer));
+}
+
+export function md5Header(body: Uint8Array): Record<string, string> {
+  return { "content-md5": createHash("md5").update(body).digest("base64") };
+}
+
 /** S3 does not read records, so none is ever at fault. The rest of its XML can repeat credentials. */
 export function s3Error(answer: Answer): ConveyorError {
-  const name = errorName(answer);
-  const xml = textOf(answer);
-  const isTemporary = answer.status === 409 || name === "RequestTimeout";
-  return answerError(
+  const name = errorName(answer), xml = textOf(answer);
+  const error = answerError(
     answer,
-    isTemporary ? Code.Unavailable : blamelessCode(answer.status),
+    answer.status === 409 || name === "RequestTimeout"
+      ? Code.Unavailable
+      : isNotImplemented(answer)
+      ? Code.FailedPrecondition
+      : blamelessCode(answer.status),
     name ? `${name}: ${element(xml, "Message")}` : xml,
   );
+  const region = answer.headers.get("x-amz-bucket-region") ??
+    element(xml, "Region");
+  return region && (answer.status === 301 || aboutRegion.has(name))
+    ? new ConveyorError(
+      error.code,
+      `${error.message}; set "region" to ${quote(region)}`,
+    )
+    : error;
 }
 
 function queryText(query: Query): string {

@@ -25,6 +25,7 @@ import {
   tlsConflict,
 } from "../../http/http_options.ts";
 import {
+  awsHost,
   awsLoginConflict,
   awsLoginFields,
   awsRegion,
@@ -85,7 +86,7 @@ export type BucketOptions = ValuesOf<typeof bucketFields>;
 /** The URL of the bucket, without a final slash. */
 export function bucketUrl({ endpoint, bucket, region }: BucketOptions): string {
   if (endpoint !== undefined) return `${endpoint.replace(/\/$/, "")}/${bucket}`;
-  const host = `s3.${region}.amazonaws.com`;
+  const host = awsHost("s3", region);
   // Amazon's certificate does not cover a name with dots.
   return bucket.includes(".")
     ? `https://${host}/${bucket}`

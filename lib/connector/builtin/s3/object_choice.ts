@@ -49,9 +49,9 @@ export function logsIn(bucket: Bucket, signal: AbortSignal): ListLog {
     ...object,
     name: object.key.slice(folder.length + 1),
     async readAt(byte, length) {
-      if (byte >= object.size) return new Uint8Array(0);
-      const headers = { range: `bytes=${byte}-${byte + length - 1}` };
-      const answer = await bucket.send(object.key, { headers, signal });
+      length = Math.min(length, object.size - byte);
+      if (length <= 0) return new Uint8Array(0);
+      const answer = await bucket.range(object.key, byte, length, { signal });
       if (!answer.ok) throw s3Error(answer);
       return answer.body;
     },

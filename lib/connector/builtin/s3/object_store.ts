@@ -1,5 +1,4 @@
 /** The objects of a sink, for the merge and the rewrite of its Parquet files. */
-import { createHash } from "node:crypto";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { mediaTypes } from "../../../formats/format.ts";
 import {
@@ -13,13 +12,20 @@ import type { HttpRequest } from "../../http/http_client.ts";
 import { element, xmlText } from "../../login/aws_xml.ts";
 import { fixedStart } from "../../names/template.ts";
 import { isOutage } from "../../sink/unknown_fault.ts";
-import { type Bucket, errorName, s3Error } from "./bucket.ts";
+import {
+  type Bucket,
+  errorName,
+  isNotImplemented,
+  md5Header,
+  s3Error,
+} from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
 import {
   mergedObjectBytesMax,
   mergePartBytes,
   uploadPartBytesMax,
+  uploadsAtOnce,
 } from "./limits.ts";
 import { keysOf, tableOf } from "./prefix_tables.ts";
 import { abortUploads, upload, withRight } from "./upload.ts";
@@ -195,9 +201,10 @@ async function removeAll(
   );
   const answer = await bucket.ask({ delete: "" }, {
     method: "POST",
-    headers: { "content-md5": createHash("md5").update(body).digest("base64") },
+    headers: md5Header(body),
     body,
   });
+  if (isNotImplemented(answer)) return await removeEach(bucket, keys);
   if (!answer.ok) throw withRight(answer, "s3:DeleteObject");
   const xml = textOf(answer), name = element(xml, "Code");
   if (xml.includes("<DeleteResult") && name === "") return;
@@ -206,4 +213,21 @@ async function removeAll(
     Code.FailedPrecondition,
     `${name || "no result"} for a delete; "merge" needs s3:DeleteObject`,
   );
+}
+
+/** For a server that cannot delete several objects with one request. */
+async function removeEach(
+  bucket: Bucket,
+  keys: readonly string[],
+): Promise<void> {
+  for (let at = 0; at < keys.length; at += uploadsAtOnce) {
+    const answers = await Promise.all(
+      keys.slice(at, at + uploadsAtOnce)
+        .map((key) => bucket.send(key, { method: "DELETE" })),
+    );
+    const refusal = answers.find((answer) =>
+      !answer.ok && errorName(answer) !== "NoSuchKey"
+    );
+    if (refusal) throw withRight(refusal, "s3:DeleteObject");
+  }
 }

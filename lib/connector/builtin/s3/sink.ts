@@ -40,7 +40,6 @@ import {
   type Naming,
 } from "../../names/record_names.ts";
 import { targetWrite } from "../../names/target_writer.ts";
-import { fixedStart } from "../../names/template.ts";
 import { fileSchemas } from "../../schemas/file_schemas.ts";
 import { repeatingBeforeHalving } from "../../sink/unknown_fault.ts";
 import {
@@ -49,7 +48,8 @@ import {
   failureAt,
   writeEncoded,
 } from "../../sink/write_encoded.ts";
-import { Bucket, errorName, s3Error } from "./bucket.ts";
+import { Bucket, s3Error } from "./bucket.ts";
+import { checkBucket } from "./bucket_check.ts";
 import type { S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
 import { prefixBytesMax, uploadsAtOnce } from "./limits.ts";
@@ -101,15 +101,7 @@ export const driver: SinkDriver<S3SinkOptions> = {
       await fileSchemas(options.format, options.value_schema, stage);
     }
     using bucket = new Bucket(options, new AwsCredentials(options, stage));
-    const answer = await bucket.probe(fixedStart(options.prefix));
-    if (answer.ok) return [];
-    const error = s3Error(answer);
-    // Only a merge needs the right to list.
-    if (errorName(answer) !== "AccessDenied") throw error;
-    const need = options.merge ? '; "merge" needs s3:ListBucket' : "";
-    return [
-      `Cannot check the bucket "${options.bucket}": ${error.message}${need}`,
-    ];
+    return await checkBucket(bucket, options);
   },
   async open(options, stage) {
     const bucket = new Bucket(options, new AwsCredentials(options, stage));

@@ -20,10 +20,15 @@ import { FileRecords } from "../../files/file_records.ts";
 import { Lake, Leftovers } from "../../files/lake.ts";
 import { reportDoubts } from "../../files/listing_doubts.ts";
 import { bytesAfter } from "../../files/unread_bytes.ts";
-import { answerError } from "../../http/http_answer.ts";
 import type { LagMeter } from "../../lag.ts";
 import { AwsCredentials } from "../../login/aws_credentials.ts";
-import { Bucket, errorName, type ListedObject, s3Error } from "./bucket.ts";
+import {
+  Bucket,
+  errorName,
+  type ListedObject,
+  s3Error,
+  WrongRange,
+} from "./bucket.ts";
 import { bucketUrl, fitsUrl, type S3SourceOptions } from "./definition.ts";
 import { type Fetched, fetchedAhead } from "./fetched_ahead.ts";
 import {
@@ -295,11 +300,16 @@ async function rangeOf(
   }
   const length = Math.min(lengthMax, size - byte);
   if (length <= 0) return new Uint8Array(0);
-  const range = `bytes=${byte}-${byte + length - 1}`;
-  const answer = await bucket.send(key, {
-    headers: { range, "if-match": etag },
-    signal,
-  });
+  const fault = ({ code, message }: ConveyorError): ConveyorError => {
+    const Fault = byte === 0 ? RefusedObject : ConveyorError;
+    return new Fault(code, `Cannot read ${JSON.stringify(key)}: ${message}`);
+  };
+  const request = { headers: { "if-match": etag }, signal };
+  const answer = await bucket.range(key, byte, length, request).catch(
+    (error) => {
+      throw error instanceof WrongRange ? fault(error) : error;
+    },
+  );
   const name = errorName(answer);
   if (name === "NoSuchKey" || name === "PreconditionFailed") {
     throw new LostObject();
@@ -307,14 +317,8 @@ async function rangeOf(
   if (name === "InvalidObjectState") {
     throw new DamagedFile("the object is archived");
   }
-  if (!answer.ok) {
-    const { code, message } = s3Error(answer);
-    const Fault = byte === 0 ? RefusedObject : ConveyorError;
-    throw new Fault(code, `Cannot read ${JSON.stringify(key)}: ${message}`);
-  }
-  if (answer.body.length === length) return answer.body;
-  const words = `${answer.body.length} bytes for ${range} of "${key}"`;
-  throw answerError(answer, Code.FailedPrecondition, words);
+  if (!answer.ok) throw fault(s3Error(answer));
+  return answer.body;
 }
 
 /** The lag of an `s3` source: the bytes of its unread objects. Each measurement lists the prefix. */

@@ -12,15 +12,19 @@ import type { Chunks } from "../../files/folder_store.ts";
 import {
   type Answer,
   answerError,
+  isTemporary,
   refuseWebPage,
   textOf,
 } from "../../http/http_answer.ts";
 import type { HttpRequest } from "../../http/http_client.ts";
 import { element, xmlText } from "../../login/aws_xml.ts";
-import { type Bucket, errorName, s3Error } from "./bucket.ts";
+import { type Bucket, errorName, isNotImplemented, s3Error } from "./bucket.ts";
 import { uploadAbortMs } from "./limits.ts";
 
 type Call = Pick<HttpRequest, "signal" | "deadlineMs">;
+
+/** Sends the request that makes the object appear, with these further headers. */
+type Finish = (condition: NewObject["headers"]) => Promise<Answer>;
 
 export interface NewObject {
   readonly key: string;
@@ -39,32 +43,26 @@ export async function upload(
   { key, headers, chunks, partBytes, replaces }: NewObject,
   call: Call,
 ): Promise<boolean> {
-  const condition: NewObject["headers"] = replaces === undefined
-    ? { "if-none-match": "*" }
-    : { "if-match": replaces };
+  const finish = (send: Finish) => finished(bucket, key, replaces, send, call);
   let uploadId: string | undefined;
   let isCreated = false;
   try {
     const etags: string[] = [];
     for await (const { body, isLast } of partsOf(chunks, partBytes)) {
-      const put = { method: "PUT", body, ...call };
+      const put = { body, ...call };
       if (isLast && uploadId === undefined) {
-        const whole = { ...put, headers: { ...headers, ...condition } };
-        return wasCreated(await bucket.send(key, whole), condition);
+        return await finish((condition) =>
+          bucket.put(key, { ...put, headers: { ...headers, ...condition } })
+        );
       }
       uploadId ??= await begin(bucket, key, headers, call);
       const partNumber = `${etags.length + 1}`;
-      const answer = await bucket.send(key, put, { partNumber, uploadId });
+      const answer = await bucket.put(key, put, { partNumber, uploadId });
       if (!answer.ok) throw s3Error(answer);
       etags.push(answer.headers.get("etag") ?? "");
     }
-    return isCreated = await complete(
-      bucket,
-      key,
-      uploadId!,
-      etags,
-      condition,
-      call,
+    return isCreated = await finish((condition) =>
+      complete(bucket, key, uploadId!, etags, condition, call)
     );
   } finally {
     if (uploadId !== undefined && !isCreated) {
@@ -132,7 +130,7 @@ async function complete(
   etags: readonly string[],
   condition: NewObject["headers"],
   call: Call,
-): Promise<boolean> {
+): Promise<Answer> {
   const parts = etags.map((etag, n) =>
     `<Part><PartNumber>${n + 1}</PartNumber>` +
     `<ETag>${xmlText(etag)}</ETag></Part>`
@@ -142,10 +140,11 @@ async function complete(
   );
   const request = { method: "POST", headers: condition, body, ...call };
   const answer = await bucket.send(key, request, { uploadId });
-  if (!wasCreated(answer, condition)) return false;
   // S3 sends status 200 before it joins the parts, and reports a failure in the body.
   const xml = textOf(answer);
-  if (xml.includes("<CompleteMultipartUploadResult")) return true;
+  if (!answer.ok || xml.includes("<CompleteMultipartUploadResult")) {
+    return answer;
+  }
   const name = element(xml, "Code") || "no result";
   throw answerError(
     answer,
@@ -154,13 +153,34 @@ async function complete(
   );
 }
 
-function wasCreated(answer: Answer, condition: NewObject["headers"]): boolean {
-  if ("if-match" in condition && errorName(answer) === "NoSuchKey") {
-    return false;
+/** Returns false if the condition of the upload does not hold. */
+async function finished(
+  bucket: Bucket,
+  key: string,
+  replaces: string | undefined,
+  send: Finish,
+  call: Call,
+): Promise<boolean> {
+  if (replaces !== undefined) {
+    const answer = await send({ "if-match": replaces });
+    if (answer.status === 403 || isNotImplemented(answer)) {
+      throw new ConveyorError(Code.PermissionDenied, s3Error(answer).message);
+    }
+    return errorName(answer) !== "NoSuchKey" && wasCreated(answer);
   }
-  if ("if-match" in condition && [403, 501].includes(answer.status)) {
-    throw new ConveyorError(Code.PermissionDenied, s3Error(answer).message);
+  if (bucket.hasConditions) {
+    const answer = await send({ "if-none-match": "*" });
+    if (!isNotImplemented(answer)) return wasCreated(answer);
   }
+  const found = await bucket.send(key, { method: "HEAD", ...call });
+  if (isTemporary(found.status)) throw s3Error(found);
+  if (found.ok) return false;
+  const isCreated = wasCreated(await send({}));
+  bucket.hasConditions = false;
+  return isCreated;
+}
+
+function wasCreated(answer: Answer): boolean {
   // MinIO has no status 412 for an object with a customer key, if the request has no key.
   const exists = answer.status === 412 || answer.status === 400 &&
       textOf(answer).includes("The object was stored using");
