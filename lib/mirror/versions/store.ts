@@ -2,7 +2,7 @@
  * What a mirror needs from a target that keeps no position of its own. Each row there has a version, and the higher
  * version wins. So a repeat or a late write changes nothing.
  */
-import type { TableName } from "../../connector/contract.ts";
+import type { SourceTables, TableName } from "../../connector/contract.ts";
 import type { SourceColumn, SourceTable } from "../../data/table_change.ts";
 
 export interface MirrorStore extends Disposable {
@@ -20,7 +20,7 @@ export interface MirrorStore extends Disposable {
   /** The text that the target gives back for the source's text of a value. */
   storedText(column: SourceColumn, text: string): string;
   /** Throws if the server or the login cannot work. */
-  check(): Promise<void>;
+  check(source: SourceTables | undefined): Promise<void>;
   /** Undefined if the target is missing, or belongs to no mirror. */
   claimOf(target: string): Promise<Claim | undefined>;
   /** Undefined if the target is missing or empty. A row without a version counts as 0. */

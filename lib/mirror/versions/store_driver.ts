@@ -1,6 +1,7 @@
 /** The driver of a mirror whose target is a `MirrorStore`. */
 import type {
   SinkDriver,
+  SourceTables,
   StageContext,
   TableName,
 } from "../../connector/contract.ts";
@@ -73,8 +74,8 @@ export class StoreTarget implements MirrorTarget {
     return `the ${store.noun} ${JSON.stringify(store.targetOf(table))}`;
   }
 
-  check(): Promise<void> {
-    return this.store.check();
+  check(source: SourceTables | undefined): Promise<void> {
+    return this.store.check(source);
   }
 
   async find(table: TableName): Promise<TableCopy> {

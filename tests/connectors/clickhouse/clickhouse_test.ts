@@ -75,6 +75,40 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
     },
   );
 
+  await step(
+    "check tells what would lose rows after their ack, or store none",
+    async () => {
+      const check = (table: string, given = {}) =>
+        driver.check!(options(table, given), stageOf());
+      await sql(
+        "CREATE TABLE void (n Int8, m Int8 MATERIALIZED n) ENGINE Null",
+      );
+      await sql("CREATE VIEW seen AS SELECT n FROM plain");
+      assertMatch((await check("void")).join(), /drops all rows/);
+      assertMatch((await check("pairs")).join(), /loses rows after their ack/);
+      for (
+        const [table, given] of [["seen", {}], ["void", {
+          columns: { m: "json.m" },
+        }]] as const
+      ) {
+        await rejection(check(table, given), Code.FailedPrecondition);
+      }
+      const settings = {
+        async_insert: 1,
+        wait_for_async_insert: 0,
+        input_format_allow_errors_num: 5,
+      };
+      assertMatch(
+        (await check("t_{{key}}", { settings })).join(),
+        /"wait_for_async_insert" off.*"input_format_allow_errors_num"/,
+      );
+      assertEquals(
+        await check("t_{{key}}", { settings: { async_insert: 1 } }),
+        [],
+      );
+    },
+  );
+
   await step("sink leaves one row for each id, with all digits", async () => {
     await using sink = await openSink(
       driver,

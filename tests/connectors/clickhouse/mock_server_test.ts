@@ -1,6 +1,9 @@
 /** `clickhouse` against a mock of its server. */
+import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { clickHouseSink } from "../../../lib/connector/builtin/clickhouse/definition.ts";
+import { checkDatabase } from "../../../lib/connector/builtin/clickhouse/mirror/database_check.ts";
+import { MirrorServer } from "../../../lib/connector/builtin/clickhouse/mirror/server.ts";
 import { driver } from "../../../lib/connector/builtin/clickhouse/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
@@ -16,4 +19,80 @@ Deno.test("clickhouse check refuses wrong credentials", async () => {
   const url = `http://127.0.0.1:${server.addr.port}`;
   const options = optionsOf(clickHouseSink, { url, table: "a" });
   await rejection(driver.check!(options, stageOf()), Code.FailedPrecondition);
+});
+
+/** A load balancer before two replicas. The second gets a row only if the mirror has asked for that. */
+function twoReplicas(engine: string) {
+  let requests = 0, isAgreed = false;
+  return Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    async (request) => {
+      const { searchParams: settings } = new URL(request.url);
+      const statement = await request.text();
+      const headers = {
+        "x-clickhouse-server-display-name": `${requests++ % 2}`,
+      };
+      if (statement.startsWith("INSERT")) {
+        isAgreed = engine === "Shared" ||
+          settings.has("insert_quorum") &&
+            settings.get("insert_quorum_parallel") === "0";
+      }
+      const isSeen = statement.startsWith("SELECT") && isAgreed &&
+        settings.get("select_sequential_consistency") === "1";
+      const listsHosts = statement.startsWith("ALTER") &&
+        settings.get("distributed_ddl_output_mode") !== "none";
+      return new Response(isSeen ? '["1"]\n' : listsHosts ? "1\ta\tOK\n" : "", {
+        headers,
+      });
+    },
+  );
+}
+
+Deno.test("clickhouse mirror reads what it has written, at any replica", async () => {
+  for (
+    const [engine, warning] of [["Shared", /^$/], [
+      "Replicated",
+      /quorum/,
+    ]] as const
+  ) {
+    await using replicas = twoReplicas(engine);
+    const url = `http://127.0.0.1:${replicas.addr.port}`, stage = stageOf();
+    const options = optionsOf(clickHouseSink, { url, mirror: true });
+    using server = new MirrorServer(options, stage.log);
+    assertEquals(await server.rows("SELECT id FROM t"), []);
+    await server.run("ALTER TABLE t ADD COLUMN n Int8");
+    await server.insert(
+      "INSERT INTO t VALUES (1)",
+      `${engine}ReplacingMergeTree`,
+    );
+    assertEquals(await server.rows("SELECT id FROM t"), [["1"]]);
+    assertMatch(stage.logged.join(), warning);
+  }
+});
+
+Deno.test("clickhouse mirror check refuses a user who may not write", async () => {
+  let readOnly = "2";
+  await using mock = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    async (request) => {
+      const statement = await request.text();
+      return new Response(
+        statement.startsWith("CHECK GRANT")
+          ? `${Number(!statement.includes("CREATE TABLE"))}\n`
+          : `["${readOnly}",["old"]]\n`,
+      );
+    },
+  );
+  const url = `http://127.0.0.1:${mock.addr.port}`;
+  const options = optionsOf(clickHouseSink, { url, mirror: true });
+  using server = new MirrorServer(options, stageOf().log);
+  const refusal = async (...tables: string[]) =>
+    (await rejection(
+      checkDatabase(server, "shop", tables),
+      Code.FailedPrecondition,
+    )).message;
+  assertMatch(await refusal(), /"readonly" is 2/);
+  readOnly = "0";
+  await checkDatabase(server, "shop", ["old"]);
+  assertMatch(await refusal("old", "new"), /lacks a right to `shop`.`new`/);
 });

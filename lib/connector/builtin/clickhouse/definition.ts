@@ -84,6 +84,33 @@ export function isOn({ settings }: ClickHouseOptions, name: string): boolean {
   return /^(1|true)$/i.test(settings.get(name) ?? "");
 }
 
+/** Names the entries of `settings` with which a record gets its ack, although the table may lack it. */
+export function settingWarnings(options: ClickHouseOptions): readonly string[] {
+  const isSet = (name: string) => options.settings.has(name);
+  const early = [
+    ...isOn(options, "async_insert") ? ["wait_for_async_insert"] : [],
+    "insert_distributed_sync",
+    "distributed_foreground_insert",
+  ].filter((name) => isSet(name) && !isOn(options, name));
+  const skipping = [
+    "input_format_allow_errors_num",
+    "input_format_allow_errors_ratio",
+  ].filter((name) => Number(options.settings.get(name)) > 0);
+  return [
+    ...early.map((name) =>
+      `With "${name}" off, the server answers before it has stored the rows, so a record can be lost after its ack: remove the setting`
+    ),
+    ...skipping.map((name) =>
+      `With "${name}", the server drops bad rows, and they become no dead letters: remove the setting`
+    ),
+    ...isOn(options, "materialized_views_ignore_errors")
+      ? [
+        'With "materialized_views_ignore_errors", a view can lack rows after their ack: remove the setting',
+      ]
+      : [],
+  ];
+}
+
 export const clickHouseSink: Spec<ClickHouseOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),

@@ -2,6 +2,7 @@
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import {
+  type Answer,
   answerError,
   blamelessCode,
   bulkCode,
@@ -17,6 +18,9 @@ const defaults = {
   wait_for_async_insert: "1",
   insert_distributed_sync: "1",
   date_time_input_format: "best_effort",
+  // The profile of a user can let the server skip rows, and say nothing.
+  input_format_allow_errors_num: "0",
+  input_format_allow_errors_ratio: "0",
 };
 
 const aboutRow = new Set([
@@ -38,7 +42,10 @@ const aboutRow = new Set([
 const aboutOptions = new Set([
   "ACCESS_DENIED",
   "AUTHENTICATION_FAILED",
+  "QUERY_IS_PROHIBITED",
   "READONLY",
+  "REQUIRED_PASSWORD",
+  "SETTING_CONSTRAINT_VIOLATION",
   "UNKNOWN_DATABASE",
   "UNKNOWN_SETTING",
   "UNKNOWN_TABLE",
@@ -50,6 +57,7 @@ const aboutServer = new Set([
   "KEEPER_EXCEPTION",
   "NETWORK_ERROR",
   "NOT_ENOUGH_SPACE",
+  "REPLICA_IS_NOT_IN_QUORUM",
   "SOCKET_TIMEOUT",
   "TABLE_IS_READ_ONLY",
   "TOO_FEW_LIVE_REPLICAS",
@@ -143,7 +151,9 @@ export class ClickHouse implements Disposable {
     const text = textOf(answer);
     // An insert has no answer. A text is a late error, or the page of another server.
     const isInsert = request.body!.length > 0;
-    if (answer.ok && (text === "" || !isInsert && text.startsWith("{"))) {
+    if (
+      isSuccess(answer) && (text === "" || !isInsert && text.startsWith("{"))
+    ) {
       return text;
     }
     const code = codeOfError(text) ??
@@ -154,6 +164,11 @@ export class ClickHouse implements Disposable {
     const isAboutSetting = code === Code.InvalidArgument && !isInsert;
     throw answerError(answer, isAboutSetting ? Code.FailedPrecondition : code);
   }
+}
+
+/** An error can come after the status. */
+export function isSuccess({ ok, headers }: Answer): boolean {
+  return ok && !headers.has("x-clickhouse-exception-code");
 }
 
 /** The status does not tell who is at fault, but the name of the error does. */

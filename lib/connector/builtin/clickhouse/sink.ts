@@ -1,6 +1,6 @@
 /** Inserts each batch as JSON lines. The table's engine drops repeats by their id. */
 import { systemClock } from "../../../base/clock.ts";
-import { Code, ConveyorError } from "../../../base/errors.ts";
+import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import type {
   Failure,
@@ -22,7 +22,11 @@ import {
   failureAt,
   writeEncoded,
 } from "../../sink/write_encoded.ts";
-import type { ClickHouseOptions } from "./definition.ts";
+import {
+  type ClickHouseOptions,
+  settingWarnings,
+  unknownFieldsOf,
+} from "./definition.ts";
 import { Doubts } from "./doubts.ts";
 import { clickHouseTableAgeMs } from "./limits.ts";
 import { rowEncoder } from "./rows.ts";
@@ -30,6 +34,7 @@ import { ClickHouse, noRows, type Rehearsal, ViewError } from "./server.ts";
 import {
   describeTable,
   dialectOf,
+  requireWritable,
   survivesHalving,
   type Table,
   warningsOf,
@@ -41,8 +46,15 @@ const oneTable: SinkDriver<ClickHouseOptions> = {
   async check(options) {
     using server = new ClickHouse(options);
     const table = await describeTable(server, options);
+    if (unknownFieldsOf(options) === "dead_letter") {
+      requireWritable(table, options);
+    }
     // The server checks the right to insert before it reads a row.
-    await server.insert("", noRows);
+    await server.insert("", noRows).catch((error) => {
+      // No row can be at fault. The engine may take no inserts, as that of a view.
+      if (!messageOf(error).includes("(NOT_IMPLEMENTED)")) throw error;
+      throw new ConveyorError(Code.FailedPrecondition, messageOf(error));
+    });
     const { untried } = await rehearsalsOf(server, options, table);
     return warningsOf(table, untried, options.id_column);
   },
@@ -63,7 +75,7 @@ const oneTable: SinkDriver<ClickHouseOptions> = {
   },
 };
 
-export const driver: SinkDriver<ClickHouseOptions> = withTargets(oneTable, {
+const namedTables: SinkDriver<ClickHouseOptions> = withTargets(oneTable, {
   naming: {
     noun: "table",
     compose: interleaved,
@@ -81,6 +93,14 @@ export const driver: SinkDriver<ClickHouseOptions> = withTargets(oneTable, {
     await server.select("SHOW TABLES FROM {database:Identifier} LIMIT 0");
   },
 });
+
+export const driver: SinkDriver<ClickHouseOptions> = {
+  ...namedTables,
+  check: async (options, ...rest) => [
+    ...await namedTables.check!(options, ...rest),
+    ...settingWarnings(options),
+  ],
+};
 
 class Inserts {
   readonly #server: ClickHouse;

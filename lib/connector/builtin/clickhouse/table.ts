@@ -56,6 +56,21 @@ export async function describeTable(
   return { ...found, name, columns };
 }
 
+/** Throws FailedPrecondition if the options give a value to a column that the server computes. */
+export function requireWritable(
+  { name, columns }: Table,
+  { columns: fields, id_column: idColumn }: ClickHouseOptions,
+): void {
+  const computed = columns.find(({ name, isComputed }) =>
+    isComputed && (fields?.has(name) || name === idColumn)
+  );
+  if (computed === undefined) return;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `The server computes the column "${computed.name}" of ${name}, and takes no value for it: remove it from the options`,
+  );
+}
+
 export async function dialectOf(
   server: ClickHouse,
   { settings }: ClickHouseOptions,
@@ -88,7 +103,16 @@ export function warningsOf(
 ): readonly string[] {
   const { name, engine, columns } = table;
   const warnings: string[] = [];
-  if (!engine.includes("Replacing")) {
+  if (engine === "Null" && table.views.length === 0) {
+    warnings.push(
+      `The table ${name} has the engine Null and no materialized view, so it drops all rows`,
+    );
+  } else if (engine === "Buffer" || engine === "Memory") {
+    warnings.push(
+      `The table ${name} has the engine ${engine}, so a crash of the server loses rows after their ack: ` +
+        "use ReplacingMergeTree with an id in ORDER BY",
+    );
+  } else if (!engine.includes("Replacing")) {
     warnings.push(
       `The table ${name} has the engine ${engine}, so a crash can repeat rows: ` +
         "use ReplacingMergeTree with an id in ORDER BY",
@@ -109,7 +133,7 @@ export function warningsOf(
       `The sink cannot try the materialized views ${
         untriedViews.join(", ")
       } of ${name} before an insert. If one fails at a row, all rows of that insert become dead letters: ` +
-        "grant SELECT on what they read, or use functions that cannot fail in views, such as toUInt32OrNull",
+        "grant CREATE TEMPORARY TABLE, and SELECT on what they read, or use functions that cannot fail in views, such as toUInt32OrNull",
     );
   }
   return warnings;

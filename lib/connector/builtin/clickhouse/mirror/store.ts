@@ -5,7 +5,7 @@
 import { Code, type ConveyorError, hasCode } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
-import { mirrorStop, tableStop } from "../../../../mirror/stops.ts";
+import { tableStop } from "../../../../mirror/stops.ts";
 import type {
   Claim,
   Key,
@@ -15,8 +15,9 @@ import type {
   StoreTable,
 } from "../../../../mirror/versions/store.ts";
 import { storeDriver } from "../../../../mirror/versions/store_driver.ts";
-import type { SinkDriver, TableName } from "../../../contract.ts";
+import type { SinkDriver, SourceTables, TableName } from "../../../contract.ts";
 import type { ClickHouseOptions } from "../definition.ts";
+import { checkDatabase } from "./database_check.ts";
 import {
   commonType,
   createStatement,
@@ -56,12 +57,13 @@ export class ClickHouseStore implements MirrorStore {
   readonly #log: Log;
   /** The columns of each table, as they were read last. */
   readonly #tables = new Map<string, Columns>();
+  readonly #engines = new Map<string, string>();
 
   constructor(options: ClickHouseOptions, log: Log) {
     this.#options = options;
     this.#log = log;
     this.serverName = new URL(options.url).origin;
-    this.server = new MirrorServer(options);
+    this.server = new MirrorServer(options, log);
   }
 
   targetOf(table: TableName): string {
@@ -73,16 +75,9 @@ export class ClickHouseStore implements MirrorStore {
     return `${identifier(this.#options.database)}.${identifier(target)}`;
   }
 
-  async check(): Promise<void> {
-    const { database } = this.#options;
-    const found = await this.server.rows(
-      `SELECT name FROM system.databases WHERE name = ${literal(database)}`,
-    );
-    if (found!.length > 0) return;
-    throw mirrorStop(
-      `The database ${JSON.stringify(database)} does not exist, or the user ` +
-        `may not see it. Run: CREATE DATABASE ${identifier(database)}`,
-    );
+  check(source: SourceTables | undefined): Promise<void> {
+    const targets = source?.tables.map((table) => this.targetOf(table)) ?? [];
+    return checkDatabase(this.server, this.#options.database, targets);
   }
 
   async claimOf(target: string): Promise<Claim | undefined> {
@@ -206,9 +201,10 @@ export class ClickHouseStore implements MirrorStore {
   ): Promise<bigint> {
     const table = this.sqlNameOf(target), names = key.map(identifier);
     const limit = `toUInt128('${version}')`;
-    await this.server.run(
+    await this.server.insert(
       `INSERT INTO ${table} (${names}, ${versionColumn}, ${deletedColumn}) ` +
         `SELECT ${names}, ${limit}, 1 FROM ${table} FINAL WHERE ${versionColumn} < ${limit}`,
+      this.#engines.get(target) ?? "",
     );
     return await this.hasMark(target, version) ? version : 0n;
   }
@@ -249,11 +245,12 @@ export class ClickHouseStore implements MirrorStore {
       JSON.stringify([...lines[r]!, `${version}`, values ? "0" : "1"])
     );
     try {
-      await this.server.run(
+      await this.server.insert(
         `INSERT INTO ${this.sqlNameOf(target)} (${names.map(identifier)}) ` +
           `SELECT ${casts} FROM format(JSONCompactEachRow, '${input}', ${
             literal(data.join("\n"))
           })`,
+        this.#engines.get(target) ?? "",
       );
       return undefined;
     } catch (error) {
@@ -318,7 +315,7 @@ export class ClickHouseStore implements MirrorStore {
       found.get(versionColumn)?.type === "UInt128" &&
       sorted.length === source.key.length &&
       sorted.every(([name]) => source.key.includes(name));
-    if (fits) return;
+    if (fits) return void this.#engines.set(target, engine);
     const table = this.sqlNameOf(target);
     throw tableStop(
       source,
