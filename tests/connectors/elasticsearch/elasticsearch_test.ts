@@ -1,6 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { elasticsearchSink } from "../../../lib/connector/builtin/elasticsearch/definition.ts";
+import { ElasticsearchStore } from "../../../lib/connector/builtin/elasticsearch/mirror/store.ts";
 import { driver } from "../../../lib/connector/builtin/elasticsearch/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
@@ -173,6 +174,92 @@ testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
     await server.ask("POST", "a/_close");
     await rejection(sink.write(["{}"]), Code.Aborted);
   });
+
+  await step(
+    "check refuses an index that takes no document, and changes nothing",
+    async () => {
+      await server.ask("PUT", "_index_template/stream", {
+        index_patterns: ["stream"],
+        data_stream: {},
+      });
+      await server.ask("PUT", "_data_stream/stream");
+      await server.ask("PUT", "blocked", {
+        settings: { "blocks.write": true },
+      });
+      await server.ask("PUT", "routed", {
+        mappings: { _routing: { required: true } },
+      });
+      await server.ask("PUT", "piped", {
+        settings: { default_pipeline: "gone" },
+      });
+      for (const name of ["two-1", "two-2", "shut"]) {
+        await server.ask("PUT", name, { aliases: { two: {} } });
+      }
+      await server.ask("POST", "shut/_close");
+      const check = (index: string, given = {}) =>
+        driver.check!(options(index, given), stageOf());
+      for (
+        const [index, given, reason] of [
+          ["stream", { id: "key" }, /Set "on_conflict: nothing"/],
+          ["blocked", {}, /cluster_block_exception/],
+          ["routed", {}, /routing_missing_exception/],
+          ["shut", {}, /index_closed_exception/],
+          ["two", {}, /no write index/],
+          ["piped", {}, /pipeline "gone" does not exist/],
+          ["two-1", { pipeline: "lost" }, /pipeline "lost" does not exist/],
+        ] as const
+      ) {
+        const error = await rejection(
+          check(index, given),
+          Code.FailedPrecondition,
+        );
+        assertMatch(error.message, reason);
+      }
+      const advised = { id: "json.id", on_conflict: "nothing" };
+      assertEquals(await check("stream", advised), []);
+      await using sink = await openSink(driver, options("stream", advised));
+      assertEquals(await sink.write(['{"id":1,"@timestamp":1}']), ["ok"]);
+      assertEquals(await check("two-1"), []);
+      assertMatch(
+        await server.ask("GET", "two-1/_stats?level=shards"),
+        /"max_seq_no":-1/,
+      );
+      await check("absent");
+      assertMatch(await server.ask("GET", "absent"), /index_not_found/);
+    },
+  );
+
+  await step(
+    "mirror keeps its position at a server that refuses the settings of replicas",
+    async () => {
+      await using serverless = Deno.serve(
+        { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+        async (request) => {
+          const { method, headers } = request, body = await request.text();
+          const { pathname, search } = new URL(request.url);
+          return body.includes("_replicas")
+            ? new Response("not available in serverless mode", { status: 400 })
+            : await fetch(server.url + pathname + search, {
+              method,
+              headers,
+              body: body || null,
+            });
+        },
+      );
+      const url = `http://127.0.0.1:${serverless.addr.port}`;
+      using store = new ElasticsearchStore(
+        optionsOf(elasticsearchSink, { url, mirror: true }),
+      );
+      const position = "1".padStart(24, "0");
+      await store.check();
+      await store.deletes.advance("m", "o", position);
+      assertEquals(await store.deletes.position("m", "o"), position);
+      await server.ask("PUT", "conveyor-mirrors/_settings", {
+        "blocks.write": true,
+      });
+      await rejection(store.check(), Code.FailedPrecondition);
+    },
+  );
 
   await step("sink keeps the results beside a read-only index", async () => {
     await server.ask("PUT", "c-1970-01-01", {

@@ -19,31 +19,65 @@ interface ItemError {
   readonly caused_by?: ItemError;
 }
 
-interface Item {
+export interface Item {
   readonly _index?: string;
   readonly _seq_no?: number;
   readonly status: number;
   readonly error?: ItemError;
+  /** "noop" if an ingest pipeline has dropped the document. */
+  readonly result?: string;
+  /** "used" if the document is not indexed, although its status is 201. */
+  readonly failure_store?: string;
 }
 
-/** `indexes` are the records of the request. Throws if the server has stored and refused none. */
+/** The fields of an answer that say what became of each document, for `filter_path`. */
+export const itemFields: string = "error," +
+  ["status", "error", "result", "failure_store"].map((name) =>
+    `items.*.${name}`
+  );
+
+/** A record that is settled, although the index lacks its document. */
+export type Unindexed = "other id" | "dropped" | "failure store";
+
+/** What a request has asked for record `i`. */
+export interface BulkRequest {
+  /** The records of the request. */
+  readonly indexes: readonly number[];
+  readonly failureStore: "dead_letter" | "warn";
+  actionOf(i: number): Action;
+  idOf(i: number): string;
+  /** True if the record must come again without its id. */
+  hadNeedlessId(i: number): boolean;
+  onUnindexed(kind: Unindexed, reason?: string): void;
+}
+
+/** Throws if the server has stored and refused no record. */
 export function bulkFailures(
   answer: Answer,
-  indexes: readonly number[],
-  actionOf: (i: number) => Action,
-  idOf: (i: number) => string,
-  onOtherId: (reason: string) => void,
+  items: readonly Item[],
+  request: BulkRequest,
 ): readonly Failure[] {
+  const { indexes, idOf, onUnindexed } = request;
   const failures: Failure[] = [];
   const retriedIds = new Set<string>();
   let cause: ConveyorError | undefined;
   let refused = 0;
-  itemsOf(answer, indexes.length).forEach((item, at) => {
-    const i = indexes[at]!, action = actionOf(i);
-    const error = errorOf(item, action, answer);
+  items.forEach((item, at) => {
+    const i = indexes[at]!, action = request.actionOf(i);
+    const isKept = item.failure_store === "used";
+    if ((isKept || item.error) && request.hadNeedlessId(i)) {
+      return void failures.push(failureAt(i));
+    }
+    const error = isKept && request.failureStore === "dead_letter"
+      ? failureStoreError(answer, item)
+      : errorOf(item, action, answer);
     if (error === undefined) {
       const reason = action === "create" && item.error?.reason;
-      if (reason && !reason.includes(`[${idOf(i)}]`)) onOtherId(reason);
+      if (isKept) onUnindexed("failure store");
+      else if (item.result === "noop") onUnindexed("dropped");
+      else if (reason && !reason.includes(`[${idOf(i)}]`)) {
+        onUnindexed("other id", reason);
+      }
       // The retry of an older version would overwrite this document, so this one follows it again.
       if (retriedIds.size > 0 && retriedIds.has(idOf(i))) {
         failures.push(failureAt(i));
@@ -63,6 +97,14 @@ export function bulkFailures(
   return failures;
 }
 
+function failureStoreError(answer: Answer, { status }: Item): ConveyorError {
+  return answerError(
+    { ...answer, status },
+    Code.InvalidArgument,
+    'the document is not indexed, but is in the failure store of the data stream. Search "NAME::failures" for the reason',
+  );
+}
+
 export function itemsOf(answer: Answer, count: number): readonly Item[] {
   try {
     const items: { [action: string]: Item }[] =
@@ -79,6 +121,8 @@ export function itemsOf(answer: Answer, count: number): readonly Item[] {
 /** Errors with status 400 that any document of the same index would get. */
 const aboutIndex =
   /^(index_closed|invalid_index_name|validation)_exception|^illegal_argument_exception: (pipeline with id|no write index|only write ops|Validation Failed)/;
+/** The words of an index that makes its own ids. */
+export const aboutGivenId = /_id must be unset|Document ID is not supported/;
 
 function errorOf(
   { status, error }: Item,
@@ -96,6 +140,13 @@ function errorOf(
     return isRepeat
       ? undefined
       : answerError({ ...answer, status }, unknownFault, words);
+  }
+  if (aboutGivenId.test(words)) {
+    return answerError(
+      { ...answer, status },
+      unknownFault,
+      `the index makes its own ids, so remove "id": ${words}`,
+    );
   }
   const code = aboutIndex.test(words) ? unknownFault : codeOfStatus(status);
   return answerError({ ...answer, status }, code, words);

@@ -49,6 +49,11 @@ const options = group({
     "With `delete`, a tombstone of Kafka deletes the document with its key. It needs `id`.",
     { default: "dead_letter", since: 3 },
   ),
+  failure_store: optional(
+    choice("dead_letter", "warn"),
+    "What happens to a record that a data stream does not index, but keeps in its failure store.",
+    { default: "dead_letter", since: 4 },
+  ),
 }, (options) => {
   const { mirror, index, id, on_conflict, pipeline } = options;
   const tombstones = options.tombstones === "delete";
@@ -69,6 +74,13 @@ const options = group({
 });
 
 export type ElasticsearchOptions = ValueOf<typeof options>;
+
+/** The action of `_bulk` for a document. */
+export function actionOf(
+  { id, on_conflict = id ? "replace" : "nothing" }: ElasticsearchOptions,
+): "index" | "create" {
+  return on_conflict === "replace" ? "index" : "create";
+}
 
 export const elasticsearchSink: Spec<ElasticsearchOptions> = {
   options,

@@ -2,96 +2,139 @@
 import { Buffer } from "node:buffer";
 import { textIn } from "../../../../proto/text_cache.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import { warningOnce } from "../../../base/log.ts";
+import type { Log } from "../../../base/log.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldText, type RecordField } from "../../../data/field.ts";
 import { JsonParts } from "../../../data/json_scan.ts";
 import { isTombstone } from "../../../data/tombstone.ts";
 import { mediaTypes } from "../../../formats/format.ts";
 import { objectLine, scanObject } from "../../../formats/row_writer.ts";
-import type { SinkDriver } from "../../contract.ts";
+import type { Failure, SinkDriver, WriteCall, Writer } from "../../contract.ts";
 import { digest } from "../../digest.ts";
-import {
-  answerError,
-  blamelessCode,
-  refuseWebPage,
-  textOf,
-} from "../../http/http_answer.ts";
 import { HttpClient, urlBelow } from "../../http/http_client.ts";
-import { namesFor } from "../../names/record_names.ts";
+import { type NameOf, namesFor } from "../../names/record_names.ts";
 import { isRecordTime } from "../../names/record_values.ts";
-import { filledIn, templateOf } from "../../names/template.ts";
-import { type Encode, writeEncoded } from "../../sink/write_encoded.ts";
+import { hasPlaceholder, templateOf } from "../../names/template.ts";
+import {
+  type Encode,
+  type Encoded,
+  writeEncoded,
+} from "../../sink/write_encoded.ts";
 import { deletedKey } from "../../sql/tombstones.ts";
-import { type Action, bulkFailures, itemsOf } from "./bulk_answer.ts";
-import type { ElasticsearchOptions } from "./definition.ts";
+import {
+  bulkFailures,
+  itemFields,
+  itemsOf,
+  type Unindexed,
+} from "./bulk_answer.ts";
+import { actionOf, type ElasticsearchOptions } from "./definition.ts";
+import { checkIndex } from "./index_check.ts";
 import { indexNaming } from "./index_names.ts";
 import { documentIdBytesMax } from "./limits.ts";
+import { ServerIds } from "./server_ids.ts";
 
 export const driver: SinkDriver<ElasticsearchOptions> = {
-  async check(options) {
-    using client = new HttpClient(options, options.compression);
-    const { url, index } = options;
-    const name = encodeURIComponent(filledIn(index, () => "*"));
-    const answer = await client.send(
-      urlBelow(url, `${name}/_settings/index.uuid`),
-    );
-    if (refuseWebPage(answer, "url").ok) return [];
-    if (textOf(answer).includes("index_not_found_exception")) {
-      return [
-        `The index "${index}" does not exist: the server creates it if its settings allow that`,
-      ];
-    }
-    const error = answerError(answer, blamelessCode(answer.status));
-    // The user may have the right to write and no other.
-    if (answer.status !== 403) throw error;
-    return [`Cannot check the index "${index}": ${error.message}`];
-  },
-  open(options, { log }) {
-    const { id, pipeline } = options;
-    const onConflict = options.on_conflict ?? (id ? "replace" : "nothing");
-    const action = onConflict === "replace" ? "index" : "create";
-    const client = new HttpClient(options, options.compression);
-    const url = urlBelow(options.url, "_bulk");
-    const answered = "error,items.*.status,items.*.error";
-    url.searchParams.set("filter_path", `${answered},items.*._index`);
-    let isFirst = true;
-    if (pipeline !== undefined) url.searchParams.set("pipeline", pipeline);
-    const encode = documentEncoder(options, action);
-    const warn = warningOnce(log);
-    const onOtherId = (reason: string): void =>
-      warn(
-        "Document not stored: the server gave it another id, which exists. If it is no repeat, check the ingest pipeline",
-        { reason },
-      );
-    return {
-      write: (batch, call) =>
-        writeEncoded(batch, encode, async ({ bytes, indexes }) => {
-          const answer = await client.send(url, {
-            method: "POST",
-            headers: { "content-type": mediaTypes.jsonl },
-            body: bytes,
-            ...call,
-          });
-          const failures = bulkFailures(
-            answer,
-            indexes,
-            (i) => deletes(options, batch, i) ? "delete" : action,
-            (i) => idOf(batch, i, options),
-            onOtherId,
-          );
-          if (!isFirst || failures.length > 0) return failures;
-          isFirst = false;
-          url.searchParams.set("filter_path", answered);
-          const [{ _index: stored } = {}] = itemsOf(answer, indexes.length);
-          const warning = repeatWarning(options, batch, indexes[0]!, stored);
-          if (warning) log.warn(warning, { index: options.index, stored });
-          return failures;
-        }),
-      close: () => client.close(),
-    };
-  },
+  check: checkIndex,
+  open: (options, { log }) => new BulkWriter(options, log),
 };
+
+const unindexedWarnings: Readonly<Record<Unindexed, string>> = {
+  "other id":
+    "Document not stored: the server gave it another id, which exists. If it is no repeat, check the ingest pipeline, or the dimensions of the time series",
+  dropped: "Document not stored: an ingest pipeline has dropped it",
+  "failure store":
+    'Document not indexed: it is in the failure store. Search "NAME::failures" for the reason',
+};
+
+class BulkWriter implements Writer {
+  readonly #options: ElasticsearchOptions;
+  readonly #log: Log;
+  readonly #client: HttpClient;
+  readonly #url: URL;
+  readonly #indexOf: NameOf;
+  /** Undefined with the option `id`, which the sink never leaves out. */
+  readonly #serverIds: ServerIds | undefined;
+  readonly #warned = new Set<Unindexed>();
+  #isFirst = true;
+
+  constructor(options: ElasticsearchOptions, log: Log) {
+    const { url, index, id, pipeline } = options;
+    this.#options = options;
+    this.#log = log;
+    this.#client = new HttpClient(options, options.compression);
+    this.#indexOf = namesFor(index, indexNaming);
+    this.#serverIds = id ? undefined : new ServerIds(this.#client, url);
+    this.#url = urlBelow(url, "_bulk");
+    this.#url.searchParams.set("filter_path", `${itemFields},items.*._index`);
+    if (pipeline) this.#url.searchParams.set("pipeline", pipeline);
+  }
+
+  async write(batch: BatchView, call: WriteCall): Promise<readonly Failure[]> {
+    const options = this.#options, serverIds = this.#serverIds;
+    if (this.#isFirst && !hasPlaceholder(options.index)) {
+      await serverIds?.ask(options.index, call);
+    }
+    // Another lane can learn about an index while this request is open.
+    const withoutId = new Set<number>();
+    const encode = documentEncoder(options, this.#indexOf, (index, i) => {
+      if (!serverIds?.has(index)) return idOf(batch, i, options);
+      withoutId.add(i);
+    });
+    return await writeEncoded(
+      batch,
+      encode,
+      (documents) => this.#send(batch, documents, withoutId, call),
+    );
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+
+  async #send(
+    batch: BatchView,
+    { bytes, indexes }: Encoded,
+    withoutId: ReadonlySet<number>,
+    call: WriteCall,
+  ): Promise<readonly Failure[]> {
+    const options = this.#options, serverIds = this.#serverIds;
+    const answer = await this.#client.send(this.#url, {
+      method: "POST",
+      headers: { "content-type": mediaTypes.jsonl },
+      body: bytes,
+      ...call,
+    });
+    const items = itemsOf(answer, indexes.length);
+    for (const [at, item] of items.entries()) {
+      if (item.status !== 400 && item.failure_store !== "used") continue;
+      await serverIds?.learn(this.#indexOf(batch, indexes[at]!), item, call);
+    }
+    const action = actionOf(options);
+    const failures = bulkFailures(answer, items, {
+      indexes,
+      failureStore: options.failure_store,
+      actionOf: (i) => deletes(options, batch, i) ? "delete" : action,
+      idOf: (i) => idOf(batch, i, options),
+      hadNeedlessId: (i) =>
+        !withoutId.has(i) && !!serverIds?.has(this.#indexOf(batch, i)),
+      onUnindexed: (kind, reason) => {
+        if (this.#warned.has(kind)) return;
+        this.#warned.add(kind);
+        const fields = { index: options.index, ...reason && { reason } };
+        this.#log.warn(unindexedWarnings[kind], fields);
+      },
+    });
+    if (!this.#isFirst || failures.length > 0) return failures;
+    this.#isFirst = false;
+    this.#url.searchParams.set("filter_path", itemFields);
+    const stored = items[0]!._index;
+    const warning = withoutId.size > 0
+      ? "The index makes its own ids. A time series drops a document with the dimensions and the time of another, and other indexes store a repeated record twice"
+      : repeatWarning(options, batch, indexes[0]!, stored);
+    if (warning) this.#log.warn(warning, { index: options.index, stored });
+    return failures;
+  }
+}
 
 /** An id is unique only in one index. `stored` is the index that has record `i`. */
 function repeatWarning(
@@ -122,10 +165,10 @@ function deletes(
 /** Writes two lines for each record: the action and the document. A delete has no document. */
 function documentEncoder(
   options: ElasticsearchOptions,
-  action: Action,
+  indexOf: NameOf,
+  idIn: (index: string, i: number) => string | undefined,
 ): Encode {
-  const { index, id } = options, indexOf = namesFor(index, indexNaming);
-  const start = `{"${action}":{"_index":`;
+  const { id } = options, start = `{"${actionOf(options)}":{"_index":`;
   const document = id?.jsonPath?.join(".") === "_id"
     ? lineWithoutId()
     : objectLine;
@@ -133,9 +176,11 @@ function documentEncoder(
     const isDelete = deletes(options, batch, i);
     // A payload that is no document has no id either, and its own fault says more.
     if (id && !isDelete) scanObject(batch, i);
+    const index = indexOf(batch, i), given = idIn(index, i);
     out.text(isDelete ? '{"delete":{"_index":' : start);
-    out.text(JSON.stringify(indexOf(batch, i))).text(',"_id":');
-    out.text(JSON.stringify(idOf(batch, i, options))).text("}}\n");
+    out.text(JSON.stringify(index));
+    if (given !== undefined) out.text(',"_id":').text(JSON.stringify(given));
+    out.text("}}\n");
     if (!isDelete) document(batch, i, out);
   };
 }

@@ -111,3 +111,21 @@ export function mappingOf(
     ? undefined
     : { ...found, fields: { ...found.fields, [type]: own } };
 }
+
+/** The patterns of the fields that an index keeps in `_source`. */
+export interface SourceMapping {
+  readonly includes?: readonly string[];
+  readonly excludes?: readonly string[];
+}
+
+/** A field that `_source` leaves out would be read as NULL, and the next update would store that. */
+export function keepsField(
+  { includes = [], excludes = [] }: SourceMapping,
+  field: string,
+): boolean {
+  const matches = (pattern: string): boolean =>
+    new RegExp(`^${pattern.split("*").map(RegExp.escape).join(".*")}$`, "s")
+      .test(field);
+  return (includes.length === 0 || includes.some(matches)) &&
+    !excludes.some(matches);
+}

@@ -13,6 +13,7 @@ import {
 import { HttpClient, urlBelow } from "../../../http/http_client.ts";
 import { itemsOf, wordsOf } from "../bulk_answer.ts";
 import type { ElasticsearchOptions } from "../definition.ts";
+import { tryWrite } from "../index_check.ts";
 
 export class MirrorServer implements Disposable {
   readonly #url: string;
@@ -72,6 +73,11 @@ export class MirrorServer implements Disposable {
       throw answerError({ ...answer, status }, Code.Unavailable, reason);
     }
     return BigInt(highest + 1);
+  }
+
+  /** Tries a write that changes nothing. Returns the reason if the index refuses it. */
+  tryWrite(index: string): Promise<string | undefined> {
+    return tryWrite(this.#client, this.#url, index);
   }
 
   /** The highest sequence number of the running shards, plus 1. Undefined if the user may not see it. */

@@ -29,8 +29,10 @@ import {
   type FieldMapping,
   fieldOf,
   jsonWriter,
+  keepsField,
   mappingOf,
   positionField,
+  type SourceMapping,
   storedText,
   targetOf,
 } from "./layout.ts";
@@ -50,6 +52,7 @@ interface Mappings {
     /** The columns that the source has or had, as JSON. */
     readonly conveyor_columns?: string;
   };
+  readonly _source?: SourceMapping;
   readonly properties?: Readonly<Record<string, FieldMapping>>;
 }
 
@@ -71,6 +74,7 @@ export class ElasticsearchStore implements MirrorStore {
   readonly #options: ElasticsearchOptions;
   /** The columns of each index, by name. */
   readonly #columns = new Map<string, ReadonlyMap<string, SourceColumn>>();
+  readonly #sources = new Map<string, SourceMapping>();
   #hasLog = false;
 
   readonly deletes: DeleteLog = {
@@ -84,9 +88,11 @@ export class ElasticsearchStore implements MirrorStore {
     },
     advance: async (mirror, origin, position) => {
       if (!this.#hasLog && !await this.#mappingsOf(logIndex)) {
-        await this.server.ask("PUT", logIndex, {
-          settings: { auto_expand_replicas: "0-1" },
-        });
+        await this.server.ask("PUT", logIndex, {});
+        // A single node has no room for a replica. Elastic Cloud Serverless refuses the setting.
+        await this.server.ask("PUT", `${logIndex}/_settings`, {
+          auto_expand_replicas: "0-1",
+        }).catch(() => {});
       }
       const id = digest([mirror, origin]), version = BigInt(`0x${position}`);
       const refusal = await this.server.bulk(logIndex, [
@@ -94,10 +100,7 @@ export class ElasticsearchStore implements MirrorStore {
           JSON.stringify({ mirror, position })
         }\n`,
       ]);
-      if (typeof refusal === "bigint") return;
-      throw mirrorStop(
-        `Cannot store the position in the index "${logIndex}": ${refusal.reason}`,
-      );
+      if (typeof refusal !== "bigint") throw logStop(refusal.reason);
     },
   };
 
@@ -113,6 +116,8 @@ export class ElasticsearchStore implements MirrorStore {
 
   async check(): Promise<void> {
     await this.deletes.position("", "");
+    const refusal = await this.server.tryWrite(logIndex);
+    if (refusal) throw logStop(refusal);
   }
 
   async claimOf(target: string): Promise<Claim | undefined> {
@@ -136,6 +141,7 @@ export class ElasticsearchStore implements MirrorStore {
     const found = await this.#mappingsOf(target);
     const known = new Map(Object.entries(found?.properties ?? {}));
     const fields = source.columns.map(([name]) => fieldOf(name));
+    this.#sources.set(target, found?._source ?? {});
     const changed = source.columns.flatMap((column, n) => {
       const mapping = mappingOf(column, known.get(fields[n]!));
       return mapping ? [[fields[n]!, mapping] as const] : [];
@@ -198,13 +204,20 @@ export class ElasticsearchStore implements MirrorStore {
       docs: { _source?: Fields; found?: string; error?: object }[];
     };
     const fields = columns.map(fieldOf);
+    const lost = fields.find((field) =>
+      !keepsField(this.#sources.get(target) ?? {}, field)
+    );
     return docs.flatMap(({ _source: document, found, error }, at) => {
       if (found === "false") return [];
-      if (!document) {
+      if (!document || lost) {
         throw new ConveyorError(
           error ? Code.Unavailable : Code.FailedPrecondition,
           `Cannot read a document of the index ${JSON.stringify(target)}: ${
-            error ? JSON.stringify(error) : "a mirror needs its _source"
+            error
+              ? JSON.stringify(error)
+              : `a mirror needs its _source${
+                lost ? `, with the field ${JSON.stringify(lost)}` : ""
+              }`
           }`,
         );
       }
@@ -315,6 +328,12 @@ export class ElasticsearchStore implements MirrorStore {
         'needs one for each table. Change the option "index"',
     );
   }
+}
+
+function logStop(reason: string): ConveyorError {
+  return mirrorStop(
+    `Cannot store the position in the index "${logIndex}": ${reason}`,
+  );
 }
 
 function action(kind: "index" | "delete", id: string, version: bigint): string {

@@ -2,6 +2,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import {
   documentId,
   fieldOf,
+  keepsField,
   mappingOf,
   targetOf,
 } from "../../../../../../lib/connector/builtin/elasticsearch/mirror/layout.ts";
@@ -36,4 +37,14 @@ Deno.test("mappingOf() adds a subfield for a new type once, and leaves the user'
   assertEquals([both?.type, both?.fields?.double?.type], ["long", "double"]);
   assertEquals(mappingOf(["n", "numeric"], both), undefined);
   assertEquals(mappingOf(["n", "text"], { type: "ip" }), undefined);
+});
+
+Deno.test("keepsField() follows the patterns of _source", () => {
+  assertEquals(
+    [{}, { excludes: ["b.dy", "vector"] }, { includes: ["id", "b*"] }, {
+      excludes: ["bo*"],
+    }, { includes: ["id"] }]
+      .map((source) => keepsField(source, "body")),
+    [true, true, true, false, false],
+  );
 });
