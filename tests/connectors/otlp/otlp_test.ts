@@ -83,6 +83,34 @@ Deno.test("otlp sink suspects a record after RESOURCE_EXHAUSTED only if the serv
   await rejection(sink.write(["x1"]), Code.Unavailable);
 });
 
+Deno.test("otlp check refuses a gRPC server without any signal", async () => {
+  await using server = new RpcServer({}, () => {});
+  const listen = `127.0.0.1:${freePort()}`;
+  await server.listen(listen, "listen");
+  await rejection(
+    sinkDriver.check!(
+      optionsOf(otlpSink, { url: `http://${listen}` }),
+      stageOf(),
+    ),
+    Code.FailedPrecondition,
+  );
+});
+
+Deno.test("otlp source takes a request of more than 4 MiB", async () => {
+  const sizes: number[] = [];
+  await using source = await listening({}, ([record]) => {
+    sizes.push(record!.payload!.length);
+    return Promise.resolve([]);
+  });
+  const given = { url: `http://127.0.0.1:${source.port}`, signal: "logs" };
+  await using sink = await openSink(sinkDriver, optionsOf(otlpSink, given));
+  // An unknown field with 6 MiB.
+  const payload = new Uint8Array(5 + 6 * 1024 * 1024);
+  payload.setFromHex("7a80808003");
+  assertEquals(await sink.write([{ payload }]), ["ok"]);
+  assertEquals(sizes, [payload.length]);
+});
+
 Deno.test("otlp reaches a server whose name alone is granted", async () => {
   let requests = 0;
   await using server = await listening({}, () => {

@@ -9,6 +9,7 @@ import {
   tlsConflict,
   urlPlace,
 } from "../../http/http_options.ts";
+import { requestBytesMax } from "../../http/limits.ts";
 import {
   choice,
   flag,
@@ -20,6 +21,7 @@ import {
   type ValueOf,
 } from "../../option.ts";
 import { hasReference } from "../../references/secret_references.ts";
+import { otlpRequestBytes } from "./limits.ts";
 
 export const signals = ["traces", "metrics", "logs"] as const;
 export type Signal = typeof signals[number];
@@ -31,6 +33,11 @@ const sourceOptions = group({
     help:
       `${listenFields.listen.help} With \`--connector-hosts\`, use an IP address.`,
   },
+  max_bytes: optional(
+    integer(1, requestBytesMax),
+    listenFields.max_bytes.help,
+    { default: otlpRequestBytes },
+  ),
   protocol: optional(
     choice("grpc", "http"),
     "`http` takes protobuf and JSON at `/v1/traces`, `/v1/metrics` and `/v1/logs`.",

@@ -4,6 +4,7 @@ import {
   asConveyorError,
   Code,
   ConveyorError,
+  hasCode,
   UnansweredError,
 } from "../../../base/errors.ts";
 import { Channel } from "../../../net/channel.ts";
@@ -11,7 +12,7 @@ import { compressing } from "../../../net/runtime/compressed_calls.ts";
 import { httpAnswerBytesMax, httpRequestMs } from "../../http/limits.ts";
 import { hostOf } from "../../option.ts";
 import { unknownFault } from "../../sink/unknown_fault.ts";
-import type { OtlpSinkOptions } from "./definition.ts";
+import { type OtlpSinkOptions, signals } from "./definition.ts";
 import { grpcCoding } from "./grpc_coding.ts";
 import { type Exporter, exportMethod, readAnswer } from "./protocol.ts";
 
@@ -22,18 +23,23 @@ export async function grpcExporter(
   const channel = await channelTo(options);
   return {
     async check() {
-      const method = exportMethod(options.signal ?? "traces");
-      try {
-        await channel.unary(method, new Uint8Array(0), {
-          timeoutMs: httpRequestMs,
-        });
-      } catch (thrown) {
-        const { code } = asConveyorError(thrown);
-        const servesOthers = code === Code.Unimplemented && !options.signal;
-        if (code !== Code.InvalidArgument && !servesOthers) {
-          throw exportError(url, thrown, checkCode);
+      let refusal: unknown;
+      // A server may have only some signals, or allow only some to this login.
+      for (const signal of options.signal ? [options.signal] : signals) {
+        try {
+          await channel.unary(exportMethod(signal), new Uint8Array(0), {
+            timeoutMs: httpRequestMs,
+          });
+          return;
+        } catch (thrown) {
+          if (hasCode(thrown, Code.InvalidArgument)) return;
+          refusal = thrown;
+          if (!hasCode(thrown, Code.Unimplemented, Code.PermissionDenied)) {
+            break;
+          }
         }
       }
+      throw exportError(url, refusal, checkCode);
     },
     async send(signal, request, call) {
       await call.checkLease?.();
