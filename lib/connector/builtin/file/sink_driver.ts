@@ -1,4 +1,5 @@
 /** The driver of the sink: the writer of one file or folder, for each path that the records name. */
+import { messageOf } from "../../../base/errors.ts";
 import type { SinkDriver } from "../../contract.ts";
 import { pathNaming } from "../../files/path_names.ts";
 import { withTargets } from "../../names/target_writer.ts";
@@ -6,10 +7,11 @@ import { filledIn } from "../../names/template.ts";
 import { type FileSinkOptions, sinkFormat } from "./definition.ts";
 import { driver as oneTarget } from "./sink.ts";
 import { pathsWithParts } from "./unjoined_parts.ts";
+import { tryWrite } from "./write_trial.ts";
 
 const ignoresCase = ["darwin", "windows"].includes(Deno.build.os);
 
-export const driver: SinkDriver<FileSinkOptions> = withTargets(oneTarget, {
+const namedTargets: SinkDriver<FileSinkOptions> = withTargets(oneTarget, {
   naming: {
     ...pathNaming,
     identity: (path) => ignoresCase ? path.normalize().toLowerCase() : path,
@@ -26,6 +28,22 @@ export const driver: SinkDriver<FileSinkOptions> = withTargets(oneTarget, {
       stage,
     ),
 });
+
+export const driver: SinkDriver<FileSinkOptions> = {
+  ...namedTargets,
+  async check(options, stage, ...rest) {
+    const warnings = await namedTargets.check!(options, stage, ...rest);
+    const name = filledIn(template(options), () => "_");
+    try {
+      tryWrite(optionsFor(options, name), stage);
+      return warnings;
+    } catch (error) {
+      if (name === template(options)) throw error;
+      // The paths that the records name may exist, with other rights.
+      return [...warnings, messageOf(error)];
+    }
+  },
+};
 
 function template({ folder, path }: FileSinkOptions): string {
   return folder ?? path!;
