@@ -1,5 +1,6 @@
 /** A PostgreSQL server for one test. `.ci/servers/postgres` and `postgres18` install it. */
 import { existsSync, globSync } from "node:fs";
+import { basename } from "node:path";
 import postgres from "postgres";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { signalled } from "../../fixtures/process/signalled.ts";
@@ -34,7 +35,9 @@ export class PostgresServer implements AsyncDisposable {
     onnotice: () => {},
     backoff: () => 0.02,
   });
-  readonly #folder = Deno.makeTempDirSync({ prefix: "conveyor-postgres-" });
+  readonly folder: string = Deno.makeTempDirSync({
+    prefix: "conveyor-postgres-",
+  });
   #process: Deno.ChildProcess | undefined;
   #programs = programs;
 
@@ -66,6 +69,26 @@ export class PostgresServer implements AsyncDisposable {
   /** A client for another database. The caller ends it. */
   clientOf(database: string): postgres.Sql {
     return postgres(this.url.replace(/postgres$/, database));
+  }
+
+  /** The answer of the real psql. Undefined if it fails. */
+  async psql(url: string, query: string): Promise<string | undefined> {
+    const { success, stdout } = await new Deno.Command(
+      `${this.#programs}/psql`,
+      {
+        args: ["-XAtwc", query, url],
+        clearEnv: true,
+        env: { HOME: this.folder },
+      },
+    ).output();
+    return success ? new TextDecoder().decode(stdout).trim() : undefined;
+  }
+
+  /** Copies a file to where the server may read it, and returns that path. */
+  async copy(path: string): Promise<string> {
+    const copy = `${this.folder}/${basename(path)}`;
+    await Deno.writeFile(copy, await Deno.readFile(path), { mode: 0o644 });
+    return copy;
   }
 
   async count(table: string): Promise<number> {
@@ -120,7 +143,7 @@ export class PostgresServer implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.sql.end({ timeout: 0 });
     await this.kill();
-    await Deno.remove(this.#folder, { recursive: true });
+    await Deno.remove(this.folder, { recursive: true });
   }
 
   async #create(program = "initdb", args = initdbArgs): Promise<void> {
@@ -129,9 +152,9 @@ export class PostgresServer implements AsyncDisposable {
       "server.pem": await Deno.readTextFile(`${tlsFolder}/server.pem`),
       "server.key": await Deno.readTextFile(`${tlsFolder}/server.key`),
     };
-    if (user) await Deno.chown(this.#folder, user.uid, user.gid);
+    if (user) await Deno.chown(this.folder, user.uid, user.gid);
     for (const [name, text] of Object.entries(files)) {
-      const path = `${this.#folder}/${name}`;
+      const path = `${this.folder}/${name}`;
       await Deno.writeTextFile(path, text, { mode: 0o600 });
       if (user) await Deno.chown(path, user.uid, user.gid);
     }
@@ -147,7 +170,7 @@ export class PostgresServer implements AsyncDisposable {
   ): Deno.Command {
     return new Deno.Command(`${this.#programs}/${program}`, {
       args: ["-D", "data", ...args],
-      cwd: this.#folder,
+      cwd: this.folder,
       stdin: "null",
       stdout: "null",
       stderr,

@@ -2,9 +2,13 @@
 import postgres from "postgres";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { answerOf } from "../../connection/session_writer.ts";
-import { addressOf, type ServerOptions } from "./definition.ts";
-import { postgresConnectTimeoutMs, postgresSetupTimeoutMs } from "./limits.ts";
-import type { ReplicationSocket } from "./replication_socket.ts";
+import type { ServerOptions } from "./definition.ts";
+import { postgresSetupTimeoutMs } from "./limits.ts";
+import { clientOf, disconnect } from "./login/client.ts";
+import { nodeTransport, type Transport } from "./login/greeting.ts";
+import { addressOf, loginPlanOf } from "./login/login_plan.ts";
+
+export { disconnect };
 
 export type Sql = postgres.Sql;
 export type Settings = { readonly [name: string]: string };
@@ -29,38 +33,32 @@ export function textsParameter(
   return sql.typed(array, textsType);
 }
 
-/** A client with one connection, which it opens at the first query. */
+/**
+ * A client with one connection, which it opens at the first query. `settings` win over those of the URL,
+ * and `defaults` do not. With `idleMs` it closes an idle connection, so the session must have no state.
+ */
 export function connect(
   { url, tls }: ServerOptions,
   settings: Settings = {},
-  socket?: ReplicationSocket,
+  { transport = nodeTransport, defaults, idleMs }: {
+    readonly transport?: Transport;
+    readonly defaults?: Settings;
+    readonly idleMs?: number;
+  } = {},
 ): Sql {
-  const { username, searchParams } = new URL(url);
-  const hasSslMode = searchParams.has("sslmode") || searchParams.has("ssl");
-  return postgres(url, {
-    // The library would ask the system for the name of the router's user.
-    ...!username && !searchParams.has("user") && { user: "postgres" },
-    ...tls ? { ssl: tls } : !hasSslMode && { ssl: "prefer" },
-    socket: socket?.dial.bind(socket),
-    max: 1,
-    max_lifetime: null,
-    connect_timeout: postgresConnectTimeoutMs / 1_000,
-    // Poolers do not keep prepared statements.
-    prepare: false,
-    fetch_types: false,
+  const plan = loginPlanOf(url, tls);
+  // The server ignores the case of these names, and the last value wins.
+  const given = Object.entries({ ...defaults, ...plan.settings })
+    .filter(([name]) => !Object.hasOwn(settings, name));
+  const all = { ...Object.fromEntries(given), ...settings };
+  return clientOf({ plan: { ...plan, settings: all }, tls, transport }, {
+    ...idleMs && { idle_timeout: idleMs / 1_000 },
     // A text parameter can be UTF-8 already.
     types: {
       text: { to: textType, from: [], serialize: same, parse: same },
       texts: { to: textsType, from: [], serialize: same, parse: same },
     },
-    onnotice: () => {},
-    connection: { application_name: "conveyor", ...settings },
   });
-}
-
-/** Closes the connection without waiting for queries. */
-export function disconnect(sql: Sql): Promise<void> {
-  return sql.end({ timeout: 0 });
 }
 
 /** Runs a few queries on a connection of their own, with a timeout. */
@@ -86,8 +84,9 @@ export async function databaseIdOf(sql: Sql): Promise<string> {
   return row!.id;
 }
 
-export function serverOf(options: ServerOptions): string {
-  return `PostgreSQL at ${addressOf(options)}`;
+export function serverOf({ url, tls }: ServerOptions): string {
+  const { servers } = loginPlanOf(url, tls);
+  return `PostgreSQL at ${servers.map(addressOf).join(", ")}`;
 }
 
 /** SQLSTATEs of temporary errors: connections, deadlocks, resources, shutdowns and locks. */
@@ -101,7 +100,7 @@ const ofRow = /^(21|22|23|44|54|P0)/;
 /** SQLSTATEs that a value can cause, but also a broken trigger or server. */
 const maybeOfValue = /^(0A000|4260[12]|XX000)/;
 /** Codes of the library and the runtime for a failed login or TLS handshake. */
-const ofHandshake = /CERT|SIGNATURE|^(SSL|SASL|AUTH)_/;
+const ofHandshake = /CERT|SIGNATURE|^(SSL|SASL|AUTH|CHANNEL_BINDING)_/;
 
 export function isTemporary({ code }: postgres.PostgresError): boolean {
   return temporary.test(code);

@@ -8,9 +8,9 @@ import type { Uses } from "../../facts.ts";
 import { tls } from "../../login/tls_option.ts";
 import { nameOption } from "../../names/name_option.ts";
 import {
+  checked,
   flag,
   group,
-  hostOf,
   list,
   optional,
   required,
@@ -18,7 +18,8 @@ import {
   text,
   type ValueOf,
 } from "../../option.ts";
-import { loopBy, serverOf } from "../../place.ts";
+import { loopBy, serverAt } from "../../place.ts";
+import { hasReference } from "../../references/secret_references.ts";
 import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
 import {
@@ -34,28 +35,22 @@ import {
   replaceField,
 } from "../../sql/replace/options.ts";
 import { postgresBatchBytes, postgresBatchRecords } from "./limits.ts";
+import { addressOf, type LoginPlan, loginPlanOf } from "./login/login_plan.ts";
+import { UrlFault } from "./login/url.ts";
 import { hasParts, hasWildcard, matcherOf } from "./table_patterns.ts";
 
-const port = 5432;
+/** Routers before level 4 take only one host in its usual place, and send these parameters to the server. */
+const urlOfLevel4 =
+  /^\w+:\/\/([^/]*@)?([^@/?]*[,%][^@/?]*|:\d*)?([/?]|$)|[?&](host|hostaddr|port|passfile|ssl(rootcert|cert|key|password|sni|certmode|accept)|keepalives\w*|gssencmode|load_balance_hosts|schema|pgbouncer|supa|connection_limit)=/;
 
-/** These parameters of a URL name hosts and files, which `uses` would not report. */
-const refusedParameters = ["host", "port", "sslrootcert", "sslcert", "sslkey"];
+const url = checked(text(), (url, path, faults) => {
+  const fault = !hasReference(url) && faultOf(url);
+  if (fault) faults.addDescription(path, fault);
+});
 
 const server = {
   url: required(
-    text(
-      `must be a URL such as "postgres://user:password@host:5432/database", with one host and without the parameters ${
-        refusedParameters.join(", ")
-      }`,
-      (text) => {
-        if (!/^postgres(ql)?:\/\//.test(text) || !URL.canParse(text)) {
-          return false;
-        }
-        const { hostname, searchParams } = new URL(text);
-        return /^[^,%]+$/.test(hostname) &&
-          !refusedParameters.some((name) => searchParams.has(name));
-      },
-    ),
+    since(4, url, urlOfLevel4),
     '`postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`.',
   ),
   tls: optional(tls, "Requires TLS and verifies the server. `{}` is enough.", {
@@ -196,9 +191,7 @@ export const postgresSink: Spec<SinkOptions> = {
         },
       },
       // A mirror asks the servers whether it is in a loop.
-      writes: mirror
-        ? undefined
-        : { servers: [serverOf(url, port)], name: table },
+      writes: mirror ? undefined : { servers: databasesOf(url), name: table },
     };
   },
 };
@@ -212,7 +205,7 @@ export const postgresSource: Spec<SourceOptions> = {
       uses: uses(options),
       creates: `replication slot "${slotOf(options, stage)}"`,
       reads: {
-        servers: [serverOf(options.url, port)],
+        servers: databasesOf(options.url),
         loopWith: ({ name }) =>
           readsTable(options, name) && loopBy("table", name, false),
       },
@@ -273,12 +266,36 @@ export function slotOf(
   return slot ?? `conveyor_${readable}_${checksum}`;
 }
 
-export function addressOf({ url }: ServerOptions): string {
-  return hostOf(url, port);
+function faultOf(url: string): string | undefined {
+  try {
+    loginPlanOf(url);
+  } catch (error) {
+    if (error instanceof UrlFault) return error.message;
+    throw error;
+  }
 }
 
-function uses(options: ServerOptions): Uses {
-  return { hosts: [addressOf(options)] };
+/** Undefined for a text that becomes a URL only with its secrets. */
+function planOf(url: string): LoginPlan | undefined {
+  return faultOf(url) ? undefined : loginPlanOf(url);
+}
+
+function uses({ url }: ServerOptions): Uses {
+  const { servers, files } = planOf(url) ?? {};
+  if (!servers || !files) return { hosts: [url] };
+  const paths = [...servers.flatMap(({ path }) => path ?? []), ...files];
+  return {
+    hosts: servers.filter(({ path }) => !path).map(addressOf),
+    ...paths.length > 0 && { paths },
+  };
+}
+
+/** A reference to a secret stands for itself. */
+function databasesOf(url: string): readonly string[] {
+  const plan = planOf(url);
+  return plan?.servers.map((server) =>
+    `${serverAt(addressOf(server))}/${plan.database}`
+  ) ?? [url.replace(/(?<=:\/\/).*@/, "")];
 }
 
 /** A name without a schema is usually in "public". */

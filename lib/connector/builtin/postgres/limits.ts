@@ -8,8 +8,12 @@ export const postgresCopyPieceBytes = 64 * 1024;
 export const postgresCopySliceRows = 1_000;
 /** Batches that are inserted after a COPY has failed, as for an existing row. Then COPY is tried again. */
 export const postgresCopyPauseBatches = 32;
-/** Time for PostgreSQL to accept a connection. Then it counts as unavailable. */
+/** Time for a host to accept a connection, unless the URL has `connect_timeout`. Then it counts as unavailable. */
 export const postgresConnectTimeoutMs = 5_000;
+/** Silence after which TCP probes the server, unless the URL has `keepalives_idle`. */
+export const postgresKeepAliveMs = 60_000;
+/** Bytes of the server's first message. A longer one is not from PostgreSQL. */
+export const postgresGreetingBytesMax = 30_000;
 /** Time for PostgreSQL to describe tables, or to create or drop a slot. Then the step fails. */
 export const postgresSetupTimeoutMs = 20_000;
 /**

@@ -1,14 +1,11 @@
 /**
  * The connection of a source. The library logs in through it, and then the source takes its bytes.
- * It starts TLS itself, because the library does not give access to the decrypted stream. Reads are
- * paced below TLS: a paused socket of Deno's node:tls keeps reading into memory.
+ * Reads are paced below TLS: a paused socket of Deno's node:tls keeps reading into memory.
  */
-import { once } from "node:events";
-import { isIP } from "node:net";
 import { Duplex } from "node:stream";
-import { connect as connectTls } from "node:tls";
-import type postgres from "postgres";
 import { postgresReadBytes } from "./limits.ts";
+import type { Transport } from "./login/greeting.ts";
+import type { LoginPlan, Server } from "./login/login_plan.ts";
 
 export interface Receiver {
   /** The bytes are valid only during the call. */
@@ -18,44 +15,38 @@ export interface Receiver {
   end(error?: Error): void;
 }
 
-const tlsRequest = Uint8Array.of(0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f);
-const tlsAccepted = "S".charCodeAt(0);
-
-export class ReplicationSocket {
+export class ReplicationSocket implements Transport {
   #dialing: AbortController | undefined;
   #plain: Duplex | undefined;
   #secure: Duplex | undefined;
   #receiver: Receiver | undefined;
 
   /** Replaces the connection. */
-  async dial(
-    { ssl, sslnegotiation }: postgres.ParsedOptions,
-    host: string,
-    port: number,
-  ): Promise<postgres.SocketLike> {
+  async open(
+    { host, port, path }: Server,
+    { keepAliveMs }: LoginPlan,
+    signal: AbortSignal,
+  ): Promise<Duplex> {
     this.close();
-    const { signal } = this.#dialing = new AbortController();
-    const tcp = await Deno.connect({ hostname: host, port, signal });
-    const plain = this.#plain = streamOf(tcp, signal);
-    tcp.setNoDelay();
-    this.#read(tcp, plain).catch((error) => plain.destroy(error));
-    const isDirect = sslnegotiation === "direct";
-    const isOptional = ssl === "prefer" || ssl === "allow";
-    if (
-      ssl && ssl !== "disable" &&
-      (isDirect || await requestTls(plain, isOptional))
-    ) {
-      this.#secure = connectTls({
-        socket: plain,
-        host,
-        ...!isIP(host) && { servername: host },
-        ...isDirect && { ALPNProtocols: ["postgresql"] },
-        ...(isOptional || ssl === "require") && { rejectUnauthorized: false },
-        ...typeof ssl === "object" && ssl as object,
-      }).on("error", () => plain.destroy());
-      await once(this.#secure, "secureConnect", { signal });
+    const { signal: closed } = this.#dialing = new AbortController();
+    const connection = path
+      ? await Deno.connect({ transport: "unix", path })
+      : await Deno.connect({
+        hostname: host,
+        port,
+        signal: AbortSignal.any([signal, closed]),
+      });
+    const plain = this.#plain = streamOf(connection, closed);
+    if ("setNoDelay" in connection) {
+      connection.setNoDelay();
+      connection.setKeepAlive(keepAliveMs > 0);
     }
-    return Object.assign(this.#secure ?? plain, { negotiated: true });
+    this.#read(connection, plain).catch((error) => plain.destroy(error));
+    return plain;
+  }
+
+  secured(stream: Duplex): void {
+    this.#secure = stream;
   }
 
   /** Takes the connection from the library, which must have no open query. */
@@ -83,7 +74,7 @@ export class ReplicationSocket {
     this.#receiver?.end();
   }
 
-  async #read(tcp: Deno.TcpConn, plain: Duplex): Promise<void> {
+  async #read(tcp: Deno.Conn, plain: Duplex): Promise<void> {
     const buffer = new Uint8Array(postgresReadBytes);
     for (let size; (size = await tcp.read(buffer)) !== null;) {
       if (this.#secure || !this.#receiver) plain.push(buffer.slice(0, size));
@@ -95,7 +86,7 @@ export class ReplicationSocket {
 }
 
 /** The stream owns the connection. Its errors go to its listeners, and never end the Worker. */
-function streamOf(tcp: Deno.TcpConn, signal: AbortSignal): Duplex {
+function streamOf(tcp: Deno.Conn, signal: AbortSignal): Duplex {
   const writeAll = async (bytes: Uint8Array): Promise<void> => {
     for (let at = 0; at < bytes.length;) {
       at += await tcp.write(bytes.subarray(at));
@@ -110,17 +101,4 @@ function streamOf(tcp: Deno.TcpConn, signal: AbortSignal): Duplex {
       done(error);
     },
   }).on("error", () => {});
-}
-
-/** Returns whether the server offers TLS. */
-async function requestTls(
-  plain: Duplex,
-  isOptional: boolean,
-): Promise<boolean> {
-  plain.write(tlsRequest);
-  const [[answer]] = await once(plain, "data");
-  if (answer === tlsAccepted || isOptional) return answer === tlsAccepted;
-  throw Object.assign(new Error("the server does not support TLS"), {
-    code: "SSL_NOT_SUPPORTED",
-  });
 }

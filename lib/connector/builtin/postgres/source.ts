@@ -151,7 +151,7 @@ class SlotReader implements Reader {
     const socket = new ReplicationSocket();
     const { existing_rows } = this.#options;
     const settings = { ...replication, ...existing_rows && mirrorText };
-    const sql = connect(this.#options, settings, socket);
+    const sql = connect(this.#options, settings, { transport: socket });
     const close = (): Promise<void> => {
       socket.close();
       return disconnect(sql);

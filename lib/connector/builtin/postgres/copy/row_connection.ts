@@ -34,7 +34,7 @@ export class RowConnection {
   #answer: PromiseWithResolvers<Answer> | undefined;
 
   constructor(options: ServerOptions, settings: Settings) {
-    this.#sql = connect(options, settings, this.#socket);
+    this.#sql = connect(options, settings, { transport: this.#socket });
   }
 
   /** Each value has one character for each byte. The answer is valid until the next query. */

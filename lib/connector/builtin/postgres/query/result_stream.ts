@@ -43,7 +43,7 @@ export class ResultStream {
   #wakeSocket: () => void = () => {};
 
   constructor(options: ServerOptions) {
-    this.#sql = connect(options, {}, this.#socket);
+    this.#sql = connect(options, {}, { transport: this.#socket });
   }
 
   /** Aborts with the reason why the connection has ended. */

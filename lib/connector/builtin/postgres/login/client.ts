@@ -1,0 +1,136 @@
+/** Makes the library's client, and chooses its server among the hosts of the URL as libpq does. */
+import postgres from "postgres";
+import { abortable } from "../../../../base/abortable.ts";
+import { ConveyorError } from "../../../../base/errors.ts";
+import { systemRandom } from "../../../../base/random.ts";
+import { systemScheduler } from "../../../../base/scheduler.ts";
+import { greet, type Greeting, type Login, nodeTransport } from "./greeting.ts";
+import { addressOf, type LoginPlan, type Server } from "./login_plan.ts";
+import { saslprep } from "./saslprep.ts";
+
+type Extras = Pick<
+  postgres.Options<Record<string, postgres.PostgresType>>,
+  "types" | "idle_timeout"
+>;
+
+const endings = new WeakMap<postgres.Sql, AbortController>();
+
+/** A client with one connection, which it opens at the first query. */
+export function clientOf(login: Login, extras: Extras = {}): postgres.Sql {
+  const { known, servers, user, database, timeoutMs } = login.plan;
+  const { password } = known, { name, port, path } = servers[0]!;
+  const ending = new AbortController();
+  let wantsScram = false;
+  const sql = postgres({
+    // The library needs these for its messages, and to find the line of a password file.
+    host: path ? "localhost" : name.includes(":") ? `[${name}]` : name,
+    port,
+    user,
+    database,
+    ...password && { pass: () => wantsScram ? saslprep(password) : password },
+    channel_binding: known.channel_binding as "prefer" ?? "prefer",
+    ...known.require_auth && { require_auth: known.require_auth },
+    ssl: false,
+    socket: async () => {
+      const greeting = await dial(login, ending.signal);
+      wantsScram = greeting.wantsScram;
+      return greeting.socket;
+    },
+    max: 1,
+    max_lifetime: null,
+    keep_alive: null,
+    connect_timeout: kindsOf(login.plan).length * servers.length * timeoutMs /
+      1_000,
+    // Poolers do not keep prepared statements.
+    prepare: false,
+    fetch_types: false,
+    onnotice: () => {},
+    ...extras,
+  });
+  if (known.passfile) Object.assign(sql.options, { passfile: known.passfile });
+  endings.set(sql, ending);
+  return sql;
+}
+
+/** Closes the connection without waiting for queries. */
+export function disconnect(sql: postgres.Sql): Promise<void> {
+  const ended = sql.end({ timeout: 0 });
+  endings.get(sql)?.abort(new Error("the connection was closed"));
+  return ended;
+}
+
+/** The kinds of server to look for, in this order. */
+function kindsOf({ known }: LoginPlan): readonly string[] {
+  const { target_session_attrs: kind = "any" } = known;
+  return kind === "prefer-standby" ? ["standby", "any"] : [kind];
+}
+
+const cannotConnectNow = "57P03";
+
+async function dial(login: Login, ended: AbortSignal): Promise<Greeting> {
+  const { known, servers, timeoutMs } = login.plan;
+  const order = known.load_balance_hosts === "random"
+    ? servers.map((server) => ({ server, rank: systemRandom() }))
+      .sort((a, b) => a.rank - b.rank).map(({ server }) => server)
+    : servers;
+  const failures = new Map<Server, Error>();
+  for (const kind of kindsOf(login.plan)) {
+    for (const server of order) {
+      const late = new AbortController();
+      const cancel = systemScheduler.after(
+        timeoutMs,
+        () => late.abort(new Error(`it did not answer within ${timeoutMs} ms`)),
+      );
+      const signal = AbortSignal.any([ended, late.signal]);
+      try {
+        if (kind !== "any") await requireKind(login, server, kind, signal);
+        return await greet(login, server, signal);
+      } catch (thrown) {
+        const error = signal.aborted ? signal.reason : thrown;
+        const isFinal = error instanceof postgres.PostgresError
+          ? error.code !== cannotConnectNow
+          : error instanceof ConveyorError || ended.aborted;
+        if (isFinal || servers.length === 1 && kind !== "standby") throw error;
+        failures.set(server, error);
+      } finally {
+        cancel();
+      }
+    }
+  }
+  const reasons = Array.from(
+    failures,
+    ([server, { message }]) => `${addressOf(server)}: ${message}`,
+  );
+  throw new Error(reasons.join("; "));
+}
+
+/** Asks on a connection of its own, because the library takes a standby for "read-write". */
+async function requireKind(
+  { plan, tls }: Login,
+  server: Server,
+  kind: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const known = { ...plan.known, target_session_attrs: "any" };
+  const sql = clientOf({
+    plan: { ...plan, known, servers: [server] },
+    tls,
+    transport: nodeTransport,
+  });
+  try {
+    const [row] = await abortable(
+      sql.unsafe(`select
+        case when pg_catalog.pg_is_in_recovery() then 'standby' else 'primary' end as role,
+        case pg_catalog.current_setting('transaction_read_only')
+          when 'on' then 'read-only' else 'read-write' end as access`),
+      signal,
+    );
+    const { role, access } = row!;
+    if (kind === role || kind === access) return;
+    throw new Error(
+      `it is a ${access} ${role}, and target_session_attrs asks for ${kind}`,
+    );
+  } finally {
+    await disconnect(sql);
+  }
+}

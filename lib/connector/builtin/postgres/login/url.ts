@@ -1,0 +1,72 @@
+// Pure
+/**
+ * Splits a connection URI into its parameters, as libpq does ("Connection URIs" in PostgreSQL's manual).
+ * `URL` cannot: it takes only one host, and it ends a password at "#" or "?".
+ */
+
+/** The parts of the URL have the names `user`, `password`, `host`, `port` and `dbname`. The query wins. */
+export function parametersOf(url: string): Map<string, string> {
+  const [, rest] = /^postgres(?:ql)?:\/\/(.*)$/s.exec(url.trim()) ?? [];
+  if (rest === undefined) {
+    throw new UrlFault(
+      'must be a URL such as "postgres://user:password@host:5432/database"',
+    );
+  }
+  // An "@" in the query of a URL without a path belongs to a value.
+  const hasQueryFirst = /^([^/?]*@)?[^@:/?]*(:\d+)?\?\w+=/.exec(rest);
+  const login = hasQueryFirst
+    ? hasQueryFirst[1] ?? ""
+    : /^[^/]*@/.exec(rest)?.[0] ?? "";
+  const [, user, password] = /^([^:]*):?(.*)@$/s.exec(login) ?? [];
+  const [, hosts, dbname, query] = /^([^/?]*)\/?([^?]*)\??(.*)$/s
+    .exec(rest.slice(login.length))!;
+  const addresses = hosts!.split(",").map(addressOf);
+  const parts = {
+    user,
+    password,
+    host: addresses.map(([host]) => host).join(),
+    port: addresses.map(([, port]) => port).join(),
+    dbname,
+  };
+  const parameters = new Map<string, string>();
+  for (const [name, value] of Object.entries(parts)) {
+    if (value) parameters.set(name, decoded(value));
+  }
+  for (const pair of query!.split("&").filter(Boolean)) {
+    const [, name, value] = /^([^=]*)=?(.*)$/s.exec(pair)!;
+    parameters.delete(decoded(name!));
+    parameters.set(decoded(name!), decoded(withSpaces(name!, value!)));
+  }
+  return parameters;
+}
+
+/** Its message continues the name of the option, and never has the password. */
+export class UrlFault extends Error {}
+
+function addressOf(text: string): [host: string, port: string] {
+  const [, inBrackets, host, port = ""] =
+    /^(?:\[([^\]]+)\]|([^:[\]]*))(?::(\d*))?$/.exec(text) ?? [];
+  if ((inBrackets ?? host) !== undefined) return [inBrackets ?? host!, port];
+  throw new UrlFault(
+    'has a host that is not "host:port". In a password, write "/" as %2F',
+  );
+}
+
+/** For libpq "+" is no space. But it would refuse "-c+name", and the settings that it does not know. */
+function withSpaces(name: string, value: string): string {
+  const isForm = name === "options"
+    ? /-c\+|\+-[c-]/.test(value)
+    : !/^(user|password|dbname|host|passfile|ssl\w+|\w*application_name)$/
+      .test(name);
+  return isForm ? value.replaceAll("+", " ") : value;
+}
+
+/** A text with a "%" that begins no escape stands for itself. */
+function decoded(text: string): string {
+  if (/%00|\0/.test(text)) throw new UrlFault("must not have a zero byte");
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
