@@ -1,11 +1,10 @@
-/** A sink that gives each batch one of its `Sessions`, and a time for the answer. */
-import { abortable } from "../../base/abortable.ts";
+/** A sink that gives each batch one of its sessions, and a time for the answer. */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { Failure, WriteCall, Writer } from "../contract.ts";
 import { failureAt } from "../sink/write_encoded.ts";
-import { Sessions } from "./sessions.ts";
+import { type Connections, ownSessions } from "./pool.ts";
 
 export interface Session {
   /**
@@ -35,24 +34,23 @@ export function sessionWriter(
   open: () => Session,
   lateCode?: Code,
 ): Writer {
-  const sessions = new Sessions(open);
+  const sessions = ownSessions(server, open);
   return {
-    write: sessionWrite(server, sessions, lateCode),
+    write: sessionWrite(sessions, (session) => session, lateCode),
     close: () => sessions.close(),
   };
 }
 
-/** The `write` of such a writer, for sessions that it does not own. */
-export function sessionWrite(
-  server: string,
-  sessions: Pick<Sessions<Session>, "use">,
-  lateCode: Code = Code.Unavailable,
+/** The `write` of such a writer, for connections that it does not own. */
+export function sessionWrite<Connection>(
+  connections: Connections<Connection>,
+  sessionOn: (connection: Connection) => Pick<Session, "write">,
+  lateCode?: Code,
 ): Writer["write"] {
   return async (batch, { timeoutMs, signal, checkLease }) => {
     const settled: (readonly number[])[] = [];
     const refusals: Failure[] = [];
-    const call: SessionCall = {
-      timeoutMs,
+    const reports: Omit<SessionCall, "timeoutMs"> = {
       checkLease,
       written: (indexes) => void settled.push(indexes),
       refuse: (i, refusal) => {
@@ -61,10 +59,11 @@ export function sessionWrite(
       },
     };
     try {
-      await sessions.use((session) => {
-        const writing = abortable(session.write(batch, call), signal);
-        return answerOf(server, timeoutMs, writing, lateCode);
-      });
+      await connections.use(
+        (connection, loan) =>
+          sessionOn(connection).write(batch, { ...reports, ...loan }),
+        { timeoutMs, signal, lateCode },
+      );
       return refusals;
     } catch (error) {
       const done = new Set(settled.flat());

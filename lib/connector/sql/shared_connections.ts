@@ -1,44 +1,45 @@
 /** Lets all tables of a stage share its connections, so it has no more of them than a stage with one table. */
 import type { Code } from "../../base/errors.ts";
+import type { Connections } from "../connection/pool.ts";
 import { type Session, sessionWrite } from "../connection/session_writer.ts";
-import { Sessions } from "../connection/sessions.ts";
 import type { TargetDriver } from "../names/target_writer.ts";
 import { FieldWarnings } from "./field_warnings.ts";
 
-export interface Connections<Options> {
+export interface Tables<Options, Connection> {
+  readonly connections: Connections<Connection>;
   /** As for `sessionWriter`. */
-  readonly server: string;
   readonly lateCode?: Code;
-  connect(): Connection<Options>;
-}
-
-export interface Connection<Options> {
+  readonly checkMs: number;
   /** As `check` of a driver. */
-  check(options: Options): Promise<readonly string[]>;
-  session(options: Options, warnings: FieldWarnings): Session;
-  close(): void | Promise<void>;
+  check(connection: Connection, options: Options): Promise<readonly string[]>;
+  session(
+    connection: Connection,
+    options: Options,
+    warnings: FieldWarnings,
+  ): TableWrites;
 }
 
-export function sharedConnections<Options>(
-  { server, lateCode, connect }: Connections<Options>,
-): TargetDriver<Options> {
-  const connections = new Sessions(connect);
+type TableWrites = Pick<Session, "write">;
+
+export function sharedConnections<Options, Connection extends object>(
+  { connections, lateCode, checkMs, check, session }: Tables<
+    Options,
+    Connection
+  >,
+): Required<TargetDriver<Options>> {
   return {
-    check: (options) => connections.use((each) => each.check(options)),
+    check: (options) =>
+      connections.use((each) => check(each, options), { timeoutMs: checkMs }),
     open(options, stage) {
       const warnings = new FieldWarnings(stage);
-      const sessions = new WeakMap<Connection<Options>, Session>();
-      const sessionOn = (connection: Connection<Options>): Session => {
-        const session = sessions.get(connection) ??
-          connection.session(options, warnings);
-        sessions.set(connection, session);
-        return session;
+      const sessions = new WeakMap<Connection, TableWrites>();
+      const sessionOn = (connection: Connection): TableWrites => {
+        const own = sessions.get(connection) ??
+          session(connection, options, warnings);
+        sessions.set(connection, own);
+        return own;
       };
-      return {
-        write: sessionWrite(server, {
-          use: (work) => connections.use((each) => work(sessionOn(each))),
-        }, lateCode),
-      };
+      return { write: sessionWrite(connections, sessionOn, lateCode) };
     },
     close: () => connections.close(),
   };

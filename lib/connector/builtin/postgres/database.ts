@@ -35,15 +35,15 @@ export function textsParameter(
 
 /**
  * A client with one connection, which it opens at the first query. `settings` win over those of the URL,
- * and `defaults` do not. With `idleMs` it closes an idle connection, so the session must have no state.
+ * and `defaults` do not. `closesIdle` is for a session without state.
  */
 export function connect(
   { url, tls }: ServerOptions,
   settings: Settings = {},
-  { transport = nodeTransport, defaults, idleMs }: {
+  { transport = nodeTransport, defaults, closesIdle }: {
     readonly transport?: Transport;
     readonly defaults?: Settings;
-    readonly idleMs?: number;
+    readonly closesIdle?: boolean;
   } = {},
 ): Sql {
   const plan = loginPlanOf(url, tls);
@@ -52,7 +52,7 @@ export function connect(
     .filter(([name]) => !Object.hasOwn(settings, name));
   const all = { ...Object.fromEntries(given), ...settings };
   return clientOf({ plan: { ...plan, settings: all }, tls, transport }, {
-    ...idleMs && { idle_timeout: idleMs / 1_000 },
+    ...closesIdle && { idle_timeout: plan.idleMs / 1_000 },
     // A text parameter can be UTF-8 already.
     types: {
       text: { to: textType, from: [], serialize: same, parse: same },

@@ -1,6 +1,7 @@
 /** Defines `postgres`. */
 import { crc32c } from "../../../base/crc32c.ts";
 import { mirrorFields } from "../../../mirror/options.ts";
+import { poolConnectionsMax } from "../../connection/limits.ts";
 import type { StageName } from "../../contract.ts";
 import { wordsBy } from "../../cursor/words.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
@@ -11,6 +12,7 @@ import {
   checked,
   flag,
   group,
+  integer,
   list,
   optional,
   required,
@@ -56,6 +58,14 @@ const server = {
   tls: optional(tls, "Requires TLS and verifies the server. `{}` is enough.", {
     unset: "by the URL's `sslmode`",
   }),
+  max_connections: optional(
+    integer(1, 1_000),
+    "The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share.",
+    {
+      unset: `the URL's \`connection_limit\`, or ${poolConnectionsMax}`,
+      since: 4,
+    },
+  ),
 };
 
 const sinkOptions = group(
@@ -171,7 +181,9 @@ const lookupOptions = group({ ...server, query: queryField });
 export type LookupOptions = ValueOf<typeof lookupOptions>;
 export type SourceOptions = ValueOf<typeof sourceOptions>;
 export type SinkOptions = ValueOf<typeof sinkOptions>;
-export type ServerOptions = Pick<SinkOptions, keyof typeof server>;
+export type ServerOptions =
+  & Pick<SinkOptions, "url" | "tls">
+  & Partial<Pick<SinkOptions, "max_connections">>;
 
 export const postgresSink: Spec<SinkOptions> = {
   options: sinkOptions,

@@ -1,33 +1,23 @@
 /** The lag of a `postgres` source: the bytes of the server's WAL after the last settled change. */
-import { answerOf } from "../../connection/session_writer.ts";
+import type { Connections } from "../../connection/pool.ts";
 import type { Distance, LagMeter } from "../../lag.ts";
-import {
-  misfit,
-  serverFault,
-  serverOf,
-  type Sql,
-  withDatabase,
-} from "./database.ts";
-import type { SourceOptions } from "./definition.ts";
+import { misfit, type Sql } from "./database.ts";
 import { postgresSetupTimeoutMs } from "./limits.ts";
+import type { PooledClient } from "./pool.ts";
 
-/** `shared` returns a connection that the source has open, if any. */
 export function slotLag(
-  options: SourceOptions,
+  connections: Connections<PooledClient>,
   slot: string,
-  shared: () => Sql | undefined,
 ): LagMeter {
   return {
     unit: "bytes",
     // The server sends nothing while it decodes a large transaction.
     doubtsIdle: true,
-    measure(cursors) {
-      const ask = (sql: Sql) => slotDistance(sql, slot, cursors.get(0));
-      const sql = shared();
-      if (sql === undefined) return withDatabase(options, ask);
-      return answerOf(serverOf(options), postgresSetupTimeoutMs, ask(sql))
-        .catch((error) => Promise.reject(serverFault(options, error)));
-    },
+    measure: (cursors, signal) =>
+      connections.use(
+        ({ sql }) => slotDistance(sql, slot, cursors.get(0)),
+        { timeoutMs: postgresSetupTimeoutMs, signal },
+      ),
   };
 }
 

@@ -3,47 +3,44 @@
  * a key makes the statement fail, the keys go in halves until that key fails alone.
  */
 import postgres from "postgres";
-import { abortable } from "../../../base/abortable.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { type Log, warningOnce } from "../../../base/log.ts";
-import { answerOf } from "../../connection/session_writer.ts";
-import { Sessions } from "../../connection/sessions.ts";
 import type { Found, LookupDriver, LookupKey } from "../../contract.ts";
 import { requireDistinct, severalRows } from "../../sql/lookup_options.ts";
 import { subquery } from "../../sql/lookup_query.ts";
 import {
-  connect,
-  disconnect,
   serverFault,
-  serverOf,
   type Sql,
   textParameter,
+  withDatabase,
   wordsOf,
 } from "./database.ts";
 import type { LookupOptions } from "./definition.ts";
 import { postgresSetupTimeoutMs } from "./limits.ts";
+import { joinDatabase } from "./pool.ts";
 
 export const driver: LookupDriver<LookupOptions> = {
-  check: async (options, { log }) => {
-    const session = new LookupSession(options, log);
-    const finding = session.find([], postgresSetupTimeoutMs);
-    await answerOf(serverOf(options), postgresSetupTimeoutMs, finding)
-      .finally(() => session.close());
-    return [];
-  },
+  check: (options, { log }) =>
+    withDatabase(options, async (sql) => {
+      await new LookupSession(sql, options, log.warn).find(
+        [],
+        postgresSetupTimeoutMs,
+      );
+      return [];
+    }),
   open: (options, { log }) => {
-    const sessions = new Sessions(() => new LookupSession(options, log));
+    const connections = joinDatabase(options);
+    const sessions = new WeakMap<Sql, LookupSession>();
+    const warnOnce = warningOnce(log);
     return {
       find: (keys, { timeoutMs, signal }) =>
-        sessions.use((session) =>
-          answerOf(
-            serverOf(options),
-            timeoutMs,
-            abortable(session.find(keys, timeoutMs), signal),
-            Code.DeadlineExceeded,
-          )
-        ),
-      close: () => sessions.close(),
+        connections.use(({ sql }, loan) => {
+          const session = sessions.get(sql) ??
+            new LookupSession(sql, options, warnOnce);
+          sessions.set(sql, session);
+          return session.find(keys, loan.timeoutMs);
+        }, { timeoutMs, signal, lateCode: Code.DeadlineExceeded }),
+      close: () => connections.close(),
     };
   },
 };
@@ -63,10 +60,10 @@ class LookupSession {
   readonly #sql: Sql;
   #statements: Statements | undefined;
 
-  constructor(options: LookupOptions, log: Log) {
+  constructor(sql: Sql, options: LookupOptions, warnOnce: Log["warn"]) {
     this.#options = options;
-    this.#warnOnce = warningOnce(log);
-    this.#sql = connect(options);
+    this.#warnOnce = warnOnce;
+    this.#sql = sql;
   }
 
   async find(
@@ -88,10 +85,6 @@ class LookupSession {
     } catch (error) {
       throw serverFault(this.#options, error);
     }
-  }
-
-  close(): Promise<void> {
-    return disconnect(this.#sql);
   }
 
   async #inHalves(

@@ -4,28 +4,21 @@
  * The server sends no change from before a table was added, so each addition is a gap,
  * unless the source copies the table.
  */
-import { abortable } from "../../../base/abortable.ts";
 import { systemClock } from "../../../base/clock.ts";
-import { Code, hasCode } from "../../../base/errors.ts";
+import { Code, hasCode, messageOf } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
-import { answerOf } from "../../connection/session_writer.ts";
+import type { Connections } from "../../connection/pool.ts";
 import type { ReadGap, StageMemory } from "../../contract.ts";
-import {
-  connect,
-  disconnect,
-  serverFault,
-  serverOf,
-  type Sql,
-} from "./database.ts";
+import { serverFault, type Sql } from "./database.ts";
 import type { SourceOptions } from "./definition.ts";
 import {
   postgresNoteCharsMax,
   postgresSetupTimeoutMs,
-  postgresStatementTimeoutMs,
   postgresTablesCheckMs,
   postgresTablesCheckShare,
 } from "./limits.ts";
+import type { PooledClient } from "./pool.ts";
 import {
   lockTimeoutSql,
   planPublication,
@@ -44,8 +37,6 @@ export class PublicationKeeper {
   readonly primaryKeys: Map<number, readonly string[]> = new Map();
   /** As in the plan of the last check. */
   leftOut: PublicationPlan["leftOut"];
-  /** The connection of the checks, while it is open. */
-  connection: Sql | undefined;
   /** Stores a gap, and hands it to the present read. */
   report: (gap: ReadGap) => Promise<void> = () => Promise.resolve();
   readonly #options: SourceOptions;
@@ -118,42 +109,31 @@ export class PublicationKeeper {
   }
 
   /** Checks the tables until `signal` aborts. Rejects if the publication is gone. */
-  async watch(signal: AbortSignal): Promise<void> {
-    const options = this.#options;
-    let sql: Sql | undefined;
-    let hasFailed = false;
-    try {
-      for (let tookMs = 0;;) {
-        const shareMs = tookMs / postgresTablesCheckShare;
-        await pause(Math.max(postgresTablesCheckMs, shareMs), signal);
+  async watch(
+    connections: Connections<PooledClient>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const call = { timeoutMs: postgresSetupTimeoutMs, signal };
+    for (let tookMs = 0, hasFailed = false;;) {
+      const shareMs = tookMs / postgresTablesCheckShare;
+      await pause(Math.max(postgresTablesCheckMs, shareMs), signal);
+      if (signal.aborted) return;
+      const startMs = systemClock.monotonicMs();
+      try {
+        await connections.use(({ sql }) => this.#check(sql), call);
+        tookMs = systemClock.monotonicMs() - startMs;
+        hasFailed = false;
+      } catch (error) {
         if (signal.aborted) return;
-        this.connection = sql ??= connect(options, {
-          statement_timeout: `${postgresStatementTimeoutMs}`,
-        });
-        const startMs = systemClock.monotonicMs();
-        try {
-          const checking = abortable(this.#check(sql), signal);
-          await answerOf(serverOf(options), postgresSetupTimeoutMs, checking);
-          tookMs = systemClock.monotonicMs() - startMs;
-          hasFailed = false;
-        } catch (error) {
-          if (signal.aborted) return;
-          if (isMisfit(error)) throw error;
-          // The stream may be healthy, as when the server has no free connection.
-          if (!hasFailed) {
-            this.#log.warn("Cannot check the tables of the publication", {
-              reason: serverFault(options, error).message,
-            });
-          }
-          hasFailed = true;
-          this.connection = undefined;
-          await disconnect(sql);
-          sql = undefined;
+        if (isMisfit(error)) throw error;
+        // The stream may be healthy, as when the server has no free connection.
+        if (!hasFailed) {
+          this.#log.warn("Cannot check the tables of the publication", {
+            reason: messageOf(error),
+          });
         }
+        hasFailed = true;
       }
-    } finally {
-      if (this.connection === sql) this.connection = undefined;
-      if (sql) await disconnect(sql);
     }
   }
 
@@ -265,6 +245,7 @@ export class PublicationKeeper {
   }
 }
 
+/** An error with a cause comes from the server, as for a login that it no longer takes. */
 function isMisfit(error: unknown): boolean {
-  return hasCode(error, Code.FailedPrecondition);
+  return hasCode(error, Code.FailedPrecondition) && !(error as Error).cause;
 }

@@ -6,24 +6,19 @@ import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
-import {
-  type Session,
-  type SessionCall,
-  sessionWriter,
-} from "../../connection/session_writer.ts";
+import type { SessionCall } from "../../connection/session_writer.ts";
 import type { SinkDriver, StageContext } from "../../contract.ts";
-import { FieldWarnings } from "../../sql/field_warnings.ts";
+import type { TargetDriver } from "../../names/target_writer.ts";
+import type { FieldWarnings } from "../../sql/field_warnings.ts";
+import { sharedConnections } from "../../sql/shared_connections.ts";
 import { keyWarnings } from "../../sql/table.ts";
 import { TableChanged, TableKeeper } from "../../sql/table_keeper.ts";
 import { BatchCopy, isLarge } from "./copied_rows.ts";
 import { requireCreate, tableStore } from "./created_table.ts";
 import {
-  connect,
-  disconnect,
   isRepeatedKey,
   rowFault,
   serverFault,
-  serverOf,
   type Sql,
   textParameter,
   withDatabase,
@@ -41,9 +36,11 @@ import {
   postgresKeptBytesMax,
   postgresNewRowsMin,
   postgresPlainInsertRowsMin,
+  postgresSetupTimeoutMs,
   postgresSharedIdleMs,
 } from "./limits.ts";
 import { parametersOf } from "./parameters.ts";
+import { joinDatabase } from "./pool.ts";
 import { rightsWarnings } from "./rights.ts";
 import { type PostgresColumn, type Rows, versionSql } from "./table.ts";
 
@@ -51,17 +48,32 @@ export const driver: SinkDriver<SinkOptions> = {
   check: (options, stage) =>
     withDatabase(options, (sql) => checkTable(sql, options, stage)),
   open: async (options, stage) => {
-    await withDatabase(options, (sql) => keeperOf(sql, options, stage).check());
-    const warnings = new FieldWarnings(stage);
-    return sessionWriter(
-      serverOf(options),
-      () => new TableSession(connect(options), options, stage, warnings),
-      Code.DeadlineExceeded,
-    );
+    const tables = share(options, stage);
+    try {
+      await tables.check(options, stage);
+      return { ...await tables.open(options, stage), close: tables.close };
+    } catch (error) {
+      await tables.close();
+      throw error;
+    }
   },
 };
 
-export async function checkTable(
+export function share(
+  options: SinkOptions,
+  stage: StageContext,
+): Required<TargetDriver<SinkOptions>> {
+  return sharedConnections({
+    connections: joinDatabase(options),
+    lateCode: Code.DeadlineExceeded,
+    checkMs: postgresSetupTimeoutMs,
+    check: ({ sql }, own) => checkTable(sql, own, stage),
+    session: ({ sql }, own, warnings) =>
+      new TableSession(sql, own, stage, warnings),
+  });
+}
+
+async function checkTable(
   sql: Sql,
   options: SinkOptions,
   stage: StageContext,
@@ -92,7 +104,7 @@ const openingSql = `
 /** The memory for the parameters of each connection, which can serve many tables. */
 const parameterBytes = new WeakMap<Sql, ByteWriter>();
 
-export class TableSession implements Session {
+class TableSession {
   readonly #options: SinkOptions;
   readonly #warnings: FieldWarnings;
   readonly #sql: Sql;
@@ -136,10 +148,6 @@ export class TableSession implements Session {
     } catch (error) {
       throw serverFault(this.#options, error);
     }
-  }
-
-  close(): Promise<void> {
-    return disconnect(this.#sql);
   }
 
   /** ON CONFLICT DO NOTHING is a third of the server's work, so the clause is omitted while no row needs it. */

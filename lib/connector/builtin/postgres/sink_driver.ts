@@ -1,22 +1,12 @@
 /** The driver of the sink: the writer of one table, for a draft or for each table that the records name. */
-import { Code } from "../../../base/errors.ts";
-import { answerOf } from "../../connection/session_writer.ts";
 import type { SinkDriver, StageContext } from "../../contract.ts";
-import { type TargetDriver, withTargets } from "../../names/target_writer.ts";
+import { withTargets } from "../../names/target_writer.ts";
 import { filledIn } from "../../names/template.ts";
 import { withReplace } from "../../sql/replace/draft_writer.ts";
-import { sharedConnections } from "../../sql/shared_connections.ts";
-import {
-  connect,
-  disconnect,
-  serverFault,
-  serverOf,
-  withDatabase,
-} from "./database.ts";
+import { withDatabase } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
-import { postgresSetupTimeoutMs } from "./limits.ts";
 import { drafts } from "./replace/drafts.ts";
-import { checkTable, driver as oneTable, TableSession } from "./sink.ts";
+import { driver as oneTable, share } from "./sink.ts";
 import { tableNaming } from "./table_names.ts";
 
 export const driver: SinkDriver<SinkOptions> = withTargets(
@@ -40,25 +30,4 @@ function checkServer(
   return options.create && hasOneSchema
     ? oneTable.check!({ ...options, table }, stage)
     : withDatabase(options, (sql) => sql`select`);
-}
-
-function share(
-  options: SinkOptions,
-  stage: StageContext,
-): TargetDriver<SinkOptions> {
-  const server = serverOf(options);
-  return sharedConnections({
-    server,
-    lateCode: Code.DeadlineExceeded,
-    connect() {
-      const sql = connect(options);
-      return {
-        check: (own) =>
-          answerOf(server, postgresSetupTimeoutMs, checkTable(sql, own, stage))
-            .catch((error) => Promise.reject(serverFault(options, error))),
-        session: (own, warnings) => new TableSession(sql, own, stage, warnings),
-        close: () => disconnect(sql),
-      };
-    },
-  });
 }

@@ -6,6 +6,7 @@ import { isUtf8 } from "node:buffer";
 import type postgres from "postgres";
 import { abortable } from "../../../base/abortable.ts";
 import { systemClock } from "../../../base/clock.ts";
+import type { Connections } from "../../connection/pool.ts";
 import { answerOf } from "../../connection/session_writer.ts";
 import type {
   Reader,
@@ -45,9 +46,11 @@ import { awaitKept, publishNewTables } from "./kept_changes.ts";
 import { slotLag } from "./lag.ts";
 import {
   postgresSilenceMs,
+  postgresStatementTimeoutMs,
   postgresStatusMs,
   postgresTextWarningMs,
 } from "./limits.ts";
+import { joinDatabase, type PooledClient } from "./pool.ts";
 import {
   commitLsnOf,
   commitLsnText,
@@ -131,6 +134,7 @@ class SlotReader implements Reader {
   readonly #slot: string;
   readonly #stage: StageContext;
   readonly #keeper: PublicationKeeper;
+  readonly #connections: Connections<PooledClient>;
   #lastNotice: string | undefined;
   #textWarningDueMs = 0;
   #latest: {
@@ -144,7 +148,14 @@ class SlotReader implements Reader {
     this.#slot = slotOf(options, stage);
     this.#stage = stage;
     this.#keeper = new PublicationKeeper(options, this.#slot, stage.log);
-    this.lag = slotLag(options, this.#slot, () => this.#keeper.connection);
+    this.#connections = joinDatabase(options, {
+      statement_timeout: `${postgresStatementTimeoutMs}`,
+    });
+    this.lag = slotLag(this.#connections, this.#slot);
+  }
+
+  close(): Promise<void> {
+    return this.#connections.close();
   }
 
   async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
@@ -227,7 +238,10 @@ class SlotReader implements Reader {
     wal.confirm(commitLsnOf(slotStart));
     this.#latest = { origin, wal, mirror };
     const ended = new AbortController();
-    const watching = this.#keeper.watch(AbortSignal.any([signal, ended.signal]))
+    const watching = this.#keeper.watch(
+      this.#connections,
+      AbortSignal.any([signal, ended.signal]),
+    )
       .catch((error) => wal.fail(error));
     try {
       if (mirror) {

@@ -25,6 +25,7 @@ import {
 } from "./column_types.ts";
 import { type Sql, textParameter } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
+import { postgresLockTimeoutMs } from "./limits.ts";
 
 export type Rows = AnyRows<PostgresColumn>;
 export type Table = Rows["table"];
@@ -102,7 +103,7 @@ interface CatalogEntry extends Omit<Catalog, "columns" | "isTyped"> {
 
 /** Undefined if the table does not exist. */
 export async function readCatalog(
-  sql: Pick<Sql, "unsafe" | "typed">,
+  sql: Pick<Sql, "unsafe" | "typed" | "batch">,
   options: SinkOptions,
 ): Promise<Catalog<PostgresColumn> | undefined> {
   const entry = await catalogEntry(sql, options.table);
@@ -178,7 +179,7 @@ function hasFixedDefault(column: CatalogColumn): boolean {
 }
 
 async function catalogEntry(
-  sql: Pick<Sql, "unsafe" | "typed">,
+  sql: Pick<Sql, "unsafe" | "typed" | "batch">,
   table: string,
 ): Promise<CatalogEntry | undefined> {
   const query = `
@@ -235,7 +236,12 @@ async function catalogEntry(
       )) as keys
     from pg_class c
     where c.oid = to_regclass($1) and relkind in ('r', 'p', 'v', 'f')`;
-  return (await sql.unsafe<CatalogEntry[]>(query, [textParameter(sql, table)]))[
-    0
-  ];
+  // Reading a default waits for a migration's lock. Without a limit, the server would keep a closed connection.
+  const [, entries] = await sql.batch([
+    sql.unsafe("select set_config('lock_timeout', $1, true)", [
+      textParameter(sql, `${postgresLockTimeoutMs}`),
+    ]),
+    sql.unsafe<CatalogEntry[]>(query, [textParameter(sql, table)]),
+  ]);
+  return entries[0];
 }

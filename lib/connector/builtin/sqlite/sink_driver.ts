@@ -1,10 +1,12 @@
 /** The driver of the sink: the writer of one table, for a draft or for each table that the records name. */
+import { ownSessions } from "../../connection/pool.ts";
 import type { SinkDriver, StageContext } from "../../contract.ts";
 import { type TargetDriver, withTargets } from "../../names/target_writer.ts";
 import { withReplace } from "../../sql/replace/draft_writer.ts";
 import { sharedConnections } from "../../sql/shared_connections.ts";
 import { Database, labelOf } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
+import { sqliteLockWaitMs } from "./limits.ts";
 import { drafts } from "./replace/drafts.ts";
 import {
   checkTable,
@@ -41,15 +43,13 @@ function share(
   stage: StageContext,
 ): TargetDriver<SinkOptions> {
   return sharedConnections({
-    server: labelOf(options.path),
-    connect() {
-      const database = connect(options, stage);
-      return {
-        check: (own) => checkTable(database, own, stage),
-        session: (own, warnings) =>
-          new TableSession(database, own, stage, warnings),
-        close: () => database.close(),
-      };
-    },
+    connections: ownSessions(
+      labelOf(options.path),
+      () => connect(options, stage),
+    ),
+    checkMs: 10 * sqliteLockWaitMs,
+    check: (database, own) => checkTable(database, own, stage),
+    session: (database, own, warnings) =>
+      new TableSession(database, own, stage, warnings),
   });
 }

@@ -1,6 +1,7 @@
 // Pure
 /** Decides from the options of a stage which servers it dials, and how it secures each connection. */
 import { quote } from "../../../../base/errors.ts";
+import { connectionIdleMs } from "../../../connection/limits.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { postgresConnectTimeoutMs, postgresKeepAliveMs } from "../limits.ts";
 import { type Parameters, sorted } from "./parameters.ts";
@@ -23,6 +24,8 @@ export interface LoginPlan {
   readonly timeoutMs: number;
   /** 0 if TCP sends no keepalives. */
   readonly keepAliveMs: number;
+  /** 0 if idle connections stay open. */
+  readonly idleMs: number;
 }
 
 export interface Server {
@@ -64,6 +67,9 @@ export function loginPlanOf(
       each !== undefined
     ),
     timeoutMs: timeoutMs > 0 ? timeoutMs : postgresConnectTimeoutMs,
+    idleMs: known.idle_timeout
+      ? Number(known.idle_timeout) * 1_000
+      : connectionIdleMs,
     keepAliveMs: Number(known.keepalives) === 0
       ? 0
       : Math.max(0, Number(known.keepalives_idle)) * 1_000 ||

@@ -23,6 +23,11 @@ export const driver: SinkDriver<SinkOptions> = {
     mirrorWriter(
       options,
       stage,
-      (session) => new PostgresTarget(session, options, connect(options)),
+      (session) =>
+        new PostgresTarget(
+          session,
+          options,
+          connect(options, {}, { closesIdle: true }),
+        ),
     ),
 };

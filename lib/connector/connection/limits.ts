@@ -1,0 +1,16 @@
+/** The limits of the connections that stages share. Each comment says what happens at the limit. */
+
+/** Connections of a pool. Further calls wait for a free one. */
+export const poolConnectionsMax = 10;
+/** The share of these connections that is spare. Only a quick stage without another connection gets one. */
+export const poolSpareShare = 0.25;
+/** Time for a quick call. After a longer one, its stage gets no spare connection until a call is quick again. */
+export const poolQuickMs = 1_000;
+/** The share of its time that a call waits for a connection. Then it fails as in an outage. */
+export const poolWaitShare = 0.5;
+/** The share of its time that a call may wait and still be to blame for a timeout. After a longer wait, the server is. */
+export const poolBlameShare = 0.1;
+/** Pause after the server has refused a further connection. Meanwhile calls share the open ones. */
+export const poolRedialMs = 1_000;
+/** Time without a call. Then a connection closes. */
+export const connectionIdleMs = 10_000;

@@ -1,0 +1,297 @@
+/**
+ * A bounded number of connections that stages with the same server and login share. A call has its
+ * connection alone, and must not ask for a second one. The pool dials one connection at a time, and a
+ * waiting call takes whichever is free first. So it also works with a server that allows only a few.
+ * A connection whose call fails is closed, so a call that timed out cannot disturb the next one.
+ */
+import { abortable } from "../../base/abortable.ts";
+import { systemClock } from "../../base/clock.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
+import { inTime } from "../../base/pause.ts";
+import { systemScheduler } from "../../base/scheduler.ts";
+import {
+  connectionIdleMs,
+  poolBlameShare,
+  poolConnectionsMax,
+  poolQuickMs,
+  poolRedialMs,
+  poolWaitShare,
+} from "./limits.ts";
+import { nextTurn, type Usage } from "./pool_turn.ts";
+import { Shared } from "./shared.ts";
+
+export interface Pooled {
+  /** Resolves when the server has accepted the connection. */
+  ready?(): Promise<unknown>;
+  /** Removes what the calls of another stage have left in the session. */
+  reset?(): Promise<unknown>;
+  /** Also ends a running call. */
+  close(): void | Promise<void>;
+}
+
+export interface PoolOptions<Connection> {
+  /** Names the server in errors. */
+  readonly server: string;
+  readonly open: () => Connection;
+  readonly max?: number | undefined;
+  /** With 0, idle connections stay open. */
+  readonly idleMs?: number | undefined;
+}
+
+export interface PoolCall {
+  /** For the wait and the work together. */
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal;
+  /** The code for work that takes too long. After a long wait it is not used. @default Unavailable */
+  readonly lateCode?: Code | undefined;
+}
+
+export interface Loan {
+  /** The time after which the server should end the work. It is short on a spare connection. */
+  readonly timeoutMs: number;
+}
+
+/** The access of one stage to a pool. */
+export interface Connections<Connection> {
+  use<T>(
+    work: (connection: Connection, loan: Loan) => Promise<T>,
+    call: PoolCall,
+  ): Promise<T>;
+  /** Ends the calls of this stage. */
+  close(): Promise<void>;
+}
+
+/** `key` names the server and the login. */
+export function joinPool<Connection extends Pooled>(
+  pools: Shared<Pool<Connection>>,
+  key: unknown,
+  options: PoolOptions<Connection>,
+): Connections<Connection> {
+  const { value: pool, release } = pools.take(key, () => new Pool(options));
+  const usage: Usage = { held: 0, lastTurn: pool.turns, wasSlow: false };
+  let isClosed = false;
+  return {
+    use: (work, call) =>
+      isClosed ? Promise.reject(closed()) : pool.use(usage, work, call),
+    async close() {
+      isClosed = true;
+      await Promise.all([pool.dismiss(usage), release()]);
+    },
+  };
+}
+
+/** A pool of one stage. It has a session for each call that runs at the same time, and keeps them all. */
+export function ownSessions<Session extends Pooled>(
+  server: string,
+  open: () => Session,
+): Connections<Session> {
+  const max = Number.MAX_SAFE_INTEGER;
+  return joinPool(new Shared(), server, { server, open, max, idleMs: 0 });
+}
+
+interface Entry<Connection> {
+  readonly connection: Connection;
+  /** The stage that has it, or had it last. */
+  usage?: Usage;
+  isSpare?: boolean;
+  needsReset?: boolean;
+  cancelClose?: () => void;
+}
+
+interface Waiting<Connection> {
+  readonly usage: Usage;
+  resolve(entry: Entry<Connection>): void;
+  reject(error: unknown): void;
+}
+
+export class Pool<Connection extends Pooled> {
+  /** Counts the connections that were handed out. */
+  turns = 0;
+  readonly #options: PoolOptions<Connection>;
+  readonly #max: number;
+  /** The last one is used first, so the others can close. */
+  readonly #idle: Entry<Connection>[] = [];
+  readonly #busy = new Set<Entry<Connection>>();
+  readonly #waiting = new Set<Waiting<Connection>>();
+  readonly #closing = new Set<Promise<void>>();
+  #dialing: Connection | undefined;
+  /** Set during the pause after a failed dial. */
+  #cancelPause: (() => void) | undefined;
+
+  constructor(options: PoolOptions<Connection>) {
+    this.#options = options;
+    this.#max = options.max ?? poolConnectionsMax;
+  }
+
+  async use<T>(
+    usage: Usage,
+    work: (connection: Connection, loan: Loan) => Promise<T>,
+    call: PoolCall,
+  ): Promise<T> {
+    const { timeoutMs, signal, lateCode = Code.Unavailable } = call;
+    const askedMs = systemClock.monotonicMs();
+    const entry = await this.#borrow(usage, call);
+    const startMs = systemClock.monotonicMs();
+    const waitedMs = Math.floor(startMs - askedMs);
+    const leftMs = Math.max(1, timeoutMs - waitedMs);
+    const run = async (): Promise<{ result: T }> => {
+      const { connection, isSpare, needsReset } = entry;
+      if (needsReset) await connection.reset?.();
+      const timeoutMs = isSpare ? Math.min(leftMs, poolQuickMs) : leftMs;
+      return { result: await work(connection, { timeoutMs }) };
+    };
+    try {
+      const done = await inTime(
+        leftMs,
+        signal ? abortable(run(), signal) : run(),
+      );
+      if (!done) {
+        throw new ConveyorError(
+          waitedMs > timeoutMs * poolBlameShare ? Code.Unavailable : lateCode,
+          `${this.#options.server} did not answer within ${timeoutMs} ms`,
+        );
+      }
+      if (this.#busy.delete(entry)) this.#keep(entry);
+      return done.result;
+    } catch (error) {
+      await this.#drop(entry.connection);
+      this.#busy.delete(entry);
+      throw error;
+    } finally {
+      usage.held--;
+      usage.wasSlow = systemClock.monotonicMs() - startMs >= poolQuickMs;
+      this.#serve();
+    }
+  }
+
+  /** Ends the calls of a stage, and closes the connections that it has used last. */
+  async dismiss(usage: Usage): Promise<void> {
+    for (const each of this.#waiting) {
+      if (each.usage === usage) each.reject(closed());
+    }
+    const own = [...this.#busy, ...this.#idle]
+      .filter((entry) => entry.usage === usage);
+    await Promise.all(own.map((entry) => this.#remove(entry)));
+  }
+
+  /** All stages must have been dismissed. */
+  async close(): Promise<void> {
+    this.#cancelPause?.();
+    if (this.#dialing) void this.#drop(this.#dialing);
+    this.#dialing = undefined;
+    for (const entry of [...this.#idle]) void this.#remove(entry);
+    await Promise.all(this.#closing);
+  }
+
+  #borrow(
+    usage: Usage,
+    { timeoutMs, signal }: PoolCall,
+  ): Promise<Entry<Connection>> {
+    const { promise, resolve, reject } = Promise.withResolvers<
+      Entry<Connection>
+    >();
+    const end = <T>(settle: (value: T) => void) => (value: T): void => {
+      this.#waiting.delete(waiting);
+      cancel();
+      signal?.removeEventListener("abort", abort);
+      settle(value);
+    };
+    const waiting = { usage, resolve: end(resolve), reject: end(reject) };
+    const abort = (): void =>
+      waiting.reject(new ConveyorError(Code.Canceled, "The call has ended"));
+    const waitMs = Math.ceil(timeoutMs * poolWaitShare);
+    const cancel = systemScheduler.after(
+      waitMs,
+      () => waiting.reject(this.#lateError(waitMs)),
+    );
+    signal?.addEventListener("abort", abort);
+    this.#waiting.add(waiting);
+    this.#serve();
+    return promise;
+  }
+
+  #serve(): void {
+    for (;;) {
+      const spare = [...this.#busy].filter(({ isSpare }) => isSpare).length;
+      const busy = { all: this.#busy.size, spare };
+      const turn = nextTurn(this.#waiting, busy, this.#max);
+      if (!turn) return;
+      if (this.#idle.length === 0) return void this.#dial();
+      const { call: { usage, resolve }, isSpare } = turn;
+      const entry = this.#idle.pop()!;
+      entry.cancelClose?.();
+      entry.isSpare = isSpare;
+      entry.needsReset = (entry.usage ?? usage) !== usage;
+      entry.usage = usage;
+      usage.held++;
+      usage.lastTurn = ++this.turns;
+      this.#busy.add(entry);
+      resolve(entry);
+    }
+  }
+
+  async #dial(): Promise<void> {
+    if (this.#dialing || this.#cancelPause && this.#busy.size > 0) return;
+    let connection: Connection | undefined;
+    try {
+      connection = this.#dialing = this.#options.open();
+      await connection.ready?.();
+      if (this.#dialing !== connection) return;
+      this.#keep({ connection });
+    } catch (error) {
+      if (this.#dialing !== connection) return;
+      if (connection) void this.#drop(connection);
+      if (this.#busy.size + this.#idle.length > 0) this.#pause();
+      else for (const each of this.#waiting) each.reject(error);
+    }
+    this.#dialing = undefined;
+    this.#serve();
+  }
+
+  #pause(): void {
+    this.#cancelPause?.();
+    this.#cancelPause = systemScheduler.after(poolRedialMs, () => {
+      this.#cancelPause = undefined;
+      this.#serve();
+    });
+  }
+
+  #keep(entry: Entry<Connection>): void {
+    const { idleMs = connectionIdleMs } = this.#options;
+    this.#idle.push(entry);
+    if (idleMs === 0) return;
+    entry.cancelClose = systemScheduler.after(
+      idleMs,
+      () => void this.#remove(entry),
+    );
+  }
+
+  #remove(entry: Entry<Connection>): Promise<void> {
+    entry.cancelClose?.();
+    if (!this.#busy.delete(entry)) {
+      this.#idle.splice(this.#idle.indexOf(entry), 1);
+    }
+    return this.#drop(entry.connection);
+  }
+
+  #drop(connection: Connection): Promise<void> {
+    const closing: Promise<void> = Promise.try(() => connection.close())
+      .catch(() => {}).finally(() => this.#closing.delete(closing));
+    this.#closing.add(closing);
+    return closing;
+  }
+
+  #lateError(waitMs: number): ConveyorError {
+    const { server } = this.#options, { size } = this.#busy;
+    return new ConveyorError(
+      Code.Unavailable,
+      size === 0
+        ? `${server} did not answer within ${waitMs} ms`
+        : `No connection to ${server} was free within ${waitMs} ms: other calls use all ${size}`,
+    );
+  }
+}
+
+function closed(): ConveyorError {
+  return new ConveyorError(Code.Unavailable, "The connector is closed");
+}

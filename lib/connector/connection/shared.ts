@@ -1,0 +1,34 @@
+/** Lets the stages of a Worker share one thing for each key, such as a server with a login. */
+
+export interface Share<T> {
+  readonly value: T;
+  /** The last share closes the value. Idempotent. */
+  release(): Promise<void>;
+}
+
+export class Shared<T extends { close(): void | Promise<void> }> {
+  readonly #entries = new Map<string, { readonly value: T; users: number }>();
+
+  /** `key` is compared as JSON. It must have all options that `create` uses. */
+  take(key: unknown, create: () => T): Share<T> {
+    const name = JSON.stringify(key);
+    const entry = this.#entries.get(name) ?? { value: create(), users: 0 };
+    this.#entries.set(name, entry);
+    entry.users++;
+    let isReleased = false;
+    return {
+      value: entry.value,
+      release: async () => {
+        if (isReleased) return;
+        isReleased = true;
+        if (--entry.users > 0) return;
+        this.#entries.delete(name);
+        await entry.value.close();
+      },
+    };
+  }
+
+  values(): Iterable<T> {
+    return this.#entries.values().map(({ value }) => value);
+  }
+}
