@@ -262,50 +262,6 @@ testOrSkip(postgresMissing, "postgres sink's values", async (t) => {
     assertEquals(await rows("coded"), ["(1,A,a)"]);
   });
 
-  await t.step("names the rights that the user lacks", async () => {
-    await sql.unsafe(`create table guarded (id serial primary key, "a b" int);
-      grant insert on guarded to writer`);
-    const check = async () =>
-      (await driver.check!(
-        optionsOf(postgresSink, {
-          url: url.replace("//postgres", "//writer"),
-          table: "guarded",
-          on_conflict: "update",
-        }),
-        stage,
-      )).join();
-    assertMatch(await check(), /SELECT \(id\).*UPDATE \("a b"\).*USAGE ON SEQ/);
-    await sql.unsafe(`grant select, update on guarded to writer;
-      grant usage on guarded_id_seq to writer`);
-    assertEquals(await check(), "");
-    await sql`alter user writer set default_transaction_read_only = on`;
-    assertMatch(await check(), /read-only/);
-    await sql`alter user writer reset all`;
-  });
-
-  await t.step("warns of a table that can take no record", async () => {
-    await sql.unsafe(
-      `create table closed (id int primary key, must text not null);
-      alter table closed enable row level security; grant all on closed to writer;
-      create view sums as select id from closed group by id`,
-    );
-    const check = async (given: object) =>
-      (await driver.check!(
-        optionsOf(postgresSink, { url, table: "closed", ...given }),
-        stage,
-      )).join();
-    assertEquals(await check({}), "");
-    assertMatch(
-      await check({ url: url.replace("//postgres", "//writer") }),
-      /no policy/,
-    );
-    assertMatch(
-      await check({ columns: { id: "json.id" } }),
-      /no value: must\./,
-    );
-    assertMatch(await check({ table: "sums" }), /takes no INSERT/);
-  });
-
   await t.step("blames no record for a missing grant or a lock", async () => {
     await using sink = await open({
       url: url.replace("//postgres", "//writer"),

@@ -130,6 +130,21 @@ Deno.test("sqlite sink refuses what cannot work, and its check makes no file", a
   assertMatch(await refusal({ table: "u" }), /set create: true/);
   assertMatch(await refusal({ on_conflict: "update" }), /needs a unique key/);
   assertMatch((await check({ on_conflict: "nothing" }))[0]!, /no unique key/);
+  file.exec(
+    `create view v as select n from t; create table must (n, m not null);
+    create table child (n references gone (id)); create table logged (n);
+    create trigger log after insert on logged begin insert into gone values (1); end`,
+  );
+  const bytes = Deno.readFileSync(file.path), columns = { n: "json.n" };
+  assertMatch(await refusal({ table: "v" }), /it is a view/);
+  assertMatch(await refusal({ table: "child" }), /no such table: main.gone/);
+  assertMatch(await refusal({ table: "logged" }), /no such table: main.gone/);
+  assertMatch(await refusal({ table: "must", columns }), /no value: m\./);
+  assertEquals(await check({ table: "must" }), []);
+  assertEquals(Deno.readFileSync(file.path), bytes);
+  // SQLite only reads a file with a later write version. File modes would not hold for root.
+  Deno.writeFileSync(file.path, bytes.with(18, 3));
+  assertMatch(await refusal(), /readonly/);
   Deno.writeTextFileSync(file.path, "id,name\n".repeat(100));
   assertMatch(await refusal({ create: true }), /not a database/);
 });

@@ -3,7 +3,7 @@ import postgres from "postgres";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { answerOf } from "../../connection/session_writer.ts";
 import type { ServerOptions } from "./definition.ts";
-import { postgresSetupTimeoutMs } from "./limits.ts";
+import { postgresLockTimeoutMs, postgresSetupTimeoutMs } from "./limits.ts";
 import { clientOf, disconnect } from "./login/client.ts";
 import { nodeTransport, type Transport } from "./login/greeting.ts";
 import { addressOf, loginPlanOf } from "./login/login_plan.ts";
@@ -31,6 +31,17 @@ export function textsParameter(
   array: Uint8Array,
 ): postgres.Parameter {
   return sql.typed(array, textsType);
+}
+
+/** Begins a batch that reads the catalog. Without it, the server would keep a closed connection while a migration runs. */
+export function lockTimeoutOf(
+  sql: Pick<Sql, "unsafe">,
+): ReturnType<Sql["unsafe"]> {
+  return sql.unsafe(
+    `select set_config('lock_timeout', '${postgresLockTimeoutMs}', true)`,
+    [],
+    { simple: false },
+  );
 }
 
 /**

@@ -11,10 +11,8 @@ import type { SinkDriver, StageContext } from "../../contract.ts";
 import type { TargetDriver } from "../../names/target_writer.ts";
 import type { FieldWarnings } from "../../sql/field_warnings.ts";
 import { sharedConnections } from "../../sql/shared_connections.ts";
-import { keyWarnings } from "../../sql/table.ts";
-import { TableChanged, TableKeeper } from "../../sql/table_keeper.ts";
+import { TableChanged, type TableKeeper } from "../../sql/table_keeper.ts";
 import { BatchCopy, isLarge } from "./copied_rows.ts";
-import { requireCreate, tableStore } from "./created_table.ts";
 import {
   isRepeatedKey,
   rowFault,
@@ -41,12 +39,12 @@ import {
 } from "./limits.ts";
 import { parametersOf } from "./parameters.ts";
 import { joinDatabase } from "./pool.ts";
-import { rightsWarnings } from "./rights.ts";
+import { checkSink, checkTable, keeperOf } from "./sink_check.ts";
 import { type PostgresColumn, type Rows, versionSql } from "./table.ts";
 
 export const driver: SinkDriver<SinkOptions> = {
   check: (options, stage) =>
-    withDatabase(options, (sql) => checkTable(sql, options, stage)),
+    withDatabase(options, (sql) => checkSink(sql, options, stage)),
   open: async (options, stage) => {
     const tables = share(options, stage);
     try {
@@ -71,27 +69,6 @@ export function share(
     session: ({ sql }, own, warnings) =>
       new TableSession(sql, own, stage, warnings),
   });
-}
-
-async function checkTable(
-  sql: Sql,
-  options: SinkOptions,
-  stage: StageContext,
-): Promise<readonly string[]> {
-  const table = await keeperOf(sql, options, stage).check();
-  if (!table) return await requireCreate(sql, options).then(() => []);
-  return [
-    ...await rightsWarnings(sql, table),
-    ...keyWarnings(options, table),
-  ];
-}
-
-function keeperOf(
-  sql: Sql,
-  options: SinkOptions,
-  stage: StageContext,
-): TableKeeper<PostgresColumn> {
-  return new TableKeeper(options, tableStore(sql, options), stage);
 }
 
 /** The timeouts make the server release the locks of a sink that has lost its connection. */

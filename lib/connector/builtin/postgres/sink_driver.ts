@@ -6,6 +6,7 @@ import { withReplace } from "../../sql/replace/draft_writer.ts";
 import { withDatabase } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { drafts } from "./replace/drafts.ts";
+import { requirePrimary } from "./rights.ts";
 import { driver as oneTable, share } from "./sink.ts";
 import { tableNaming } from "./table_names.ts";
 
@@ -29,5 +30,5 @@ function checkServer(
   const table = filledIn(options.table, () => "_");
   return options.create && hasOneSchema
     ? oneTable.check!({ ...options, table }, stage)
-    : withDatabase(options, (sql) => sql`select`);
+    : withDatabase(options, (sql) => requirePrimary(sql, options));
 }

@@ -23,9 +23,8 @@ import {
   isChosenComment,
   madeComment,
 } from "./column_types.ts";
-import { type Sql, textParameter } from "./database.ts";
+import { lockTimeoutOf, type Sql, textParameter } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
-import { postgresLockTimeoutMs } from "./limits.ts";
 
 export type Rows = AnyRows<PostgresColumn>;
 export type Table = Rows["table"];
@@ -236,11 +235,8 @@ async function catalogEntry(
       )) as keys
     from pg_class c
     where c.oid = to_regclass($1) and relkind in ('r', 'p', 'v', 'f')`;
-  // Reading a default waits for a migration's lock. Without a limit, the server would keep a closed connection.
   const [, entries] = await sql.batch([
-    sql.unsafe("select set_config('lock_timeout', $1, true)", [
-      textParameter(sql, `${postgresLockTimeoutMs}`),
-    ]),
+    lockTimeoutOf(sql),
     sql.unsafe<CatalogEntry[]>(query, [textParameter(sql, table)]),
   ]);
   return entries[0];

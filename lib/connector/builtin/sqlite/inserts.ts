@@ -173,7 +173,7 @@ function deleteOf(key: readonly Column[], { name }: Table): string {
   return `delete from ${name} where ${finds.join(" and ")}`;
 }
 
-function insertOf(
+export function insertOf(
   given: readonly Column[],
   table: Table,
   count: number,

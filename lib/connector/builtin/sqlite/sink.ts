@@ -21,11 +21,13 @@ import { Database, isFailedExpression, labelOf, rowFault } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { Inserts } from "./inserts.ts";
 import type { SqliteColumn } from "./table.ts";
+import { tryInsert, tryWrite } from "./write_trial.ts";
 
 export const driver: SinkDriver<SinkOptions> = {
   check,
   open: async (options, stage) => {
-    await check(options, stage);
+    using database = new Database(options.path, stage, "write");
+    await checkTable(database, options, stage);
     const warnings = new FieldWarnings(stage);
     return sessionWriter(
       labelOf(options.path),
@@ -39,7 +41,14 @@ async function check(
   stage: StageContext,
 ): Promise<readonly string[]> {
   using database = new Database(options.path, stage, "write");
-  return await checkTable(database, options, stage);
+  try {
+    const table = await keeperOf(database, options, stage).check();
+    if (table) await tryInsert(database, options, table);
+    await tryWrite(database, options, stage);
+    return table ? keyWarnings(options, table) : [];
+  } catch (error) {
+    throw database.fault(error);
+  }
 }
 
 /** A connection for a `TableSession`. */

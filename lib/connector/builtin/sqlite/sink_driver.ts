@@ -15,6 +15,7 @@ import {
   TableSession,
 } from "./sink.ts";
 import { tableNaming } from "./table_names.ts";
+import { tryWrite } from "./write_trial.ts";
 
 export const driver: SinkDriver<SinkOptions> = withTargets(
   withReplace(oneTable, drafts),
@@ -35,6 +36,7 @@ async function checkServer(
   if (options.create) return await oneTable.check!(options, stage);
   using database = new Database(options.path, stage, "write");
   return await database.read(() => database.version())
+    .then(() => tryWrite(database, options, stage))
     .catch((error) => Promise.reject(database.fault(error)));
 }
 

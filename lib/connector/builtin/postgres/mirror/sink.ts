@@ -5,11 +5,13 @@ import { mirrorWriter } from "../../../../mirror/writer.ts";
 import type { SinkDriver } from "../../../contract.ts";
 import { connect, withDatabase } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
+import { requirePrimary } from "../rights.ts";
 import { PostgresTarget } from "./target.ts";
 
 export const driver: SinkDriver<SinkOptions> = {
   check: (options, stage, source) =>
-    withDatabase(options, (sql) => {
+    withDatabase(options, async (sql) => {
+      await requirePrimary(sql, options);
       const session = new MirrorSession(options, stage);
       return checkMirror(
         session,
