@@ -8,8 +8,6 @@ export const poolSpareShare = 0.25;
 export const poolQuickMs = 1_000;
 /** The share of its time that a call waits for a connection. Then it fails as in an outage. */
 export const poolWaitShare = 0.5;
-/** The share of its time that a call may wait and still be to blame for a timeout. After a longer wait, the server is. */
-export const poolBlameShare = 0.1;
 /** Pause after the server has refused a further connection. Meanwhile calls share the open ones. */
 export const poolRedialMs = 1_000;
 /** Time without a call. Then a connection closes. */

@@ -11,7 +11,6 @@ import { inTime } from "../../base/pause.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
 import {
   connectionIdleMs,
-  poolBlameShare,
   poolConnectionsMax,
   poolQuickMs,
   poolRedialMs,
@@ -42,7 +41,7 @@ export interface PoolCall {
   /** For the wait and the work together. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
-  /** The code for work that takes too long. After a long wait it is not used. @default Unavailable */
+  /** The code if the server takes too long. A wait for other calls ends with Unavailable. @default Unavailable */
   readonly lateCode?: Code | undefined;
 }
 
@@ -147,7 +146,7 @@ export class Pool<Connection extends Pooled> {
       );
       if (!done) {
         throw new ConveyorError(
-          waitedMs > timeoutMs * poolBlameShare ? Code.Unavailable : lateCode,
+          lateCode,
           `${this.#options.server} did not answer within ${timeoutMs} ms`,
         );
       }
@@ -185,7 +184,7 @@ export class Pool<Connection extends Pooled> {
 
   #borrow(
     usage: Usage,
-    { timeoutMs, signal }: PoolCall,
+    { timeoutMs, signal, lateCode = Code.Unavailable }: PoolCall,
   ): Promise<Entry<Connection>> {
     const { promise, resolve, reject } = Promise.withResolvers<
       Entry<Connection>
@@ -202,7 +201,7 @@ export class Pool<Connection extends Pooled> {
     const waitMs = Math.ceil(timeoutMs * poolWaitShare);
     const cancel = systemScheduler.after(
       waitMs,
-      () => waiting.reject(this.#lateError(waitMs)),
+      () => waiting.reject(this.#lateError(waitMs, lateCode)),
     );
     signal?.addEventListener("abort", abort);
     this.#waiting.add(waiting);
@@ -281,10 +280,10 @@ export class Pool<Connection extends Pooled> {
     return closing;
   }
 
-  #lateError(waitMs: number): ConveyorError {
+  #lateError(waitMs: number, lateCode: Code): ConveyorError {
     const { server } = this.#options, { size } = this.#busy;
     return new ConveyorError(
-      Code.Unavailable,
+      size === 0 ? lateCode : Code.Unavailable,
       size === 0
         ? `${server} did not answer within ${waitMs} ms`
         : `No connection to ${server} was free within ${waitMs} ms: other calls use all ${size}`,
