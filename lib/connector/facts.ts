@@ -45,6 +45,8 @@ interface SourceFacts {
   readonly readsPart?: string | undefined;
   /** True if it sends a row again when that row, or a row near it, has changed. */
   readonly sendsRowsAgain?: boolean;
+  /** True if its server keeps unread data without a limit. Its one partition is then also measured while it is disabled. */
+  readonly holdsLog?: boolean;
   /** True if each record has the metadata `file` and `line`. */
   readonly readsFiles?: boolean;
   /** The option that makes the source remove the files that it has read. */

@@ -43,6 +43,12 @@ export function mirrorFeeds(plan: Plan): readonly ConnectorStage[] {
     .filter((stage) => factsOf(plan, stage).feedsMirror);
 }
 
+/** The sources whose servers keep all that is not read. */
+export function logHolders(plan: Plan): readonly ConnectorStage[] {
+  return hostedStages(plan).filter((stage) => stage.kind === "connector")
+    .filter((stage) => factsOf(plan, stage).holdsLog);
+}
+
 /** True if `before` runs, and listens on the port of a stage of `plan`. A reference is compared as text. */
 export function holdsPort(before: Plan, plan: Plan, stage: StageName): boolean {
   const portOf = ({ listens }: Facts) => listens?.split(":").at(-1);

@@ -34,6 +34,7 @@ import { replicatedCursors } from "./hosted/replicated_cursors.ts";
 import { ReplicatedGaps } from "./hosted/replicated_gaps.ts";
 import { ReplicatedMemory } from "./hosted/replicated_memory.ts";
 import { functionSecrets } from "./hosted/secrets.ts";
+import { DisabledSources } from "./hosted/disabled_sources.ts";
 import { SourceLags } from "./hosted/source_lags.ts";
 import { ValueCounts } from "./hosted/value_counts.ts";
 import { nodeMetrics } from "./node_metrics.ts";
@@ -128,10 +129,20 @@ export async function startRecords(
   const supply = started.add(
     new PullRelay({ ...time, ...node, dial, local: targets.outlets }),
   );
+  const disabled = started.add(
+    new DisabledSources(
+      targets.host,
+      () =>
+        metadata.leader?.id === nodeId && !options.local
+          ? state.pipelines.list()
+          : [],
+    ),
+  );
   const lags = started.add(
     new SourceLags({
       sources: () => targets.hosted.sources(),
       partitionsOf: (source) => pulls.partitionsOf(source),
+      disabled: () => disabled.present(),
     }),
   );
   const process = started.add(new ProcessMetrics(systemScheduler, systemClock));

@@ -1,5 +1,5 @@
 /**
- * The lag of the partitions that this router reads. It is measured when an operator asks, and now and then
+ * The lag of the partitions that this router reads, and of disabled sources. It is measured when an operator asks, and now and then
  * for metrics and for its age. Nothing is stored.
  */
 import type { SourceLag } from "../../../proto/messages/router.ts";
@@ -16,12 +16,22 @@ import {
 } from "../limits.ts";
 import type { HostedSource } from "./hosted_source.ts";
 
+export type MeasuredSource = Pick<
+  HostedSource,
+  "stage" | "sourceId" | "measureLag"
+>;
+
 export interface SourceLagsParts {
   readonly sources: () => Iterable<HostedSource>;
   readonly partitionsOf: (source: HostedSource) => readonly number[];
+  readonly disabled: () => Iterable<MeasuredSource>;
 }
 
 interface Measurement {
+  readonly source: MeasuredSource;
+  /** The start of a lag that the source had before it was disabled. */
+  readonly sinceMs: number | undefined;
+  measuredMs: number;
   /** Undefined if the source has no lag, or if it was not measured yet. */
   lag: SourceLag | undefined;
   running: Promise<void> | undefined;
@@ -30,7 +40,8 @@ interface Measurement {
 
 export class SourceLags {
   readonly #parts: SourceLagsParts;
-  readonly #measurements = new WeakMap<HostedSource, Measurement>();
+  /** By the id of the source. */
+  #measurements = new Map<string, Measurement>();
   readonly #closing = new AbortController();
   readonly #looking: Promise<void>;
 
@@ -41,8 +52,7 @@ export class SourceLags {
 
   /** The last measurements. */
   get latest(): StageLag[] {
-    return Array.from(this.#parts.sources()).flatMap((source) => {
-      const { lag } = this.#measurements.get(source) ?? {};
+    return this.#present().flatMap(([{ source, lag }]) => {
       const { pipelineId, stageId } = source.stage;
       return lag ? [{ pipelineId, stageId, lag }] : [];
     });
@@ -50,7 +60,11 @@ export class SourceLags {
 
   /** Measures each source that is due, and waits up to `waitMs` for the results. */
   async refresh(waitMs: number): Promise<void> {
-    const all = Array.from(this.#parts.sources(), (each) => this.#start(each));
+    const all = this.#present().map(([known, partitions]) =>
+      systemClock.monotonicMs() < known.dueMs
+        ? undefined
+        : known.running ??= measure(partitions, known)
+    );
     if (waitMs > 0) await inTime(waitMs, Promise.all(all));
   }
 
@@ -91,35 +105,68 @@ export class SourceLags {
     }
   }
 
-  #start(source: HostedSource): Promise<void> | undefined {
-    if (source.partitions === "local") return undefined;
-    const partitions = this.#parts.partitionsOf(source);
-    if (partitions.length === 0) return void this.#measurements.delete(source);
-    const known = this.#measurements.get(source) ??
-      { lag: undefined, running: undefined, dueMs: 0 };
-    this.#measurements.set(source, known);
-    if (systemClock.monotonicMs() < known.dueMs) return undefined;
-    return known.running ??= measure(source, partitions, known);
+  /** The measurement and the partitions of each source that is this router's now. */
+  #present(): (readonly [Measurement, readonly number[]])[] {
+    const { sources, partitionsOf, disabled } = this.#parts;
+    const before = this.#measurements;
+    const present = new Map<
+      string,
+      readonly [Measurement, readonly number[]]
+    >();
+    const add = (
+      source: MeasuredSource,
+      partitions: readonly number[],
+      keepsAge: boolean,
+    ): void => {
+      const last = before.get(source.sourceId);
+      const sinceMs = keepsAge && last?.lag?.amount
+        ? last.measuredMs - Number(last.lag.ageMs)
+        : undefined;
+      const known = last?.source === source ? last : {
+        source,
+        sinceMs,
+        lag: keepsAge ? last?.lag : undefined,
+        measuredMs: last?.measuredMs ?? 0,
+        running: undefined,
+        dueMs: 0,
+      };
+      if (partitions.length > 0) {
+        present.set(source.sourceId, [known, partitions]);
+      }
+    };
+    for (const source of sources()) {
+      if (source.partitions !== "local") {
+        add(source, partitionsOf(source), false);
+      }
+    }
+    for (const source of disabled()) add(source, [0], true);
+    this.#measurements = new Map(
+      present.entries().map(([id, [known]]) => [id, known]),
+    );
+    return [...present.values()];
   }
 }
 
 async function measure(
-  source: HostedSource,
   partitions: readonly number[],
   into: Measurement,
 ): Promise<void> {
   const startMs = systemClock.monotonicMs();
   let restMs = 0;
   try {
-    const lag = await source.measureLag(partitions);
+    const lag = await into.source.measureLag(partitions);
+    const nowMs = into.measuredMs = systemClock.monotonicMs();
+    const earlierMs = lag?.amount
+      ? Math.round(nowMs - (into.sinceMs ?? nowMs))
+      : 0;
     into.lag = lag && {
       amount: BigInt(lag.amount),
       unit: lag.unit,
-      ageMs: BigInt(lag.ageMs),
+      ageMs: BigInt(Math.max(lag.ageMs, earlierMs)),
       error: "",
       ended: lag.ended ?? "",
     };
-    restMs = lagRestFactor * (systemClock.monotonicMs() - startMs);
+    restMs = lagRestFactor * (nowMs - startMs);
   } catch (error) {
     into.lag = {
       amount: 0n,

@@ -216,6 +216,7 @@ export const postgresSource: Spec<SourceOptions> = {
     hasQuery(options) ? { uses: uses(options), ...queryFacts(options) } : ({
       uses: uses(options),
       creates: `replication slot "${slotOf(options, stage)}"`,
+      holdsLog: true,
       reads: {
         servers: databasesOf(options.url),
         loopWith: ({ name }) =>

@@ -1,7 +1,8 @@
 /** The lag of a `postgres` source: the bytes of the server's WAL after the last settled change. */
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { Connections } from "../../connection/pool.ts";
 import type { Distance, LagMeter } from "../../lag.ts";
-import { misfit, type Sql } from "./database.ts";
+import type { Sql } from "./database.ts";
 import { postgresSetupTimeoutMs } from "./limits.ts";
 import type { PooledClient } from "./pool.ts";
 
@@ -33,7 +34,12 @@ export async function slotDistance(
     from pg_replication_slots, lateral (select case when pg_is_in_recovery()
       then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end as lsn) as server
     where slot_name = ${slot}`;
-  if (!row) throw misfit(`The replication slot "${slot}" does not exist yet`);
+  if (!row) {
+    throw new ConveyorError(
+      Code.NotFound,
+      `The replication slot "${slot}" does not exist yet`,
+    );
+  }
   const { end, held, confirmed } = row;
   const [, name, commit, change] = /:(\w+)@(\d+):(\d+):\d+$/.exec(cursor) ?? [];
   const isOwn = name === slot && Number(commit) >= confirmed &&

@@ -36,7 +36,12 @@ export const postgresRowBytesMax = 8_000;
 export const postgresNameBytesMax = 63;
 /** Time between status messages to a slot. A cursor without records moves at most this often. */
 export const postgresStatusMs = 1_000;
-/** Silence on a replication connection. Then both sides close it, and the source reconnects. */
+/** Silence of a source, unless the URL has `wal_sender_timeout`. Then the server frees the slot for another router. */
+export const postgresSenderTimeoutMs = 6_000;
+/** Time for which a starting source waits until its slot is free, and the pause between two looks. Then it tries again later. */
+export const postgresSlotWaitMs = 3_000;
+export const postgresSlotLookMs = 200;
+/** Silence of the server on a replication connection. Then the source reconnects. */
 export const postgresSilenceMs = 30_000;
 /** Time for one statement that prepares a source. Then the server cancels it, and it is tried again. */
 export const postgresStatementTimeoutMs = 15_000;

@@ -95,10 +95,17 @@ export async function planPublication(
     }
     throw misfit(`Cannot read publication ${quote(name)}: it does not exist`);
   }
-  if (publication ? !publication.isOwn : hasSlot) {
+  if (publication && !publication.isOwn) {
     throw misfit(
-      `Cannot publish "tables": the slot or publication "${slot}" was not created for them, ` +
-        'or the publication was dropped. Set another "slot", or use "publication"',
+      `Cannot publish "tables": publication "${slot}" was not created for them. ` +
+        `To read it, replace "tables" with publication: ${slot}`,
+    );
+  }
+  if (!publication && hasSlot) {
+    throw misfit(
+      `Cannot publish "tables": slot "${slot}" was not created for them, or its publication was dropped. ` +
+        'If an older publication has the tables, replace "tables" with "publication". ' +
+        'Otherwise PostgreSQL cannot send the changes since then: another "slot" reads on, and reports them as a gap',
     );
   }
   const found = await sql<{ name: string; id: number | null }[]>`

@@ -1,11 +1,17 @@
 /** Checks, creates and removes the replication slot of a source. */
 import { abortable } from "../../../base/abortable.ts";
+import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import { pause } from "../../../base/pause.ts";
 import type { StageContext, StageName } from "../../contract.ts";
 import { identifier } from "../../sql/clauses.ts";
 import { misfit, type Sql, withDatabase } from "./database.ts";
 import { slotOf, type SourceOptions } from "./definition.ts";
-import { postgresStatementTimeoutMs } from "./limits.ts";
+import {
+  postgresSlotLookMs,
+  postgresSlotWaitMs,
+  postgresStatementTimeoutMs,
+} from "./limits.ts";
 import { lsnOf } from "./position.ts";
 import {
   planPublication,
@@ -73,7 +79,7 @@ export async function inspect(
     from pg_replication_slots s where slot_name = ${name}`;
   if (slot && !slot.fits) {
     throw misfit(
-      `Cannot use replication slot "${name}": it belongs to another database or plugin. Set another "slot"`,
+      `Cannot use replication slot "${name}": it belongs to another database or plugin. Check the database in "url". Only for a new source, set another "slot"`,
     );
   }
   await refuseOtherOwner(sql, name, stage.pipelineId);
@@ -92,6 +98,7 @@ export function prepareSlot(
 ): Promise<PreparedSlot> {
   const name = slotOf(options, stage);
   const prepare = async (sql: Sql): Promise<PreparedSlot> => {
+    await untilFree(sql, name, signal);
     const { slot, plan, encoding, getsFailover } = await inspect(
       sql,
       options,
@@ -102,7 +109,7 @@ export function prepareSlot(
       throw new ConveyorError(
         Code.Unavailable,
         `Cannot use replication slot "${name}": it is active for PID ${slot.readerPid}. ` +
-          'If that is another stage or program, set another "slot"',
+          "The source goes on when that reader has ended. If it is another stage or program, stop it",
       );
     }
     if (options.slot) await claimSlot(sql, name, stage.pipelineId);
@@ -119,6 +126,21 @@ export function prepareSlot(
   return withDatabase(options, (sql) => abortable(prepare(sql), signal), {
     statement_timeout: `${postgresStatementTimeoutMs}`,
   });
+}
+
+/** The last reader can be a router that has vanished. The server soon ends its session. */
+async function untilFree(
+  sql: Sql,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const endMs = systemClock.monotonicMs() + postgresSlotWaitMs;
+  while (systemClock.monotonicMs() < endMs && !signal.aborted) {
+    const [isActive] =
+      await sql`select from pg_replication_slots where slot_name = ${name} and active`;
+    if (!isActive) return;
+    await pause(postgresSlotLookMs, signal);
+  }
 }
 
 export function hasSlot(

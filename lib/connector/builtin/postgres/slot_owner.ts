@@ -35,8 +35,8 @@ export async function refuseOtherOwner(
   const reason = await otherOwner(sql, slot, pipelineId);
   if (reason === undefined) return;
   throw misfit(
-    `Cannot use replication slot "${slot}": ${reason}. Set another "slot". ` +
-      `If that pipeline no longer needs the slot, run: drop publication ${
+    `Cannot use replication slot "${slot}": ${reason}. Only for a new source, set another "slot". ` +
+      `To go on where that pipeline has ended, disable it and run: drop publication ${
         identifier(holderOf(slot))
       }`,
   );

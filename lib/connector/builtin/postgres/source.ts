@@ -65,27 +65,12 @@ import { postgresDialect } from "./query/session.ts";
 import { ReplicationSocket } from "./replication_socket.ts";
 import { dropLostSlot, hasSlot, prepareSlot, removeSlot } from "./slot.ts";
 import { checkSource, mirroredTables } from "./source_check.ts";
+import {
+  mirrorText,
+  replication,
+  replicationDefaults,
+} from "./source_settings.ts";
 import { WalStream } from "./wal_stream.ts";
-
-/** The text of values must not depend on the settings of the server. */
-const valueText = {
-  DateStyle: "ISO",
-  IntervalStyle: "iso_8601",
-  TimeZone: "UTC",
-  bytea_output: "hex",
-  extra_float_digits: "3",
-};
-/** A mirror must also read `money` and `regclass` back. */
-const mirrorText = {
-  ...valueText,
-  lc_monetary: "C",
-  search_path: "pg_catalog",
-};
-const replication = {
-  replication: "database",
-  wal_sender_timeout: `${postgresSilenceMs}`,
-  ...valueText,
-};
 
 export const driver: SourceDriver<SourceOptions> = {
   check: async (options, stage) => {
@@ -162,7 +147,10 @@ class SlotReader implements Reader {
     const socket = new ReplicationSocket();
     const { existing_rows } = this.#options;
     const settings = { ...replication, ...existing_rows && mirrorText };
-    const sql = connect(this.#options, settings, { transport: socket });
+    const sql = connect(this.#options, settings, {
+      transport: socket,
+      defaults: replicationDefaults,
+    });
     const close = (): Promise<void> => {
       socket.close();
       return disconnect(sql);

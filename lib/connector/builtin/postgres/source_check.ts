@@ -14,6 +14,7 @@ interface Server {
   /** The slots of `synchronized_standby_slots` that no standby reads. */
   readonly absentStandbys: readonly string[];
   readonly synchronousNames: string;
+  readonly keepsAllWal: boolean;
 }
 
 /** Returns the warnings, or throws FailedPrecondition. Changes nothing. */
@@ -38,6 +39,7 @@ export async function checkSource(
         where name <> ''
           and not exists(select from pg_replication_slots where slot_name = name and active)
       )) as "absentStandbys",
+      current_setting('max_slot_wal_keep_size') = '-1' as "keepsAllWal",
       current_setting('synchronous_standby_names') as "synchronousNames"`)[0]!;
   if (
     !server.mayCreate &&
@@ -65,6 +67,9 @@ export async function checkSource(
       "which matches the source, so the application's commits can wait for the pipeline. " +
       "List the standbys by name there",
     encodingWarning(encoding),
+    server.keepsAllWal &&
+    `The server has no limit for the WAL of slot "${name}", so its disk can fill while the pipeline is disabled or blocked. ` +
+      "Watch conveyor_source_lag, and set max_slot_wal_keep_size to what the disk can spare. Beyond that size, changes are lost",
   ].filter((each) => typeof each === "string");
 }
 
@@ -76,7 +81,7 @@ function encodingWarning(encoding: string): string | undefined {
   return `The database has the encoding ${encoding}, so a text may have no form in UTF-8. ` +
     (encoding === "SQL_ASCII"
       ? "Such a text arrives with its bytes unchanged, and a sink may refuse the record"
-      : "The server then stops the source at that change, until pg_replication_slot_advance skips it");
+      : "The server then stops the source for good at that change. Keep such texts out of the tables, or convert the database");
 }
 
 function failoverWarning(
