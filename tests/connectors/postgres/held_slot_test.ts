@@ -11,6 +11,7 @@ import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 
 testOrSkip(postgresMissing, "postgres slot in a cluster", async (t) => {
   await using server = await PostgresServer.start();
+  await server.restart("max_slot_wal_keep_size=-1");
   await using cluster = await RouterCluster.start(3, { deno: onLoopback }, [
     "--http-addr",
     "127.0.0.1:0",

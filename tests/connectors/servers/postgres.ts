@@ -47,6 +47,12 @@ export class PostgresServer implements AsyncDisposable {
     const server = unlessStarted.use(new PostgresServer());
     if (version === 18) server.#programs = Deno.realPathSync(`${home18}/bin`);
     await server.#create();
+    // Without a limit, `apply` warns for each source.
+    await Deno.writeTextFile(
+      `${server.folder}/data/postgresql.conf`,
+      "max_slot_wal_keep_size = 100GB\n",
+      { append: true },
+    );
     await server.restart();
     unlessStarted.move();
     return server;

@@ -2,7 +2,6 @@
 /** Decides from the options of a stage which servers it dials, and how it secures each connection. */
 import { quote } from "../../../../base/errors.ts";
 import { connectionIdleMs } from "../../../connection/limits.ts";
-import { identifier } from "../../../sql/clauses.ts";
 import { postgresConnectTimeoutMs, postgresKeepAliveMs } from "../limits.ts";
 import { type Parameters, sorted } from "./parameters.ts";
 import { parametersOf, UrlFault } from "./url.ts";
@@ -154,7 +153,7 @@ function settingsOf({ known, settings }: Parameters): Parameters["settings"] {
       ? "SQL_ASCII"
       : "UTF8",
     ...options && { options },
-    ...needsPath && { search_path: identifier(schema) },
+    ...needsPath && { search_path: `"${schema.replaceAll('"', '""')}"` },
     ...query_timeout && { statement_timeout: `${query_timeout}s` },
     ...settings,
   };
