@@ -1,6 +1,6 @@
 """Serves moto's S3 with the bucket "shop". It checks signatures by the keys in keys.json.
 
-Like a bucket of Amazon with Object Lock, it takes only uploads with a right Content-MD5.
+Like Amazon, it refuses an upload with a wrong Content-MD5.
 """
 import base64
 import hashlib
@@ -33,15 +33,14 @@ moto = create_backend_app("s3")
 
 
 def strict(request, respond):
-    if request["REQUEST_METHOD"] != "PUT" or request["PATH_INFO"].count("/") < 2:
+    given = request.get("HTTP_CONTENT_MD5")
+    if request["REQUEST_METHOD"] != "PUT" or not given:
         return moto(request, respond)
     body = request["wsgi.input"].read(int(request.get("CONTENT_LENGTH") or 0))
-    given = request.get("HTTP_CONTENT_MD5")
     if given == base64.b64encode(hashlib.md5(body).digest()).decode():
         return moto({**request, "wsgi.input": io.BytesIO(body)}, respond)
-    code = "BadDigest" if given else "InvalidRequest"
     respond("400 Bad Request", [])
-    return [f"<Error><Code>{code}</Code><Message>The upload needs its Content-MD5</Message></Error>".encode()]
+    return [b"<Error><Code>BadDigest</Code></Error>"]
 
 
 run_simple("127.0.0.1", int(sys.argv[1]), strict, threaded=True)
