@@ -95,13 +95,13 @@ export class HostedFunction implements TransformPort {
    * Calls at the same time get a process each. A call has no timeout: each record has one, and a
    * slow batch is answered in part.
    */
-  async call(request: Uint8Array, { signal }: CallLimits): Promise<Uint8Array> {
+  async call(request: Uint8Array, limits: CallLimits): Promise<Uint8Array> {
     const runner = this.#runners.reduce((least, other) =>
       other.pending < least.pending ? other : least
     );
     runner.pending++;
     clearTimeout(runner.idleTimer);
-    const answer = runner.last.then(() => this.#run(runner, request, signal));
+    const answer = runner.last.then(() => this.#run(runner, request, limits));
     const end = (): void => {
       if (--runner.pending > 0 || this.#isClosed) return;
       runner.idleTimer = setTimeout(
@@ -110,7 +110,7 @@ export class HostedFunction implements TransformPort {
       );
     };
     runner.last = answer.then(end, end);
-    const response = await abortable(answer, signal);
+    const response = await abortable(answer, limits.signal);
     // No record is at fault for a process that `close` has killed.
     if (this.#isClosed) throw unsent(`Function "${this.#name}" is stopped`);
     return response;
@@ -138,14 +138,27 @@ export class HostedFunction implements TransformPort {
   async #run(
     runner: Runner,
     request: Uint8Array,
-    signal: AbortSignal,
+    { signal, lease }: CallLimits,
   ): Promise<Uint8Array> {
+    const requireLease = (): void => {
+      if (!lease || lease.leftMs() > 0) return;
+      throw unsent(
+        `Function "${this.#name}" is stopped: the lease of this router has ended`,
+      );
+    };
     const running = async (): Promise<FunctionProcess> => {
       signal.throwIfAborted();
-      if (runner.process?.isClosed === false) return runner.process;
-      await runner.process?.close();
-      return runner.process = await this.#startWithBackoff();
+      if (runner.process?.isClosed !== false) {
+        await runner.process?.close();
+        requireLease();
+        runner.process = await this.#startWithBackoff();
+      }
+      requireLease();
+      return runner.process;
     };
+    // Only the end of its process stops a function from making further requests.
+    using _watch = lease && this.#settings.network &&
+      atLeaseEnd(lease, () => void runner.process?.close());
     const answer = await (await running()).run(request);
     if (answer instanceof Uint8Array) return answer;
     await running();
@@ -215,6 +228,20 @@ export class HostedFunction implements TransformPort {
     }
     return { ...network!, standIns, isSource: false };
   }
+}
+
+function atLeaseEnd(
+  lease: NonNullable<CallLimits["lease"]>,
+  end: () => void,
+): Disposable {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const look = (): void => {
+    const leftMs = lease.leftMs();
+    if (leftMs <= 0) end();
+    else if (leftMs < Infinity) timer = setTimeout(look, leftMs);
+  };
+  look();
+  return { [Symbol.dispose]: () => clearTimeout(timer) };
 }
 
 function unsent(message: string): UnansweredError {

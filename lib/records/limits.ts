@@ -44,6 +44,8 @@ export const tenureLookMs = 50;
 export const tenureWriteMs = 3_000;
 /** Time between two checks of all tenures for records to read again. */
 export const tenuresLookMs = 250;
+/** Time between two searches for shares that name this router although it no longer uses them. */
+export const leftSharesLookMs = 3_000;
 /** A call that fails after this share of its timeout counts as timed out. Its target may still apply it. */
 export const timedOutShare = 0.5;
 /** Time that a target gets to apply a write without an answer, once it takes records again. Then they are read again. */

@@ -115,6 +115,7 @@ export async function startRecords(
       flow: options.flow,
       intake: flow,
       leaseMs: options.leaseMs,
+      dataDir: options.dataDir,
       lateWrites: new ReplicatedLateWrites({
         ...targets.host,
         replicated,

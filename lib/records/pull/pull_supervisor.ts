@@ -35,6 +35,7 @@ export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   readonly clusterId: string;
   readonly leases: Pick<LeaseKeeper, "renew">;
   readonly leaseMs?: number;
+  readonly dataDir?: string;
   readonly intake: PullPorts["intake"] & TenureParts["intake"];
   readonly lateWrites: TenureParts["lateWrites"];
   readonly clock: Clock;
@@ -69,6 +70,7 @@ export class PullSupervisor {
     this.#windowRecords = resolveFlowOptions(parts.flow).creditWindowRecords;
     this.#tenures = new Tenures({
       ...parts,
+      lease: () => this.#lease?.current,
       owns: (share) => this.#owns(share),
       changed: () => this.changed(),
     });
@@ -82,6 +84,7 @@ export class PullSupervisor {
       changed: () => this.changed(),
     });
     this.#lease.start();
+    this.#tenures.start();
   }
 
   /** Schedules a check of the sources to pull. */

@@ -44,30 +44,31 @@ export function claimed(
   };
 }
 
-/**
- * The record after the calls of a holder have ended. `waitMs` is undefined if none of them can be late, and `from`
- * is the present place. Returns undefined if a call can be late, and the record no longer says from where to read.
- */
-export function released(
+/** The record after all calls of a lease have ended, and none of them can be late. */
+export function withoutLease(
   record: ShareRecord,
+  leaseId: string,
+): ShareRecord {
+  const { holder, doubts } = record;
+  if (holder === leaseId) return { doubts };
+  const others = doubts.filter((doubt) => doubt.leaseId !== leaseId);
+  return others.length === doubts.length ? record : { holder, doubts: others };
+}
+
+/**
+ * The record after all calls of a lease have ended, and one of them can be late. `from` is the present place. It
+ * counts only if no other holder has followed. Returns undefined if the record no longer says from where to read.
+ */
+export function withLateWrite(
+  { holder, doubts }: ShareRecord,
   { leaseId, from, waitMs }: Doubt,
 ): ShareRecord | undefined {
-  const { holder, doubts } = record;
   if (holder === leaseId) {
-    return {
-      doubts: waitMs === undefined
-        ? doubts
-        : added(doubts, { leaseId, from, waitMs }),
-    };
+    return { doubts: added(doubts, { leaseId, from, waitMs }) };
   }
-  const own = doubts.find((doubt) => doubt.leaseId === leaseId);
-  if (own === undefined) return waitMs === undefined ? record : undefined;
-  return {
-    holder,
-    doubts: waitMs === undefined
-      ? doubts.filter((doubt) => doubt !== own)
-      : doubts.map((doubt) => doubt === own ? { ...own, waitMs } : doubt),
-  };
+  const at = doubts.findIndex((doubt) => doubt.leaseId === leaseId);
+  if (at < 0) return undefined;
+  return { holder, doubts: doubts.with(at, { ...doubts[at]!, waitMs }) };
 }
 
 /** The record after the cursor has gone back for a doubt. The doubt stays, because its router may still report. */
@@ -87,8 +88,17 @@ export function reread(record: ShareRecord, done: Doubt): ShareRecord {
 
 /** At the limit, a doubt without a reason goes first. The oldest of the others covers the second oldest. */
 function added(doubts: readonly Doubt[], doubt: Doubt): readonly Doubt[] {
-  const all = [...doubts, doubt];
+  const at = doubts.findIndex(({ leaseId }) => leaseId === doubt.leaseId);
+  // A lease can hold a share several times. A doubt of its earlier tenure may still wait.
+  const waitMs = doubts[at]?.waitMs;
+  if (waitMs !== undefined) {
+    return doubts.with(at, {
+      ...doubts[at]!,
+      waitMs: Math.max(waitMs, doubt.waitMs ?? 0),
+    });
+  }
+  const all = [...doubts.filter((_, n) => n !== at), doubt];
   if (all.length <= rereadsMax) return all;
-  const idle = doubts.findIndex(({ waitMs }) => waitMs === undefined);
+  const idle = all.slice(0, -1).findIndex((each) => each.waitMs === undefined);
   return all.toSpliced(idle < 0 ? 1 : idle, 1);
 }

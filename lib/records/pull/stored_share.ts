@@ -14,53 +14,53 @@ export interface Share {
 /** Begins the service id of each such checkpoint. */
 export const shareKeysPrefix = "conveyor/shares/";
 
+/** A source id can be as long as a whole key, so a key has its digest. */
+export function shareKey({ sourceId, partition }: Share): string {
+  const name = createHash("sha256").update(sourceId).digest("hex");
+  return `${shareKeysPrefix}${name.slice(0, 32)}/${partition}/`;
+}
+
+/** A checkpoint in the state is replaced, and never changed. */
+const parsed: WeakMap<object, ShareRecord> = new WeakMap();
+
 export class StoredShare {
   readonly #replicated: ReplicatedState;
-  readonly #share: Share;
   readonly #key: string;
-  #parsed:
-    | { readonly data: Uint8Array; readonly record: ShareRecord }
-    | undefined;
 
-  constructor(replicated: ReplicatedState, share: Share) {
+  constructor(replicated: ReplicatedState, key: string) {
     this.#replicated = replicated;
-    this.#share = share;
-    // A source id can be as long as a whole key.
-    const name = createHash("sha256").update(share.sourceId).digest("hex");
-    this.#key = `${shareKeysPrefix}${name.slice(0, 32)}/${share.partition}/`;
+    this.#key = key;
   }
 
   /** As this router knows it. Undefined if no router has ever claimed the share. */
   get record(): ShareRecord | undefined {
-    const { data } = this.#replicated.state.checkpoints.get(this.#key) ?? {};
-    if (data === undefined) return undefined;
-    if (this.#parsed?.data !== data) {
-      this.#parsed = {
-        data,
-        record: JSON.parse(new TextDecoder().decode(data)),
-      };
+    const checkpoint = this.#replicated.state.checkpoints.get(this.#key);
+    if (checkpoint && !parsed.has(checkpoint)) {
+      parsed.set(
+        checkpoint,
+        JSON.parse(new TextDecoder().decode(checkpoint.data)),
+      );
     }
-    return this.#parsed.record;
+    return checkpoint && parsed.get(checkpoint);
   }
 
   /** Stores what `change` makes of the record. If another router was faster, it calls `change` again. */
   async update(
-    change: (record: ShareRecord) => ShareRecord,
+    change: (record: ShareRecord) => ShareRecord | Promise<ShareRecord>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { sourceId, partition } = this.#share;
     for (;;) {
       const { checkpoints } = await this.#replicated.upToDate(signal);
-      const before = this.record ?? freeShare, after = change(before);
+      const replaces = checkpoints.get(this.#key)?.checkpointId ?? noCheckpoint;
+      const before = this.record ?? freeShare, after = await change(before);
       if (after === before) return;
       const saveCheckpoint = {
         serviceId: this.#key,
         checkpointId: crypto.randomUUID(),
-        replaces: checkpoints.get(this.#key)?.checkpointId ?? noCheckpoint,
+        replaces,
         data: new TextEncoder().encode(JSON.stringify(after)),
       };
-      const action =
-        `store the holder of partition ${partition} of source "${sourceId}"`;
+      const action = "store the holder of a partition";
       try {
         return void await this.#replicated.change(
           action,

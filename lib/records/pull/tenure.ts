@@ -16,6 +16,7 @@ import {
   handoverMs,
   pullBeginMs,
   tenureLookMs,
+  tenuresLookMs,
   tenureWriteMs,
   unansweredWriteMs,
 } from "../limits.ts";
@@ -23,11 +24,12 @@ import {
   claimed,
   type Doubt,
   type Place,
-  released,
   reread,
+  withLateWrite,
+  withoutLease,
 } from "./share_record.ts";
 import type { SourcePull } from "./source_pull.ts";
-import { type Share, StoredShare } from "./stored_share.ts";
+import { type Share, shareKey, StoredShare } from "./stored_share.ts";
 
 /** What the router does about writes that may have arrived late. */
 export interface LateWrites {
@@ -39,7 +41,7 @@ export interface LateWrites {
   rereads(share: Share): boolean;
   /** Sets the cursor back. No pull of the share runs. */
   rewind(share: Share, place: Place): Promise<void>;
-  /** Reports a late write that no reread mends. */
+  /** Reports a late write that no reread mends. A second report for the same lease changes nothing. */
   report(share: Share, leaseId: string): Promise<void>;
 }
 
@@ -62,8 +64,8 @@ export class Tenure {
   readonly fence: Fence;
   /** Resolves when a pull may read. */
   ready: Promise<void>;
-  /** Resolves when the share is released. */
-  readonly ended: Promise<void>;
+  /** Resolves when no record is left, with false if the router has stopped before it could release the share. */
+  readonly ended: Promise<boolean>;
   isOver = false;
   readonly #share: Share;
   readonly #parts: TenureParts;
@@ -86,7 +88,7 @@ export class Tenure {
   ) {
     this.#share = share;
     this.#parts = parts;
-    this.#stored = new StoredShare(parts.replicated, share);
+    this.#stored = new StoredShare(parts.replicated, shareKey(share));
     this.fence = new Fence(lease);
     this.ready = this.#busy(this.#begin(earlier?.ended));
     this.ended = this.#over.promise.then(() => this.#end());
@@ -126,7 +128,7 @@ export class Tenure {
     this.#isBusy = false;
   }
 
-  async #begin(earlier: Promise<void> | undefined): Promise<void> {
+  async #begin(earlier: Promise<unknown> | undefined): Promise<void> {
     const { replicated, scheduler, stopping } = this.#parts;
     await earlier;
     if (isAlone(replicated)) return;
@@ -165,7 +167,7 @@ export class Tenure {
     );
   }
 
-  async #end(): Promise<void> {
+  async #end(): Promise<boolean> {
     const { replicated, clock, intake, stopping } = this.#parts;
     const { fence } = this;
     // The next owner does not wait for a share that nobody holds.
@@ -195,52 +197,38 @@ export class Tenure {
     };
     await withdrawWhile(() => fence.hasOpenCalls);
     // A record can also wait behind those of other partitions. Only the next tenure here must wait for it.
-    await Promise.all([
-      withdrawWhile(() => fence.records > 0),
-      this.#release(),
-    ]);
+    const released = this.#release();
+    await withdrawWhile(() => fence.records > 0);
+    return await released;
   }
 
-  async #release(): Promise<void> {
+  async #release(): Promise<boolean> {
     await this.ready;
-    if (!this.#mayHold) return;
+    if (!this.#mayHold && !this.#holds) return true;
     const { stopped, scheduler } = this.#parts;
-    while (
-      !await this.#tried((signal) => this.#storeRelease(signal)) &&
-      !stopped.aborted
-    ) {
-      await pause(tenureLookMs, stopped, scheduler);
+    while (!await this.#tried((signal) => this.#storeRelease(signal))) {
+      await pause(tenuresLookMs, stopped, scheduler);
+      if (stopped.aborted) return false;
     }
+    return true;
   }
 
   async #storeRelease(signal: AbortSignal): Promise<void> {
-    const { replicated, lateWrites, owns, stopping } = this.#parts;
-    const share = this.#share,
-      { lateWrite, lease: { id: leaseId } } = this.fence;
-    await replicated.upToDate(signal);
-    // No other router has written yet if this one still holds the share.
-    const isLate = this.#holds
-      ? lateWrite === "unanswered" && (stopping.aborted || !owns(share))
-      : lateWrite !== undefined;
+    const { lateWrites, owns, stopping } = this.#parts, share = this.#share;
+    const { lateWrite, lease: { id: leaseId } } = this.fence;
     const waitMs = lateWrite === "unanswered" ? unansweredWriteMs : 0;
-    const rereads = isLate && lateWrites.rereads(share);
-    if (isLate && !rereads) await lateWrites.report(share, leaseId);
-    const held = this.#holds;
-    let isForgotten = false;
-    await this.#stored.update((record) => {
-      if (held && record.holder !== leaseId) {
-        throw new Error("The share has a new holder");
-      }
-      const from = lateWrites.placeOf(share);
-      const next = released(record, {
-        leaseId,
-        from,
-        ...rereads && { waitMs },
-      });
-      isForgotten = next === undefined;
-      return next ?? record;
+    await this.#stored.update(async (record) => {
+      // No other router has written yet if this one still holds the share.
+      const isLate = record.holder === leaseId
+        ? lateWrite === "unanswered" && (stopping.aborted || !owns(share))
+        : lateWrite !== undefined;
+      if (!isLate) return withoutLease(record, leaseId);
+      const doubt = { leaseId, from: lateWrites.placeOf(share), waitMs };
+      const next = lateWrites.rereads(share) && withLateWrite(record, doubt);
+      if (next) return next;
+      await lateWrites.report(share, leaseId);
+      return withoutLease(record, leaseId);
     }, signal);
-    if (isForgotten) await lateWrites.report(share, leaseId);
   }
 
   /** The wait begins when the target takes records again. A target that hangs has not applied the late write either. */

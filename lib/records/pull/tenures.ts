@@ -1,59 +1,96 @@
-/** The latest tenure of each share that this router pulls, or has not released yet. */
+/** The tenures of the shares that this router pulls, or has not released yet. */
 import type { Lease } from "../../metadata/consensus/node_lease.ts";
 import { nodeLeaveMs } from "../../metadata/limits.ts";
-import { tenuresLookMs } from "../limits.ts";
-import type { Share } from "./stored_share.ts";
+import { leftSharesLookMs, tenuresLookMs } from "../limits.ts";
+import { LeftShares } from "./left_shares.ts";
+import { type Share, shareKey } from "./stored_share.ts";
 import { Tenure, type TenureParts } from "./tenure.ts";
 
+export interface TenuresParts
+  extends Omit<TenureParts, "stopping" | "stopped"> {
+  readonly lease: () => Lease | undefined;
+  readonly dataDir?: string;
+}
+
 export class Tenures {
-  readonly #parts: TenureParts;
-  readonly #tenures: Map<string, Tenure> = new Map();
+  readonly #parts: TenuresParts & TenureParts;
+  /** By the key of their share. */
+  readonly #latest: Map<string, Tenure> = new Map();
+  readonly #unreleased: Set<Tenure> = new Set();
+  readonly #left: LeftShares;
+  #leftLook:
+    | { readonly atMs: number; readonly ending: AbortController }
+    | undefined;
   readonly #stopping = new AbortController();
   readonly #stopped = new AbortController();
   #cancelLook: (() => void) | undefined;
 
-  constructor(parts: Omit<TenureParts, "stopping" | "stopped">) {
+  constructor(parts: TenuresParts) {
     this.#parts = {
       ...parts,
       stopping: this.#stopping.signal,
       stopped: this.#stopped.signal,
     };
+    this.#left = new LeftShares(parts.replicated, parts.dataDir);
+  }
+
+  /** Looks at all tenures from now on. */
+  start(): void {
+    this.#cancelLook = this.#parts.scheduler.after(tenuresLookMs, () => {
+      this.look();
+      this.#releaseLeft();
+      this.start();
+    });
   }
 
   /** The running tenure of a share, or a new one. The caller must add a pull to it at once. */
   of(share: Share, lease: Lease): Tenure {
-    const key = `${share.partition} ${share.sourceId}`;
-    const earlier = this.#tenures.get(key);
+    const key = shareKey(share), earlier = this.#latest.get(key);
     if (earlier?.isOver === false) return earlier;
     const tenure = new Tenure(share, lease, this.#parts, earlier);
-    this.#tenures.set(key, tenure);
-    void tenure.ended.then(() => {
-      if (this.#tenures.get(key) === tenure) this.#tenures.delete(key);
+    this.#latest.set(key, tenure);
+    this.#unreleased.add(tenure);
+    void tenure.ended.then((isReleased) => {
+      if (isReleased) this.#unreleased.delete(tenure);
+      if (this.#latest.get(key) === tenure) this.#latest.delete(key);
     });
-    this.#lookLater();
     return tenure;
   }
 
   look(): void {
-    for (const tenure of this.#tenures.values()) tenure.look();
+    for (const tenure of this.#latest.values()) tenure.look();
   }
 
   /** Closes all fences, and releases the shares if the cluster answers in time. Idempotent. */
   async close(): Promise<void> {
     this.#cancelLook?.();
+    this.#leftLook?.ending.abort();
     this.#stopping.abort();
     this.look();
     const { scheduler } = this.#parts;
     const cancel = scheduler.after(nodeLeaveMs, () => this.#stopped.abort());
-    await Promise.all(this.#tenures.values().map(({ ended }) => ended));
+    await Promise.all(this.#latest.values().map(({ ended }) => ended));
     cancel();
+    const byLease = Map.groupBy(
+      this.#unreleased,
+      ({ fence }) => fence.lease.id,
+    );
+    this.#left.noteEnded(
+      [...byLease].flatMap(([id, tenures]) =>
+        tenures.some(({ fence }) => fence.lateWrite) ? [] : [id]
+      ),
+    );
   }
 
-  #lookLater(): void {
-    this.#cancelLook ??= this.#parts.scheduler.after(tenuresLookMs, () => {
-      this.#cancelLook = undefined;
-      this.look();
-      if (this.#tenures.size > 0) this.#lookLater();
-    });
+  /** A write that fails or hangs is made again at the next look. */
+  #releaseLeft(): void {
+    const atMs = this.#parts.clock.monotonicMs(), lease = this.#parts.lease();
+    const last = this.#leftLook;
+    if (!lease || last && atMs - last.atMs < leftSharesLookMs) return;
+    last?.ending.abort();
+    const ending = new AbortController();
+    this.#leftLook = { atMs, ending };
+    this.#left.release(lease.id, (key) => this.#latest.has(key), ending.signal)
+      .catch(() => {});
   }
 }

@@ -14,6 +14,9 @@ export interface FencedCall {
   readonly cancel: (() => void) | undefined;
 }
 
+/** After `unanswered`, such as a timeout, the target can still apply the call. */
+export type CallEnd = "answered" | "failed" | "unanswered";
+
 export class Fence {
   readonly lease: Lease;
   /** Records that have no outcome yet. */
@@ -58,7 +61,7 @@ export class Fence {
   }
 
   /** A call that has `failed` in time says nothing about an earlier one that timed out. */
-  callEnded(call: FencedCall, how: "answered" | "failed" | "timed out"): void {
+  callEnded(call: FencedCall, how: CallEnd): void {
     const { writer } = call;
     this.#calls.delete(call);
     if (writer === undefined) return;
@@ -66,6 +69,6 @@ export class Fence {
     const isLate = this.lease.leftMs() < -pullBeginMs;
     this.#hasOutlivedLease ||= isLate;
     if (how === "answered") this.#unanswered.delete(writer);
-    else if (how === "timed out" || isLate) this.#unanswered.add(writer);
+    else if (how === "unanswered" || isLate) this.#unanswered.add(writer);
   }
 }

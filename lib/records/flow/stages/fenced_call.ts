@@ -1,42 +1,54 @@
-/** Sends a request, and tells the fences of its records when the call begins and how it ends. */
+/** Tells the fences of records when a call with them begins, and how it ends. */
 import { timedOutShare } from "../../limits.ts";
-import type { Fence } from "../acks/fence.ts";
+import type { CallEnd, Fence } from "../acks/fence.ts";
 import type { CallLimits, ServiceInstance } from "../ports.ts";
 import type { StageScope } from "./stage_scope.ts";
 
+/** Sends a request. The end of a fence cancels it only if it has no timeout. */
 export function fencedCall(
-  { settings, run }: StageScope,
-  { port, exactlyOnce }: ServiceInstance,
+  stage: StageScope,
+  instance: ServiceInstance,
   request: Uint8Array,
   limits: CallLimits,
   fences: readonly Fence[],
 ): PromiseLike<Uint8Array> {
-  if (fences.length === 0) return port.call(request, limits);
-  const { clock } = run.context.ports;
-  const { timeoutMs = Infinity } = limits;
+  if (fences.length === 0) return instance.port.call(request, limits);
+  const { clock } = stage.run.context.ports;
+  const { timeoutMs = Infinity, signal } = limits;
   const untimed = timeoutMs === Infinity ? new AbortController() : undefined;
   const cancel = untimed && (() => untimed.abort());
-  if (limits.signal.aborted) cancel?.();
-  if (cancel) limits.signal.addEventListener("abort", cancel);
-  const dropsRepeats = exactlyOnce && !settings.selector.hosted;
-  const writer = settings.fearsLateWrites && !dropsRepeats;
-  const call = { writer: writer ? settings : undefined, cancel };
-  for (const fence of fences) fence.callBegan(call);
+  if (signal.aborted) cancel?.();
+  if (cancel) signal.addEventListener("abort", cancel);
+  const end = beginCall(stage, instance, fences, cancel);
   const lateMs = clock.monotonicMs() + timeoutMs * timedOutShare;
-  const ended = (how: Parameters<Fence["callEnded"]>[1]): void => {
-    if (cancel) limits.signal.removeEventListener("abort", cancel);
-    for (const fence of fences) fence.callEnded(call, how);
+  const ended = (how: CallEnd): void => {
+    if (cancel) signal.removeEventListener("abort", cancel);
+    end(how);
   };
   // All open fences of a router have the same lease.
   const { lease } = fences[0]!;
-  const answer = port.call(request, {
+  const answer = instance.port.call(request, {
     ...limits,
-    signal: untimed?.signal ?? limits.signal,
+    signal: untimed?.signal ?? signal,
     ...lease.leftMs() < Infinity && { lease },
   });
   answer.then(
     () => ended("answered"),
-    () => ended(clock.monotonicMs() >= lateMs ? "timed out" : "failed"),
+    () => ended(clock.monotonicMs() >= lateMs ? "unanswered" : "failed"),
   );
   return answer;
+}
+
+/** Returns the function that ends the call. */
+export function beginCall(
+  { settings }: StageScope,
+  { exactlyOnce }: ServiceInstance,
+  fences: readonly Fence[],
+  cancel?: () => void,
+): (how: CallEnd) => void {
+  const dropsRepeats = exactlyOnce && !settings.selector.hosted;
+  const isWrite = settings.fearsLateWrites && !dropsRepeats;
+  const call = { writer: isWrite ? settings : undefined, cancel };
+  for (const fence of fences) fence.callBegan(call);
+  return (how) => fences.forEach((fence) => fence.callEnded(call, how));
 }

@@ -4,6 +4,8 @@
  * grows until a flush succeeds.
  */
 import { type Failure, failureOf } from "../failure.ts";
+import type { CallEnd } from "../acks/fence.ts";
+import { beginCall } from "./fenced_call.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
 import { backoffMs } from "../../../base/retry.ts";
@@ -29,6 +31,8 @@ interface Pending {
 interface Group {
   readonly sink: PendingSink;
   readonly pending: Pending[];
+  /** Pending records count as open calls, because the sink has not stored them yet. */
+  readonly ends: ((how: CallEnd) => void)[];
 }
 
 /** The stage of a sink, which writes records again. */
@@ -82,8 +86,15 @@ export class SinkFlusher {
     const key = `${sink.incarnation} ${sink.instance.id}`;
     let group = this.#groups.get(key);
     if (group === undefined) {
-      group = { sink, pending: [] };
+      group = { sink, pending: [], ends: [] };
       this.#groups.set(key, group);
+    }
+    const fences = this.#stage.run.context.tracker.fencesOf(
+      batch.slots,
+      positions,
+    );
+    if (fences.length > 0) {
+      group.ends.push(beginCall(this.#stage, sink.instance, fences));
     }
     const { length } = positions;
     for (let from = 0; from < length;) {
@@ -124,6 +135,7 @@ export class SinkFlusher {
   takeUnfinished(each: (slot: number) => void): void {
     this.close();
     for (const group of [...this.#groups.values(), ...this.#flushing]) {
+      for (const end of group.ends.splice(0)) end("unanswered");
       this.#forEach(group, ({ buffer, indexes }) => {
         for (const index of indexes) each(buffer.slots[index]!);
       });
@@ -203,6 +215,9 @@ export class SinkFlusher {
   #ended(group: Group, durable: boolean): void {
     this.#flushing = this.#flushing.filter((other) => other !== group);
     const { run } = this.#stage;
+    for (const end of group.ends.splice(0)) {
+      end(durable ? "answered" : "unanswered");
+    }
     if (durable) {
       this.#forEach(group, ({ buffer, indexes }) => {
         run.settle(indexes.map((index) => buffer.slots[index]!));

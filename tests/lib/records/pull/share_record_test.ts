@@ -4,8 +4,9 @@ import { rereadsMax } from "../../../../lib/records/limits.ts";
 import {
   claimed,
   freeShare,
-  released,
   reread,
+  withLateWrite,
+  withoutLease,
 } from "../../../../lib/records/pull/share_record.ts";
 
 const at = (cursor: number) => ({ cursor: `${cursor}`, epoch: 0 });
@@ -16,17 +17,17 @@ Deno.test("a holder that has lost its share decides whether it is read again fro
   });
   assertEquals(taken, { holder: "b", doubts: [{ leaseId: "a", from: at(5) }] });
   const report = { leaseId: "a", from: at(9) };
-  assertEquals(released(taken, report), { holder: "b", doubts: [] });
-  assertEquals(released(taken, { ...report, waitMs: 0 })?.doubts, [{
+  assertEquals(withoutLease(taken, "a"), { holder: "b", doubts: [] });
+  assertEquals(withLateWrite(taken, { ...report, waitMs: 0 })?.doubts, [{
     leaseId: "a",
     from: at(5),
     waitMs: 0,
   }]);
   assertEquals(
-    released(taken, { ...report, leaseId: "forgotten", waitMs: 0 }),
+    withLateWrite(taken, { ...report, leaseId: "forgotten", waitMs: 0 }),
     undefined,
   );
-  assertEquals(released(taken, { ...report, leaseId: "b" }), {
+  assertEquals(withoutLease(taken, "b"), {
     doubts: taken.doubts,
   });
 });
@@ -38,12 +39,16 @@ Deno.test("a reread never moves the cursor forward, whatever the order of takeov
     cursor += Math.floor(random() * 5);
     const doubt = record.doubts[Math.floor(random() * record.doubts.length)];
     if (!doubt || random() < 0.3) {
-      record = claimed(record, `${step}`, {
+      record = claimed(record, `${step % 7}`, {
         from: at(cursor),
         ...random() < 0.5 && { waitMs: 9 },
       });
     } else if (doubt.waitMs === undefined) {
-      record = released(record, { ...doubt, from: at(cursor), waitMs: 0 })!;
+      record = withLateWrite(record, {
+        ...doubt,
+        from: at(cursor),
+        waitMs: 0,
+      })!;
     } else {
       assert(Number(doubt.from.cursor) <= cursor);
       cursor = Number(doubt.from.cursor);

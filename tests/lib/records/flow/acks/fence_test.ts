@@ -4,6 +4,7 @@ import { Fence } from "../../../../../lib/records/flow/acks/fence.ts";
 import { pullBeginMs } from "../../../../../lib/records/limits.ts";
 import { withStages } from "../../../../../lib/records/pipeline/pipeline.ts";
 import type { CompiledPipeline } from "../../../../../lib/records/pipeline/types.ts";
+import { WriteStatus } from "../../../../../proto/messages/sink.ts";
 import {
   batches,
   straight,
@@ -142,6 +143,11 @@ Deno.test("Fence knows whether a write may be late", async () => {
   assertEquals(await lateWrite(slow, 1_100 - pullBeginMs), undefined);
   assertEquals(await lateWrite(slow, 500), "answered");
   assertEquals(await lateWrite(slow, 500, true), undefined);
+  const pending: Service = (records) => ({
+    ...writesAll(records),
+    status: WriteStatus.Pending,
+  });
+  assertEquals(await lateWrite(pending, Infinity), undefined);
   const fails = (afterMs: number): Service => () => ({
     error: Code.Internal,
     afterMs,
@@ -149,4 +155,27 @@ Deno.test("Fence knows whether a write may be late", async () => {
   assertEquals(await lateWrite(fails(1_000), Infinity), undefined);
   assertEquals(await lateWrite(fails(1_000), 500), "unanswered");
   assertEquals(await lateWrite(fails(30_000), Infinity), "unanswered");
+});
+
+Deno.test("Fence has an open call until a sink has flushed its pending records", async () => {
+  const world = new FlowWorld();
+  world.serve(
+    "archive",
+    (records) => ({ ...writesAll(records), status: WriteStatus.Pending }),
+    { flushes: [false] },
+  );
+  world.flow.setPipeline(fearing(straight()));
+  const { fence, source } = fenced(world);
+  source.push(orders(1, 1));
+  assert(world.time.runUntil(() => world.flushCalls === 1, 1_000));
+  fence.close();
+  assert(fence.hasOpenCalls);
+  world.time.pass(60_000);
+  assertEquals([fence.hasOpenCalls, fence.records, fence.lateWrite], [
+    false,
+    0,
+    "unanswered",
+  ]);
+  assertEquals(world.sequencesOf("archive"), [[1]]);
+  await world.flow.close();
 });
