@@ -253,3 +253,32 @@ edges: [in -> ask -> out]`;
   await using letters = await DeadLetterClient.connect(router.url);
   assertEquals([(await letters.stats()).count, other.requests], [0n, []]);
 });
+
+Deno.test("a function makes no further request after the lease of its router has ended", async () => {
+  let requests = 0, leftMs = 20;
+  const answer = Promise.withResolvers<Response>();
+  await using api = new LoopbackApi(() => {
+    requests++;
+    leftMs = 0;
+    return answer.promise;
+  });
+  await using it = calling(api);
+  const record = {
+    id: { sourceId: "a" },
+    payload: new TextEncoder().encode('get("/a")'),
+  };
+  const request = processBatch.request.encode({
+    inputBatch: { records: [record, record] },
+  });
+  const lease = { id: "a", leftMs: () => leftMs };
+  try {
+    await assertRejects(
+      () => it.call(request, { ...noLimits, lease }),
+      ConveyorError,
+      "the lease of this router has ended",
+    );
+  } finally {
+    answer.resolve(new Response("late"));
+  }
+  assertEquals(requests, 1);
+});

@@ -80,7 +80,10 @@ async function pulling(
   await until(() => replicated.state.nodes.list().length === 1);
   await cluster.passUntil(() => pulls() === 1);
   await work(supervisor, pulls);
-  await supervisor.close();
+  // A request that was lost in the isolation ends only with its timeout.
+  let isClosed = false;
+  void supervisor.close().then(() => isClosed = true);
+  await cluster.passUntil(() => isClosed);
 }
 
 Deno.test("PullSupervisor stops all pulls once other nodes may consider this node dead", async () => {
