@@ -114,7 +114,16 @@ function mayShare(origin: string, others: readonly string[]): boolean {
   );
 }
 
+/** Each pipeline is compared with all others, so its sinks are found once. */
+const knownSinks: WeakMap<Plan, readonly KeyedSink[]> = new WeakMap();
+
 function keyedSinks(plan: Plan): readonly KeyedSink[] {
+  const sinks = knownSinks.get(plan) ?? findKeyedSinks(plan);
+  knownSinks.set(plan, sinks);
+  return sinks;
+}
+
+function findKeyedSinks(plan: Plan): readonly KeyedSink[] {
   const { id: pipelineId, stages, edges, buffer } = plan.config;
   if (hostedCount(plan.config) === 0) return [];
   const indexes = new Map(stages.map(({ id }, at) => [id, at]));

@@ -99,10 +99,11 @@ async function applyAll(
   pipelines: readonly FilePipeline[],
 ): Promise<readonly PipelineConfig[]> {
   const accepted: PipelineConfig[] = [];
+  const plans = plansOnce(admin);
   for (const { config, refusal } of pipelines) {
     const { id, enabled } = config;
     try {
-      const outcome = await applied(admin, config, changeOptions(call));
+      const outcome = await applied(admin, config, changeOptions(call), plans);
       call.say(
         `pipeline "${id}" ${outcome}${enabled ? "" : ", and is disabled"}`,
       );
@@ -119,17 +120,26 @@ async function applyAll(
   return accepted;
 }
 
+type StoredPlans = () => Promise<readonly Plan[]>;
+
+/** Lists the pipelines of the cluster at the first call only, because one `apply` can have thousands. */
+function plansOnce(admin: AdminClient): StoredPlans {
+  let plans: readonly Plan[] | undefined;
+  return async () =>
+    plans ??= (await admin.listPipelines(true)).map((each) => new Plan(each));
+}
+
 export async function applied(
   admin: AdminClient,
   config: PipelineConfig,
   options: ChangePipelineOptions,
+  plans: StoredPlans = plansOnce(admin),
 ): Promise<"created" | "updated" | "unchanged"> {
   const stored = (await admin.getPipeline(config.id))?.config;
   if (stored && isUnchanged(stored, config)) {
-    const all = hostedCount(stored) > 0 ? await admin.listPipelines(true) : [];
-    const plans = all.map((each) => new Plan(each));
+    const all = hostedCount(stored) > 0 ? await plans() : [];
     const plan = new Plan(stored);
-    for (const warning of [...plan.warnings, ...keyWarnings(plan, plans)]) {
+    for (const warning of [...plan.warnings, ...keyWarnings(plan, all)]) {
       options.onWarning?.(warning);
     }
     return "unchanged";
