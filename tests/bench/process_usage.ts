@@ -34,3 +34,8 @@ export function pssOf(pid: number): number {
   const rollup = Deno.readTextFileSync(`/proc/${pid}/smaps_rollup`);
   return 1_024 * Number(/^Pss:\s+(\d+)/m.exec(rollup)![1]);
 }
+
+/** Open files, sockets and pipes. */
+export function openFilesOf(pid: number): number {
+  return Array.from(Deno.readDirSync(`/proc/${pid}/fd`)).length;
+}
