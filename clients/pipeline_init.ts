@@ -51,8 +51,11 @@ export async function requireSupport(
       Object.keys(secrets ?? {}).length;
   });
   const { hostsStages, level } = await ask();
-  if (isLater ? level >= 3 : hostsStages) return;
-  const what = isLater
+  const isPlaced = stages.some((stage) => stage?.routers?.length);
+  if (isPlaced ? level >= 4 : isLater ? level >= 3 : hostsStages) return;
+  const what = isPlaced
+    ? 'a stage that has "routers"'
+    : isLater
     ? "dedupe, or a function with hosts, every or secrets"
     : "a connector, a function or a buffer";
   throw new ConveyorError(

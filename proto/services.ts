@@ -9,6 +9,7 @@ import type { DeadLettersMethods } from "./messages/dead_letters.ts";
 import type { HealthMethods } from "./messages/health.ts";
 import type { PipelineHistoryMethods } from "./messages/history.ts";
 import type { LookupServiceMethods } from "./messages/lookup.ts";
+import type { StagePlacementMethods } from "./messages/placement.ts";
 import type { ServiceRegistryMethods } from "./messages/registry.ts";
 import type {
   RouterAdminMethods,
@@ -76,6 +77,9 @@ export const sourceAdminService = serviceOf<SourceAdminMethods>(
 );
 export const sourceService = serviceOf<SourceServiceMethods>(
   "conveyor.source.SourceService",
+);
+export const placementService = serviceOf<StagePlacementMethods>(
+  "conveyor.cluster.StagePlacement",
 );
 export const traceService = serviceOf<RecordTracesMethods>(
   "conveyor.trace.RecordTraces",

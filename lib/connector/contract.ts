@@ -32,7 +32,7 @@ export interface StageName {
 
 /** The stage that a driver works for. */
 export interface StageContext extends StageName {
-  /** The router that hosts the stage. A sink runs on every router at the same time. */
+  /** The router that hosts the stage. A sink can run on every router at the same time. */
   readonly nodeId: number;
   /** Writes to the router's log. The router adds the stage and hides secrets. */
   readonly log: Log;
@@ -117,6 +117,8 @@ export interface Lifecycle<Options> {
     source?: SourceTables,
     sinks?: readonly unknown[],
   ): Promise<readonly string[]>;
+  /** True if this router has files that the stage would read, at `apply`. */
+  hasFiles?(options: Options, stage: StageContext): Promise<boolean>;
   /** Lists the tables that a source would send to a mirror, at `apply`. */
   tables?(options: Options, stage: StageContext): Promise<SourceTables>;
   /**

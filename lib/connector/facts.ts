@@ -12,11 +12,20 @@ import type { Place, ReadPlace } from "./place.ts";
 export interface Facts extends SourceFacts, SinkFacts {
   /** The operator must have allowed all of these. The router checks that with resolved secrets. */
   readonly uses?: Uses;
+  /** Set if its data is in files of the router's machine. The stage then runs where they are. */
+  readonly files?: LocalFiles;
   /**
    * Names what the connector creates on its server: `replication slot "orders"`. Only then are the
    * driver's `update`, `kept`, `exists`, `holds` and `remove` called.
    */
   readonly creates?: string;
+}
+
+export interface LocalFiles {
+  /** The folder that has all of its files. It has no pattern and no placeholder. */
+  readonly folder: string;
+  /** If this path exists, the router has files of the stage. A driver with `hasFiles` knows better. */
+  readonly path: string;
 }
 
 /** The hosts and files that a connector uses. */

@@ -2,6 +2,7 @@
 import type { Flow } from "../records/flow/flow.ts";
 import type { DedupeFiles } from "./hosted/dedupe_files.ts";
 import type { HostedStages } from "./hosted/hosted_stages.ts";
+import type { StagePlaces } from "./placement/stage_places.ts";
 import type { PipelinesPort } from "./pipeline_supervisor.ts";
 import type { PulledStages } from "../records/pull/pulled_stages.ts";
 import type { PullSupervisor } from "../records/pull/pull_supervisor.ts";
@@ -11,6 +12,8 @@ import type { StateDirectory } from "./service_directory.ts";
 export interface PipelineParts {
   readonly directory: StateDirectory;
   readonly outlets: PulledStages;
+  /** Absent for a router without ports. */
+  readonly places: StagePlaces | undefined;
   readonly hosted: HostedStages;
   readonly keys: DedupeFiles;
   readonly flow: Flow;
@@ -19,16 +22,18 @@ export interface PipelineParts {
 
 /** Combines the parts into one. */
 export function pipelinesPort(
-  { directory, outlets, hosted, keys, flow, pulls }: PipelineParts,
+  { directory, outlets, places, hosted, keys, flow, pulls }: PipelineParts,
 ): PipelinesPort {
   return {
     setPipeline: (pipeline) => {
       outlets.set(pipeline);
+      places?.set(pipeline);
       hosted.set(pipeline);
       flow.setPipeline(pipeline);
     },
     removePipeline: (pipelineId) => {
       outlets.remove(pipelineId);
+      places?.remove(pipelineId);
       hosted.remove(pipelineId);
       return flow.removePipeline(pipelineId);
     },
@@ -44,6 +49,7 @@ export function pipelinesPort(
     pullsChanged: () => {
       // This call follows each change of a pipeline.
       keys.prune();
+      places?.changed();
       pulls.changed();
     },
   };

@@ -5,6 +5,7 @@ import {
   checkpointService,
   clusterService,
   historyService,
+  placementService,
   raftService,
   registryService,
   sidecarService,
@@ -83,6 +84,7 @@ import type { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
 import type { SourceLags } from "./hosted/source_lags.ts";
 import { lagWaitMs } from "./limits.ts";
 import { letterBoundsOf } from "./letter_bounds.ts";
+import type { RouterPlacement } from "./placement/router_placement.ts";
 import type { ClusterTraces } from "./cluster_traces.ts";
 
 /** The parts that the services use. */
@@ -105,6 +107,8 @@ export interface PublicServicesParts {
   /** Counts records in flight in the whole cluster. */
   readonly pending: PendingPort;
   readonly hosted: HostedLifecycle;
+  /** Absent for a router without ports. */
+  readonly placement: Pick<RouterPlacement, "handlers"> | undefined;
   readonly traces: ClusterTraces;
   readonly sidecars: HoldingSidecars;
   readonly producers: ClusterProducers;
@@ -199,6 +203,8 @@ export class PublicServices {
       .add(tailService, this.#parts.tails)
       .add(backupService, new BackupHandler(replicated, backups, caughtUp))
       .add(clusterService, this.#cluster());
+    const { placement } = this.#parts;
+    if (placement) server.add(placementService, placement.handlers);
     this.health.addTo(server);
     for (const service of reflectionServices) {
       server.add(service, reflectionHandlers(names));
@@ -265,5 +271,6 @@ const names = [
   tailService,
   backupService,
   clusterService,
+  placementService,
   ...reflectionServices,
 ].map(({ name }) => name).concat("grpc.health.v1.Health");

@@ -80,7 +80,10 @@ export class RunningRouter {
   /** Drains records until the deadline, if given, then stops. */
   async stop(drains = true): Promise<void> {
     this.#readiness?.drain();
-    if (drains) await this.#drain();
+    if (drains) {
+      await this.#drain();
+      await this.#records!.placement?.keys.offer();
+    }
     await this.#started.close();
   }
 
@@ -147,6 +150,7 @@ export class RunningRouter {
     await started.add(records.supervisor).start();
 
     if (options.local) return services.addPublic(options.local.server);
+    await records.placement?.start();
     const server = this.#newServer();
     services.addPublic(server);
     const grpc = await server.listen(options.grpcAddr, "grpcAddr");

@@ -40,6 +40,8 @@ import { ValueCounts } from "./hosted/value_counts.ts";
 import { nodeMetrics } from "./node_metrics.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
+import { Peers } from "./placement/peers.ts";
+import { RouterPlacement } from "./placement/router_placement.ts";
 import type { ResolvedRouterOptions } from "./router_options.ts";
 import { StateDirectory } from "./service_directory.ts";
 import { SidecarActivity } from "./sidecar_activity.ts";
@@ -53,6 +55,8 @@ export interface StartedRecords {
   readonly letters: KvDeadLetters;
   readonly producers: DistantProducers;
   readonly hosted: HostedLifecycle;
+  /** Absent for a router without ports. */
+  readonly placement: RouterPlacement | undefined;
   readonly activity: FlowActivity;
   readonly lags: SourceLags;
   /** Not started yet: the node must be a member of its cluster first. */
@@ -83,10 +87,9 @@ export async function startRecords(
     started,
     () => pulls,
   );
-  const { channels, directory, letters } = targets;
+  const { channels, directory, letters, keys, placement } = targets;
   const producers = new DistantProducers(node, channels, dial);
   const spans = exporterOf("router", nodeId);
-  const keys = started.add(new DedupeFiles(options.dataDir, state));
   const flow: Flow = new Flow({
     ...time,
     services: directory,
@@ -124,6 +127,8 @@ export async function startRecords(
         onLateWrite: options.onLateWrite,
       }),
       localSources: () => targets.hosted.sources(),
+      beforeRead: (sourceId) => placement?.keys.beforePull(sourceId),
+      mayPull: (sourceId) => placement?.places.mayPull(sourceId) ?? true,
       channels,
     }),
   );
@@ -156,6 +161,7 @@ export async function startRecords(
     producers,
     lags,
     hosted: targets.lifecycle,
+    placement,
     sources: () => targets.hosted.sources(),
     finishSinks: (waitMs) => targets.hosted.finish(waitMs),
     sink: (stageId) => targets.hosted.sink(stageId),
@@ -178,7 +184,7 @@ export async function startRecords(
     ]),
     supervisor: new PipelineSupervisor(
       replicated,
-      pipelinesPort({ ...targets, flow, pulls, keys }),
+      pipelinesPort({ ...targets, flow, pulls, places: placement?.places }),
       systemClock,
       systemScheduler,
     ),
@@ -188,10 +194,11 @@ export async function startRecords(
 /** Opens the places to which the flow sends records: services, consumers, hosted stages and dead letters. */
 async function openTargets(
   { nodeId, dataDir, dial, grants, local, bounds }: ResolvedRouterOptions,
-  { replicated, store: { identity } }: StartedNode,
+  node: StartedNode,
   started: StartedParts,
   pulls: () => PullSupervisor,
 ) {
+  const { replicated, store: { identity } } = node;
   const channels = started.add(
     ChannelPool.forServices({
       connectTimeoutMs: serviceConnectTimeoutMs,
@@ -203,6 +210,7 @@ async function openTargets(
     local?.workers ?? new ConnectorWorkers(grants),
   );
   const values = new ValueCounts();
+  const peers = local ? undefined : new Peers(node, dial);
   const host = {
     values,
     local,
@@ -212,18 +220,29 @@ async function openTargets(
       functionSecrets(written, grants),
     workers,
     leaseLeftMs: (id: string) => pulls().leaseLeftMs(id),
+    peers,
     cursors: replicatedCursors(replicated),
     gaps: new ReplicatedGaps(replicated),
     memoryOf: (stage: StageName) =>
       new ReplicatedMemory(replicated, nodeId, stage),
   };
   const { messageBytesMax } = dial;
-  const hosted = started.add(
-    new HostedStages({
-      ...host,
-      messageBytesMax,
-      pullsChanged: () => pulls().changed(),
+  const pullsChanged = (): void => pulls().changed();
+  const keys = started.add(new DedupeFiles(dataDir, replicated.state));
+  const placement = peers && started.add(
+    new RouterPlacement({
+      replicated,
+      host: { ...host, peers },
+      files: keys,
+      hosted: () => hosted,
+      pullsChanged,
     }),
+  );
+  const hosted: HostedStages = started.add(
+    new HostedStages(
+      { ...host, messageBytesMax, pullsChanged },
+      placement?.relay,
+    ),
   );
   const directory = new StateDirectory(
     replicated.state,
@@ -241,6 +260,8 @@ async function openTargets(
     channels,
     outlets,
     hosted,
+    keys,
+    placement,
     lifecycle,
     directory,
     letters,

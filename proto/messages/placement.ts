@@ -162,6 +162,12 @@ export interface CallStageRequest {
   records: number;
   /** Time for the call; absent: no limit. */
   timeoutMs?: number | undefined;
+  /**
+   * The registration of the router that holds the partitions of the records;
+   * empty: they were pushed. Nothing is written after that registration has
+   * expired.
+   */
+  leaseId: string;
 }
 
 /** The outcome of a batch. */

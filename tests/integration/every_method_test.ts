@@ -19,6 +19,7 @@ import { type Called, Calls } from "./every_method/calls.ts";
 import { clusterWalks, leaderWalk } from "./every_method/cluster_walks.ts";
 import { connectors } from "./every_method/connectors.ts";
 import { letterWalks } from "./every_method/letter_walks.ts";
+import { placementWalks } from "./every_method/placement_walks.ts";
 import { progressWalks } from "./every_method/progress_walks.ts";
 import { recordWalks } from "./every_method/record_walks.ts";
 import { registryWalks } from "./every_method/registry_walks.ts";
@@ -33,6 +34,7 @@ const walks = [
   ...recordWalks,
   ...letterWalks,
   ...clusterWalks,
+  ...placementWalks,
   ...backupWalks,
 ];
 

@@ -101,6 +101,7 @@ const dedupe = {
 };
 const hosts = { function: { hosts: ["a"], concurrency: 2, rate: 1 } };
 const laterFields: Readonly<Record<string, object>> = {
+  "Stage.routers": { routers: [1] },
   "Stage.ownKeys": { ownKeys: true },
   "Stage.dedupe": dedupe,
   "DedupeConfig.key": dedupe,

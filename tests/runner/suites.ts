@@ -43,6 +43,7 @@ export const slowFiles: readonly string[] = [
   "integration/once_advice",
   "integration/once_exits",
   "integration/pending_sink",
+  "integration/placement",
   "integration/proxies",
   "integration/pull",
   "integration/pull_cluster",

@@ -47,7 +47,7 @@ export async function store(
     const plan = storedPlan(records.state.pipelines.get(config.id)!);
     // The run itself reports a stage that cannot work.
     const found = outcome === "unchanged" &&
-      await records.hosted.check(plan, plan).catch(() => undefined);
+      await records.hosted.check(plan, { plan }).catch(() => undefined);
     for (const warning of found ? found.warnings : []) warnings.add(warning);
     await records.supervisor.caughtUp();
     return plan;

@@ -111,6 +111,7 @@ export async function status(call: Call): Promise<void> {
   /** The tables of each mirror, by the name of its source. */
   const mirrors = new Map<string, string>();
   const warnings = new Set<string>();
+  const placeLines = new Set<string>();
   const isAlone = session.routers.length === 1;
   let includeSidecars = true;
   const answered = await onEachRouter(
@@ -133,6 +134,7 @@ export async function status(call: Call): Promise<void> {
       includeSidecars = false;
       for (const each of now.found.values()) {
         for (const text of each.status.lagWarnings) warnings.add(text);
+        for (const text of placeTexts(each)) placeLines.add(text);
         for (const [stageId, mirror] of Object.entries(each.status.mirrors)) {
           const name = `${each.config.id}/${stageId}`;
           mirrors.set(name, mirrorText(name, mirror, id !== undefined));
@@ -186,7 +188,7 @@ export async function status(call: Call): Promise<void> {
         ...withRate ? [rateColumn] : [],
         ...columns.slice(-1),
       ], forms),
-    below: [...mirrors.values()],
+    below: [...mirrors.values(), ...placeLines],
   });
   for (const text of warnings) call.note(text);
   await noteUnasked(call);
@@ -208,6 +210,13 @@ function stagesOf(
         : StageType.Unspecified,
     })),
   ];
+}
+
+/** The stages that run only on some routers. A lack is a trouble of its stage instead. */
+function placeTexts({ config, status }: PipelineDescription): string[] {
+  return status.excludedRouters.filter(({ isLack }) => !isLack).map((
+    { stageId, reason },
+  ) => `${config.id}/${stageId} does not run on every router: ${reason}`);
 }
 
 function ofRouter({ status }: PipelineDescription, stageId: string): object {

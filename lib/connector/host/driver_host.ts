@@ -130,6 +130,11 @@ export class DriverHost implements DriverCalls {
     ].map(hide);
   }
 
+  async hasFiles(): Promise<boolean | undefined> {
+    const { driver, options, stage } = this.#loaded;
+    return await driver.hasFiles?.(options, stage);
+  }
+
   async tables(): Promise<SourceTables | undefined> {
     const { driver, options, stage } = this.#loaded;
     return await driver.tables?.(options, stage);

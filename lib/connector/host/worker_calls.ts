@@ -114,6 +114,7 @@ export interface DriverCalls {
   load(setup: DriverSetup): Promise<void>;
   ping(): true;
   check(request: CheckRequest): Promise<readonly string[]>;
+  hasFiles(): Promise<boolean | undefined>;
   tables(): Promise<SourceTables | undefined>;
   /** `before` is JSON, with references to secrets. */
   update(before: string): Promise<void>;

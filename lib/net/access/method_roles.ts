@@ -111,6 +111,15 @@ export const methodRoles: Readonly<
     RemoveNode: operators,
     TransferLeadership: operators,
   },
+  "conveyor.cluster.StagePlacement": {
+    CheckStages: nodes,
+    FindSharers: nodes,
+    SeeMark: nodes,
+    RunStep: nodes,
+    CallStage: nodes,
+    GetKeys: nodes,
+    FetchKeys: nodes,
+  },
   "conveyor.cluster.RaftTransport": { Exchange: nodes, SendSnapshot: nodes },
   "conveyor.sidecar.SidecarCoordinator": {
     RegisterSidecar: nodes,

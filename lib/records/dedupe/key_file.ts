@@ -7,16 +7,19 @@ import { dirname } from "node:path";
 import type { Clock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
+import { nextTurn } from "../../base/pause.ts";
 import {
   privateFileMode,
   privateFolderMode,
 } from "../../metadata/store/private_files.ts";
 import type { KeyMemory } from "../flow/ports.ts";
 import { dedupeChunkKeys, dedupeFileRetryMs } from "../limits.ts";
+import { mergedKeys } from "./key_merge.ts";
 import { entryBytes, type KeyLimits, KeyTable } from "./key_table.ts";
 
 export class KeyFile implements KeyMemory {
-  readonly table: KeyTable;
+  /** A merge replaces it. */
+  table: KeyTable;
   readonly #path: string;
   readonly #clock: Clock;
   /** Undefined if the whole file must be written. */
@@ -51,10 +54,43 @@ export class KeyFile implements KeyMemory {
     }
   }
 
+  /** Adds the entries of another router, even if `parts` fails after some. One merge can run at a time. */
+  async merge(parts: AsyncIterable<Uint8Array>): Promise<void> {
+    const others: Uint8Array[] = [];
+    let isChanged = false;
+    try {
+      for await (const part of parts) {
+        const found = this.table.reconcile(part, this.#clock.nowMs());
+        if (found.unknown.length > 0) others.push(found.unknown);
+        isChanged ||= found.isChanged;
+        await nextTurn();
+      }
+    } finally {
+      if (others.length > 0) await this.#add(others);
+      if (others.length > 0 || isChanged) {
+        this.#closeFile();
+        this.save(0);
+      }
+    }
+  }
+
   /** Later keys are kept in memory only. Idempotent. */
   close(): void {
     this.#retryAtMs = Infinity;
     this.#closeFile();
+  }
+
+  async #add(others: readonly Uint8Array[]): Promise<void> {
+    const steps = mergedKeys(this.table, others, () => this.#clock.nowMs());
+    let step = steps.next();
+    for (; !step.done; step = steps.next()) await nextTurn();
+    const { limits } = this.table;
+    this.table = Object.assign(step.value, { limits });
+    if (this.table.evicted === 0) return;
+    log.warn(
+      "Dedupe stage has no room for the keys of all routers, and forgets the oldest early: raise max_keys",
+      { path: this.#path, maxKeys: limits.keysMax },
+    );
   }
 
   #read(): void {

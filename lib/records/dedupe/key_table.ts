@@ -6,6 +6,7 @@
  * An entry has 16 bytes of the key's digest, the time in ms (float64) and the owner (uint32), both
  * little-endian. Files store entries in this form.
  */
+import { dedupeChunkKeys } from "../limits.ts";
 import type { DedupeSettings } from "../pipeline/types.ts";
 import type { Digest } from "./digest.ts";
 
@@ -16,6 +17,10 @@ const none = -1;
 
 export type KeyLimits = Pick<DedupeSettings, "withinMs" | "keysMax">;
 
+export function timeOfEntry(entries: DataView, at: number): number {
+  return entries.getFloat64(at + timeAt, true);
+}
+
 /** The owner of a key is a hash of the first record's id. */
 export class KeyTable {
   /** An edit of the stage changes them. They then apply to all keys. */
@@ -23,6 +28,8 @@ export class KeyTable {
   count = 0;
   /** Number of keys that were removed before their time, because the table was full. */
   evicted = 0;
+  /** Number of calls of `add`. */
+  added = 0;
   #bytes: Uint8Array = new Uint8Array(0);
   #view: DataView = new DataView(this.#bytes.buffer);
   /** The newest place of each bucket, and the next older one of each place. */
@@ -37,13 +44,8 @@ export class KeyTable {
 
   /** Undefined if the key is unknown, or if its time is over. */
   ownerOf(digest: Digest, nowMs: number): number | undefined {
-    if (this.count === 0) return undefined;
-    const bucket = (digest.a >>> 0) % this.#newest.length;
-    let place = this.#newest[bucket]!;
-    while (place !== none && !this.#has(place, digest)) {
-      place = this.#older[place]!;
-    }
-    return place === none || this.#isOver(place, nowMs)
+    const place = this.#find(digest, nowMs);
+    return place === none
       ? undefined
       : this.#view.getUint32(place * entryBytes + ownerAt, true);
   }
@@ -58,6 +60,65 @@ export class KeyTable {
     this.#view.setFloat64(at + timeAt, nowMs, true);
     this.#view.setUint32(at + ownerAt, owner, true);
     this.#link(place);
+    this.added++;
+  }
+
+  /**
+   * Returns the entries of another router whose keys are unknown here. If both routers know a key, its
+   * earlier record becomes the owner on both. Otherwise each could drop the other's record after a reset.
+   */
+  reconcile(
+    entries: Uint8Array,
+    nowMs: number,
+  ): { readonly unknown: Uint8Array; readonly isChanged: boolean } {
+    const view = new DataView(
+      entries.buffer,
+      entries.byteOffset,
+      entries.length,
+    );
+    const unknown = new Uint8Array(entries.length);
+    let length = 0, isChanged = false;
+    for (let at = 0; at + entryBytes <= entries.length; at += entryBytes) {
+      const atMs = timeOfEntry(view, at);
+      if (!(Math.abs(nowMs - atMs) < this.limits.withinMs)) continue;
+      const place = this.#find({
+        a: view.getInt32(at),
+        b: view.getInt32(at + 4),
+        c: view.getInt32(at + 8),
+        d: view.getInt32(at + 12),
+      }, nowMs);
+      if (place === none) {
+        for (let i = 0; i < entryBytes; i++) {
+          unknown[length++] = entries[at + i]!;
+        }
+        continue;
+      }
+      const start = place * entryBytes,
+        owner = view.getUint32(at + ownerAt, true);
+      const order = atMs - timeOfEntry(this.#view, start) ||
+        owner - this.#view.getUint32(start + ownerAt, true);
+      if (order >= 0) continue;
+      this.#bytes.set(entries.subarray(at, at + entryBytes), start);
+      isChanged = true;
+    }
+    return { unknown: unknown.slice(0, length), isChanged };
+  }
+
+  /** Makes room for this many keys, so that the table need not grow while it is filled. */
+  reserve(count: number): void {
+    const capacity = Math.min(this.limits.keysMax, count);
+    if (capacity > this.#older.length) this.#grow(capacity);
+  }
+
+  /** A copy of all entries, in order, in parts of a bounded size. */
+  copies(): Uint8Array[] {
+    const partBytes = dedupeChunkKeys * entryBytes;
+    return this.latest(this.count).flatMap((bytes) =>
+      Array.from(
+        { length: Math.ceil(bytes.length / partBytes) },
+        (_, n) => bytes.slice(n * partBytes, (n + 1) * partBytes),
+      )
+    );
   }
 
   /** Adds stored entries. An entry that is cut off is left out. */
@@ -87,9 +148,19 @@ export class KeyTable {
     ];
   }
 
+  #find(digest: Digest, nowMs: number): number {
+    if (this.count === 0) return none;
+    const bucket = (digest.a >>> 0) % this.#newest.length;
+    let place = this.#newest[bucket]!;
+    while (place !== none && !this.#has(place, digest)) {
+      place = this.#older[place]!;
+    }
+    return place === none || this.#isOver(place, nowMs) ? none : place;
+  }
+
   /** Also true for a time far in the future, so that a clock that was set back keeps no key for ever. */
   #isOver(place: number, nowMs: number): boolean {
-    const atMs = this.#view.getFloat64(place * entryBytes + timeAt, true);
+    const atMs = timeOfEntry(this.#view, place * entryBytes);
     return !(Math.abs(nowMs - atMs) < this.limits.withinMs);
   }
 

@@ -124,6 +124,15 @@ function checkFit(
       `must not be set on a ${kind} stage`,
     );
   }
+  const { routers = [] } = stage;
+  if (routers.length > 0 && !stage.connector && !stage.function) {
+    faults.addDescription(
+      `${path}.routers`,
+      "must not be set on a stage without a connector or a function",
+    );
+  } else if (routers.includes(0) || new Set(routers).size < routers.length) {
+    faults.add(`${path}.routers`, "must be different node ids from 1", routers);
+  }
   const takesConfig = kind === "transform" || stage.function !== undefined;
   if (Object.keys(stage.config).length > 0 && !takesConfig) {
     faults.add(

@@ -21,7 +21,7 @@ import { urlOf } from "../../net/channel_pool.ts";
 import { codeName, type Failure } from "../flow/failure.ts";
 import { type FlowOptions, resolveFlowOptions } from "../flow/flow_options.ts";
 import type { PartitionCommit } from "../flow/ports.ts";
-import { pullLeaveMs, pullLookMs } from "../limits.ts";
+import { pullBeginMs, pullLeaveMs, pullLookMs } from "../limits.ts";
 import type { LocalSource } from "./local_source.ts";
 import { pullMetrics } from "./pull_metrics.ts";
 import { replicatedProgress } from "./replicated_progress.ts";
@@ -38,10 +38,13 @@ export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   readonly dataDir?: string;
   readonly intake: PullPorts["intake"] & TenureParts["intake"];
   readonly lateWrites: TenureParts["lateWrites"];
+  readonly beforeRead?: TenureParts["beforeRead"];
   readonly clock: Clock;
   /** Limits of the node. */
   readonly flow: FlowOptions;
   readonly localSources: () => Iterable<LocalSource>;
+  /** False while this node must not pull a source, although it owns partitions. @default true */
+  readonly mayPull?: (sourceId: string) => boolean;
 }
 
 export class PullSupervisor {
@@ -96,10 +99,16 @@ export class PullSupervisor {
     });
   }
 
-  /** The time that is left of a lease of this node. */
+  /**
+   * The time that is left of a lease of this node. The lease of a router that has passed a call on to this one
+   * counts while it is live, for less time than the next owner of its partitions waits.
+   */
   leaseLeftMs(id: string): number {
     const lease = this.#lease?.current;
-    return lease?.id === id ? lease.leftMs() : 0;
+    if (lease?.id === id) return lease.leftMs();
+    const isLive = this.#parts.replicated.state.nodes.list()
+      .some(({ registrationId, expired }) => registrationId === id && !expired);
+    return isLive && lease ? Math.min(lease.leftMs(), pullBeginMs) : 0;
   }
 
   /** Commits offsets. Those of partitions that this node no longer owns are left to the owner. */
@@ -179,7 +188,9 @@ export class PullSupervisor {
       this.#pulledHere.delete(id);
     }
     const reachable = lease ? sources.filter(({ endpoint }) => endpoint) : [];
-    const shares = ownedShares(reachable, state.nodes, nodeId);
+    const shares = ownedShares(reachable, state.nodes, nodeId).filter((
+      { sourceId },
+    ) => this.#parts.mayPull?.(sourceId) ?? true);
     this.#unfenced = new Set(
       shares.filter(isUnfenced).map(({ sourceId }) => sourceId),
     );
@@ -207,6 +218,7 @@ export class PullSupervisor {
   /** The partitions of a local source that this node pulls. */
   partitionsOf({ sourceId, partitions }: LocalSource): readonly number[] {
     if (partitions === "local") return [this.#parts.nodeId % 2 ** 32];
+    if (this.#parts.mayPull?.(sourceId) === false) return [];
     return Array.from(
       { length: this.#lease?.held ? partitions : 0 },
       (_, at) => at,

@@ -52,6 +52,10 @@ export interface TenureParts {
   readonly intake: Pick<Flow, "withdraw">;
   readonly lateWrites: LateWrites;
   readonly owns: (share: Share) => boolean;
+  /** Awaited between the claim of a share and its first read, when the previous holder has settled its records. */
+  readonly beforeRead?:
+    | ((sourceId: string) => Promise<void> | undefined)
+    | undefined;
   /** Called when the pulls of a share must start again. */
   readonly changed: () => void;
   /** Aborts when the router stops, so that no tenure waits for records or calls. */
@@ -138,6 +142,7 @@ export class Tenure {
       await this.#claim();
       if (!this.#holds) await this.#pause();
     }
+    if (!this.isOver) await this.#parts.beforeRead?.(this.#share.sourceId);
   }
 
   /** Does nothing while another live router holds the share. */

@@ -23,6 +23,7 @@ import { mirrorStatuses } from "../hosted/copy_reports.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../hosted/open_gaps.ts";
 import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
+import { withExclusions } from "../placement/excluded_routers.ts";
 import { audit, authorOf } from "./audit.ts";
 import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
 import { checkedPlan, checkHosted, versionOf } from "./pipeline_checks.ts";
@@ -84,7 +85,7 @@ export class AdminHandler implements AdminHandlers {
     const pipelineId = checked.config.id || nameFrom(requestId);
     const named = checked.named(pipelineId);
     const { pipelines } = this.#replicated.state;
-    const { bytes, level, warnings } = await checkHosted(
+    const { bytes, level, homes, warnings } = await checkHosted(
       named,
       pipelines,
       this.#hosted,
@@ -98,6 +99,7 @@ export class AdminHandler implements AdminHandlers {
             config: bytes,
             enabled: named.config.enabled,
             leastLevel: level,
+            homes,
             author: authorOf(context),
             restoredVersion: versionOf("restored_version", restoredVersion),
           },
@@ -131,7 +133,7 @@ export class AdminHandler implements AdminHandlers {
     }
     const named = checked.named(pipelineId);
     const { pipelines } = await this.#replicated.upToDate(context.signal);
-    const { bytes, level, warnings } = await checkHosted(
+    const { bytes, level, homes, warnings } = await checkHosted(
       named,
       pipelines,
       this.#hosted,
@@ -147,6 +149,7 @@ export class AdminHandler implements AdminHandlers {
             config: bytes,
             enabled: named.config.enabled,
             leastLevel: level,
+            homes,
             author: authorOf(context),
             restoredVersion: versionOf("restored_version", restoredVersion),
             expectedVersion: versionOf("expected_version", expectedVersion),
@@ -315,7 +318,11 @@ export class AdminHandler implements AdminHandlers {
       version: BigInt(pipeline.version),
       createdAt: timestampOf(pipeline.createdAtMs),
       updatedAt: timestampOf(pipeline.updatedAtMs),
-      stageStatuses: this.#activity.stageStatuses(pipelineId),
+      ...withExclusions(
+        this.#activity.stageStatuses(pipelineId),
+        pipeline.enabled ? this.#replicated.state.nodes.list() : [],
+        pipelineId,
+      ),
       mirrors: mirrorStatuses(this.#replicated.state, pipelineId),
       gaps: gapsByStage(openGaps(this.#replicated.state, pipelineId)),
       deadLetters: this.#activity.deadLetters(pipelineId),

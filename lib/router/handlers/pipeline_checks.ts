@@ -1,5 +1,6 @@
 /** Checks a pipeline before it is proposed. InvalidArgument lists every fault. */
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import type { FileHomes } from "../../../proto/messages/state.ts";
 import { configCodec } from "../../../proto/shared_codecs.ts";
 import {
   Code,
@@ -32,7 +33,7 @@ export function checkedPlan(written: PipelineConfig | undefined): Plan {
   return plan;
 }
 
-/** Checks the connectors and functions of a pipeline. Returns the bytes to store, their level, and all warnings. */
+/** Checks the connectors and functions of a pipeline. Returns the bytes to store, their level, the homes of files, and all warnings. */
 export async function checkHosted(
   plan: Plan,
   pipelines: PipelinesView,
@@ -41,6 +42,7 @@ export async function checkHosted(
   {
     readonly bytes: Uint8Array;
     readonly level: number;
+    readonly homes: FileHomes | undefined;
     readonly warnings: string[];
   }
 > {
@@ -50,13 +52,17 @@ export async function checkHosted(
   requireRoom(plan, storedNow(), hosted.bounds);
   const present = pipelines.get(config.id);
   const before = present && storedPlan(present);
-  const { faults, warnings } = await hosted.check(plan, before);
+  const { faults, warnings, homes } = await hosted.check(
+    plan,
+    before && { plan: before, homes: present.homes },
+  );
   refuse(config, faults);
   const stored = storedNow();
   const keyed = withOwnKeys(plan, before, stored);
   return {
     bytes: configCodec.encode(keyed.config),
     level: keyed.level,
+    homes,
     warnings: [
       ...nameWarnings(config),
       ...keyWarnings(keyed, stored),

@@ -17,7 +17,7 @@ const namePattern = /^[\da-f]{32}\.keys(\.new)?$/;
 export class DedupeFiles implements KeyPort {
   readonly #folder: string;
   readonly #state: { readonly pipelines: PipelinesView };
-  /** By name. A file is opened when its stage gets the first record. */
+  /** By name. A file is opened when its stage gets the first record, or when routers exchange keys. */
   readonly #files: Map<string, KeyFile | undefined> = new Map();
 
   constructor(dataDir: string, state: { readonly pipelines: PipelinesView }) {
@@ -31,12 +31,22 @@ export class DedupeFiles implements KeyPort {
   }
 
   memoryOf(pipelineId: string, stageId: string, limits: KeyLimits): KeyMemory {
+    const file = this.open(pipelineId, stageId, limits);
+    file.table.limits = limits;
+    return file;
+  }
+
+  get isEmpty(): boolean {
+    return this.#files.size === 0;
+  }
+
+  /** A file that is open already keeps its limits. */
+  open(pipelineId: string, stageId: string, limits: KeyLimits): KeyFile {
     const { createdAtMs = 0 } = this.#state.pipelines.get(pipelineId) ?? {};
     const name = nameOf(pipelineId, createdAtMs, stageId);
     const file = this.#files.get(name) ??
       new KeyFile(`${this.#folder}/${name}`, limits, systemClock);
     this.#files.set(name, file);
-    file.table.limits = limits;
     return file;
   }
 

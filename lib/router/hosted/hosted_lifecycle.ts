@@ -1,39 +1,23 @@
 /**
  * The steps of connectors and functions when an operator applies, disables or deletes their
- * pipeline. They run on the router that got the command.
+ * pipeline. They run on the router that got the command, if that router can run the stage.
  */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   VerifyRequest,
   VerifyResponse,
 } from "../../../proto/messages/router.ts";
-import {
-  asConveyorError,
-  Code,
-  ConveyorError,
-  type FieldViolation,
-  messageOf,
-  quote,
-} from "../../base/errors.ts";
+import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
-import type {
-  Recopy,
-  SourceTables,
-  StageName,
-} from "../../connector/contract.ts";
-import { HostedFunction } from "../../function/hosted_function.ts";
-import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import type { Recopy } from "../../connector/contract.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import { recopyWayOut } from "../../mirror/options.ts";
 import {
   bufferUpdateFaults,
   needsEmptyBuffer,
 } from "../../plan/buffer_checks.ts";
-import { ownSinks } from "../../plan/edge_checks.ts";
 import {
   creatorsOf,
-  holdsPort,
-  type HostedStage,
   hostedStages,
   mirrorFeeds,
 } from "../../plan/hosted_stages.ts";
@@ -41,28 +25,18 @@ import { keyWarnings } from "../../plan/key_collisions.ts";
 import { mirrorSource } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
-import type { FunctionSettings } from "../../records/pipeline/types.ts";
 import { applyStepMs, keptWaitMs, verifyRunsMax } from "../limits.ts";
+import {
+  checkOnAllRouters,
+  type Findings,
+  type Replaced,
+} from "../placement/cluster_check.ts";
+import { placedStep } from "../placement/placed_step.ts";
+import { tablesFor } from "../placement/stage_checks.ts";
 import { defaultBounds, type HostedBounds } from "./hosted_bounds.ts";
-import { runStep } from "./hosted_connector.ts";
 import { acceptGaps, recopy } from "./mirror_copies.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
-
-export interface Findings {
-  /** Reasons to refuse the pipeline. */
-  readonly faults: readonly FieldViolation[];
-  readonly warnings: readonly string[];
-}
-
-/** These errors last until someone changes the pipeline, the router's flags or the server. */
-const refusals: ReadonlySet<Code> = new Set([
-  Code.FailedPrecondition,
-  Code.InvalidArgument,
-  Code.NotFound,
-  Code.PermissionDenied,
-  Code.Unauthenticated,
-]);
 
 export class HostedLifecycle {
   readonly gaps: ConnectorHost["gaps"];
@@ -76,11 +50,10 @@ export class HostedLifecycle {
     this.#host = host;
   }
 
-  /** Checks a valid pipeline against its servers. `before` is the version that it replaces. */
-  async check(plan: Plan, before?: Plan): Promise<Findings> {
-    const found = await Promise.all(
-      hostedStages(plan).map((stage) => this.#check(plan, stage, before)),
-    );
+  /** Checks a valid pipeline against its servers, on every router. */
+  async check(plan: Plan, replaced?: Replaced): Promise<Findings> {
+    const found = await checkOnAllRouters(plan, replaced, this.#host);
+    const before = replaced?.plan;
     const [held] = before && needsEmptyBuffer(before, plan)
       ? await this.holds(before)
       : [];
@@ -88,10 +61,11 @@ export class HostedLifecycle {
     const left =
       before?.created.filter((each) => !plan.created.includes(each)) ?? [];
     return {
-      faults: [...found.flatMap(({ faults }) => faults), ...stranding],
+      homes: found.homes,
+      faults: [...found.faults, ...stranding],
       warnings: [
         ...plan.warnings,
-        ...found.flatMap(({ warnings }) => warnings),
+        ...found.warnings,
         ...left.map((each) =>
           `The pipeline no longer uses ${each}: remove it from its server`
         ),
@@ -111,7 +85,14 @@ export class HostedLifecycle {
         if (options === stage.options) {
           return;
         }
-        await runStep(this.#host, stage, "update", options, applyStepMs)
+        await placedStep(
+          this.#host,
+          plan,
+          stage,
+          "update",
+          options,
+          applyStepMs,
+        )
           .catch(() => {});
       }),
     );
@@ -123,7 +104,14 @@ export class HostedLifecycle {
     const waitMs = plan.config.enabled ? keptWaitMs : 0;
     const found = await Promise.all(
       sourcesThatCreate(plan).map(async (stage) => {
-        const kept = runStep(this.#host, stage, "kept", waitMs, applyStepMs);
+        const kept = placedStep(
+          this.#host,
+          plan,
+          stage,
+          "kept",
+          waitMs,
+          applyStepMs,
+        );
         const warning = await kept
           .catch((error) => `Changes may not be kept yet. ${messageOf(error)}`);
         return warning ? [`Stage ${quote(stage.stageId)}: ${warning}`] : [];
@@ -173,7 +161,7 @@ export class HostedLifecycle {
     return this.#eachCreator(
       plan,
       (stage, created) =>
-        runStep(this.#host, stage, "holds").catch((error) =>
+        placedStep(this.#host, plan, stage, "holds").catch((error) =>
           `${created} may hold records (${messageOf(error)})`
         ),
     );
@@ -184,7 +172,7 @@ export class HostedLifecycle {
     return this.#eachCreator(
       plan,
       (stage, created) =>
-        runStep(this.#host, stage, "remove").catch((error) => {
+        placedStep(this.#host, plan, stage, "remove").catch((error) => {
           const reason = messageOf(error);
           log.warn("Cannot remove what a deleted pipeline created", {
             pipeline: plan.config.id,
@@ -203,7 +191,7 @@ export class HostedLifecycle {
       if (
         stage.kind !== "connector" || mirrorSource(before, stage.stageId) ||
         !feeding.includes(mirrorSource(plan, stage.stageId)!) ||
-        !(await this.#tablesFor(plan, stage))?.hasRun
+        !(await tablesFor(plan, stage, this.#host))?.hasRun
       ) continue;
       await this.gaps.keep(stage, 0, {
         id: crypto.randomUUID(),
@@ -227,54 +215,6 @@ export class HostedLifecycle {
     );
     return [...new Set(found.filter((each) => each !== undefined))];
   }
-
-  async #check(
-    plan: Plan,
-    stage: HostedStage,
-    before: Plan | undefined,
-  ): Promise<Findings> {
-    const about = (text: string): string =>
-      `Stage ${quote(stage.stageId)}: ${text}`;
-    try {
-      const warnings = stage.kind === "function"
-        ? await checkFunction(stage, this.#host)
-        : await runStep(this.#host, stage, "check", {
-          source: await this.#tablesFor(plan, stage),
-          sinks: ownSinks(plan, stage.stageId),
-          holdsPort: !!before && holdsPort(before, plan, stage),
-        });
-      return { faults: [], warnings: warnings.map(about) };
-    } catch (thrown) {
-      const { code, message } = asConveyorError(thrown);
-      if (!refusals.has(code)) {
-        return { faults: [], warnings: [about(`not checked. ${message}`)] };
-      }
-      // A run tells a wrong file from a server that needs a repair, as it does once it has started.
-      if (this.#host.local && code !== Code.InvalidArgument) {
-        const text = `Stage ${quote(stage.stageId)} cannot work: ${message}`;
-        throw new ConveyorError(Code.FailedPrecondition, text);
-      }
-      const at = plan.config.stages.findIndex(({ id }) => id === stage.stageId);
-      const kind = plan.config.stages[at]?.function ? "function" : stage.kind;
-      // Only the buffer adds stages.
-      const field = at < 0 ? "buffer" : `stages[${at}].${kind}`;
-      return {
-        faults: [{ field, description: `cannot work: ${message}` }],
-        warnings: [],
-      };
-    }
-  }
-
-  /** The tables of a mirror's source. The check of that source reports why it does not answer. */
-  async #tablesFor(
-    plan: Plan,
-    { stageId }: ConnectorStage,
-  ): Promise<SourceTables | undefined> {
-    const sourceId = mirrorSource(plan, stageId);
-    const source = hostedStages(plan).find((each) => each.stageId === sourceId);
-    if (source?.kind !== "connector") return undefined;
-    return await runStep(this.#host, source, "tables").catch(() => undefined);
-  }
 }
 
 /** A replication slot that nobody reads fills the disk of its server. */
@@ -295,19 +235,6 @@ export function warnOfCollisions(plan: Plan, pipelines: PipelinesView): void {
       reason,
     });
   }
-}
-
-async function checkFunction(
-  stage: StageName & FunctionSettings,
-  host: ConnectorHost,
-): Promise<readonly string[]> {
-  const hosted = new HostedFunction(
-    hostedName(stage.pipelineId, stage.stageId),
-    stage,
-    host,
-  );
-  await hosted.check().finally(() => hosted.close());
-  return [];
 }
 
 function sourcesThatCreate(plan: Plan): readonly ConnectorStage[] {

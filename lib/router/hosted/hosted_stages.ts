@@ -16,12 +16,30 @@ import type {
 } from "../../records/flow/ports.ts";
 import type {
   CompiledPipeline,
+  CompiledStage,
   ServiceSelection,
 } from "../../records/pipeline/types.ts";
 import { replacedStageIdleMs } from "../limits.ts";
 import { HostedSink } from "./hosted_sink.ts";
 import { HostedSource, type SourceHost } from "./hosted_source.ts";
 import { usefulBytes, usefulRecords } from "./useful_bytes.ts";
+
+export type CalledStage = Pick<
+  InstanceRequest,
+  "pipelineId" | "stageId" | "selector"
+>;
+
+/** Knows the stages that other routers run in place of this one. */
+export interface Placement {
+  isElsewhere(pipelineId: string, stageId: string): boolean;
+  /** Calls `here`, unless another router must run the stage. */
+  call(
+    stage: CalledStage,
+    request: Uint8Array,
+    limits: CallLimits,
+    here: () => Promise<Uint8Array>,
+  ): Promise<Uint8Array>;
+}
 
 /** A sink or a function that was called. */
 interface Called {
@@ -35,6 +53,7 @@ interface Called {
 
 export class HostedStages {
   readonly #host: SourceHost;
+  readonly #placement: Placement | undefined;
   /** The keys of the hosted stages in the present version, by pipeline. */
   readonly #present: Map<string, ReadonlySet<string>> = new Map();
   readonly #sources: Map<string, HostedSource> = new Map();
@@ -44,7 +63,8 @@ export class HostedStages {
   readonly #stopping: Set<Promise<void>> = new Set();
   #isClosed = false;
 
-  constructor(host: SourceHost) {
+  constructor(host: SourceHost, placement?: Placement) {
+    this.#placement = placement;
     this.#host = host;
   }
 
@@ -53,7 +73,10 @@ export class HostedStages {
   }
 
   set(pipeline: CompiledPipeline): void {
-    const { id: pipelineId, stages, sources } = pipeline;
+    const { id: pipelineId } = pipeline;
+    const [stages, sources] = [pipeline.stages, pipeline.sources].map((all) =>
+      all.filter(({ id }) => !this.#placement?.isElsewhere(pipelineId, id))
+    ) as [CompiledStage[], CompiledStage[]];
     const keys = stages.flatMap(({ selector }) =>
       selector.hosted ? [keyOf(selector)] : []
     );
@@ -109,7 +132,10 @@ export class HostedStages {
       id: selector.serviceName,
       exactlyOnce: true,
       port: {
-        call: (request, limits) => this.#call(key, stage, request, limits),
+        call: (request, limits) => {
+          const here = () => this.#call(key, stage, request, limits);
+          return this.#placement?.call(stage, request, limits, here) ?? here();
+        },
         // A connector answers when its records are durable, so none is ever pending.
         flush: () => Promise.resolve(true),
         incarnation: 0,
@@ -117,6 +143,15 @@ export class HostedStages {
     };
     this.#instances.set(selector, instance);
     return instance;
+  }
+
+  /** Runs a call that another router has passed on. */
+  callHere(
+    stage: CalledStage,
+    request: Uint8Array,
+    limits: CallLimits,
+  ): Promise<Uint8Array> {
+    return this.#call(keyOf(stage.selector), stage, request, limits);
   }
 
   /** Stops all stages. The pulls must have ended. Idempotent. */
@@ -130,7 +165,7 @@ export class HostedStages {
 
   async #call(
     key: string,
-    stage: InstanceRequest,
+    stage: CalledStage,
     request: Uint8Array,
     limits: CallLimits,
   ): Promise<Uint8Array> {
@@ -156,10 +191,7 @@ export class HostedStages {
 
   #start(
     key: string,
-    { pipelineId, stageId, selector }: Pick<
-      InstanceRequest,
-      "pipelineId" | "stageId" | "selector"
-    >,
+    { pipelineId, stageId, selector }: CalledStage,
   ): Called {
     const hosted = selector.hosted!;
     invariant(hosted.kind !== "dedupe", "a dedupe stage is called");

@@ -4,7 +4,7 @@ import type { Recopy } from "../../connector/contract.ts";
 import { mirrorFeeds } from "../../plan/hosted_stages.ts";
 import { mirrorStages } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
-import { runStep } from "./hosted_connector.ts";
+import { placedStep } from "../placement/placed_step.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 import type { ConnectorHost } from "./remote_driver.ts";
 
@@ -57,7 +57,7 @@ async function request(
   let notFound: unknown;
   for (const source of mirrorFeeds(plan)) {
     try {
-      tables.push(...await runStep(host, source, "recopy", wanted));
+      tables.push(...await placedStep(host, plan, source, "recopy", wanted));
     } catch (error) {
       // Another source may have the table.
       if (asConveyorError(error).code !== Code.NotFound) throw error;

@@ -32,6 +32,7 @@ import type {
   SettledRanges,
 } from "../../records/pull/local_source.ts";
 import { connectorCloseMs } from "../limits.ts";
+import type { Peers } from "../placement/peers.ts";
 import {
   type ConnectorWorker,
   type ConnectorWorkers,
@@ -56,6 +57,8 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly values: ValueCounts;
   /** The time that is left of a lease of this router. */
   readonly leaseLeftMs?: (id: string) => number;
+  /** The other routers. Absent for a router without ports. */
+  readonly peers?: Peers | undefined;
   /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
   readonly local?: { readonly reads: string | undefined } | undefined;
 }
@@ -246,7 +249,8 @@ function hiddenReport(text: string, hide: (text: string) => string): string {
   );
 }
 
-function requireAllowed(
+/** Throws if the options are invalid, or need something that is not granted. */
+export function requireAllowed(
   stage: ConnectorStage,
   secrets: Secrets,
   { grants, local }: ConnectorHost,

@@ -280,6 +280,7 @@ function sourceFacts(options: FileSourceOptions): Facts {
   return {
     // A rotated file has another name in the same folder. The file can be a link to another folder.
     uses: { paths: [baseFolder(path), path, when_done?.move_to ?? []].flat() },
+    files: { folder: baseFolder(path), path },
     reads: {
       servers,
       loopWith: ({ name }) =>
@@ -311,6 +312,10 @@ function sinkFacts(options: FileSinkOptions): Facts {
     uses: withSchemaUses(options, {
       paths: [sinkFolder(options), path ?? []].flat(),
     }),
+    files: {
+      folder: sinkFolder(options).replace(/[^/]*\{\{.*/s, "") || ".",
+      path: path ?? folder!,
+    },
     writes: { servers, name },
     // A file named `.parquet` can have the text of an earlier version, and then gets more.
     needsJson: needsJson(format) && (!isParquet || options.format === format),

@@ -42,6 +42,10 @@ export const driver: SourceDriver<FileSourceOptions> = {
       throw diskError(`read "${path}"`, error);
     }
   },
+  async hasFiles(given, stage) {
+    const lake = new FileLake(withFolderPath(given, stage), stage);
+    return (await lake.listing(openFilesMax)).files.size > 0;
+  },
   open(options, stage) {
     const running = new Set<FileSet>();
     return {

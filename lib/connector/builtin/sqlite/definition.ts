@@ -2,7 +2,7 @@
 import { dirname, normalize, resolve } from "node:path";
 import { mirrorFields } from "../../../mirror/options.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
-import type { Uses } from "../../facts.ts";
+import type { Facts } from "../../facts.ts";
 import { nameOption } from "../../names/name_option.ts";
 import {
   group,
@@ -64,7 +64,7 @@ export const sqliteSource: Spec<SourceOptions> = {
   options: since(4, sourceOptions),
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  facts: (options) => ({ uses: uses(options), ...queryFacts(options) }),
+  facts: (options) => ({ ...fileFacts(options), ...queryFacts(options) }),
   words: queryWords,
 };
 
@@ -79,7 +79,7 @@ export const sqliteSink: Spec<SinkOptions> = {
     ),
     ...replaceFacts(options, resolve(options.path)),
     stopsLateWrites: true,
-    uses: uses(options),
+    ...fileFacts(options),
     batch: { maxRecords: sqliteBatchRecords, maxBytes: sqliteBatchBytes },
   }),
 };
@@ -87,7 +87,7 @@ export const sqliteSink: Spec<SinkOptions> = {
 export const sqliteLookup: Spec<LookupOptions> = {
   options: since(3, lookupOptions),
   load: driverAt(new URL("./lookup.ts", import.meta.url)),
-  facts: (options) => ({ uses: uses(options) }),
+  facts: fileFacts,
 };
 
 export const sqlite: Connector = {
@@ -100,6 +100,7 @@ export const sqlite: Connector = {
 };
 
 /** SQLite keeps its journal beside the file. */
-function uses({ path }: { readonly path: string }): Uses {
-  return { paths: [dirname(path), path] };
+function fileFacts({ path }: { readonly path: string }): Facts {
+  const folder = dirname(path);
+  return { uses: { paths: [folder, path] }, files: { folder, path } };
 }

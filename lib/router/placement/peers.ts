@@ -1,0 +1,92 @@
+/** Calls the other routers of the cluster by their node ids. */
+import type { MessageInit } from "../../../proto/codec.ts";
+import { type Method, rawMethod } from "../../../proto/service.ts";
+import { Code, UnansweredError } from "../../base/errors.ts";
+import { forbiddenAddress } from "../../base/permissions.ts";
+import {
+  otherRouters,
+  type RouterPlace,
+} from "../../metadata/consensus/other_routers.ts";
+import type { ConnectOptions } from "../../net/channel_options.ts";
+import { ChannelPool } from "../../net/channel_pool.ts";
+import { askMs } from "./limits.ts";
+
+export interface Asking {
+  /** Undefined for no timeout. */
+  readonly timeoutMs: number | undefined;
+  readonly signal?: AbortSignal;
+  /** For frequent calls. @default a connection for this call alone */
+  readonly channels?: ChannelPool;
+}
+
+export class Peers {
+  readonly #place: RouterPlace;
+  readonly #dial: ConnectOptions;
+  readonly #closing = new AbortController();
+
+  constructor(place: RouterPlace, dial: ConnectOptions) {
+    this.#place = place;
+    this.#dial = { ...dial, connectTimeoutMs: askMs };
+  }
+
+  /** The ids of all members, with this router. */
+  get members(): readonly number[] {
+    return this.#place.replicated.metadata.members
+      .flatMap(({ id, removed }) => removed ? [] : [id]);
+  }
+
+  /** The ids of the other routers that hold a lease. */
+  get live(): readonly number[] {
+    return [...otherRouters(this.#place).keys()];
+  }
+
+  newChannels(): ChannelPool {
+    return new ChannelPool(this.#dial);
+  }
+
+  async call<Request, Response>(
+    nodeId: number,
+    method: Method<Request, Response, "unary">,
+    request: MessageInit<Request>,
+    { timeoutMs, signal = this.#closing.signal, channels }: Asking,
+  ): Promise<Response> {
+    await using own = channels ? undefined : this.newChannels();
+    const answer = await (channels ?? own!).call(
+      this.#urlOf(nodeId),
+      rawMethod(method),
+      method.request.encode(request),
+      { signal, timeoutMs },
+    );
+    return method.response.decode(answer);
+  }
+
+  async *stream<Request, Response>(
+    nodeId: number,
+    method: Method<Request, Response, "server_stream">,
+    request: MessageInit<Request>,
+    signal: AbortSignal,
+  ): AsyncGenerator<Response> {
+    await using channels = this.newChannels();
+    const answers = channels.stream(
+      this.#urlOf(nodeId),
+      rawMethod(method),
+      method.request.encode(request),
+      AbortSignal.any([signal, this.#closing.signal]),
+    );
+    for await (const answer of answers) yield method.response.decode(answer);
+  }
+
+  /** Ends the calls that have no signal of their own. Idempotent. */
+  close(): void {
+    this.#closing.abort();
+  }
+
+  #urlOf(nodeId: number): string {
+    const url = otherRouters(this.#place).get(nodeId);
+    const obstacle = url === undefined
+      ? `the cluster has no contact with router ${nodeId}`
+      : forbiddenAddress(url);
+    if (!obstacle) return url!;
+    throw new UnansweredError("unsent", Code.Unavailable, obstacle);
+  }
+}

@@ -1,0 +1,124 @@
+/** Checks the connectors and functions of a pipeline on this router, against their servers. */
+import type { StageCheck } from "../../../proto/messages/placement.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  quote,
+} from "../../base/errors.ts";
+import type { SourceTables, StageName } from "../../connector/contract.ts";
+import { HostedFunction } from "../../function/hosted_function.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { ownSinks } from "../../plan/edge_checks.ts";
+import {
+  holdsPort,
+  type HostedStage,
+  hostedStages,
+} from "../../plan/hosted_stages.ts";
+import { mirrorSource } from "../../plan/mirror_paths.ts";
+import { isNamedFor, placingOf, Presence } from "../../plan/placement.ts";
+import type { Plan } from "../../plan/plan.ts";
+import type { FunctionSettings } from "../../records/pipeline/types.ts";
+import { runStep } from "../hosted/hosted_connector.ts";
+import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
+import { exists } from "./folder_marks.ts";
+import { filesOf, lackOf } from "./stage_needs.ts";
+
+/** These errors last until someone changes the pipeline, the router's flags or the server. */
+const refusals: ReadonlySet<Code> = new Set([
+  Code.FailedPrecondition,
+  Code.InvalidArgument,
+  Code.NotFound,
+  Code.PermissionDenied,
+  Code.Unauthenticated,
+]);
+
+/** `before` is the version that the plan replaces. Stages that name only other routers are left out. */
+export function checkStages(
+  plan: Plan,
+  before: Plan | undefined,
+  host: ConnectorHost,
+): Promise<StageCheck[]> {
+  return Promise.all(
+    hostedStages(plan)
+      .filter(({ stageId }) =>
+        host.local || isNamedFor(placingOf(plan, stageId), host.nodeId)
+      )
+      .map((stage) => checkStage(plan, before, stage, host)),
+  );
+}
+
+/** The tables of a mirror's source. The check of that source reports why it does not answer. */
+export async function tablesFor(
+  plan: Plan,
+  { stageId }: ConnectorStage,
+  host: ConnectorHost,
+): Promise<SourceTables | undefined> {
+  const sourceId = mirrorSource(plan, stageId);
+  const source = hostedStages(plan).find((each) => each.stageId === sourceId);
+  if (source?.kind !== "connector") return undefined;
+  return await runStep(host, source, "tables").catch(() => undefined);
+}
+
+async function checkStage(
+  plan: Plan,
+  before: Plan | undefined,
+  stage: HostedStage,
+  host: ConnectorHost,
+): Promise<StageCheck> {
+  const { stageId } = stage;
+  const inCluster = (host.peers?.members.length ?? 0) > 1;
+  const lack = inCluster && await lackOf(stage, host) || "";
+  const check = { stageId, lack, fault: "", warnings: [], presence: 0 };
+  if (lack) return check;
+  try {
+    if (stage.kind === "function") {
+      await checkFunction(stage, host);
+      return check;
+    }
+    const warnings = await runStep(host, stage, "check", {
+      source: await tablesFor(plan, stage, host),
+      sinks: ownSinks(plan, stageId),
+      holdsPort: !!before && holdsPort(before, plan, stage),
+    });
+    const presence = host.peers && placingOf(plan, stageId).folder
+      ? await presenceOf(stage, host, inCluster)
+      : Presence.None;
+    return { ...check, warnings: [...warnings], presence };
+  } catch (thrown) {
+    const { code, message } = asConveyorError(thrown);
+    if (!refusals.has(code)) {
+      return { ...check, warnings: [`not checked. ${message}`] };
+    }
+    // A run tells a wrong file from a server that needs a repair, as it does once it has started.
+    if (host.local && code !== Code.InvalidArgument) {
+      const text = `Stage ${quote(stageId)} cannot work: ${message}`;
+      throw new ConveyorError(Code.FailedPrecondition, text);
+    }
+    return { ...check, fault: message };
+  }
+}
+
+async function presenceOf(
+  stage: ConnectorStage,
+  host: ConnectorHost,
+  inCluster: boolean,
+): Promise<Presence> {
+  const { folder, path } = (await filesOf(stage, host))!;
+  if (!await exists(folder)) return Presence.None;
+  const hasFiles = inCluster &&
+    (await runStep(host, stage, "hasFiles") ?? await exists(path));
+  return hasFiles ? Presence.Files : Presence.Folder;
+}
+
+async function checkFunction(
+  stage: StageName & FunctionSettings,
+  host: ConnectorHost,
+): Promise<void> {
+  const hosted = new HostedFunction(
+    hostedName(stage.pipelineId, stage.stageId),
+    stage,
+    host,
+  );
+  await hosted.check().finally(() => hosted.close());
+}

@@ -1,0 +1,67 @@
+/** Finds out whether this router has the secrets, grants and libraries of a stage. No server is asked. */
+import { asConveyorError, messageOf } from "../../base/errors.ts";
+import { connectorNamed, specOf } from "../../connector/builtin/connectors.ts";
+import { resolvedOptions } from "../../connector/connector_options.ts";
+import type { LocalFiles } from "../../connector/facts.ts";
+import type { HostedStage } from "../../plan/hosted_stages.ts";
+import { failureOf } from "../../records/flow/failure.ts";
+import { runStep } from "../hosted/hosted_connector.ts";
+import {
+  type ConnectorHost,
+  type ConnectorStage,
+  requireAllowed,
+} from "../hosted/remote_driver.ts";
+import { functionSecrets, resolveConnector } from "../hosted/secrets.ts";
+
+/** By connector and role. A library that has loaded once is not tried again. */
+const loads = new Map<string, Promise<unknown>>();
+
+/** Says what the router lacks, without the value of a secret. Undefined if it lacks nothing. */
+export async function lackOf(
+  stage: HostedStage,
+  host: ConnectorHost,
+): Promise<string | undefined> {
+  try {
+    if (stage.kind === "function") {
+      await functionSecrets(stage.secrets ?? {}, host.grants);
+      for (const each of stage.network?.hosts ?? []) {
+        host.grants.requireHost(each);
+      }
+      return undefined;
+    }
+    const resolved = await resolveConnector(stage, host.grants);
+    requireAllowed(resolved.stage, resolved.secrets, host);
+    await requireLibraries(stage, host);
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+/** The files of a stage, with the values that references have on this router. They are granted. */
+export async function filesOf(
+  stage: ConnectorStage,
+  host: ConnectorHost,
+): Promise<LocalFiles | undefined> {
+  const { stage: resolved, secrets } = await resolveConnector(
+    stage,
+    host.grants,
+  );
+  requireAllowed(resolved, secrets, host);
+  return specOf(stage)?.facts(resolvedOptions(resolved, secrets), stage).files;
+}
+
+async function requireLibraries(
+  stage: ConnectorStage,
+  host: ConnectorHost,
+): Promise<void> {
+  if (!connectorNamed(stage.name)?.libraries) return;
+  const name = `${stage.name} ${stage.role}`;
+  const load = loads.get(name) ?? runStep(host, stage, "ping");
+  loads.set(name, load);
+  await load.catch((error) => {
+    loads.delete(name);
+    // A slow start or a crash of the thread is no lack.
+    if (failureOf(asConveyorError(error)).obstacle) throw error;
+  });
+}
