@@ -165,6 +165,8 @@ export interface Lifecycle<Options> {
 /** If `open` throws, the host calls it again later. After that the driver reconnects by itself. */
 export interface Driver<Options, Open> extends Lifecycle<Options> {
   open(options: Options, stage: StageContext): Open | Promise<Open>;
+  /** For a connector of topics: the id under which a schema registry knows their cluster. */
+  clusterId?(options: Options, stage: StageContext): Promise<string>;
 }
 
 export type SinkDriver<Options> = Driver<Options, Writer>;

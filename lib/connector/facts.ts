@@ -19,6 +19,10 @@ export interface Facts extends SourceFacts, SinkFacts {
    * driver's `update`, `kept`, `exists`, `holds` and `remove` called.
    */
   readonly creates?: string;
+  /** With `schemaFields`: the name of its default subjects, without `-key` and `-value`. */
+  readonly subjectStart?: string;
+  /** For a source of several topics: the metadata with that name. All records of an event have the same. */
+  readonly subjectMetadata?: string;
 }
 
 export interface LocalFiles {
@@ -99,8 +103,6 @@ interface SinkFacts {
   readonly stopsLateWrites?: boolean;
   /** True for a table that takes each record as a new row. */
   readonly onlyInserts?: boolean;
-  /** With `schemaFields`: the name of its default subjects, without `-key` and `-value`. */
-  readonly subjectStart?: string;
   /**
    * True if it has work besides its writes, which a crash can leave unfinished. Each router then opens
    * it without waiting for a record.

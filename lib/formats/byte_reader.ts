@@ -3,6 +3,12 @@ import { type ByteWriter, viewOf } from "../data/byte_writer.ts";
 import { decodedBytesMax, valueDepthMax } from "./limits.ts";
 import { Misfit } from "./misfit.ts";
 
+/** A value in the JSON output, and the branch of its Avro union. */
+export interface BranchMark {
+  readonly at: number;
+  readonly name: string;
+}
+
 export class ByteReader {
   readonly bytes: Uint8Array;
   readonly view: DataView;
@@ -10,6 +16,8 @@ export class ByteReader {
   end: number;
   /** The length that the JSON output may reach. A few bytes can stand for a huge value. */
   outMax = 0;
+  /** The branches that the JSON of the present value does not show. */
+  branches: BranchMark[] | undefined;
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
@@ -20,6 +28,7 @@ export class ByteReader {
   /** Begins a value whose JSON will be appended to `out`. */
   limit(out: ByteWriter): void {
     this.outMax = out.length + decodedBytesMax;
+    this.branches = undefined;
   }
 
   /** Throws if the value is too deep, or if its JSON has no room for `more` bytes. */

@@ -28,6 +28,8 @@ export interface ReadOptions {
   readonly types?: GivenTypes | undefined;
   /** For a workbook: a pattern for the names of its sheets. @default the first sheet with data */
   readonly sheet?: string | undefined;
+  /** For Avro: as `base64` of a schema. */
+  readonly avro_base64?: boolean | undefined;
   /** For a zip: patterns for the names of its members. @default all data files */
   readonly members?: readonly string[] | undefined;
 }

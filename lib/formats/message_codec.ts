@@ -1,4 +1,5 @@
 /** What Avro, Protobuf and JSON Schema have in common. The code of each is loaded on first use. */
+import type { BatchView } from "../data/batch_view.ts";
 import type { ByteWriter } from "../data/byte_writer.ts";
 import type { DataType } from "../table/data_type.ts";
 import type { ByteReader } from "./byte_reader.ts";
@@ -12,12 +13,36 @@ export interface Schema {
   readonly text: string;
   /** The schemas that the text refers to, by the name that it has for them. */
   readonly references: ReadonlyMap<string, Schema>;
+  readonly mapping?: Mapping | undefined;
+}
+
+/** The options of `value_schema` that change how values and JSON correspond. */
+export interface Mapping {
+  readonly base64?: boolean | undefined;
+  readonly first_branch?: boolean | undefined;
+  readonly unpack?: boolean | undefined;
+}
+
+/** The metadata that names branches of Avro unions. `avro/branches.ts` has its form. */
+export const branchesName = "avro.branches";
+
+/** What a record says about its types beside its payload. An encoder asks only if the schema has a choice. */
+export interface TypeNames {
+  recordType(): string;
+  branches(): string | undefined;
+}
+
+export function typeNamesOf(batch: BatchView, i: number): TypeNames {
+  return {
+    recordType: () => batch.recordType(i),
+    branches: () => batch.metadata(i)[branchesName],
+  };
 }
 
 export interface CodecOptions {
   /** True if messages have Confluent's framing. For Protobuf, the path of the type then comes first. */
   readonly isFramed: boolean;
-  /** The type of a Protobuf message that has no path, or that is written. @default the first type */
+  /** The type of a Protobuf message that has no path, or that is written. @default the type of the record, or the first */
   readonly message?: string | undefined;
 }
 
@@ -25,7 +50,11 @@ export interface CodecOptions {
  * Reads all of `input`, and appends its JSON. Returns the full name of its type, which can be empty.
  * Throws a Misfit, and then `out` has a part of the JSON.
  */
-export type Decode = (input: ByteReader, out: ByteWriter) => string;
+export type Decode = (
+  input: ByteReader,
+  out: ByteWriter,
+  noteBranches?: (text: string) => void,
+) => string;
 
 /**
  * Appends the bytes for a JSON text. Throws a Misfit, or InvalidArgument if it is not JSON. The encoder of a
@@ -35,6 +64,7 @@ export type Encode = (
   json: Uint8Array,
   out: ByteWriter,
   cells?: string,
+  names?: TypeNames,
 ) => void;
 
 /** The functions throw InvalidSchema. */

@@ -47,6 +47,10 @@ export interface RowOutput {
   warn?(message: string, details: Record<string, string | number>): void;
   /** Gets the type of the rows before the first row, if the file has a schema. */
   describe?(type: DataType): Promise<void> | undefined;
+  /** The type that the sources of the pipeline have described so far. */
+  announced?(): Promise<DataType> | undefined;
+  /** Adds metadata to the row that ends next. */
+  addMetadata?(metadata: Record<string, string>): void;
 }
 
 /** A member of a zip, a sheet of a workbook, or a sheet of a member. */

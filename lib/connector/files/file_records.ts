@@ -216,6 +216,14 @@ export class FileRecords implements PartOutput {
     return this.#stage.types?.announce(this.#typing?.typeOver(own) ?? own);
   }
 
+  announced(): Promise<DataType> | undefined {
+    return this.#stage.types?.load().then(({ atSource }) => atSource);
+  }
+
+  addMetadata(metadata: Record<string, string>): void {
+    (this.#batch ??= new BatchBuilder()).fields.raw(sharedFields({ metadata }));
+  }
+
   /** Announces the columns of the folders, for a file without a schema. A line of text gets none. */
   describeFolders(format: InputFormat): Promise<void> | undefined {
     if (format.startsWith("text")) this.#folders = undefined;

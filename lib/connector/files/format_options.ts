@@ -103,6 +103,11 @@ export const readFields = {
     'Patterns of the files in a [zip](excel.md#zip) to read, such as `["*.csv"]`.',
     { unset: "all data files", since: 4 },
   ),
+  avro_base64: optional(
+    flag,
+    "Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values).",
+    { unset: "if the pipeline has had them so", since: 4 },
+  ),
   record_type: optional(text(), "The type of all records.", {
     unset: "empty",
     readAs: "",

@@ -19,7 +19,6 @@ export async function loadDriver(
     return driver;
   }
   const { withDecoding, withEncoding } = await import(schemas.href);
-  return connector.role === "sink"
-    ? withEncoding(driver, spec.facts(options, connector).subjectStart!)
-    : withDecoding(driver);
+  const withSchemas = connector.role === "sink" ? withEncoding : withDecoding;
+  return withSchemas(driver, spec.facts(options, connector));
 }

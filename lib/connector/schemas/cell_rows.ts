@@ -1,5 +1,5 @@
 /** Lets the writer of a file with a given schema take rows of CSV and TSV. */
-import { BatchBuilder } from "../../data/batch_builder.ts";
+import { BatchBuilder, sharedFields } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import type { FileWriter } from "../../formats/binary_format.ts";
 import { SchemaCells } from "../../formats/cells/schema_cells.ts";
@@ -23,12 +23,15 @@ export async function withCellsRead(
   };
 }
 
-/** The copy has only payloads, and only for the records with cells. */
+/** The copy has only payloads and types, and only for the records with cells. */
 function copyOf(batch: BatchView, cells: SchemaCells): BatchView {
   const copy = new BatchBuilder();
   for (let i = 0; i < batch.count; i++) {
     const mark = batch.cells(i);
     if (mark) copy.payload.raw(cells.read(batch.payload(i), mark));
+    if (mark) {
+      copy.fields.raw(sharedFields({ recordType: batch.recordType(i) }));
+    }
     copy.end();
   }
   const first = { sourceId: "", partition: 0, sequenceNumber: 0n };

@@ -11,11 +11,14 @@ import type { Log } from "../../base/log.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
 import { BatchBuilder, sharedFields } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
-import { type ByteWriter, viewOf } from "../../data/byte_writer.ts";
+import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import { tombstoneName } from "../../data/tombstone.ts";
 import { ByteReader } from "../../formats/byte_reader.ts";
+import { branchesName } from "../../formats/message_codec.ts";
 import { Misfit } from "../../formats/misfit.ts";
 import type { ReadEvent, ReadRecords } from "../contract.ts";
+import type { Facts } from "../facts.ts";
+import { mayHaveIdHeaders, metadataIn, takeIdHeaders } from "./framing.ts";
 import { decodedEventBytes } from "./limits.ts";
 import type { PartDecoder } from "./part_decoder.ts";
 
@@ -24,11 +27,15 @@ export interface Decoders {
   readonly value: PartDecoder | undefined;
 }
 
+export type SubjectFacts = Pick<Facts, "subjectStart" | "subjectMetadata">;
+
 /** The batch of the driver, with readers for its keys and its payloads. */
 interface Input {
   readonly batch: BatchBuilder;
   readonly keys: ByteReader;
   readonly values: ByteReader;
+  readonly topic: string;
+  readonly mayHaveIds: boolean;
 }
 
 const tombstone = Buffer.from(
@@ -38,12 +45,17 @@ const tombstone = Buffer.from(
 export class DecodedRecords {
   readonly #decoders: Decoders;
   readonly #log: Log;
+  readonly #facts: SubjectFacts;
+  /** The metadata for the unions of the present value. */
+  #branches: string | undefined;
+  readonly #noteBranches = (text: string): void => void (this.#branches = text);
   #faults = 0;
   /** The latest name of a type, and its field in a record. */
   #typeName = "";
   #typeField = viewOf(new Uint8Array(0));
 
-  constructor(decoders: Decoders, log: Log) {
+  constructor(decoders: Decoders, log: Log, facts: SubjectFacts) {
+    this.#facts = facts;
     this.#decoders = decoders;
     this.#log = log;
   }
@@ -79,7 +91,12 @@ export class DecodedRecords {
     const { key, value } = this.#decoders, { count } = batch;
     key?.forgetOldFaults();
     value?.forgetOldFaults();
+    const { subjectStart = "", subjectMetadata } = this.#facts;
     const input = {
+      topic: subjectMetadata
+        ? metadataIn(fieldsOf(batch, 0), subjectMetadata)
+        : subjectStart,
+      mayHaveIds: mayHaveIdHeaders(batch.fields.written),
       batch,
       keys: new ByteReader(batch.key.bytes),
       values: new ByteReader(batch.payload.bytes),
@@ -110,7 +127,7 @@ export class DecodedRecords {
 
   #add(
     out: BatchBuilder,
-    { batch, keys, values }: Input,
+    { batch, keys, values, topic, mayHaveIds }: Input,
     i: number,
   ): Promise<void> | undefined {
     const { key, value } = this.#decoders, { borders } = batch, n = 4 * i;
@@ -120,18 +137,30 @@ export class DecodedRecords {
     const start = values.at = borders[n + 2]!;
     const end = values.end = borders[n + 6]!;
     let part = "key", fault: Uint8Array | undefined;
+    const others = mayHaveIds ? new ByteWriter() : undefined;
+    const frames = others &&
+      takeIdHeaders(fieldsOf(batch, n), {
+        key: key?.isFramed,
+        value: value?.isFramed,
+      }, others);
+    this.#branches = undefined;
     try {
-      if (key && keyStart < keyEnd) {
-        const id = key.decode(keys, out.key);
-        if (typeof id === "number") return key.load(id);
+      if (key && (keyStart < keyEnd || frames?.key)) {
+        const found = key.decode(behind(frames?.key, keys), out.key, topic);
+        if (typeof found !== "string") return found;
         unquote(out.key, keyLength);
       } else out.key.range(keys.view, keyStart, keyEnd);
       part = "value";
       if (value && !(start === end && isTombstone(batch, n))) {
-        const found = value.decode(values, out.payload);
-        if (typeof found === "number") {
+        const found = value.decode(
+          behind(frames?.value, values),
+          out.payload,
+          topic,
+          this.#noteBranches,
+        );
+        if (typeof found !== "string") {
           out.key.length = keyLength;
-          return value.load(found);
+          return found;
         }
         this.#addType(out.fields, found);
       } else out.payload.range(values.view, start, end);
@@ -145,8 +174,14 @@ export class DecodedRecords {
     const { idempotencyKey, fields } = batch;
     out.idempotencyKey.range(idempotencyKey.view, borders[n]!, borders[n + 4]!);
     // If a record has two types, the later one counts.
-    out.fields.range(fields.view, borders[n + 3]!, borders[n + 7]!);
+    if (others && !fault) out.fields.raw(others.written);
+    else out.fields.range(fields.view, borders[n + 3]!, borders[n + 7]!);
     if (fault) out.fields.raw(fault);
+    else if (this.#branches) {
+      out.fields.raw(
+        sharedFields({ metadata: { [branchesName]: this.#branches } }),
+      );
+    }
     out.end();
   }
 
@@ -183,7 +218,17 @@ function unquote(out: ByteWriter, start: number): void {
   out.text(text);
 }
 
-function isTombstone({ fields, borders }: BatchBuilder, n: number): boolean {
-  return Buffer.from(fields.bytes.subarray(borders[n + 3], borders[n + 7]))
-    .includes(tombstone);
+/** The message with the framing of its header before it. */
+function behind(frame: Uint8Array | undefined, input: ByteReader): ByteReader {
+  if (!frame) return input;
+  const message = input.take(input.end - input.at);
+  return new ByteReader(new ByteWriter().raw(frame).raw(message).written);
+}
+
+function fieldsOf({ fields, borders }: BatchBuilder, n: number): Uint8Array {
+  return fields.bytes.subarray(borders[n + 3], borders[n + 7]);
+}
+
+function isTombstone(batch: BatchBuilder, n: number): boolean {
+  return Buffer.from(fieldsOf(batch, n)).includes(tombstone);
 }

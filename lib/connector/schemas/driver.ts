@@ -13,26 +13,52 @@ import type {
   StageContext,
   Writer,
 } from "../contract.ts";
-import { DecodedRecords, type Decoders } from "./decoded_records.ts";
+import {
+  DecodedRecords,
+  type Decoders,
+  type SubjectFacts,
+} from "./decoded_records.ts";
 import { EncodedBatch } from "./encoded_batch.ts";
 import type { SchemaChoice, SchemaOptions } from "./options.ts";
 import { PartDecoder } from "./part_decoder.ts";
 import { PartEncoder } from "./part_encoder.ts";
 import { Registry } from "./registry.ts";
+import { type PartName, subjectFinder, type SubjectOf } from "./subjects.ts";
 
 type Options = SchemaOptions & {
   readonly key?: RecordField | undefined;
   readonly deletes?: RecordField | false;
 };
 
+/** `lagMs` replaces `registryLagMs`. */
 export function withDecoding<Source extends Reader | Listener>(
   driver: Driver<Options, Source>,
+  facts: SubjectFacts,
+  lagMs?: number,
 ): Driver<Options, Source> {
+  const decodersOf = async (
+    options: Options,
+    registry: Registry | undefined,
+    stage: StageContext,
+    types?: PipelineTypes,
+  ): Promise<Decoders> => {
+    const [key, value] = partsOf(driver, options, registry, stage);
+    const shared = { registry, stage, lagMs };
+    return {
+      key: key && await PartDecoder.open({ ...key, ...shared }),
+      value: value && await PartDecoder.open({ ...value, ...shared, types }),
+    };
+  };
   return {
     ...driver,
     check: (options, stage, ...rest) =>
       checked(options, driver.check?.(options, stage, ...rest), async (at) => {
-        await decodersOf(options, at, stage);
+        const { key, value } = await decodersOf(options, at, stage);
+        const topic = facts.subjectStart ?? "";
+        return [
+          ...await key?.warnings(topic) ?? [],
+          ...await value?.warnings(topic) ?? [],
+        ];
       }),
     open: (options, stage) =>
       withRegistry(options, async (registry) => {
@@ -42,7 +68,7 @@ export function withDecoding<Source extends Reader | Listener>(
           stage,
           stage.types,
         );
-        const records = new DecodedRecords(decoders, stage.log);
+        const records = new DecodedRecords(decoders, stage.log, facts);
         const source = await driver.open(options, stage);
         decodeAll(source, records);
         return source;
@@ -50,25 +76,33 @@ export function withDecoding<Source extends Reader | Listener>(
   };
 }
 
-/** `subjectStart` is the name before `-key` and `-value`. */
 export function withEncoding(
   driver: SinkDriver<Options>,
-  subjectStart: string,
+  { subjectStart = "" }: SubjectFacts,
 ): SinkDriver<Options> {
   const encodersOf = (
     options: Options,
     registry: Registry | undefined,
     stage: StageContext,
   ): readonly (PartEncoder | undefined)[] =>
-    Object.entries(choicesOf(options)).map(([part, choice]) => {
-      const subject = choice?.subject ?? `${subjectStart}-${part}`;
-      return choice && new PartEncoder({ ...choice, subject }, registry, stage);
-    });
+    partsOf(driver, options, registry, stage).map((part) =>
+      part &&
+      new PartEncoder(
+        part.choice,
+        () => part.subjectOf(subjectStart),
+        registry,
+        stage,
+      )
+    );
   return {
     ...driver,
     check: (options, stage, ...rest) =>
       checked(options, driver.check?.(options, stage, ...rest), async (at) => {
-        for (const each of encodersOf(options, at, stage)) await each?.check();
+        const warnings: string[] = [];
+        for (const each of encodersOf(options, at, stage)) {
+          warnings.push(...await each?.check() ?? []);
+        }
+        return warnings;
       }),
     open: (options, stage) =>
       withRegistry(options, async (registry) => {
@@ -92,23 +126,24 @@ function decodeAll(source: Reader | Listener, records: DecodedRecords): void {
   }
 }
 
-function choicesOf(
-  { registry, key_schema, value_schema }: Options,
-): Record<"key" | "value", SchemaChoice | undefined> {
-  return { key: key_schema, value: value_schema ?? (registry && {}) };
-}
-
-async function decodersOf(
+/** The key and the value. A part without a schema is undefined. */
+function partsOf(
+  { clusterId }: Driver<Options, unknown>,
   options: Options,
   registry: Registry | undefined,
   stage: StageContext,
-  types?: PipelineTypes,
-): Promise<Decoders> {
-  const { key, value } = choicesOf(options);
-  return {
-    key: key && await PartDecoder.open(key, registry, stage),
-    value: value && await PartDecoder.open(value, registry, stage, types),
-  };
+): readonly ({ choice: SchemaChoice; subjectOf: SubjectOf } | undefined)[] {
+  const cluster = clusterId && (() => clusterId(options, stage));
+  const partOf = (part: PartName, choice: SchemaChoice | undefined) =>
+    choice &&
+    {
+      choice,
+      subjectOf: subjectFinder(part, choice.subject, registry, cluster),
+    };
+  return [
+    partOf("key", options.key_schema),
+    partOf("value", options.value_schema ?? (registry && {})),
+  ];
 }
 
 function encoding(
@@ -173,17 +208,20 @@ async function withRegistry<T extends Pick<Writer, "close">>(
 export async function checked(
   options: SchemaOptions,
   ofDriver: Promise<readonly string[]> | undefined,
-  check?: (registry: Registry | undefined) => Promise<void>,
+  check?: (registry: Registry | undefined) => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
   using registry = options.registry && new Registry(options.registry);
+  const ofSchemas = check?.(registry);
   const results = await Promise.allSettled([
     ofDriver,
     registry?.check(),
-    check?.(registry),
+    ofSchemas,
   ]);
   const errors = results.flatMap((each) =>
     each.status === "rejected" ? [each.reason] : []
   );
-  if (errors.length === 0) return await ofDriver ?? [];
+  if (errors.length === 0) {
+    return [...await ofDriver ?? [], ...await ofSchemas ?? []];
+  }
   throw errors.find(({ code }) => code !== Code.Unavailable) ?? errors[0];
 }

@@ -6,10 +6,15 @@ import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import { fieldNamed, type RecordField } from "../../data/field.ts";
 import { scanJson } from "../../data/json_scan.ts";
 import { isTombstone } from "../../data/tombstone.ts";
-import type { Encode } from "../../formats/message_codec.ts";
+import {
+  type Encode,
+  type TypeNames,
+  typeNamesOf,
+} from "../../formats/message_codec.ts";
 import { Misfit } from "../../formats/misfit.ts";
 import type { Failure } from "../contract.ts";
 import { encodingFault, failureAt } from "../sink/write_encoded.ts";
+import { mayHaveIdHeaders, takeIdHeaders } from "./framing.ts";
 
 export interface Encoders {
   readonly key: Encode | undefined;
@@ -32,11 +37,13 @@ export class EncodedBatch {
   /** True if a newer schema could accept a refused record. */
   hasMisfit = false;
   readonly #original: BatchView;
+  readonly #mayHaveIds: boolean;
   /** For each record of the copy, its index in the original. */
   readonly #indexes: number[] = [];
 
   constructor(original: BatchView, encoders: Encoders) {
     this.#original = original;
+    this.#mayHaveIds = mayHaveIdHeaders(original.bytes);
     const out = new ByteWriter(new Uint8Array(original.bytes.length));
     const reader = new FieldReader(original.bytes);
     for (let i = 0; i < original.count; i++) {
@@ -83,15 +90,26 @@ export class EncodedBatch {
     const keepsPayload = !value || deletes && deletes(batch, i) ||
       isTombstone(batch, i);
     if (!keepsPayload) {
-      this.#encode("payload", [payload], value, out, batch.cells(i));
+      this.#encode(
+        "payload",
+        [payload],
+        value,
+        out,
+        batch.cells(i),
+        typeNamesOf(batch, i),
+      );
     }
+    // Confluent's readers prefer an id in a header, which is that of the earlier bytes.
+    const encoded = this.#mayHaveIds && { key, value: !keepsPayload };
     reader.pos = batch.records.starts[i]!;
     for (reader.end = batch.records.ends[i]!; reader.pos < reader.end;) {
       const start = reader.pos, tag = reader.field();
       reader.skipValue(tag);
-      if (tag === tags.key ? !key : tag !== tags.payload || keepsPayload) {
-        out.range(batch.view, start, reader.pos);
+      if (tag === tags.key ? key : tag === tags.payload && !keepsPayload) {
+        continue;
       }
+      if (!encoded) out.range(batch.view, start, reader.pos);
+      else takeIdHeaders(batch.bytes.subarray(start, reader.pos), encoded, out);
     }
   }
 
@@ -102,12 +120,13 @@ export class EncodedBatch {
     encode: Encode,
     out: ByteWriter,
     cells?: string,
+    names?: TypeNames,
   ): void {
     const start = out.open(tags[part]);
     let first: Misfit | undefined;
     for (const json of texts) {
       try {
-        encode(json, out, cells);
+        encode(json, out, cells, names);
         return void out.close(start);
       } catch (error) {
         if (!(error instanceof Misfit)) throw error;

@@ -3,7 +3,7 @@ import { binaryFormat, type BinaryName } from "../../formats/binary_format.ts";
 import type { Schema } from "../../formats/message_codec.ts";
 import type { StageContext } from "../contract.ts";
 import { localSchema, usable } from "./local_schema.ts";
-import type { FileSchemaChoice } from "./options.ts";
+import { type FileSchemaChoice, mappingOf } from "./options.ts";
 import { Registry } from "./registry.ts";
 
 /**
@@ -32,8 +32,9 @@ export async function fileSchemas(
       if (schema.type !== "avro") {
         throw new Error(`it must be Avro, found ${schema.type}`);
       }
-      format.writer(schema);
-      return schema;
+      const mapped = { ...schema, mapping: mappingOf(choice) };
+      format.writer(mapped);
+      return mapped;
     });
   await latest();
   return latest;

@@ -9,7 +9,7 @@ import {
 import type { StageContext } from "../contract.ts";
 import { grantedPath } from "../files/granted_path.ts";
 import { schemaBytesMax, schemaReferencesMax } from "./limits.ts";
-import type { SchemaChoice } from "./options.ts";
+import { mappingOf, type SchemaChoice } from "./options.ts";
 
 /** Throws FailedPrecondition. */
 export async function localSchema(
@@ -38,7 +38,13 @@ export async function localSchema(
       format.imports?.(text).map((name) => [name, importOf(name)]),
     ),
   });
-  return await usable(choice, () => schemaOf(text ?? textOf(file!, stage)));
+  return await usable(
+    choice,
+    () => ({
+      ...schemaOf(text ?? textOf(file!, stage)),
+      mapping: mappingOf(choice),
+    }),
+  );
 }
 
 /** Runs a step that needs the chosen schema. If the schema is at fault, records must wait. */

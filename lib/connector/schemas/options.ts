@@ -1,5 +1,5 @@
 /** The options of connectors whose messages can be Avro, Protobuf or JSON with a schema. */
-import { schemaTypes } from "../../formats/message_codec.ts";
+import { type Mapping, schemaTypes } from "../../formats/message_codec.ts";
 import type { Uses } from "../facts.ts";
 import {
   basicLoginFields,
@@ -9,21 +9,39 @@ import {
 import { hasPlaceholder } from "../names/template.ts";
 import {
   choice,
+  flag,
   group,
   hostOf,
   integer,
+  list,
   optional,
   text,
   type ValueOf,
+  type ValuesOf,
 } from "../option.ts";
 
-const registry = group({
+const registryFields = {
   ...clientFields({
     url: "The URL of a registry with Confluent's interface.",
     headers: 'Such as `{ Authorization: "Bearer ${env:TOKEN}" }`.',
   }),
   ...basicLoginFields,
+};
+
+const registry = group({
+  ...registryFields,
+  ignore_rules: optional(
+    list(text()),
+    "The names of [rules](schemas.md#rules) that cause no refusal and no warning.",
+    { since: 4 },
+  ),
 }, clientConflict);
+
+const firstBranch = optional(
+  flag,
+  "A sink takes the first branch of an Avro union that fits, also if several records fit.",
+  { unset: "false", since: 4 },
+);
 
 const localFields = {
   file: optional(
@@ -39,7 +57,7 @@ const schema = group({
     unset: "`protobuf` for `.proto`, `json` for `.json`, else `avro`",
   }),
   message: optional(text(), "The type of a Protobuf schema to use.", {
-    unset: "the first",
+    unset: "for a sink with a registry the type of the record, else the first",
   }),
   subject: optional(text(), "The subject in the registry.", {
     unset: "for a sink, `TOPIC-value`",
@@ -47,6 +65,17 @@ const schema = group({
   version: optional(integer(1, 2 ** 31 - 1), "The version of the subject.", {
     unset: "the latest",
   }),
+  base64: optional(
+    flag,
+    "Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64.",
+    { unset: "if the pipeline has had them so", since: 4 },
+  ),
+  first_branch: firstBranch,
+  unpack: optional(
+    flag,
+    "A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does.",
+    { unset: "false", since: 4 },
+  ),
 }, (given) => {
   const { file, text, type, version } = given;
   if (file !== undefined && text !== undefined) return oneOfBoth;
@@ -84,13 +113,19 @@ export const fileSchemaField = optional(
     {
       ...localFields,
       registry: optional(
-        registry,
+        group(registryFields, clientConflict),
         "For `parquet`: a registry that has the schema.",
       ),
       subject: optional(
         text(),
         "The subject in `registry`, such as `orders-value`.",
       ),
+      base64: optional(
+        flag,
+        "For `parquet`: `uuid` on `fixed`, `duration` and `big-decimal` are columns of bytes.",
+        { unset: "false", since: 4 },
+      ),
+      first_branch: firstBranch,
     },
     ({ file, text, registry, subject }) => {
       if ([file, text, registry].filter(Boolean).length !== 1) {
@@ -106,12 +141,14 @@ export const fileSchemaField = optional(
 );
 
 export type FileSchemaChoice =
-  & Pick<SchemaChoice, "file" | "text" | "subject">
+  & Pick<SchemaChoice, "file" | "text" | "subject" | "base64" | "first_branch">
   & {
     readonly registry?: RegistryOptions | undefined;
   };
 
-export type RegistryOptions = ValueOf<typeof registry>;
+export type RegistryOptions = ValuesOf<typeof registryFields> & {
+  readonly ignore_rules?: readonly string[] | undefined;
+};
 export type SchemaChoice = Partial<ValueOf<typeof schema>>;
 
 export interface SchemaOptions {
@@ -122,6 +159,12 @@ export interface SchemaOptions {
 
 export function isLocal({ file, text }: SchemaChoice): boolean {
   return file !== undefined || text !== undefined;
+}
+
+export function mappingOf(
+  { base64, first_branch, unpack }: SchemaChoice,
+): Mapping {
+  return { base64, first_branch, unpack };
 }
 
 export function hasSchema(options: unknown): boolean {

@@ -1,107 +1,145 @@
 /** Decodes the keys or the values of messages, and remembers the schemas that they have named. */
 import { systemClock } from "../../base/clock.ts";
+import { quote } from "../../base/errors.ts";
+import { pause } from "../../base/pause.ts";
 import type { ByteWriter } from "../../data/byte_writer.ts";
+import { withKeptBase64 } from "../../formats/base64_fields.ts";
 import type { ByteReader } from "../../formats/byte_reader.ts";
 import {
+  type CodecOptions,
   type Decode,
   messageFormat,
   type Schema,
 } from "../../formats/message_codec.ts";
 import { InvalidSchema, Misfit } from "../../formats/misfit.ts";
 import type { PipelineTypes, StageContext } from "../contract.ts";
-import { schemaFaultAgeMs, schemasCachedMax } from "./limits.ts";
+import { readSchemaId } from "./framing.ts";
+import {
+  registryLagMs,
+  registryLagPauseMs,
+  schemaFaultAgeMs,
+  schemasCachedMax,
+} from "./limits.ts";
 import { localSchema, usable } from "./local_schema.ts";
-import { isLocal, type SchemaChoice } from "./options.ts";
-import type { Registry } from "./registry.ts";
+import { isLocal, mappingOf, type SchemaChoice } from "./options.ts";
+import {
+  type Contract,
+  type Registry,
+  type SchemaId,
+  UnknownSchema,
+} from "./registry.ts";
+import { readVerdict, type Rule } from "./rules.ts";
+import type { SubjectOf } from "./subjects.ts";
 
-/** A zero, and the id of the schema in four bytes. */
-export const frameBytes = 5;
+export interface DecoderParts {
+  readonly choice: SchemaChoice;
+  readonly registry: Registry | undefined;
+  readonly subjectOf: SubjectOf;
+  readonly stage: StageContext;
+  /** Set for values, whose types the sinks can use. */
+  readonly types?: PipelineTypes | undefined;
+  /** @default registryLagMs */
+  readonly lagMs?: number | undefined;
+}
 
 export class PartDecoder {
-  readonly #registry: Registry | undefined;
+  readonly #parts: DecoderParts;
   /** The schema whose form all records get. */
-  readonly #wanted: Schema | undefined;
+  #wanted: Contract | undefined;
   /** Set if messages have no framing. */
-  readonly #only: Decode | undefined;
-  readonly #known = new Map<number, Decode>();
+  #only: Decode | undefined;
+  /** By id and topic, because the subject of a topic decides in which context an id counts. */
+  readonly #known = new Map<string, Decode>();
+  #latest: { id: SchemaId; topic: string; decode: Decode } | undefined;
   /** The ids without a usable schema. The registry can get them later. */
-  readonly #faultTimesMs = new Map<number, number>();
-  readonly #loading = new Map<number, Promise<void>>();
-  /** Set for values, whose types the sinks can use. */
-  readonly #types: PipelineTypes | undefined;
+  readonly #faultTimesMs = new Map<string, number>();
+  readonly #loading = new Map<string, Promise<void>>();
+  /** Before this time, no message waits for an id that the registry lacks. */
+  #patientAtMs = 0;
+  readonly #warnings = new Set<string>();
 
-  private constructor(
-    types: PipelineTypes | undefined,
-    registry?: Registry,
-    wanted?: Schema,
-    only?: Decode,
-  ) {
-    this.#types = types;
-    this.#registry = registry;
-    this.#wanted = wanted;
-    this.#only = only;
+  private constructor(parts: DecoderParts) {
+    this.#parts = parts;
   }
 
-  static open(
-    choice: SchemaChoice,
-    registry: Registry | undefined,
-    stage: StageContext,
-    types?: PipelineTypes,
-  ): Promise<PartDecoder> {
+  static open(parts: DecoderParts): Promise<PartDecoder> {
+    const { choice, registry, stage } = parts;
     const { subject, version, message } = choice;
+    const decoder = new PartDecoder(parts);
     return usable(choice, async () => {
       if (!isLocal(choice) && subject === undefined) {
-        if (version === undefined) return new PartDecoder(types, registry);
+        if (version === undefined) return decoder;
         throw new Error('in a source, "version" needs "subject"');
       }
-      const schema = isLocal(choice)
-        ? await localSchema(choice, stage)
-        : (await registry!.bySubject(subject!, version)).schema;
+      const given = isLocal(choice)
+        ? { schema: await localSchema(choice, stage), rules: [] }
+        : await registry!.bySubject(subject!, version);
+      const options = { isFramed: !!registry, message };
+      const schema = await decoder.#announced(given.schema, options);
       const format = await messageFormat(schema.type);
       const decode = format.decoder(schema, { isFramed: false, message });
-      const type = format.dataType?.(schema, { isFramed: !!registry, message });
-      if (type) await types?.announce(type);
-      const only = registry ? undefined : decode;
-      return new PartDecoder(types, registry, schema, only);
+      decoder.#wanted = { schema, rules: given.rules };
+      if (!registry) decoder.#only = decode;
+      return decoder;
     });
   }
 
-  /**
-   * Appends the JSON of all of `input`, and returns the name of its type. Returns a number if `load`
-   * must first get the schema with that id. Throws a Misfit.
-   */
-  decode(input: ByteReader, out: ByteWriter): string | number {
-    if (this.#only) return this.#only(input, out);
-    const { at, end, view } = input;
-    if (end - at < frameBytes || view.getUint8(at) !== 0) {
-      throw new Misfit("does not begin with a zero and the id of a schema");
-    }
-    const id = view.getInt32(at + 1), decode = this.#known.get(id);
-    input.at = at + frameBytes;
-    return decode ? decode(input, out) : id;
+  get isFramed(): boolean {
+    return !this.#only;
   }
 
-  /** Rejects only if the registry or the cluster is at fault. Partitions that need the same id share one request. */
-  load(id: number): Promise<void> {
-    const loading = this.#loading.get(id) ??
-      this.#load(id).finally(() => this.#loading.delete(id));
-    this.#loading.set(id, loading);
-    return loading;
+  /** What `apply` can tell about the rules of this topic's messages. */
+  async warnings(topic: string): Promise<readonly string[]> {
+    const { registry, subjectOf } = this.#parts;
+    const subject = await subjectOf(topic);
+    const latest = subject && await registry?.latestRules(subject) || [];
+    const { refusal, warnings } = this.#verdictOn(latest);
+    return [...new Set([refusal ?? [], warnings].flat())]
+      .map((words) => `The subject ${quote(subject)} ${words}`);
+  }
+
+  /**
+   * Appends the JSON of all of `input`, and returns the name of its type. Returns a promise if it must
+   * first get a schema, which rejects only if the registry or the cluster is at fault. Throws a Misfit.
+   */
+  decode(
+    input: ByteReader,
+    out: ByteWriter,
+    topic: string,
+    noteBranches?: (text: string) => void,
+  ): string | Promise<void> {
+    if (this.#only) return this.#only(input, out, noteBranches);
+    const id = readSchemaId(input);
+    if (this.#latest?.id !== id || this.#latest.topic !== topic) {
+      const key = `${id} ${topic}`, decode = this.#known.get(key);
+      if (!decode) return this.#sharedLoad(key, id, topic);
+      this.#latest = { id, topic, decode };
+    }
+    return this.#latest.decode(input, out, noteBranches);
   }
 
   forgetOldFaults(): void {
-    for (const [id, ms] of this.#faultTimesMs) {
+    for (const [key, ms] of this.#faultTimesMs) {
       if (ms > systemClock.monotonicMs() - schemaFaultAgeMs) return;
-      this.#forget(id);
+      this.#forget(key);
     }
   }
 
-  async #load(id: number): Promise<void> {
-    const decode = await this.#decoderOf(id).catch((error): Decode => {
+  /** Partitions that need the same id share one request. */
+  #sharedLoad(key: string, id: SchemaId, topic: string): Promise<void> {
+    const loading = this.#loading.get(key) ??
+      this.#load(key, id, topic).finally(() => this.#loading.delete(key));
+    this.#loading.set(key, loading);
+    return loading;
+  }
+
+  async #load(key: string, id: SchemaId, topic: string): Promise<void> {
+    const decode = await this.#decoderOf(id, topic).catch((error): Decode => {
       if (!(error instanceof InvalidSchema)) throw error;
-      this.#faultTimesMs.set(id, systemClock.monotonicMs());
+      this.#faultTimesMs.set(key, systemClock.monotonicMs());
+      const name = typeof id === "string" ? `with the GUID ${id}` : id;
       return () => {
-        throw new Misfit(`needs the schema ${id}, but ${error.message}`);
+        throw new Misfit(`needs the schema ${name}, but ${error.message}`);
       };
     });
     if (this.#known.size >= schemasCachedMax) {
@@ -110,24 +148,75 @@ export class PartDecoder {
         : this.#known.keys();
       this.#forget(oldest!);
     }
-    this.#known.set(id, decode);
+    this.#known.set(key, decode);
   }
 
-  async #decoderOf(id: number): Promise<Decode> {
-    if (id < 0) throw new InvalidSchema("no id is negative");
-    const schema = await this.#registry!.byId(id), wanted = this.#wanted;
-    if (wanted && wanted.type !== schema.type) {
-      throw new InvalidSchema(`it is ${schema.type}, and not ${wanted.type}`);
+  async #decoderOf(id: SchemaId, topic: string): Promise<Decode> {
+    if (Number(id) < 0) throw new InvalidSchema("no id is negative");
+    const { subjectOf, stage } = this.#parts;
+    const written = await this.#awaited(id, await subjectOf(topic));
+    const { type } = written.schema, wanted = this.#wanted?.schema;
+    if (wanted && wanted.type !== type) {
+      throw new InvalidSchema(`it is ${type}, and not ${wanted.type}`);
     }
-    const format = await messageFormat(schema.type);
-    const decode = format.decoder(schema, { isFramed: true }, wanted);
-    const type = !wanted && format.dataType?.(schema, { isFramed: true });
-    if (type) await this.#types?.announce(type);
-    return decode;
+    const { refusal, warnings } = this.#verdictOn(written.rules);
+    if (refusal) throw new InvalidSchema(`it ${refusal}`);
+    for (const words of warnings) {
+      if (this.#warnings.has(words)) continue;
+      if (this.#warnings.size < schemasCachedMax) this.#warnings.add(words);
+      stage.log.warn(`Rule not run: the schema ${id} ${words}`);
+    }
+    const schema = wanted
+      ? { ...written.schema, mapping: wanted.mapping }
+      : await this.#announced(written.schema, { isFramed: true });
+    const format = await messageFormat(type);
+    return format.decoder(schema, { isFramed: true }, wanted);
   }
 
-  #forget(id: number): void {
-    this.#known.delete(id);
-    this.#faultTimesMs.delete(id);
+  #verdictOn(written: readonly Rule[]): ReturnType<typeof readVerdict> {
+    const wanted = this.#wanted?.rules
+      .filter(({ phase }) => phase !== "encoding");
+    return readVerdict([...written, ...wanted ?? []], wanted !== undefined);
+  }
+
+  /** A node of the registry can learn a new id after its first message. Wrong ids must not stall the source. */
+  async #awaited(id: SchemaId, subject: string): Promise<Contract> {
+    const { registry, lagMs = registryLagMs } = this.#parts;
+    const startMs = systemClock.monotonicMs();
+    for (;;) {
+      try {
+        return await registry!.byId(id, subject);
+      } catch (error) {
+        if (!(error instanceof UnknownSchema)) throw error;
+        const nowMs = systemClock.monotonicMs();
+        if (startMs < this.#patientAtMs) throw error;
+        if (nowMs - startMs >= lagMs) {
+          this.#patientAtMs = nowMs + registryLagPauseMs;
+          throw error;
+        }
+        await pause(lagMs / 20, registry!.signal);
+      }
+    }
+  }
+
+  /** Gives the schema its mapping, and tells the sinks the type of its records. */
+  async #announced(given: Schema, options: CodecOptions): Promise<Schema> {
+    const { choice, types } = this.#parts;
+    const { dataType } = await messageFormat(given.type);
+    const mapped = { ...given, mapping: mappingOf(choice) };
+    if (!dataType) return mapped;
+    const schema = await withKeptBase64(
+      mapped,
+      (each) => dataType(each, options),
+      () => types?.load().then(({ atSource }) => atSource),
+    );
+    await types?.announce(dataType(schema, options));
+    return schema;
+  }
+
+  #forget(key: string): void {
+    this.#known.delete(key);
+    this.#faultTimesMs.delete(key);
+    this.#latest = undefined;
   }
 }

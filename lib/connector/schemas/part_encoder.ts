@@ -1,6 +1,5 @@
 /** Finds the schema for the keys or the values of a sink, and keeps up with the latest version. */
 import { systemClock } from "../../base/clock.ts";
-import { viewOf } from "../../data/byte_writer.ts";
 import { SchemaCells } from "../../formats/cells/schema_cells.ts";
 import {
   type Encode,
@@ -8,37 +7,54 @@ import {
   type Schema,
 } from "../../formats/message_codec.ts";
 import type { StageContext } from "../contract.ts";
+import { framed } from "./framing.ts";
 import { latestSchemaAgeMs } from "./limits.ts";
 import { localSchema, usable } from "./local_schema.ts";
-import { isLocal, type SchemaChoice } from "./options.ts";
-import { frameBytes } from "./part_decoder.ts";
+import { isLocal, mappingOf, type SchemaChoice } from "./options.ts";
 import type { Registry } from "./registry.ts";
+import type { Rule } from "./rules.ts";
+import { checkWriteRules } from "./subjects.ts";
 
 export class PartEncoder {
-  readonly #choice: SchemaChoice & { readonly subject: string };
+  readonly #choice: SchemaChoice;
+  readonly #subject: () => Promise<string>;
   readonly #registry: Registry | undefined;
   readonly #stage: StageContext;
   #current: { readonly id: number; readonly encode: Encode } | undefined;
   #expiresMs = 0;
 
   constructor(
-    choice: SchemaChoice & { readonly subject: string },
+    choice: SchemaChoice,
+    subject: () => Promise<string>,
     registry: Registry | undefined,
     stage: StageContext,
   ) {
     this.#choice = choice;
+    this.#subject = subject;
     this.#registry = registry;
     this.#stage = stage;
   }
 
-  /** Throws if the sink could not write with this schema. It registers nothing. */
-  check(): Promise<void> {
-    const choice = this.#choice;
-    return usable(choice, async () => {
-      if (!isLocal(choice)) return await this.#load();
-      const schema = await localSchema(choice, this.#stage);
+  /** Throws if the sink could not write with this schema, and returns warnings. It registers nothing. */
+  async check(): Promise<readonly string[]> {
+    const choice = this.#choice, registry = this.#registry;
+    const local = isLocal(choice) && await localSchema(choice, this.#stage);
+    if (local) await usable(choice, () => this.#encoderOf(local));
+    if (!registry) return [];
+    const subject = await this.#subject();
+    if (local) {
+      return checkWriteRules(
+        subject,
+        await registry.tryRegister(subject, local),
+      );
+    }
+    return await usable({ subject }, async () => {
+      const { schema, rules } = await registry.bySubject(
+        subject,
+        choice.version,
+      );
       await this.#encoderOf(schema);
-      await this.#registry?.requireCompatible(choice.subject, schema);
+      return checkWriteRules(subject, rules);
     });
   }
 
@@ -49,9 +65,10 @@ export class PartEncoder {
       this.#followsLatest && systemClock.monotonicMs() > this.#expiresMs
     ) {
       this.#expiresMs = systemClock.monotonicMs() + latestSchemaAgeMs;
-      await this.#load().catch((error) =>
-        this.#stage.log.warn("Latest schema not loaded", { error })
-      );
+      await this.#load().catch((error) => {
+        if (!this.#current) throw error;
+        this.#stage.log.warn("Latest schema not loaded", { error });
+      });
     }
     return this.#current!.encode;
   }
@@ -59,32 +76,51 @@ export class PartEncoder {
   /** Asks the registry before a record is refused. Returns true if the schema has changed. */
   async renew(used: Encode): Promise<boolean> {
     if (this.#followsLatest) await this.#load();
-    return this.#current!.encode !== used;
+    return this.#current?.encode !== used;
   }
 
   get #followsLatest(): boolean {
     return !isLocal(this.#choice) && this.#choice.version === undefined;
   }
 
-  #load(): Promise<void> {
+  async #load(): Promise<void> {
     const choice = this.#choice, registry = this.#registry;
-    const { subject, version } = choice;
-    return usable(choice, async () => {
+    const subject = await this.#subject();
+    await usable({ ...choice, subject }, async () => {
       if (isLocal(choice)) {
         const schema = await localSchema(choice, this.#stage);
         const encode = await this.#encoderOf(schema);
-        const id = await registry?.register(subject, schema) ?? -1;
+        const { id = -1, rules = [] } =
+          await registry?.register(subject, schema) ?? {};
+        this.#obey(subject, rules);
         this.#current = { id, encode: registry ? framed(id, encode) : encode };
         return;
       }
-      const { id, schema } = await registry!.bySubject(subject, version);
+      const { id, schema, rules } = await registry!.bySubject(
+        subject,
+        choice.version,
+      );
       this.#expiresMs = systemClock.monotonicMs() + latestSchemaAgeMs;
       if (id === this.#current?.id) return;
+      this.#obey(subject, rules);
       this.#current = { id, encode: framed(id, await this.#encoderOf(schema)) };
     });
   }
 
-  async #encoderOf(schema: Schema): Promise<Encode> {
+  /** If a new version encrypts a field, the sink must not go on with the old one. */
+  #obey(subject: string, rules: readonly Rule[]): void {
+    try {
+      for (const warning of checkWriteRules(subject, rules)) {
+        this.#stage.log.warn("Rule not run", { warning });
+      }
+    } catch (error) {
+      this.#current = undefined;
+      throw error;
+    }
+  }
+
+  async #encoderOf(given: Schema): Promise<Encode> {
+    const schema = { ...given, mapping: mappingOf(this.#choice) };
     const format = await messageFormat(schema.type);
     const options = {
       isFramed: this.#registry !== undefined,
@@ -92,14 +128,7 @@ export class PartEncoder {
     };
     const encode = await format.encoder(schema, options);
     const columns = new SchemaCells(format.columns(schema, options));
-    return (json, out, cells) =>
-      encode(cells ? columns.read(json, cells) : json, out);
+    return (json, out, cells, names) =>
+      encode(cells ? columns.read(json, cells) : json, out, undefined, names);
   }
-}
-
-/** Puts Confluent's framing before each message. */
-export function framed(id: number, encode: Encode): Encode {
-  const frame = new Uint8Array(frameBytes);
-  viewOf(frame).setInt32(1, id);
-  return (json, out, cells) => encode(json, out.raw(frame), cells);
 }

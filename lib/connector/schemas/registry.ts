@@ -1,79 +1,69 @@
 /**
  * A client of Confluent's interface for schema registries. It throws Unavailable or FailedPrecondition,
  * so no fault of the registry is blamed on a record.
+ *
+ * A subject such as `:.prod:orders-value` is in a context. Each context has its own ids and references.
  */
-import { systemClock } from "../../base/clock.ts";
-import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { Code, ConveyorError, hasCode, quote } from "../../base/errors.ts";
 import { type Schema, schemaTypes } from "../../formats/message_codec.ts";
 import { InvalidSchema } from "../../formats/misfit.ts";
-import {
-  type Answer,
-  answerError,
-  isTemporary,
-  membersOf,
-} from "../http/http_answer.ts";
-import { HttpClient, urlBelow } from "../http/http_client.ts";
-import {
-  registryRequestMs,
-  schemaBytesMax,
-  schemaReferencesMax,
-} from "./limits.ts";
+import { schemaReferencesMax } from "./limits.ts";
 import type { RegistryOptions } from "./options.ts";
+import {
+  type Entry,
+  entryOf,
+  type Reference,
+  refusal,
+  RegistryRequests,
+} from "./registry_requests.ts";
+import { type Rule, rulesIn } from "./rules.ts";
 
-export interface Registered {
-  readonly id: number;
+export interface Contract {
   readonly schema: Schema;
+  readonly rules: readonly Rule[];
 }
 
-/** The parts of the registry's answers. */
-interface Entry {
-  readonly id?: number;
-  readonly version?: number;
-  readonly schema?: string;
-  readonly schemaType?: string;
-  readonly references?: readonly Reference[] | null;
-  readonly is_compatible?: boolean;
-  readonly messages?: readonly string[];
-  readonly error_code?: number;
-  readonly message?: string;
+export interface Registered extends Contract {
+  readonly id: number;
 }
 
-interface Reference {
-  readonly name: string;
-  readonly subject: string;
-  readonly version: number;
-}
+/** The id of a schema in its context, or its GUID. */
+export type SchemaId = number | string;
 
-const mediaType = "application/vnd.schemaregistry.v1+json";
+export class UnknownSchema extends InvalidSchema {}
 
 export class Registry implements Disposable {
-  readonly #url: string;
-  readonly #client: HttpClient;
-  readonly #closing = new AbortController();
+  readonly #requests: RegistryRequests;
+  readonly #ignoredRules: readonly string[] | undefined;
 
   constructor(options: RegistryOptions) {
-    this.#url = options.url;
-    this.#client = new HttpClient(options);
+    this.#requests = new RegistryRequests(options);
+    this.#ignoredRules = options.ignore_rules;
+  }
+
+  /** Aborts when the registry is closed. */
+  get signal(): AbortSignal {
+    return this.#requests.signal;
   }
 
   /** Throws unless a registry answers and accepts the login. It may refuse to list its subjects. */
   async check(): Promise<void> {
-    const answer = await this.#send("subjects", undefined, 1);
+    const answer = await this.#requests.send("subjects", { answerBytesMax: 1 });
     if (!answer.ok && answer.status !== 403) throw refusal(answer);
   }
 
-  /** Throws InvalidSchema if the registry does not have the id, or a reference of its schema. */
-  async byId(id: number): Promise<Schema> {
-    const entry = await this.#ask(`schemas/ids/${id}`, "schema");
-    if (entry) return await this.#withReferences(entry, new Map());
-    throw new InvalidSchema("the registry does not have it");
+  /** `subject` leads to the context. Throws UnknownSchema, or InvalidSchema if a reference is missing. */
+  async byId(id: SchemaId, subject = ""): Promise<Contract> {
+    const entry = await this.#entryById(id, subject);
+    if (entry) return await this.#contractOf(entry, subject);
+    throw new UnknownSchema("the registry does not have it");
   }
 
   async bySubject(subject: string, version?: number): Promise<Registered> {
-    const entry = await this.#ask(pathOf(subject, version ?? "latest"), "id");
+    const path = pathOf(subject, version ?? "latest");
+    const entry = await this.#requests.ask(path, "id");
     if (entry) {
-      const schema = await this.#withReferences(entry, new Map());
-      return { id: entry.id!, schema };
+      return { id: entry.id!, ...await this.#contractOf(entry, subject) };
     }
     throw new ConveyorError(
       Code.FailedPrecondition,
@@ -83,36 +73,91 @@ export class Registry implements Disposable {
     );
   }
 
-  /** Returns the id. Each reference gets a subject with its own name, as Confluent's clients do it. */
-  async register(subject: string, schema: Schema): Promise<number> {
-    return (await this.#register(subject, schema, new Map())).id;
+  /** The rules of the latest version, if the login may read it. */
+  async latestRules(subject: string): Promise<readonly Rule[]> {
+    const entry = await this.#requests.tryAsk(pathOf(subject, "latest"));
+    return this.#rulesIn(entry?.ruleSet);
   }
 
-  /** Throws if `register` would be refused for the subject's earlier versions. It changes nothing. */
-  async requireCompatible(subject: string, schema: Schema): Promise<void> {
-    if (schema.references.size > 0) return;
-    const body = bodyOf(schema, []);
-    const answer = await this.#send(
-      `compatibility/${pathOf(subject, "latest")}?verbose=true`,
-      body,
+  /** The subjects that the registry has associated with a topic, each with the id of its Kafka cluster. */
+  async associations(
+    topic: string,
+    part: string,
+  ): Promise<readonly { subject: string; resourceNamespace?: string }[]> {
+    const found = await this.#requests.tryAsk(
+      `associations/resources/-/${
+        encodeURIComponent(topic)
+      }?resourceType=topic&associationType=${part}`,
     );
-    if (answer.status === 401) throw refusal(answer);
-    const { is_compatible, messages = [] } = entryOf(answer);
-    if (is_compatible !== false || await this.#find(subject, body)) return;
-    throw incompatible(subject, messages.join(" ").slice(0, 500));
+    return Array.isArray(found)
+      ? found.filter((each) => typeof each?.subject === "string")
+      : [];
+  }
+
+  /** Each reference gets a subject with its own name, as Confluent's clients do it. */
+  async register(subject: string, schema: Schema): Promise<Registered> {
+    const { entry } = await this.#register(subject, schema, new Map());
+    // The registry adds the rules of the previous version and of its settings.
+    const stored = entry.schema === undefined
+      ? await this.#requests.tryAsk(idPath(entry.id!, subject))
+      : entry;
+    const ruleSet = stored?.ruleSet ?? entry.ruleSet;
+    return { id: entry.id!, schema, rules: this.#rulesIn(ruleSet) };
+  }
+
+  /** Throws if `register` would be refused, and returns the rules that it would find. It changes nothing. */
+  async tryRegister(subject: string, schema: Schema): Promise<readonly Rule[]> {
+    const body = await this.#knownBody(subject, schema);
+    const known = body && await this.#find(subject, body);
+    if (known) return this.#rulesIn(known.ruleSet);
+    if (body) await this.#requireCompatible(subject, body);
+    await this.#requireWritable(subject);
+    const config = await this.#setting("config", subject);
+    return [
+      ...await this.latestRules(subject),
+      ...this.#rulesIn(config?.defaultRuleSet),
+      ...this.#rulesIn(config?.overrideRuleSet),
+    ];
+  }
+
+  /** The mode of the subject, or of the whole registry, if it takes no new schemas. */
+  async closedMode(subject?: string): Promise<string | undefined> {
+    const { mode = "" } = await this.#setting("mode", subject) ?? {};
+    return /^(READONLY|IMPORT)/.test(mode) ? mode : undefined;
   }
 
   close(): void {
-    this.#closing.abort();
-    this.#client.close();
+    this.#requests.close();
   }
 
   [Symbol.dispose](): void {
     this.close();
   }
 
+  /** With a subject, the registry also searches its other contexts. But the id can be of another subject. */
+  async #entryById(id: SchemaId, subject: string): Promise<Entry | undefined> {
+    const ask = (path: string) => this.#requests.ask(path, "schema");
+    if (typeof id === "string") return await ask(`schemas/guids/${id}`);
+    const context = contextOf(subject);
+    const own = subject !== context &&
+      await ask(idPath(id, subject)).catch((error) => {
+        if (!hasCode(error, Code.FailedPrecondition)) throw error;
+      });
+    return own || await ask(idPath(id, context));
+  }
+
+  async #contractOf(entry: Entry, subject: string): Promise<Contract> {
+    const schema = await this.#withReferences(entry, subject, new Map());
+    return { schema, rules: this.#rulesIn(entry.ruleSet) };
+  }
+
+  #rulesIn(ruleSet: unknown): readonly Rule[] {
+    return rulesIn(ruleSet, this.#ignoredRules);
+  }
+
   async #withReferences(
-    { schema: text, schemaType, references: all }: Entry,
+    { schema: text, schemaType, references: all, subject: own }: Entry,
+    asked: string,
     known: Map<string, Schema | undefined>,
   ): Promise<Schema> {
     const name = schemaType?.toLowerCase() ?? "avro";
@@ -121,7 +166,8 @@ export class Registry implements Disposable {
       throw new InvalidSchema(`it has the type ${quote(schemaType)}`);
     }
     const references = new Map<string, Schema>();
-    for (const { name, subject, version } of all ?? []) {
+    for (const { name, subject: given, version } of all ?? []) {
+      const subject = beside(beside(asked, own ?? ""), given);
       // A version that was deleted softly still serves the schemas that refer to it.
       const path = `${pathOf(subject, version)}?deleted=true`;
       if (!known.has(path)) {
@@ -130,8 +176,11 @@ export class Registry implements Disposable {
             `it has over ${schemaReferencesMax} references`,
           );
         }
-        const entry = await this.#ask(path, "schema");
-        known.set(path, entry && await this.#withReferences(entry, known));
+        const entry = await this.#requests.ask(path, "schema");
+        known.set(
+          path,
+          entry && await this.#withReferences(entry, subject, known),
+        );
       }
       const found = known.get(path);
       if (!found) {
@@ -150,76 +199,118 @@ export class Registry implements Disposable {
     subject: string,
     schema: Schema,
     done: Map<string, Reference>,
-  ): Promise<{ readonly id: number; readonly body: object }> {
+  ): Promise<{ readonly entry: Entry; readonly body: object }> {
     const references: Reference[] = [];
     for (const [name, each] of schema.references) {
       if (!done.has(name)) {
-        const { body } = await this.#register(name, each, done);
-        const version = (await this.#find(name, body))?.version ?? -1;
-        done.set(name, { name, subject: name, version });
+        const own = beside(subject, name);
+        const { body } = await this.#register(own, each, done);
+        const version = (await this.#find(own, body))?.version ?? -1;
+        done.set(name, { name, subject: own, version });
       }
       references.push(done.get(name)!);
     }
     const body = bodyOf(schema, references);
-    const answer = await this.#send(`${pathOf(subject)}/versions`, body);
+    const answer = await this.#requests.send(`${pathOf(subject)}/versions`, {
+      body,
+    });
     // A login that may only read, or a registry that is read-only, can still have the schema.
-    const { id } = answer.ok
-      ? entryOf(answer)
-      : await this.#find(subject, body) ?? {};
-    if (Number.isInteger(id)) return { id: id!, body };
+    const entry = answer.ok ? entryOf(answer) : await this.#find(subject, body);
+    if (Number.isInteger(entry?.id)) return { entry: entry!, body };
     throw answer.status === 409
       ? incompatible(subject, refusal(answer).message)
       : refusal(answer);
   }
 
+  /** The body that `register` would send. Undefined if a reference is not registered yet. */
+  async #knownBody(
+    subject: string,
+    schema: Schema,
+    versions = new Map<string, number>(),
+  ): Promise<object | undefined> {
+    const references: Reference[] = [];
+    for (const [name, each] of schema.references) {
+      const own = beside(subject, name);
+      if (!versions.has(name)) {
+        const body = await this.#knownBody(own, each, versions);
+        const found = body && await this.#find(own, body);
+        if (!found) {
+          if (body) await this.#requireCompatible(own, body);
+          return undefined;
+        }
+        versions.set(name, found.version ?? -1);
+      }
+      references.push({ name, subject: own, version: versions.get(name)! });
+    }
+    return bodyOf(schema, references);
+  }
+
+  /** Older registries compare with one version only. */
+  async #requireCompatible(subject: string, body: object): Promise<void> {
+    for (const versions of ["versions", "versions/latest"]) {
+      const answer = await this.#requests.send(
+        `compatibility/${pathOf(subject)}/${versions}?verbose=true`,
+        { body, isOptional: true },
+      );
+      const { is_compatible, messages = [], error_code } = entryOf(answer);
+      if (answer.status === 401 || error_code === invalidSchema) {
+        throw refusal(answer);
+      }
+      if (is_compatible) return;
+      if (is_compatible === false) {
+        throw incompatible(subject, messages.join(" ").slice(0, 500));
+      }
+    }
+  }
+
+  /** The registry checks the right before the body, so an empty request is a safe test. */
+  async #requireWritable(subject: string): Promise<void> {
+    const mode = await this.closedMode(subject);
+    const { status } = await this.#requests.send(
+      `${pathOf(subject)}/versions`,
+      { body: null, isOptional: true },
+    );
+    if (!mode && ![401, 403, 405].includes(status)) return;
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      `Cannot register the schema under the subject ${quote(subject)}: ${
+        mode
+          ? `the registry has the mode ${mode}`
+          : `the registry refuses the login in "registry" with ${status}`
+      }. Allow it, or register the schema in another way`,
+    );
+  }
+
+  #setting(name: string, subject?: string): Promise<Entry | undefined> {
+    return this.#requests.tryAsk(
+      subject === undefined
+        ? name
+        : `${name}/${encodeURIComponent(subject)}?defaultToGlobal=true`,
+    );
+  }
+
   async #find(subject: string, body: object): Promise<Entry | undefined> {
-    const answer = await this.#send(pathOf(subject), body);
+    const answer = await this.#requests.send(pathOf(subject), { body });
     return answer.ok ? entryOf(answer) : undefined;
   }
+}
 
-  /** Undefined if the registry itself says that it has no such entry. Another 404 means a wrong URL. */
-  async #ask(path: string, needed: keyof Entry): Promise<Entry | undefined> {
-    const answer = await this.#send(path), entry = entryOf(answer);
-    if (answer.ok && entry[needed] !== undefined) return entry;
-    if (answer.status === 404 && /^404\d\d$/.test(`${entry.error_code}`)) {
-      return undefined;
-    }
-    throw refusal(answer);
-  }
+const invalidSchema = 42201;
 
-  async #send(
-    pathAndQuery: string,
-    body?: object,
-    answerBytesMax = 2 * schemaBytesMax,
-  ): Promise<Answer> {
-    const [path = "", query] = pathAndQuery.split("?");
-    const url = urlBelow(this.#url, path);
-    if (query) url.search += `${url.search && "&"}${query}`;
-    try {
-      const answer = await this.#client.send(url, {
-        ...body && {
-          method: "POST",
-          body: new TextEncoder().encode(JSON.stringify(body)),
-        },
-        headers: {
-          accept: `${mediaType}, application/json`,
-          ...body && { "content-type": mediaType },
-        },
-        answerBytesMax,
-        signal: this.#closing.signal,
-        deadlineMs: systemClock.monotonicMs() + registryRequestMs,
-      });
-      if (!isTemporary(answer.status)) return answer;
-      throw answerError(answer, Code.Unavailable, entryOf(answer).message);
-    } catch (error) {
-      if (!(error instanceof ConveyorError)) throw error;
-      const { code, message } = error;
-      throw new ConveyorError(
-        code === Code.FailedPrecondition ? code : Code.Unavailable,
-        `Cannot use the schema registry: ${message}`,
-      );
-    }
-  }
+/** Such as `:.prod:`. Empty if the subject names none. */
+function contextOf(subject: string): string {
+  return /^:\.[^:]*:/.exec(subject)?.[0] ?? "";
+}
+
+/** Puts a subject that names no context into the context of `parent`. */
+function beside(parent: string, subject: string): string {
+  return contextOf(subject) ? subject : contextOf(parent) + subject;
+}
+
+function idPath(id: number, subject: string): string {
+  return `schemas/ids/${id}${
+    subject && `?subject=${encodeURIComponent(subject)}`
+  }`;
 }
 
 function pathOf(subject: string, version?: number | "latest"): string {
@@ -238,21 +329,6 @@ function bodyOf(
     ...type !== "avro" && { schemaType: type.toUpperCase() },
     ...references.length > 0 && { references },
   };
-}
-
-const entryOf: (answer: Answer) => Entry = membersOf;
-
-function refusal(answer: Answer): ConveyorError {
-  const { message } = answerError(answer, undefined, entryOf(answer).message);
-  const wayOut = answer.status === 401 || answer.status === 403
-    ? '. Check the login in "registry"'
-    : answer.ok || answer.status === 404
-    ? '. Check "registry.url"; for Apicurio it ends with /apis/ccompat/v6 or v7'
-    : "";
-  return new ConveyorError(
-    Code.FailedPrecondition,
-    `Cannot use the schema registry: ${message}${wayOut}`,
-  );
 }
 
 function incompatible(subject: string, words: string): ConveyorError {

@@ -11,9 +11,11 @@ import { nextTurn } from "../../base/pause.ts";
 import { sameBytes } from "../../base/same_bytes.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import { requireValue } from "../../data/tombstone.ts";
+import { withKeptBase64 } from "../base64_fields.ts";
 import {
   type BinaryFormat,
   type BinaryInput,
+  type BinaryReading,
   CutFile,
   endBinaryRow,
   type FileWriter,
@@ -28,12 +30,13 @@ import {
   lineBytesMax,
   outputBytes,
 } from "../limits.ts";
-import type { Schema } from "../message_codec.ts";
+import { branchesName, type Schema, typeNamesOf } from "../message_codec.ts";
 import { InvalidSchema, Misfit } from "../misfit.ts";
 import type { RowOutput } from "../row.ts";
 import { unsnappy } from "../snappy.ts";
 import { exactJson } from "../typed_values.ts";
 import { unzstd } from "../zstd.ts";
+import { branchesText } from "./branches.ts";
 import { avroDataType } from "./data_type.ts";
 import { avroReader, type Read } from "./decoder.ts";
 import { writeAvro } from "./encoder.ts";
@@ -160,6 +163,7 @@ async function* read(
   input: BinaryInput,
   out: RowOutput,
   skipped: number,
+  { options }: BinaryReading,
 ): AsyncGenerator<void> {
   const file = new Window(input), { entries, sync } = await file.next(headerIn);
   const codec = entries.get("avro.codec") ?? "null", unpack = codecs.get(codec);
@@ -170,7 +174,17 @@ async function* read(
       }`,
     );
   }
-  const type = rowType(entries.get("avro.schema") ?? "");
+  const schema = await withKeptBase64(
+    {
+      type: "avro",
+      text: entries.get("avro.schema") ?? "",
+      references: new Map(),
+      mapping: { base64: options.avro_base64 },
+    },
+    (each) => avroDataType(rowType(each)),
+    () => out.announced?.(),
+  );
+  const type = rowType(schema);
   const readRow = avroReader(type);
   await out.describe?.(avroDataType(type));
   for (let rows = 0; file.position < input.size;) {
@@ -193,6 +207,12 @@ async function* read(
       const { payload } = out, start = payload.length;
       block.limit(payload);
       readRow(block, payload, 0);
+      if (row > skipped && block.branches?.length) {
+        const { bytes, length } = payload;
+        out.addMetadata?.({
+          [branchesName]: branchesText(bytes, start, length, block.branches),
+        });
+      }
       if (row <= skipped) payload.length = start;
       else endBinaryRow(out, row);
       if (out.isFull) yield;
@@ -200,9 +220,9 @@ async function* read(
   }
 }
 
-function rowType(text: string): AvroType {
+function rowType(schema: Schema): AvroType {
   try {
-    return avroType({ type: "avro", text, references: new Map() });
+    return avroType(schema);
   } catch (error) {
     if (!(error instanceof InvalidSchema)) throw error;
     throw new DamagedFile(`its Avro schema is invalid: ${error.message}`);
@@ -249,7 +269,8 @@ function writer(schema: Schema): FileWriter {
       requireValue(batch, i);
       const json = batch.payload(i);
       try {
-        writeAvro(type, exactJson(json), out, json.length);
+        const names = typeNamesOf(batch, i), { mapping } = schema;
+        writeAvro(type, exactJson(json), out, { json, names, mapping });
       } catch (error) {
         if (!(error instanceof Misfit)) throw error;
         throw new ConveyorError(

@@ -72,7 +72,7 @@ export function avroLeafType(avro: AvroType): DataType {
     case "bytes":
       return avro.decimal
         ? decimalType(avro.decimal.precision, avro.decimal.scale)
-        : { kind: "bytes" };
+        : avro.logical?.type ?? { kind: "bytes" };
     case "string":
       return { kind: avro.isUuid ? "uuid" : "string" };
     case "enum":

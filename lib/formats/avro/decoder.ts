@@ -4,7 +4,7 @@
  */
 import { quote } from "../../base/errors.ts";
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
-import { ByteReader } from "../byte_reader.ts";
+import { type BranchMark, ByteReader } from "../byte_reader.ts";
 import {
   decimalText,
   signedInteger,
@@ -16,6 +16,7 @@ import {
 } from "../json_values.ts";
 import { Misfit } from "../misfit.ts";
 import { writeTime } from "../times.ts";
+import { nameOf, planOf } from "./branches.ts";
 import { defaultBytes } from "./encoder.ts";
 import type {
   AvroField,
@@ -56,6 +57,21 @@ export function avroReader(
       `has the type ${nameOf(type)}, which the reader's schema does not accept`,
     );
   }
+  const read = valueReader(type, target, known), name = nameOf(target);
+  if (wanted.kind !== "union" || !planOf(wanted.branches).unclear.has(target)) {
+    return read;
+  }
+  return (input, out, depth) => {
+    (input.branches ??= []).push({ at: out.length, name });
+    read(input, out, depth);
+  };
+}
+
+function valueReader(
+  type: Exclude<AvroType, { kind: "union" }>,
+  target: AvroType,
+  known: Known,
+): Read {
   switch (type.kind) {
     case "null":
       return (_, out) => void out.text("null");
@@ -118,10 +134,6 @@ function matchIn(wanted: AvroType, type: AvroType): AvroType | undefined {
     );
 }
 
-function nameOf(type: AvroType): string {
-  return "name" in type && type.name || type.kind;
-}
-
 function lastPart(name: string): string {
   return name.slice(name.lastIndexOf(".") + 1);
 }
@@ -152,9 +164,10 @@ function readString(input: ByteReader, out: ByteWriter): void {
   writeString(out, input, input.skip(input.count()), input.at);
 }
 
-function bytesReader({ size, decimal }: Partial<BytesType>): Read {
+function bytesReader({ size, decimal, logical }: Partial<BytesType>): Read {
   return (input, out) => {
     const length = size ?? input.count();
+    if (logical) return void out.text(logical.jsonOf(input.take(length)));
     if (!decimal) return writeBytes(out, input.take(length));
     const unscaled = signedInteger(input.bytes, input.skip(length), input.at);
     out.text(decimalText(unscaled, decimal.scale));
@@ -222,6 +235,9 @@ function recordReader(
         if (label) continue;
         input.outMax -= out.length - start;
         out.length = start;
+        while ((input.branches?.at(-1)?.at ?? -1) >= start) {
+          input.branches!.pop();
+        }
       }
     } catch (error) {
       throw Misfit.at(steps[n]?.name ?? "", error);
@@ -258,13 +274,18 @@ function stepOf({ name }: AvroField, read: Read): Step {
 
 function defaultReader(field: AvroField): Read {
   let json: Uint8Array | undefined;
-  return (_, out, depth) => {
+  let marks: readonly BranchMark[] = [];
+  return (outer, out, depth) => {
     if (!json) {
       const input = new ByteReader(defaultBytes(field));
       const text = new ByteWriter();
       input.limit(text);
       avroReader(field.type)(input, text, depth);
       json = text.written;
+      marks = input.branches ?? [];
+    }
+    for (const { at, name } of marks) {
+      (outer.branches ??= []).push({ at: out.length + at, name });
     }
     out.raw(json);
   };

@@ -1,9 +1,10 @@
-/** Writes JSON values as Avro. A value of a union needs no tag: it takes the first branch that fits. */
+/** Writes JSON values as Avro. A value of a union needs no tag, unless it fits several records. */
 import { Buffer } from "node:buffer";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import { tooDeep } from "../byte_reader.ts";
 import { signedInteger } from "../json_values.ts";
 import { unionMissesMax, valueDepthMax } from "../limits.ts";
+import type { Mapping, TypeNames } from "../message_codec.ts";
 import { Misfit } from "../misfit.ts";
 import { timeOf } from "../times.ts";
 import {
@@ -12,15 +13,19 @@ import {
   decimalOf,
   floatOf,
   integerOf,
+  isMembers,
   knownMembersOf,
   listOf,
   memberOf,
+  type Members,
   membersOf,
   signedBytes,
   stringOf,
   writeIeee,
   writeZigzag,
 } from "../typed_values.ts";
+import { branchNames, nameOf, type Path, planOf } from "./branches.ts";
+import { logicalBytesOf } from "./logical_bytes.ts";
 import type { AvroField, AvroType, BytesType, RecordType } from "./schema.ts";
 
 interface Writing {
@@ -29,17 +34,40 @@ interface Writing {
   readonly isDefault: boolean;
   /** The branches of unions that may still be tried in vain. */
   misses: number;
+  readonly takesFirstBranch: boolean;
+  /** The place of the present value, and the name that the record has for its branch. */
+  readonly path: (string | number)[];
+  readonly branchAt?: (path: Path) => unknown;
 }
 
-/** Throws a Misfit. `jsonBytes` is the size of the value's text. */
+/** The text of a value, and the record that it comes from. */
+export interface Origin {
+  readonly json: Uint8Array;
+  readonly names?: TypeNames | undefined;
+  readonly mapping?: Mapping | undefined;
+}
+
+/** Throws a Misfit. */
 export function writeAvro(
   type: AvroType,
   value: unknown,
   out: ByteWriter,
-  jsonBytes = 0,
+  origin?: Origin,
 ): void {
-  const misses = unionMissesMax + jsonBytes;
-  write(type, value, { out, isDefault: false, misses }, 0);
+  let named: Writing["branchAt"];
+  const writing: Writing = {
+    out,
+    isDefault: false,
+    misses: unionMissesMax + (origin?.json.length ?? 0),
+    takesFirstBranch: origin?.mapping?.first_branch === true,
+    path: [],
+    branchAt(path) {
+      if (!origin?.names) return undefined;
+      named ??= branchNames(origin.names.branches(), origin.json);
+      return named(path) ?? (path.length === 0 && origin.names.recordType());
+    },
+  };
+  write(type, value, writing, 0);
 }
 
 const defaults = new WeakMap<AvroField, Uint8Array>();
@@ -50,7 +78,13 @@ export function defaultBytes(field: AvroField, depth = 0): Uint8Array {
   if (known) return known;
   const out = new ByteWriter();
   try {
-    const writing = { out, isDefault: true, misses: unionMissesMax };
+    const writing = {
+      out,
+      isDefault: true,
+      misses: unionMissesMax,
+      takesFirstBranch: true,
+      path: [],
+    };
     write(field.type, field.default ?? null, writing, depth);
   } catch (error) {
     if (!(error instanceof Misfit)) throw error;
@@ -116,12 +150,13 @@ function writeText(out: ByteWriter, text: string): void {
 }
 
 function writeBinary(
-  { size, decimal }: BytesType,
+  { size, decimal, logical }: BytesType,
   value: unknown,
   { out, isDefault }: Writing,
 ): void {
   let bytes: Uint8Array;
   if (isDefault) bytes = Buffer.from(stringOf(value), "latin1");
+  else if (logical) bytes = logicalBytesOf(logical, value);
   else if (decimal) {
     const unscaled = decimalOf(value, decimal.precision, decimal.scale);
     bytes = signedBytes(unscaled, size);
@@ -147,7 +182,9 @@ function writeList(
   for (const [name, value] of entries) {
     try {
       if (typeof name === "string") writeText(writing.out, stringOf(name));
+      writing.path.push(name);
       write(item, value, writing, depth + 1);
+      writing.path.pop();
     } catch (error) {
       throw Misfit.at(name, error);
     }
@@ -172,23 +209,15 @@ function writeRecord(
   for (const field of type.fields) {
     try {
       const member = memberOf(members, field.name);
+      writing.path.push(field.name);
       if (member === undefined) writing.out.raw(defaultBytes(field, depth + 1));
       else write(field.type, member, writing, depth + 1);
+      writing.path.pop();
     } catch (error) {
       throw Misfit.at(field.name, error);
     }
   }
 }
-
-/** The types that also read texts, or that round, are tried after the others. */
-const ranks: Readonly<Record<string, number>> = {
-  int: 1,
-  long: 1,
-  bytes: 2,
-  double: 3,
-  float: 4,
-};
-const orders = new WeakMap<readonly AvroType[], readonly number[]>();
 
 function writeUnion(
   branches: readonly AvroType[],
@@ -196,25 +225,83 @@ function writeUnion(
   writing: Writing,
   depth: number,
 ): void {
-  let order = orders.get(branches);
-  if (!order) {
-    const rank = (n: number): number => ranks[branches[n]!.kind] ?? 0;
-    order = [...branches.keys()].sort((a, b) => rank(a) - rank(b));
-    orders.set(branches, order);
-  }
-  const { out } = writing, start = out.length;
+  const { order, unclear, hasRivals } = planOf(branches);
+  const { out, path } = writing, start = out.length, { length } = path;
   let best: Misfit | undefined;
-  for (const n of order) {
-    if ((branches[n]!.kind === "null") !== (value === null)) continue;
+  const fits = (n: number, given = value): boolean => {
+    if ((branches[n]!.kind === "null") !== (given === null)) return false;
+    out.length = start;
     try {
       writeZigzag(out, n);
-      return write(branches[n]!, value, writing, depth);
+      write(branches[n]!, given, writing, depth);
+      return true;
     } catch (error) {
       if (!(error instanceof Misfit) || --writing.misses < 0) throw error;
+      if (error instanceof UnclearBranch) throw error;
       // The branch with the deepest fault is probably the intended branch.
       if (!best || error.path.length > best.path.length) best = error;
-      out.length = start;
+      path.length = length;
+      return false;
     }
+  };
+  if (hasRivals || unclear.size > 0) {
+    const named = indexOf(branches, writing.branchAt?.(path));
+    if (named >= 0 && fits(named)) return;
+  }
+  if (hasRivals && !writing.takesFirstBranch && isMembers(value)) {
+    if (writeRival(branches, value, fits)) return;
+  }
+  for (const n of order) if (fits(n)) return;
+  const [tagged, other] = isMembers(value) ? Object.entries(value) : [];
+  const n = tagged && !other ? indexOf(branches, tagged[0]) : -1;
+  if (n >= 0) {
+    best = undefined;
+    if (fits(n, tagged![1])) return;
   }
   throw best ?? Misfit.of("must fit a branch of its union", value);
+}
+
+/** A name may lack its namespace. */
+function indexOf(branches: readonly AvroType[], name: unknown): number {
+  if (typeof name !== "string" || name === "") return -1;
+  const exact = branches.findIndex((each) => nameOf(each) === name);
+  if (exact >= 0) return exact;
+  const [only, other] = branches.filter((each) =>
+    nameOf(each).endsWith(`.${name}`)
+  );
+  return only && !other ? branches.indexOf(only) : -1;
+}
+
+class UnclearBranch extends Misfit {}
+
+/**
+ * Writes the record that fits, and prefers a record that has exactly the fields of the value. Returns
+ * false if none fits. Throws if two records fit that have the same types for those fields.
+ */
+function writeRival(
+  branches: readonly AvroType[],
+  members: Members,
+  fits: (n: number) => boolean,
+): boolean {
+  const count = Object.keys(members).length;
+  const records = branches.flatMap((type, n) => {
+    if (type.kind !== "record") return [];
+    const set = type.fields.filter(({ name }) => Object.hasOwn(members, name));
+    if (set.length < count) return [];
+    return { n, name: type.name, set, isExact: type.fields.length === count };
+  }).sort((a, b) => Number(b.isExact) - Number(a.isExact));
+  const at = records.findIndex(({ n }) => fits(n)), found = records[at];
+  if (!found) return false;
+  const alike = records.slice(at + 1).filter(({ isExact, set }) =>
+    isExact === found.isExact && kindsOf(set) === kindsOf(found.set)
+  );
+  const twin = alike.find(({ n }) => fits(n));
+  if (!twin) return alike.length === 0 || fits(found.n);
+  throw new UnclearBranch(
+    `fits the records ${found.name} and ${twin.name} of its union: name one as in {"${twin.name}": VALUE}, or set "first_branch" in "value_schema"`,
+  );
+}
+
+function kindsOf(fields: readonly AvroField[]): string {
+  return `${fields.map(({ name, type }) => `${name} ${type.kind}`).sort()}`;
 }

@@ -4,6 +4,7 @@ import { ByteReader } from "../byte_reader.ts";
 import type { CodecOptions, Encode, MessageFormat } from "../message_codec.ts";
 import { Misfit } from "../misfit.ts";
 import { exactJson } from "../typed_values.ts";
+import { branchesText } from "./branches.ts";
 import { avroColumns, avroDataType } from "./data_type.ts";
 import { avroReader, type Read } from "./decoder.ts";
 import { writeAvro } from "./encoder.ts";
@@ -18,12 +19,16 @@ export const format: MessageFormat = {
       : avroReader(type, wanted && avroType(wanted));
     const names = (type.kind === "union" ? type.branches : [type])
       .map((each) => each.kind === "record" ? each.name : "");
-    return (input, out) => {
+    return (input, out, note) => {
       const start = input.at;
       const branch = type.kind === "union" ? input.count() : 0;
       input.at = start;
       input.limit(out);
+      const first = out.length;
       read(input, out, 0);
+      if (input.branches?.length) {
+        note?.(branchesText(out.bytes, first, out.length, input.branches));
+      }
       input.requireRoom(out, 0);
       if (input.at === input.end) return names[branch]!;
       throw new Misfit(`has ${input.end - input.at} bytes after its end`);
@@ -33,8 +38,9 @@ export const format: MessageFormat = {
   dataType: (schema) => avroDataType(avroType(schema)),
   encoder(schema, options) {
     const type = avroType(schema);
-    const encode: Encode = (json, out) =>
-      writeAvro(type, exactJson(json), out, json.length);
+    const { mapping } = schema;
+    const encode: Encode = (json, out, _cells, names) =>
+      writeAvro(type, exactJson(json), out, { json, names, mapping });
     if (!isBare(type, options)) return encode;
     return (json, out) => {
       const whole = new ByteWriter();

@@ -6,6 +6,7 @@ import { decimalDigitsMax, valueDepthMax } from "../limits.ts";
 import { referencesOf, type Schema } from "../message_codec.ts";
 import { InvalidSchema } from "../misfit.ts";
 import { exactJson, isMembers, type Members } from "../typed_values.ts";
+import { type LogicalBytes, logicalBytes } from "./logical_bytes.ts";
 
 export type AvroType =
   | { readonly kind: "null" | "boolean" | "float" | "double" }
@@ -23,6 +24,7 @@ export interface BytesType {
   readonly size?: number;
   readonly name?: string;
   readonly decimal?: { readonly precision: number; readonly scale: number };
+  readonly logical?: LogicalBytes;
 }
 
 export interface EnumType {
@@ -61,13 +63,18 @@ const times = new Map<string, TimeType>([
 
 /** Throws InvalidSchema. */
 export function avroType(schema: Schema): AvroType {
-  const parser = new Parser();
+  const parser = new Parser(schema.mapping?.base64 === true);
   for (const [, { text }] of referencesOf(schema)) parser.parse(text);
   return parser.parse(schema.text);
 }
 
 class Parser {
   readonly #named = new Map<string, AvroType>();
+  readonly #keepsBase64: boolean;
+
+  constructor(keepsBase64: boolean) {
+    this.#keepsBase64 = keepsBase64;
+  }
 
   parse(text: string): AvroType {
     const bytes = new TextEncoder().encode(text);
@@ -108,7 +115,7 @@ class Parser {
       case "long":
         return { kind, time: times.get(`${kind} ${logicalType}`) };
       case "bytes":
-        return { kind, ...decimalIn(given) };
+        return { kind, ...this.#logicalIn(given) };
       case "array":
         return { kind, item: inner(given.items) };
       case "map":
@@ -126,6 +133,13 @@ class Parser {
     throw new InvalidSchema(`the type ${quote(kind)} is not defined`);
   }
 
+  #logicalIn(given: Members, size?: number): Partial<BytesType> {
+    const logical = logicalBytes.get(given.logicalType);
+    return logical && logical.size === size && !this.#keepsBase64
+      ? { logical }
+      : decimalIn(given);
+  }
+
   #define(given: Members, outer: string, depth: number): AvroType {
     const { type: kind, namespace, size, symbols, fields } = given;
     const name = fullName(
@@ -140,7 +154,12 @@ class Parser {
     };
     if (kind === "fixed") {
       if (!isCount(size, 2 ** 31)) throw lacks('a "size"');
-      return define({ kind: "bytes", name, size, ...decimalIn(given) });
+      return define({
+        kind: "bytes",
+        name,
+        size,
+        ...this.#logicalIn(given, size),
+      });
     }
     if (kind === "enum") {
       if (!isTexts(symbols)) throw lacks('a list of "symbols"');

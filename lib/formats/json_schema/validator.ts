@@ -1,4 +1,4 @@
-/** Checks JSON against a JSON Schema of draft 6, 7, 2019-09 or 2020-12. `format` is not checked. */
+/** Checks JSON against a JSON Schema of draft 4, 6, 7, 2019-09 or 2020-12. `format` is not checked. */
 import { Ajv } from "ajv";
 import { Ajv2019 } from "ajv/dist/2019.js";
 import { Ajv2020 } from "ajv/dist/2020.js";
@@ -11,6 +11,7 @@ import { tooDeep } from "../byte_reader.ts";
 import { valueDepthMax } from "../limits.ts";
 import { referencesOf, type Schema } from "../message_codec.ts";
 import { InvalidSchema, Misfit } from "../misfit.ts";
+import { inLaterForm } from "./draft_4.ts";
 
 /** Throws InvalidSchema. The result throws a Misfit. */
 export function validatorOf(schema: Schema): (json: Uint8Array) => void {
@@ -31,7 +32,8 @@ export function validatorOf(schema: Schema): (json: Uint8Array) => void {
 
 function compiled(schema: Schema): ReturnType<Ajv["compile"]> {
   try {
-    const root = JSON.parse(schema.text), draft = `${root.$schema}`;
+    const root = inLaterForm(JSON.parse(schema.text)),
+      draft = `${root.$schema}`;
     const Validator = draft.includes("2020-12")
       ? Ajv2020
       : draft.includes("2019-09")
@@ -43,16 +45,18 @@ function compiled(schema: Schema): ReturnType<Ajv["compile"]> {
       meta: false,
       validateSchema: false,
       validateFormats: false,
+      ignoreKeywordsWithRef: /draft-0[467]/.test(draft),
       ownProperties: true,
       // In doubles, 0.07 is no multiple of 0.01.
       multipleOfPrecision: 6,
       code: { regExp: Object.assign(patternOf, { code: "patternOf" }) },
     });
     for (const [name, { text }] of referencesOf(schema)) {
-      const isRelative = URL.canParse(root.$id) && !URL.canParse(name);
+      const id = `${root.$id}`;
+      const isRelative = URL.canParse(id) && !URL.canParse(name);
       ajv.addSchema(
-        JSON.parse(text),
-        isRelative ? new URL(name, root.$id).href : name,
+        inLaterForm(JSON.parse(text), draft),
+        isRelative ? new URL(name, id).href : name,
       );
     }
     // An asynchronous schema would accept all values.

@@ -101,7 +101,10 @@ export function rowType(row: AvroType): ValueType {
 }
 
 function leafType(avro: AvroType): LeafType {
-  const leaf = leafOf(basicType(avroLeafType(avro)));
+  const type = avroLeafType(avro);
+  // Each value has its own scale, so only a text holds all of them.
+  if (type.kind === "bigDecimal") return jsonType;
+  const leaf = leafOf(basicType(type));
   if (leaf) return leaf;
   throw new InvalidSchema(
     `for Parquet, a decimal must have at most ${columnDigitsMax} digits`,

@@ -39,6 +39,7 @@ export function protoDataType(roots: readonly ProtoMessage[]): DataType {
     ) return { kind: "json" };
     if (type.kind !== "message") return scalarType(type.kind);
     const { name, fields } = type;
+    if (type.isUnpacked) return { kind: type.typeNamed ? "json" : "string" };
     if (plainForms.has(name)) {
       return known.get(name) ?? typeOf(type.numbered.get(1)!.type, outer);
     }
@@ -46,7 +47,7 @@ export function protoDataType(roots: readonly ProtoMessage[]): DataType {
       kind: "object",
       name,
       fields: Array.from(
-        fields.values(),
+        fields.values().filter(({ isExtension }) => !isExtension),
         (field) => [field.name, fieldType(field, [...outer, type])] as const,
       ),
     };

@@ -14,7 +14,13 @@ import {
 } from "../json_values.ts";
 import { Misfit } from "../misfit.ts";
 import { exactJson, type Members } from "../typed_values.ts";
-import { plainForms } from "./known_types.ts";
+import {
+  camelCase,
+  hasOwnForm,
+  maskPaths,
+  nullValue,
+  plainForms,
+} from "./known_types.ts";
 import {
   isList,
   type ProtoField,
@@ -47,6 +53,7 @@ export function readMessage(
   const start = out.length;
   out.byte(0x7b);
   for (const field of type.fields.values()) {
+    if (field.isExtension && !found.has(field)) continue;
     out.byte(0x22).text(field.name).text('":');
     try {
       readField(field, input, found.get(field) ?? none, out, depth + 1);
@@ -55,12 +62,45 @@ export function readMessage(
     }
     out.byte(0x2c);
   }
-  if (type.fields.size > 0) out.length--;
+  if (out.length > start + 1) out.length--;
   out.byte(0x7d);
-  if (!form) return;
+  if (!form && !type.isUnpacked) return;
   const fields = exactJson(out.bytes.subarray(start, out.length)) as Members;
   out.length = start;
-  form.write!(out, fields);
+  if (form) return form.write!(out, fields);
+  if (!type.typeNamed) return void out.text(maskJson(fields.paths as string[]));
+  const url = `${fields.type_url}`;
+  const inner = type.typeNamed(url.slice(url.lastIndexOf("/") + 1));
+  if (!inner) return void out.text(url ? JSON.stringify(fields) : "{}");
+  const bytes = found.get(type.numbered.get(2)!)?.slice(-2) ?? none;
+  readUnpacked(url, inner, input, bytes, out, depth);
+}
+
+function maskJson(paths: readonly string[]): string {
+  const text = paths.map(camelCase).join();
+  if (`${maskPaths(text)}` === `${paths}`) return JSON.stringify(text);
+  throw Misfit.of("must have paths such as ship_to.city", paths);
+}
+
+/** Writes the content of an `Any` with the member `@type`. */
+function readUnpacked(
+  url: string,
+  type: ProtoMessage,
+  input: ByteReader,
+  parts: Ranges,
+  out: ByteWriter,
+  depth: number,
+): void {
+  const isWrapped = hasOwnForm(type.name);
+  out.text(`{"@type":${JSON.stringify(url)}${isWrapped ? ',"value":' : ""}`);
+  const start = out.length;
+  readMessage(type, input, parts, out, depth + 1);
+  if (isWrapped) out.byte(0x7d);
+  else if (out.length > start + 2) out.bytes[start] = 0x2c;
+  else {
+    out.length = start;
+    out.byte(0x7d);
+  }
 }
 
 function fieldsIn(type: ProtoMessage, input: ByteReader, parts: Ranges): Found {
@@ -193,7 +233,7 @@ function readScalar(type: ProtoType, input: ByteReader, out: ByteWriter): void {
       return writeDouble(out, view.getFloat64(input.skip(8), true));
     case "enum": {
       const number = Number(integerIn("int32", input));
-      const isNull = type.name === "google.protobuf.NullValue";
+      const isNull = type.name === nullValue;
       return void out.text(
         JSON.stringify(isNull ? null : type.names.get(number) ?? number),
       );

@@ -1,5 +1,5 @@
 /** Writes JSON values as Protobuf. A field that is null or missing is left out. */
-import type { ByteWriter } from "../../data/byte_writer.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
 import { tooDeep } from "../byte_reader.ts";
 import { valueDepthMax } from "../limits.ts";
 import { Misfit } from "../misfit.ts";
@@ -11,13 +11,21 @@ import {
   knownMembersOf,
   listOf,
   memberOf,
+  type Members,
   membersOf,
   stringOf,
   writeIeee,
   writeVarint,
   writeZigzag,
 } from "../typed_values.ts";
-import { anyValue, plainForms } from "./known_types.ts";
+import {
+  anyValue,
+  fieldMask,
+  hasOwnForm,
+  maskPaths,
+  nullValue,
+  plainForms,
+} from "./known_types.ts";
 import {
   isList,
   type ProtoField,
@@ -35,7 +43,10 @@ export function writeMessage(
 ): void {
   if (depth >= valueDepthMax) throw tooDeep();
   const form = plainForms.get(type.name);
-  const members = knownMembersOf(form?.fieldsOf(value) ?? value, type.fields);
+  const members = knownMembersOf(
+    form?.fieldsOf(value) ?? fieldsOf(type, value, depth),
+    type.fields,
+  );
   const chosen = new Map<string, string>();
   for (const field of type.fields.values()) {
     const { name, oneof } = field, member = memberOf(members, name);
@@ -56,6 +67,52 @@ export function writeMessage(
       throw form || type.isMapEntry ? error : Misfit.at(name, error);
     }
   }
+}
+
+/** Reads the forms that Protobuf's JSON mapping has beside the fields under their own names. */
+function fieldsOf(type: ProtoMessage, value: unknown, depth: number): Members {
+  if (type.name === fieldMask && typeof value === "string") {
+    return { paths: maskPaths(value) };
+  }
+  const members = membersOf(value);
+  if (type.typeNamed && "@type" in members) return packed(type, members, depth);
+  for (const name in members) {
+    if (!type.fields.has(name)) return withOwnNames(type, members);
+  }
+  return members;
+}
+
+function withOwnNames(type: ProtoMessage, members: Members): Members {
+  return Object.fromEntries(
+    Object.entries(members).map(([given, value]) => {
+      const field = type.fields.get(given) ?? type.jsonNamed.get(given);
+      const name = field?.name ?? given;
+      if (name === given || !Object.hasOwn(members, name)) return [name, value];
+      throw Misfit.at(given, new Misfit(`must not be set with "${name}"`));
+    }),
+  );
+}
+
+/** The fields of an `Any`. */
+function packed(any: ProtoMessage, members: Members, depth: number): Members {
+  const { "@type": given, ...rest } = members, url = stringOf(given);
+  const type = any.typeNamed!(url.slice(url.lastIndexOf("/") + 1));
+  if (!type) {
+    throw Misfit.of('must have a "@type" of the schema or its imports', url);
+  }
+  const content = hasOwnForm(type.name)
+    ? knownMembersOf(rest, new Set(["value"])).value
+    : rest;
+  const out = new ByteWriter();
+  writeMessage(type, content, out, depth + 1);
+  return { type_url: url, value: out.written.toBase64() };
+}
+
+/** The mapping also takes the Base64 of URLs. */
+function standardBase64(value: unknown): unknown {
+  return typeof value === "string" && !/[+/]/.test(value)
+    ? value.replaceAll("-", "+").replaceAll("_", "/")
+    : value;
 }
 
 function holdsNull(field: ProtoField): boolean {
@@ -134,7 +191,7 @@ function writeValue(
     case "string":
       return void out.text(stringOf(value));
     case "bytes":
-      return void out.raw(bytesOf(value));
+      return void out.raw(bytesOf(standardBase64(value)));
     case "bool":
       return void out.byte(Number(booleanOf(value)));
     case "float":
@@ -142,10 +199,13 @@ function writeValue(
     case "double":
       return writeIeee(out, floatOf(value, 64), 64);
     case "enum": {
+      const isNull = value === null && type.name === nullValue;
       const number = typeof value === "number"
-        ? integerOf(value, 32)
-        : type.numbers.get(value as string);
-      if (number !== undefined) return writeVarint(out, number);
+        ? Number(integerOf(value, 32))
+        : type.numbers.get(isNull ? "NULL_VALUE" : value as string);
+      if (number !== undefined && (!type.isClosed || type.names.has(number))) {
+        return writeVarint(out, number);
+      }
       throw Misfit.of(`must be a value of the enum ${type.name}`, value);
     }
   }

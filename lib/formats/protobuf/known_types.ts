@@ -1,4 +1,4 @@
-/** The types that registries know without a reference, and the plain JSON that some of them have. */
+/** The plain JSON of the well-known types. */
 import type { ByteWriter } from "../../data/byte_writer.ts";
 import { decimalText, signedInteger } from "../json_values.ts";
 import { decimalDigitsMax } from "../limits.ts";
@@ -14,41 +14,7 @@ import {
   signedBytes,
   unscaledOf,
 } from "../typed_values.ts";
-
-const wrappers = Object.entries({
-  ...{ Double: "double", Float: "float", Int64: "int64", UInt64: "uint64" },
-  ...{ Int32: "int32", UInt32: "uint32", Bool: "bool", String: "string" },
-  Bytes: "bytes",
-}).map(([name, type]) => [`${name}Value`, type] as const);
-
-export const knownFiles: readonly string[] = [
-  `google.protobuf;
-  message Timestamp { int64 seconds = 1; int32 nanos = 2; }
-  message Duration { int64 seconds = 1; int32 nanos = 2; }
-  message Empty {}
-  message Any { string type_url = 1; bytes value = 2; }
-  message FieldMask { repeated string paths = 1; }
-  message Struct { map<string, Value> fields = 1; }
-  message ListValue { repeated Value values = 1; }
-  enum NullValue { NULL_VALUE = 0; }
-  message Value { oneof kind {
-    NullValue null_value = 1; double number_value = 2; string string_value = 3;
-    bool bool_value = 4; Struct struct_value = 5; ListValue list_value = 6;
-  } }
-  ${wrappers.map(([a, b]) => `message ${a} { ${b} value = 1; }`).join("\n")}`,
-  `google.type;
-  message Date { int32 year = 1; int32 month = 2; int32 day = 3; }
-  message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = 3; int32 nanos = 4; }
-  message Money { string currency_code = 1; int64 units = 2; int32 nanos = 3; }
-  message LatLng { double latitude = 1; double longitude = 2; }
-  message Decimal { string value = 1; }`,
-  `confluent.type;
-  message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }`,
-].map((rest) => `syntax = "proto3"; package ${rest}`);
-
-export function isKnownFile(name: string): boolean {
-  return /^(google\/(protobuf|type)|confluent)\//.test(name);
-}
+import { wrappers } from "./known_files.ts";
 
 export interface PlainForm {
   /** The fields of the message for a JSON value. */
@@ -122,6 +88,29 @@ function valueFields(value: unknown): Members {
   if (typeof value === "string") return { string_value: value };
   if (typeof value === "boolean") return { bool_value: value };
   return { number_value: value };
+}
+
+export const anyMessage = "google.protobuf.Any";
+export const nullValue = "google.protobuf.NullValue";
+export const fieldMask = "google.protobuf.FieldMask";
+
+/** The name of a field in Protobuf's JSON mapping. */
+export function camelCase(name: string): string {
+  return name.replace(/_+(.?)/g, (_, next) => next.toUpperCase());
+}
+
+/** The paths of a `FieldMask` in that mapping, such as `"id,shipTo.city"`. */
+export function maskPaths(text: string): string[] {
+  return text === ""
+    ? []
+    : text.split(",").map((path) =>
+      path.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
+    );
+}
+
+/** True if the mapping puts this type into the member `value` of an `Any`. */
+export function hasOwnForm(name: string): boolean {
+  return plainForms.has(name) || name === anyMessage || name === fieldMask;
 }
 
 /** The one type for which null is a value, and not a missing field. */

@@ -1,5 +1,6 @@
 /** Protobuf for messages. In Confluent's framing, a path of indexes names the type of each message. */
 import { quote } from "../../base/errors.ts";
+import type { ByteWriter } from "../../data/byte_writer.ts";
 import type { ByteReader } from "../byte_reader.ts";
 import type { MessageFormat } from "../message_codec.ts";
 import { InvalidSchema, Misfit } from "../misfit.ts";
@@ -7,7 +8,7 @@ import { exactJson, writeZigzag } from "../typed_values.ts";
 import { outermost, protoColumns, protoDataType } from "./data_type.ts";
 import { readMessage } from "./decoder.ts";
 import { writeMessage } from "./encoder.ts";
-import { isKnownFile } from "./known_types.ts";
+import { isKnownFile } from "./known_files.ts";
 import { parsedFile, type ProtoMessage, protoMessages } from "./schema.ts";
 
 interface Placed {
@@ -49,12 +50,34 @@ export const format: MessageFormat = {
   columns: (schema, { message }) =>
     protoColumns(named(protoMessages(schema), message).type),
   encoder(schema, { isFramed, message }) {
-    const { type, path } = named(protoMessages(schema), message);
-    // An empty path stands for the first type.
-    const indexes = `${path}` === "0" ? [0] : [path.length, ...path];
-    return (json, out) => {
-      if (isFramed) { for (const index of indexes) writeZigzag(out, index); }
-      writeMessage(type, exactJson(json), out, 0);
+    const all = protoMessages(schema), chosen = named(all, message);
+    // Without the framing, a reader could not tell the types apart.
+    const choices = isFramed && message === undefined ? placed(all) : [];
+    const byName = new Map(choices.map((each) => [each.type.name, each]));
+    const write = ({ type, path }: Placed, value: unknown, out: ByteWriter) => {
+      // An empty path stands for the first type.
+      const indexes = path.length === 1 && path[0] === 0 ? [] : path;
+      if (isFramed) {
+        writeZigzag(out, indexes.length);
+        for (const index of indexes) writeZigzag(out, index);
+      }
+      writeMessage(type, value, out, 0);
+    };
+    return (json, out, _cells, names) => {
+      const own = byName.size > 1 && names && byName.get(names.recordType());
+      const value = exactJson(json), start = out.length;
+      try {
+        write(own || chosen, value, out);
+      } catch (error) {
+        if (!own || !(error instanceof Misfit)) throw error;
+        // A function can make the first type of a record, and leave its type as it was.
+        out.length = start;
+        try {
+          write(chosen, value, out);
+        } catch {
+          throw error;
+        }
+      }
     };
   },
   imports: (text) =>

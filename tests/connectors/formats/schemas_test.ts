@@ -73,8 +73,9 @@ testOrSkip(
       );
     await waits("p0");
     const { intercept } = mock;
+    // Only the source of p1 asks for an id without a subject.
     mock.intercept = (request) =>
-      request.method === "GET" ? intercept(request) : undefined;
+      /\/ids\/\d+$/.test(request.url) ? intercept(request) : undefined;
     await waits("p1");
     mock.intercept = () => undefined;
     await until(async () =>

@@ -8,6 +8,8 @@ import {
   assertThrows,
 } from "@std/assert";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
+import { ByteReader } from "../../../lib/formats/byte_reader.ts";
+import { messageFormat } from "../../../lib/formats/message_codec.ts";
 import { avroBlockBytesMax } from "../../../lib/formats/limits.ts";
 import { InvalidSchema, Misfit } from "../../../lib/formats/misfit.ts";
 import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";
@@ -35,6 +37,10 @@ const logical = (type: string, logicalType: string, more = {}) => ({
   ...more,
 });
 const money = logical("bytes", "decimal", { precision: 4, scale: 2 });
+const bigDecimal = logical("bytes", "big-decimal");
+const uuid = logical("fixed", "uuid", { name: "U", size: 16 });
+const duration = logical("fixed", "duration", { name: "D", size: 12 });
+const twins = [record("s.A", { a: "int" }), record("s.B", { a: "int" })];
 const micros = logical("long", "timestamp-micros");
 
 Deno.test("avro has these bytes for these values", async () => {
@@ -69,6 +75,28 @@ Deno.test("avro has these bytes for these values", async () => {
       "01",
     ],
     [micros, "9223372036854775807", "feffffffffffffffff01"],
+    [bigDecimal, "12.34", "080404d204"],
+    [bigDecimal, "-0.001", "0602ff06"],
+    [
+      uuid,
+      '"00112233-4455-6677-8899-aabbccddeeff"',
+      "00112233445566778899aabbccddeeff",
+    ],
+    [{ ...uuid, size: 1 }, '"/w=="', "ff"],
+    [duration, '"P14M2DT4294967.295S"', "0e00000002000000ffffffff"],
+    [
+      [
+        record("A", { a: "int", b: ["null", "int"] }),
+        record("B", { a: "int" }),
+      ],
+      '{"a":1}',
+      "0202",
+    ],
+    [
+      [record("A", { a: "int" }), record("B", { a: "string" })],
+      '{"a":"x"}',
+      "020278",
+    ],
     [{ type: { type: "string", "avro.java.string": "String" } }, '""', "00"],
   ];
   for (const [type, json, bytes] of cases) {
@@ -87,6 +115,51 @@ Deno.test("avro has these bytes for these values", async () => {
   assertEquals(list.decode(hex("010206023600")), "[3,27]");
 });
 
+Deno.test("avro takes the other forms of a value", async () => {
+  const cases: [unknown, string, string][] = [
+    [bigDecimal, '"12.34"', "080404d204"],
+    [bigDecimal, '"BATSBA=="', "080404d204"],
+    [duration, '"P1Y1WT1M"', "0c0000000700000060ea0000"],
+    [twins, '{"s.B":{"a":1}}', "0202"],
+    [twins, '{"B":{"a":1}}', "0202"],
+  ];
+  for (const [type, json, bytes] of cases) {
+    assertEquals((await codec(type)).encode(json), hex(bytes));
+  }
+  const first = await codecOf({
+    ...schema(twins),
+    mapping: { first_branch: true },
+  });
+  assertEquals(first.encode('{"a":1}'), hex("0002"));
+});
+
+Deno.test("avro names the branch of an item in an array only for the payload that it had", async () => {
+  const format = await messageFormat("avro"), options = { isFramed: false };
+  const list = schema(
+    record("R", { one: twins, all: { type: "array", items: ["s.A", "s.B"] } }),
+  );
+  let branches = "";
+  format.decoder(list, options)(
+    new ByteReader(hex("020202020200")),
+    new ByteWriter(),
+    (text) => branches = text,
+  );
+  assertMatch(branches, /^{"\/one":"s.B","\/all\/0":"s.B",/);
+  const encode = await format.encoder(list, options);
+  const names = { recordType: () => "", branches: () => branches };
+  const write = (json: string) => {
+    const out = new ByteWriter();
+    encode(Buffer.from(json), out, undefined, names);
+    return out.written.toHex();
+  };
+  assertEquals(write('{"one":{"a":2},"all":[]}'), "020400");
+  assertThrows(
+    () => write('{"one":{"a":1},"all":[{"a":2}]}'),
+    Misfit,
+    "fits the records",
+  );
+});
+
 Deno.test("avro refuses a value that it would change", async () => {
   const cases: [unknown, string, string][] = [
     ["int", "2147483648", "from -2147483648 to 2147483647"],
@@ -95,6 +168,15 @@ Deno.test("avro refuses a value that it would change", async () => {
     ["long", "1e999999999", "must be an integer"],
     ["float", "1e39", "float of 32 bits"],
     ["string", '"\\ud800"', "Unicode"],
+    [uuid, '"0011"', "a UUID such as"],
+    [duration, '"PT0.0001S"', "a duration such as"],
+    [duration, '"PT4294968S"', "a duration such as"],
+    [bigDecimal, '"abcd"', "must be a number"],
+    [
+      record("R", { e: twins }),
+      '{"e":{"a":1}}',
+      '"e" fits the records s.A and s.B',
+    ],
     [money, "1.005", "2 after it"],
     [money, "100", "2 digits before"],
     [micros, '"2026-01-01T00:00:00.1234567Z"', "at most 6 digits"],
@@ -117,6 +199,8 @@ Deno.test("avro refuses bytes that break its rules", async () => {
     ["long", "0000", "1 bytes after its end"],
     ["long", "ffffffffffffffffff02", "more than 64 bits"],
     ["int", "8080808010", "32 bits"],
+    [bigDecimal, "040201", "does not end"],
+    [bigDecimal, "0a0201feff03", "a scale up to 1000"],
     ["string", "01", "does not end"],
     ["string", "06eda080", "not UTF-8"],
     ["string", "04c080", "not UTF-8"],

@@ -24,3 +24,27 @@ Deno.test("JSON Schema does not hang at a pattern that backtracks", async () => 
   const { encode } = await codecOf(schemaOf("json", '{"pattern":"^(a+)+$"}'));
   assertThrows(() => encode(`"${"a".repeat(200)}b"`), Misfit, "must match");
 });
+
+Deno.test("JSON Schema reads the keywords of draft 4 as that draft means them", async () => {
+  const text = JSON.stringify({
+    $schema: "http://json-schema.org/draft-04/schema#",
+    id: "https://example.com/order.json",
+    properties: {
+      id: {
+        minimum: 0,
+        exclusiveMinimum: true,
+        maximum: 2,
+        exclusiveMaximum: false,
+      },
+      n: { $ref: "count.json", maximum: 1 },
+      fixed: { enum: [{ id: "a" }] },
+    },
+  });
+  const count = '{"maximum":5,"exclusiveMaximum":true}';
+  const { encode } = await codecOf(
+    schemaOf("json", text, { "count.json": count }),
+  );
+  encode('{"id":2,"n":4,"fixed":{"id":"a"}}');
+  assertThrows(() => encode('{"id":0}'), Misfit, '"id" must be > 0');
+  assertThrows(() => encode('{"n":5}'), Misfit, '"n" must be < 5');
+});

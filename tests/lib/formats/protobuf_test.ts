@@ -153,3 +153,99 @@ Deno.test("protobuf finds the type of a message by its path of indexes", async (
   const evolved = await codecOf(schema, { isFramed: true }, reader);
   assertEquals(evolved.decode(hex("000801")), '{"b":1,"more":""}');
 });
+
+Deno.test("protobuf knows a type of each file that Confluent's registry knows by itself", async () => {
+  const values = Object.entries({
+    "google.type.CalendarPeriod": ["0803", '"FORTNIGHT"'],
+    "google.type.DayOfWeek": ["0807", '"SUNDAY"'],
+    "google.type.Month": ["080c", '"DECEMBER"'],
+    "google.type.Fraction": ["0a0408011003", '{"numerator":1,"denominator":3}'],
+    "google.protobuf.SourceContext": ["0a030a0161", '{"file_name":"a"}'],
+  });
+  for (const [type, [bytes, json]] of values) {
+    assertEquals(
+      (await codec(`${type} a = 1;`)).decode(hex(bytes!)),
+      `{"a":${json}}`,
+    );
+  }
+  const names = Object.entries({
+    "google.type":
+      "Color Date DateTime Decimal Expr Interval LatLng LocalizedText Money PhoneNumber PostalAddress Quaternion TimeOfDay",
+    "google.protobuf":
+      "Any Api Duration Empty FieldMask FileDescriptorSet Struct Timestamp Type BoolValue",
+    confluent: "Meta type.Decimal type.Variant",
+  }).flatMap(([space, all]) =>
+    all.split(" ").map((name) => `${space}.${name}`)
+  );
+  const meta =
+    '[(confluent.field_meta) = { tags: ["PII"], params: [{ key: "a", value: "b" }] }]';
+  for (const name of names) {
+    const { encode, decode } = await codec(`${name} a = 1 ${meta};`);
+    const json = decode(hex("0a00"));
+    assertEquals(decode(encode(json)), json, name);
+  }
+});
+
+Deno.test("protobuf takes the names and the Base64 of its JSON mapping", async () => {
+  const { encode } = await codec(
+    'int32 order_id = 1; int32 b = 2 [json_name = "Big"]; bytes c = 3;',
+  );
+  assertEquals(
+    encode('{"orderId":1,"Big":2,"c":"-_8"}'),
+    hex("080110021a02fbff"),
+  );
+  assertThrows(
+    () => encode('{"orderId":1,"order_id":2}'),
+    Misfit,
+    'not be set with "order_id"',
+  );
+  assertThrows(() => encode('{"orderid":1}'), Misfit, "not in the schema");
+});
+
+Deno.test("protobuf gives Any and FieldMask as fields or unpacked, and takes both", async () => {
+  const schema = file(
+    "message M { google.protobuf.Any a = 1; google.protobuf.FieldMask m = 2; } message N { int32 n = 1; }",
+  );
+  const plain = await codecOf(schema);
+  const unpacking = await codecOf({ ...schema, mapping: { unpack: true } });
+  const any = (name: string, value: string) =>
+    `{"type_url":"t/${name}","value":"${value}"}`;
+  for (
+    const [fields, unpacked] of [
+      [any("N", "CAc="), '{"@type":"t/N","n":7}'],
+      [any("google.protobuf.Empty", ""), '{"@type":"t/google.protobuf.Empty"}'],
+      [
+        any("google.protobuf.Duration", "CAc="),
+        '{"@type":"t/google.protobuf.Duration","value":"7s"}',
+      ],
+      [any("Unknown", "CAc="), any("Unknown", "CAc=")],
+    ]
+  ) {
+    const json = `{"a":${fields},"m":{"paths":["ship_to.city","id"]}}`;
+    const other = `{"a":${unpacked},"m":"shipTo.city,id"}`;
+    const bytes = plain.encode(json);
+    assertEquals([
+      plain.decode(bytes),
+      unpacking.decode(bytes),
+      plain.encode(other),
+    ], [json, other, bytes]);
+  }
+  assertThrows(
+    () => plain.encode('{"a":{"@type":"t/X"}}'),
+    Misfit,
+    '"@type" of the schema',
+  );
+});
+
+Deno.test("protobuf keeps an extension, and refuses a number that a closed enum lacks", async () => {
+  const { encode, decode } = await codecOf(file(
+    "package p; message M { optional E e = 1; extensions 2 to 9; } enum E { X = 0; } extend M { optional int32 more = 2; }",
+    'syntax = "proto2";',
+  ));
+  assertEquals([decode(hex("")), decode(hex("1007"))], [
+    '{"e":null}',
+    '{"e":null,"[p.more]":7}',
+  ]);
+  assertEquals(encode('{"[p.more]":7}'), hex("1007"));
+  assertThrows(() => encode('{"e":5}'), Misfit, "a value of the enum p.E");
+});

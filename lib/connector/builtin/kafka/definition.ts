@@ -278,6 +278,9 @@ export const kafkaSource: Spec<SourceOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options) => ({
     uses: uses(options),
+    ...options.topics
+      ? { subjectMetadata: "kafka.topic" }
+      : { subjectStart: options.topic },
     readsPart: options.group &&
       'goes on at the offsets of its consumer group. Remove "group"',
     reads: {

@@ -76,6 +76,11 @@ export class TopicClient {
     return topicsIn(answer);
   }
 
+  async clusterId(): Promise<string> {
+    const answer = await this.askAny((each) => this.#describe(each, []));
+    return answer.clusterId ?? "";
+  }
+
   /** Undefined if the topic does not exist. */
   async find(
     withRights = false,

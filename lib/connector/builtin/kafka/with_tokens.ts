@@ -1,6 +1,7 @@
 /** Gives a driver the tokens of its login. A stage without such a login loads none of their code. */
 import type { Driver, StageContext } from "../../contract.ts";
 import type { Tokens, TopicOptions } from "./definition.ts";
+import { TopicClient } from "./topic_client.ts";
 
 const modules = {
   oauth: new URL("../../login/oauth_tokens.ts", import.meta.url),
@@ -20,6 +21,11 @@ export function withTokens<
       } finally {
         await tokens?.close?.();
       }
+    },
+    clusterId: async (options, stage) => {
+      const tokens = await tokensOf(options, stage);
+      using client = new TopicClient({ ...options, tokens });
+      return await client.clusterId().finally(() => tokens?.close?.());
     },
     open: (options, stage) =>
       options.oauth || options.msk_iam

@@ -105,6 +105,7 @@ export const redisSource: Spec<RedisSourceOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options, stage) => ({
     uses: uses(options),
+    subjectStart: options.stream,
     creates: `consumer group "${
       groupPrefix(stage)
     }…" of Redis stream "${options.stream}"`,

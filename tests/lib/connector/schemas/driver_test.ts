@@ -1,96 +1,33 @@
 /** Schemas around a driver that keeps its messages in memory, with a mock of the registry. */
 import { Buffer } from "node:buffer";
-import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../../../lib/base/errors.ts";
 import { unreadableType } from "../../../../lib/base/unreadable_type.ts";
 import {
   kafkaSink,
   kafkaSource,
 } from "../../../../lib/connector/builtin/kafka/definition.ts";
-import type { Reader, ReadEvent } from "../../../../lib/connector/contract.ts";
-import {
-  withDecoding,
-  withEncoding,
-} from "../../../../lib/connector/schemas/driver.ts";
-import { BatchBuilder } from "../../../../lib/data/batch_builder.ts";
 import { schemaTypes } from "../../../../lib/formats/message_codec.ts";
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { tlsFolder } from "../../../connectors/servers/server_program.ts";
-import { recordsOf } from "../../../fixtures/drivers/batches.ts";
 import {
   bytesOf,
-  openSink,
   optionsOf,
   stageOf,
   textOf,
 } from "../../../fixtures/drivers/direct_stage.ts";
 import { schemaSamples } from "../../../fixtures/formats/schema_samples.ts";
+import {
+  assertWaits,
+  place,
+  record,
+  Topic,
+} from "../../../fixtures/mocks/memory_topic.ts";
 import { MockRegistry } from "../../../fixtures/mocks/mock_registry.ts";
 
-const place = { brokers: ["127.0.0.1:1"], topic: "t" };
 const tombstone = { metadata: { "kafka.tombstone": "true" } };
 const down = () => new Response("restarting", { status: 503 });
-const record = (name: string, ...fields: string[]) => ({
-  type: "record",
-  name,
-  fields: fields.map((name) => ({ name, type: "long", default: 0 })),
-});
-
-class Topic {
-  readonly messages: Partial<Record>[] = [];
-  readonly sink = withEncoding({
-    open: ({ key }) => ({
-      write: (batch) => {
-        const failures = [];
-        for (let i = 0; i < batch.count; i++) {
-          const record = batch.record(i);
-          if (key) record.key = bytesOf(`${key(batch, i)}`);
-          if (record.recordType !== "refused") this.messages.push(record);
-          else failures.push({ from: i, to: i + 1, error: new Error("no") });
-        }
-        return Promise.resolve(failures);
-      },
-    }),
-  }, "t");
-  readonly source = withDecoding<Reader>({
-    open: () => ({ read: () => this.#events() }),
-  });
-
-  open(given: object) {
-    return openSink(this.sink, optionsOf(kafkaSink, { ...place, ...given }));
-  }
-
-  async read(given: object) {
-    const options = optionsOf(kafkaSource, { ...place, ...given });
-    const reader = await this.source.open(options, stageOf());
-    const { signal } = new AbortController();
-    try {
-      const events = reader.read({ partition: 0, cursor: undefined, signal });
-      return (await Array.fromAsync(events)).flatMap(recordsOf);
-    } finally {
-      await reader.close!();
-    }
-  }
-
-  async payloads(given: object): Promise<string[]> {
-    return (await this.read(given)).map(({ payload }) => textOf(payload));
-  }
-
-  async *#events(): AsyncGenerator<ReadEvent> {
-    const batch = new BatchBuilder();
-    for (const message of this.messages) batch.add(message);
-    yield { kind: "records", batch, cursorAfter: (i) => `${i}` };
-  }
-}
-
-async function assertWaits(
-  work: () => Promise<unknown>,
-  code: Code,
-  words: string,
-) {
-  assertEquals((await assertRejects(work, ConveyorError, words)).code, code);
-}
 
 for (const type of schemaTypes) {
   const { choice, payloads } = schemaSamples[type];
@@ -132,7 +69,10 @@ Deno.test("a source follows the schema of each message, or gives all the form of
       "2",
     ]],
   );
-  assertEquals(mock.requests, ["GET /schemas/ids/1", "GET /schemas/ids/2"]);
+  assertEquals(mock.requests.filter((each) => each.includes("ids")), [
+    "GET /schemas/ids/1",
+    "GET /schemas/ids/2",
+  ]);
   assertEquals(
     await topic.payloads({ registry, value_schema: { subject: "t-value" } }),
     ['{"a":1,"b":0}', '{"a":2,"b":3}', '{"a":0,"b":0}'],

@@ -10,9 +10,9 @@ import { InvalidSchema, Misfit } from "../../../../formats/misfit.ts";
 import { exactJson } from "../../../../formats/typed_values.ts";
 import { MalformedChange } from "../../../../mirror/changes/rows.ts";
 import { mirrorStop, startOver } from "../../../../mirror/stops.ts";
-import { frameBytes } from "../../../schemas/part_decoder.ts";
-import { framed } from "../../../schemas/part_encoder.ts";
+import { frameBytes, framed } from "../../../schemas/framing.ts";
 import { Registry } from "../../../schemas/registry.ts";
+import { checkWriteRules } from "../../../schemas/subjects.ts";
 import type { SinkOptions } from "../definition.ts";
 import {
   keySchema,
@@ -60,7 +60,7 @@ export class AvroMessages {
     const id = viewOf(value).getInt32(1), out = new ByteWriter();
     try {
       const read = this.#readers.get(id) ??
-        avroReader(typeOfText((await this.#registry.byId(id)).text));
+        avroReader(typeOfText((await this.#registry.byId(id)).schema.text));
       this.#readers.set(id, read);
       const input = new ByteReader(value.subarray(frameBytes));
       // A row can be larger than other messages may be, and the mirror has written this one.
@@ -92,7 +92,8 @@ export class AvroMessages {
     if (!known.has(text)) {
       const schema = { type: "avro", text, references: new Map() } as const;
       const type = typeOfText(text);
-      const id = await this.#registry.register(subject, schema);
+      const { id, rules } = await this.#registry.register(subject, schema);
+      checkWriteRules(subject, rules);
       known.set(
         text,
         framed(id, (json, out) => writeAvro(type, exactJson(json), out)),

@@ -3,6 +3,7 @@ import { checkMirror } from "../../../../mirror/owners.ts";
 import { MirrorSession } from "../../../../mirror/session.ts";
 import { mirrorWriter } from "../../../../mirror/writer.ts";
 import type { SinkDriver, StageContext } from "../../../contract.ts";
+import type { Registry } from "../../../schemas/registry.ts";
 import { ValueWarnings } from "../../../sink/value_warnings.ts";
 import { brokerFault } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
@@ -24,7 +25,8 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
       const warnings = checkMirror(session, target, source).catch((error) => {
         throw brokerFault(target.options, error);
       });
-      return await (schemas?.checked(options, warnings) ?? warnings);
+      return await (schemas?.checked(options, warnings, modeWarnings) ??
+        warnings);
     } finally {
       target.close();
     }
@@ -45,6 +47,16 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
     );
   },
 });
+
+/** Single subjects can have another mode, or have their schemas already. */
+async function modeWarnings(registry: Registry): Promise<readonly string[]> {
+  const mode = await registry.closedMode();
+  return mode
+    ? [
+      `The schema registry has the mode ${mode}, so the mirror stops at each schema that it must register: set the mode READWRITE`,
+    ]
+    : [];
+}
 
 function reportsOf(stage: StageContext): Reports {
   return { warnings: new ValueWarnings(stage), slowTopics: new Set() };
