@@ -1,6 +1,7 @@
 import type { StreamConfig } from "@nats-io/jetstream";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
+import { withNats } from "../../../lib/connector/builtin/nats/connection.ts";
 import {
   natsSink,
   natsSource,
@@ -186,6 +187,35 @@ testOrSkip(natsMissing, "nats verifies the server and logs in", async () => {
   assertMatch(await refusal({ tls: {} }), /certificate/);
   assertMatch(await refusal({ servers: [server.address] }), /certificate/);
 });
+
+testOrSkip(
+  natsMissing,
+  "nats finds out that a server expects TLS first",
+  async () => {
+    await using server = await NatsServer.start(`tls {
+    cert_file: "${tlsFolder}/server.pem", key_file: "${tlsFolder}/server.key"
+    handshake_first: true, timeout: 1
+  }`);
+    const servers = [`localhost:${server.port}`];
+    const tls = { ca: await Deno.readTextFile(`${tlsFolder}/ca.pem`) };
+    const options = sourceOptions(server, { servers, tls });
+    const streams = () =>
+      withNats(options, ({ manager }) => manager.streams.names().next());
+    await withNats(
+      options,
+      ({ manager }) => manager.streams.add({ name: "first" }),
+    );
+    assertEquals(await streams(), ["first"]);
+    const untrusting = sourceDriver.check!(
+      sourceOptions(server, { servers }),
+      stageOf(),
+    );
+    assertMatch(
+      (await rejection(untrusting, Code.FailedPrecondition)).message,
+      /certificate/,
+    );
+  },
+);
 
 testOrSkip(
   natsMissing,

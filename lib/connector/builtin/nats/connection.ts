@@ -34,6 +34,9 @@ export interface Nats {
 /** The error codes of JetStream for a full account, a full server, and a stream that would not fit. */
 export const noStorage = [10002, 10023, 10047];
 
+/** The words of the library for a socket that the server has closed. */
+const closedWithoutWords = "node provided an undefined error";
+
 const foreignAnswer =
   "another program answers in place of JetStream: stop its replies on these subjects";
 
@@ -72,7 +75,7 @@ async function dialAny(options: ConnectionOptions): Promise<Nats> {
   const failures: unknown[] = [];
   for (const server of [...servers.slice(start), ...servers.slice(0, start)]) {
     try {
-      return await dial(server, options);
+      return await dialEitherWay(server, options);
     } catch (error) {
       failures.push(error);
     }
@@ -80,8 +83,34 @@ async function dialAny(options: ConnectionOptions): Promise<Nats> {
   throw failures.find(needsOperator) ?? failures[0];
 }
 
+/** The servers that have not greeted. With `handshake_first`, a server waits for TLS before it does. */
+const tlsFirst = new Set<string>();
+
+/** Nothing shows which way a server expects. So the other way follows a failure before the greeting. */
+async function dialEitherWay(
+  server: string,
+  options: ConnectionOptions,
+): Promise<Nats> {
+  const isFirst = tlsFirst.has(server);
+  try {
+    return await dial(server, isFirst, options);
+  } catch (error) {
+    if (needsOperator(error)) throw error;
+    const isClosed = messageOf(error).includes(closedWithoutWords);
+    const isSilent = error instanceof errors.TimeoutError;
+    if (isFirst) tlsFirst.delete(server);
+    else if (isClosed || isSilent && options.tls) tlsFirst.add(server);
+    if (isFirst ? isSilent : !isClosed) throw error;
+    return await dial(server, !isFirst, options).catch((second) => {
+      tlsFirst.delete(server);
+      throw needsOperator(second) ? second : error;
+    });
+  }
+}
+
 async function dial(
   server: string,
+  handshakeFirst: boolean,
   { username, password = "", token, credentials, tls }: ConnectionOptions,
 ): Promise<Nats> {
   // Without "host", the library checks the certificate of an IP address against "localhost".
@@ -103,7 +132,8 @@ async function dial(
         new TextEncoder().encode(`${credentials}\n`),
       ),
     },
-    ...tls && { tls: { ...tls, host } as TlsOptions },
+    ...(tls || handshakeFirst) &&
+      { tls: { ...tls, host, handshakeFirst } as TlsOptions },
   });
   const payloadBytesMax = core.info!.max_payload;
   const manager = await jetstreamManager(core, {
@@ -140,6 +170,9 @@ function reasonOf(error: unknown): string {
   }
   if (/Subscription to "_INBOX/.test(words)) {
     return 'the login may not receive answers: add "_INBOX.>" to its subscribe permissions';
+  }
+  if (words.includes(closedWithoutWords)) {
+    return "the server closed the connection before its greeting";
   }
   if (words.includes("'tls'")) {
     return 'the option "tls" is set, but the server does not offer TLS';
