@@ -28,9 +28,29 @@ export class RedisServer extends ServerProgram {
     return server;
   }
 
-  private constructor(port: number, settings: readonly string[]) {
+  /** A Sentinel that decides alone about the primary with this name. */
+  static async sentinel(
+    name: string,
+    { port }: RedisServer,
+  ): Promise<RedisServer> {
+    const settings = [`sentinel monitor ${name} 127.0.0.1 ${port} 1`];
+    const server = new RedisServer(freePort(), settings, [
+      "sh",
+      "-c",
+      'exec "$0" "$1" --sentinel',
+      program!,
+    ]);
+    await server.restart();
+    return server;
+  }
+
+  private constructor(
+    port: number,
+    settings: readonly string[],
+    command = [program!],
+  ) {
     super(
-      [program!],
+      command,
       [
         "bind 127.0.0.1",
         `port ${port}`,

@@ -60,7 +60,7 @@ function reasonOf(words: string): string {
     return "the connection was closed, or the server did not answer in time";
   }
   if (words.includes("--allow-net")) {
-    return "connectors may not use this node of the cluster; add it to --connector-hosts and --allow-net";
+    return "connectors may not use this node; add it to --connector-hosts and --allow-net";
   }
   if (/altnames|not valid for name|NotValidForName/.test(words)) {
     return `${words}; if the certificates of a cluster have names, set "cluster-announce-hostname" and "cluster-preferred-endpoint-type hostname" on each node`;

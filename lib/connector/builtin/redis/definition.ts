@@ -41,8 +41,19 @@ const fields = {
   ),
   nodes: optional(
     list(address),
-    "Further nodes of a Redis Cluster, as `host:port`, for a start while `url` is down.",
+    "Further nodes of a Redis Cluster, or further Sentinels, as `host:port`, for a start while `url` is down.",
     { since: 3 },
+  ),
+  sentinel: optional(
+    group({
+      master: required(
+        text(),
+        "The name under which the Sentinels know the primary.",
+      ),
+      ...loginFields,
+    }),
+    "`url` and `nodes` name [Sentinels](#sentinel). Its login is theirs.",
+    { since: 4 },
   ),
   username: { ...loginFields.username, unset: "from `url`" },
   password: { ...loginFields.password, unset: "from `url`" },
@@ -85,7 +96,10 @@ const sinkOptions = group(
     replicas: optional(
       integer(0, 100),
       "How many replicas must have a record before it is settled.",
-      { unset: "all that are online in a cluster, otherwise 0", since: 3 },
+      {
+        unset: "all that are online in a cluster or for Sentinel, otherwise 0",
+        since: 3,
+      },
     ),
     ...schemaFields,
   },

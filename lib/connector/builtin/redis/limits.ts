@@ -9,6 +9,9 @@ export const redisBlockMs = 1_000;
 /** Nodes of a Redis Cluster that one command tries, and the pause after the second. Then it fails. */
 export const redisHopsMax = 16;
 export const redisHopPauseMs = 50;
+/** Age of a Sentinel's answer. Then the next command asks again, or after the pause if none has answered. */
+export const redisSentinelAgeMs = 1_000;
+export const redisSentinelPauseMs = 10_000;
 /** Time for the replicas of Redis to confirm a batch. Then its records wait. */
 export const redisReplicaMs = 1_000;
 /** Fields of an entry that a sink adds to Redis. A record with more becomes a dead letter. */

@@ -8,10 +8,16 @@ import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import type { Redialer } from "../../connection/redialer.ts";
 import { hostOf } from "../../option.ts";
-import { isReply, nodeConnection, NodeError } from "./connection.ts";
+import {
+  isReply,
+  nodeConnection,
+  NodeError,
+  serverInfo,
+} from "./connection.ts";
 import { type RedisOptions, redisPort } from "./definition.ts";
 import { redisHopPauseMs, redisHopsMax } from "./limits.ts";
 import { addressOf, type Redirect, redirectOf } from "./redirect.ts";
+import { Sentinels } from "./sentinels.ts";
 
 /** Errors that any command would get. After another error, the server is used as a single one. */
 const refusesAll = /^(LOADING|BUSY|NOAUTH|DENIED|MASTERDOWN|ERR max number)/;
@@ -21,13 +27,14 @@ export class Route {
   readonly #options: RedisOptions;
   readonly #given: readonly string[];
   #addresses: readonly string[];
-  #mayAsk = true;
+  #mayAsk: boolean;
   /** The `host:port` that gets the next command. */
   current: string;
 
   constructor(options: RedisOptions) {
     this.#options = options;
     this.current = hostOf(options.url, redisPort);
+    this.#mayAsk = !options.sentinel;
     this.#addresses = this.#given = [
       ...new Set([this.current, ...options.nodes ?? []]),
     ];
@@ -56,6 +63,13 @@ export class Route {
     } catch (error) {
       const words = messageOf(error);
       if (!isReply(error) || refusesAll.test(words)) throw error;
+      const isUnknown = words.startsWith("ERR unknown command");
+      if (isUnknown && (await serverInfo(redis))("sentinel_masters")) {
+        throw new ConveyorError(
+          Code.FailedPrecondition,
+          `Redis at ${address} is a Sentinel: set "sentinel.master" to the name of the primary`,
+        );
+      }
       // Servers that are no cluster would each get a part of the records.
       if (this.#addresses.length > 1 && words.includes("support disabled")) {
         throw new ConveyorError(
@@ -77,11 +91,18 @@ export class Connection implements AsyncDisposable {
   readonly #route: Route;
   readonly #options: RedisOptions;
   readonly #nodes = new Map<string, Redialer<Redis>>();
+  readonly #sentinels: Sentinels | undefined;
   #isClosed = false;
 
   constructor(route: Route, options: RedisOptions) {
     this.#route = route;
     this.#options = options;
+    this.#sentinels = options.sentinel && new Sentinels(options);
+  }
+
+  /** The replicas that a Sentinel could promote. Undefined without Sentinels. */
+  async promotable(): Promise<number | undefined> {
+    return (await this.#sentinels?.primary())?.replicas;
   }
 
   /**
@@ -89,6 +110,10 @@ export class Connection implements AsyncDisposable {
    * is lost is not repeated. Rejects only with a ConveyorError.
    */
   async use<T>(work: (redis: Redis) => T | Promise<T>): Promise<T> {
+    if (this.#sentinels) {
+      const { address } = await this.#sentinels.primary();
+      return await this.#node(address, false).use(work);
+    }
     const route = this.#route;
     const unreached = new Set<string>();
     let redirect: Redirect | undefined;
@@ -123,7 +148,8 @@ export class Connection implements AsyncDisposable {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.all(Array.from(this.#nodes.values(), (node) => node.close()));
+    const all = [...this.#nodes.values(), this.#sentinels];
+    await Promise.all(all.map((each) => each?.close()));
   }
 
   [Symbol.asyncDispose](): Promise<void> {

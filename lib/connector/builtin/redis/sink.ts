@@ -126,6 +126,7 @@ export const driver: SinkDriver<RedisSinkOptions> = {
           const refused = await connection.use(async (redis) => {
             isCluster ??= (await serverInfo(redis))("cluster_enabled") === "1";
             const replicas = options.replicas ??
+              await connection.promotable() ??
               (isCluster ? await replicasOnline(redis) : 0);
             await checkLease?.();
             const answer = await redis.call("EVAL", [...args, replicas])
